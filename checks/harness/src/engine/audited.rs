@@ -9,7 +9,6 @@ use super::sample::lock;
 use hashbrown::HashMap;
 use stateright::Model;
 use std::collections::VecDeque;
-use std::hash::Hash;
 use std::sync::Mutex;
 
 /// The number of separately locked shelves, so that threads seldom wait for each other.
@@ -24,14 +23,16 @@ pub(super) struct Audited<M: Model> {
     shelves: Vec<Shelf<M::State>>,
     recent: Mutex<VecDeque<(u128, M::State)>>,
     result: Mutex<Audit<M>>,
+    hash: fn(&M::State) -> u128,
 }
 
 impl<M: Model> Audited<M> {
-    pub(super) fn new() -> Self {
+    pub(super) fn new(hash: fn(&M::State) -> u128) -> Self {
         Audited {
             shelves: std::iter::repeat_with(Shelf::default).take(SHELVES).collect(),
             recent: Mutex::default(),
             result: Mutex::default(),
+            hash,
         }
     }
 
@@ -42,7 +43,7 @@ impl<M: Model> Audited<M> {
 
 impl<M: Model> Audited<M>
 where
-    M::State: Clone + Eq + Hash,
+    M::State: Clone + Eq,
 {
     /// A fingerprint that no other state has; `print` is the hash of the state.
     #[cold]
@@ -77,7 +78,7 @@ where
         let copy = state.clone();
         let mut recent = lock(&self.recent);
         let twin = recent.iter().find(|(other, known)| *other != print && known == state);
-        let own = (fingerprint(&copy) != print).then_some(&copy);
+        let own = ((self.hash)(&copy) != print).then_some(&copy);
         if let Some(other) = twin.map(|(_, known)| known).or(own) {
             let mut result = lock(&self.result);
             result.eq_broken += 1;

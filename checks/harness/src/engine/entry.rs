@@ -2,10 +2,12 @@
 
 use super::audit::Audit;
 use super::conclude::conclude;
-use super::erased::{ByObject, Casts, Erased, Typed};
+use super::erased::{Casts, Typed};
+use super::fingerprint::fingerprint;
 use super::keep::{Encoded, Exact, Packed, Plain};
 use super::options::{Options, Store};
 use super::report::Report;
+use super::shared::search_erased;
 use super::subject::{ByProperties, BySpec, Subject};
 use super::symmetry::{Quotient, Symmetry};
 use quorate_spec::{Claim, Spec};
@@ -52,7 +54,10 @@ where
     M::State: Clone + Hash + Eq + Send + Sync,
     M::Action: Clone + Send + Sync,
 {
-    by_hash(model, BySpec, options)
+    let keep = Plain::new(options.store == Store::Audit, fingerprint);
+    let mut report = conclude(model, &keep, BySpec, options);
+    report.audit = keep.into_audit().map(|audit| Audit { of: BySpec.state_name(model), ..audit });
+    report
 }
 
 /// Searches a plain stateright model, and decides its own `properties()`.
@@ -112,22 +117,4 @@ where
     C: Hash,
 {
     conclude(model, &Quotient::new(model, symmetry), BySpec, options)
-}
-
-/// The search by hash, compiled once.
-fn search_erased<'m>(model: &Erased<'m>, options: &Options) -> Report<Erased<'m>> {
-    by_hash(model, ByObject, options)
-}
-
-fn by_hash<M, S>(model: &M, subject: S, options: &Options) -> Report<M>
-where
-    M: Model + Sync,
-    M::State: Clone + Hash + Eq + Send + Sync,
-    M::Action: Clone + Send + Sync,
-    S: Subject<M> + Send,
-{
-    let keep = Plain::new(options.store == Store::Audit);
-    let mut report = conclude(model, &keep, subject, options);
-    report.audit = keep.into_audit().map(|audit| Audit { of: subject.state_name(model), ..audit });
-    report
 }

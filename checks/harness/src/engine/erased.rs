@@ -1,114 +1,36 @@
 //! Any model as one type: [`Erased`]. The engine is compiled once for it, instead of once for every model that is searched, which
 //! takes seconds for each.
 //!
-//! In return each state has an allocation of its own, and the model is called through a table of functions. That costs some tens
-//! of nanoseconds a step, where a step of production code in a world takes microseconds. [`search_typed`] avoids it.
-//!
-//! [`search_typed`]: super::search_typed
+//! The model is called through a table of functions, twice for each state: to examine it, and to take all its steps (`expand.rs`). Only
+//! the successors that may be new lose their types.
 
+use super::boxed::{Action, State};
+use super::expand::{Buffers, Notes, Origin, Rules, Successor};
 use super::fingerprint::fingerprint;
+use super::keep::{Keep, Plain};
 use super::options::Options;
 use super::recast::Recast;
 use super::report::Report;
 use super::subject::Subject;
+use super::tally::{Place, Tally};
 use quorate_spec::{Claim, Claims, Kind, OfState, OfStep, Reason, Remarks, Shape, Trigger};
 use stateright::Model;
 use std::any::Any;
-use std::hash::{Hash, Hasher};
+use std::hash::Hash;
 
 /// Any model, with its claims and kinds.
-pub(super) struct Erased<'m>(&'m dyn Object);
-
-/// A state of any model.
-pub(super) struct State(Box<dyn AnyState>);
-
-/// An action of any model.
-pub(super) struct Action(Box<dyn AnyAction>);
-
-trait AnyAction: Any + Send + Sync {
-    fn copy(&self) -> Action;
-}
-
-impl<A: Clone + Any + Send + Sync> AnyAction for A {
-    fn copy(&self) -> Action {
-        Action(Box::new(self.clone()))
-    }
-}
-
-impl Clone for Action {
-    fn clone(&self) -> Action {
-        (*self.0).copy()
-    }
-}
-
-trait AnyState: Any + Send + Sync {
-    fn print(&self) -> u128;
-    fn equals(&self, other: &State) -> bool;
-    fn copy(&self) -> State;
-}
-
-impl<S: Clone + Eq + Hash + Any + Send + Sync> AnyState for S {
-    fn print(&self) -> u128 {
-        fingerprint(self)
-    }
-
-    fn equals(&self, other: &State) -> bool {
-        self == other.typed::<S>()
-    }
-
-    fn copy(&self) -> State {
-        State(Box::new(self.clone()))
-    }
-}
-
-impl Clone for State {
-    fn clone(&self) -> State {
-        (*self.0).copy()
-    }
-}
-
-impl PartialEq for State {
-    fn eq(&self, other: &State) -> bool {
-        (*self.0).equals(other)
-    }
-}
-
-impl Eq for State {}
-
-impl Hash for State {
-    fn hash<H: Hasher>(&self, hasher: &mut H) {
-        hasher.write_u128((*self.0).print());
-    }
-}
-
-impl State {
-    #[inline]
-    fn typed<S: Any>(&self) -> &S {
-        let any: &dyn Any = &*self.0;
-        any.downcast_ref().expect("a state of this model")
-    }
-
-    fn into_typed<S: Any>(self) -> S {
-        let any: Box<dyn Any> = self.0;
-        *any.downcast().expect("a state of this model")
-    }
-}
-
-impl Action {
-    #[inline]
-    fn typed<A: Any>(&self) -> &A {
-        let any: &dyn Any = &*self.0;
-        any.downcast_ref().expect("an action of this model")
-    }
-
-    fn into_typed<A: Any>(self) -> A {
-        let any: Box<dyn Any> = self.0;
-        *any.downcast().expect("an action of this model")
-    }
-}
+pub(super) struct Erased<'m>(pub(super) &'m dyn Object);
 
 /// The questions that a search asks a model.
-trait Object: Sync {
+pub(super) trait Object: Sync {
+    fn examine(&self, state: &State, at: Place, tally: &mut Tally) -> bool;
+    fn expand<'m>(
+        &self,
+        from: (&State, Origin),
+        notes: &mut Notes,
+        buffers: &mut Buffers<Erased<'m>>,
+        plain: (&Erased<'m>, &Plain<Erased<'m>>),
+    ) -> bool;
     fn init_states(&self) -> Vec<State>;
     fn actions(&self, state: &State, actions: &mut Vec<Action>);
     fn next_state(&self, state: &State, action: Action) -> Option<State>;
@@ -186,19 +108,49 @@ where
     M::Action: Clone + Send + Sync + 'static,
     S: Subject<M>,
 {
+    fn examine(&self, state: &State, at: Place, tally: &mut Tally) -> bool {
+        tally.state(self.model, &self.claims, state.typed(), at)
+    }
+
+    fn expand<'m>(
+        &self,
+        (state, origin): (&State, Origin),
+        notes: &mut Notes,
+        Buffers { batch, typed_actions, .. }: &mut Buffers<Erased<'m>>,
+        (erased, plain): (&Erased<'m>, &Plain<Erased<'m>>),
+    ) -> bool {
+        let actions: &mut dyn Any =
+            &mut **typed_actions.get_or_insert_with(|| Box::new(Vec::<M::Action>::new()));
+        let actions = actions.downcast_mut().expect("the actions of this model");
+        let rules = Rules { model: self.model, subject: self.subject, claims: &self.claims };
+        let is_audited = plain.is_exact();
+        rules.successors((state.typed(), origin), notes, actions, |notes, action, next| {
+            let fingerprint = fingerprint(&next);
+            if is_audited || notes.is_sampled(fingerprint) {
+                let state = State::new(next);
+                let fingerprint = compare(erased, plain, fingerprint, &state);
+                if let Some(link) = notes.admit(origin, action, fingerprint) {
+                    batch.push(Successor { fingerprint, link, state });
+                }
+            } else if let Some(link) = notes.admit(origin, action, fingerprint) {
+                batch.push(Successor { fingerprint, link, state: State::new(next) });
+            }
+        })
+    }
+
     fn init_states(&self) -> Vec<State> {
-        self.model.init_states().into_iter().map(|state| State(Box::new(state))).collect()
+        self.model.init_states().into_iter().map(State::new).collect()
     }
 
     fn actions(&self, state: &State, actions: &mut Vec<Action>) {
         let mut offered = Vec::new();
         self.model.actions(state.typed(), &mut offered);
-        actions.extend(offered.into_iter().map(|action| Action(Box::new(action))));
+        actions.extend(offered.into_iter().map(Action::new));
     }
 
     fn next_state(&self, state: &State, action: Action) -> Option<State> {
         let next = self.model.next_state(state.typed(), action.into_typed())?;
-        Some(State(Box::new(next)))
+        Some(State::new(next))
     }
 
     fn within_boundary(&self, state: &State) -> bool {
@@ -268,6 +220,13 @@ where
     fn is_stutter(&self, before: &State, after: &State) -> bool {
         self.subject.is_stutter(self.model, before.typed(), after.typed())
     }
+}
+
+/// Compares a state in full with those that have the same hash, and returns its fingerprint.
+fn compare<'m>(model: &Erased<'m>, plain: &Plain<Erased<'m>>, hash: u128, state: &State) -> u128 {
+    let fingerprint = plain.distinct(hash, state);
+    plain.arrive(model, fingerprint, state);
+    fingerprint
 }
 
 /// The shape of the claim with the index `at`, evaluated by the model.

@@ -2,8 +2,11 @@
 
 use super::audit::Audit;
 use super::audited::Audited;
+use super::expand::{Buffers, Notes, Origin, Rules, Successor};
 use super::fingerprint::{fingerprint, scatter};
 use super::sample::{Sample, is_chosen};
+use super::subject::Subject;
+use super::tally::{Place, Tally};
 use serde::{Serialize, de::DeserializeOwned};
 use stateright::Model;
 use std::cell::RefCell;
@@ -48,6 +51,36 @@ pub(super) trait Keep<M: Model>: Sync {
     fn is_quotient(&self) -> bool {
         false
     }
+
+    /// Evaluates the claims about a single state. Returns whether one of them is violated.
+    #[inline]
+    fn examine<S>(&self, rules: &Rules<'_, M, S>, state: &M::State, at: Place, tally: &mut Tally) -> bool {
+        tally.state(rules.model, rules.claims, state, at)
+    }
+
+    /// Adds the successors of a state to the batch, except those found in the cache. Returns whether the state has no
+    /// successor but by faults.
+    fn expand<S: Subject<M>>(
+        &self,
+        rules: &Rules<'_, M, S>,
+        (state, origin): (&M::State, Origin),
+        notes: &mut Notes,
+        Buffers { batch, actions, .. }: &mut Buffers<M>,
+    ) -> bool
+    where
+        M::Action: Clone,
+    {
+        rules.successors((state, origin), notes, actions, |notes, action, state| {
+            let fingerprint = self.fingerprint(rules.model, &state);
+            if notes.is_sampled(fingerprint) {
+                self.arrive(rules.model, fingerprint, &state);
+            }
+            // Known states are dropped at once, while their memory is still at the top of the allocator's free lists.
+            if let Some(link) = notes.admit(origin, action, fingerprint) {
+                batch.push(Successor { fingerprint, link, state });
+            }
+        })
+    }
 }
 
 /// Flaws in the way states are identified.
@@ -71,11 +104,25 @@ impl<M: Model> Default for Flaws<M> {
 pub(super) struct Plain<M: Model> {
     sample: Sample<M>,
     audited: Option<Audited<M>>,
+    /// The hash of a state, for the copies that are compared.
+    hash: fn(&M::State) -> u128,
 }
 
 impl<M: Model> Plain<M> {
-    pub(super) fn new(is_audited: bool) -> Self {
-        Plain { sample: Sample::new(), audited: is_audited.then(Audited::new) }
+    pub(super) fn new(is_audited: bool, hash: fn(&M::State) -> u128) -> Self {
+        Plain { sample: Sample::new(), audited: is_audited.then(|| Audited::new(hash)), hash }
+    }
+
+    /// The fingerprint of a state with the hash `print`. In an audit, no other state has it.
+    #[inline]
+    pub(super) fn distinct(&self, print: u128, state: &M::State) -> u128
+    where
+        M::State: Clone + Eq,
+    {
+        match &self.audited {
+            None => print,
+            Some(audited) => audited.distinct_fingerprint(print, state),
+        }
     }
 
     /// The findings of the audit, if there was one.
@@ -92,11 +139,7 @@ where
 
     #[inline]
     fn fingerprint(&self, _: &M, state: &M::State) -> u128 {
-        let print = fingerprint(state);
-        match &self.audited {
-            None => print,
-            Some(audited) => audited.distinct_fingerprint(print, state),
-        }
+        self.distinct(fingerprint(state), state)
     }
 
     #[inline]
@@ -116,7 +159,7 @@ where
     fn arrive(&self, _: &M, print: u128, state: &M::State) {
         // The audit already compares every state.
         if self.audited.is_none() {
-            self.sample.arrive(print, state, fingerprint);
+            self.sample.arrive(print, state, self.hash);
         }
     }
 

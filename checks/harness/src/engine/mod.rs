@@ -29,6 +29,7 @@
 
 mod audit;
 mod audited;
+mod boxed;
 mod checkpoint;
 mod clock;
 mod conclude;
@@ -36,6 +37,7 @@ mod control;
 mod coverage;
 mod entry;
 mod erased;
+mod expand;
 mod fingerprint;
 mod frontier;
 mod graph;
@@ -51,6 +53,7 @@ mod recent;
 mod report;
 mod sample;
 mod search;
+mod shared;
 mod stored;
 mod subject;
 mod symmetry;

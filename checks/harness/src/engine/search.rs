@@ -187,7 +187,7 @@ where
         for worker in &mut workers[..team] {
             worker.hand_over(&mut standing.total);
             if let Some(reach) = &mut standing.reach {
-                reach.absorb(&mut worker.steps, table);
+                reach.absorb(&mut worker.notes.steps, table);
             }
             produced.append(&mut worker.produced);
             replaced.append(&mut worker.replaced);

@@ -1,13 +1,11 @@
 //! One thread's part of a level: examines states, generates their successors, and stores the new ones.
 
 use super::control::{Caught, Control, POLL};
-use super::frontier::{CHUNK, Chunk, link};
+use super::expand::{Buffers, Notes, Origin, Rules, Successor};
+use super::frontier::{CHUNK, Chunk};
 use super::keep::Keep;
 use super::options::Stop;
 use super::purity::{self, Eye, Purity};
-use super::reach::Steps;
-use super::recent::Recent;
-use super::sample;
 use super::subject::Subject;
 use super::table::{Ids, Keeping, Seen, Table};
 use super::tally::{Place, Tally};
@@ -92,17 +90,10 @@ impl<T> Level<T> {
     }
 }
 
-/// A successor that waits to be inserted into the table.
-struct Successor<T> {
-    fingerprint: u128,
-    link: u64,
-    state: T,
-}
-
 /// One thread.
 pub(super) struct Worker<M: Model, T> {
     number: usize,
-    pub(super) tally: Tally,
+    pub(super) notes: Notes,
     /// New states. All chunks but the last are full.
     pub(super) produced: Vec<Chunk<T>>,
     /// States that were taken but not examined, because the search was halted.
@@ -110,14 +101,9 @@ pub(super) struct Worker<M: Model, T> {
     /// States whose link replaced that of another state with the same fingerprint (only with a symmetry).
     pub(super) replaced: Vec<(u32, u64, M::State)>,
     pub(super) ids: Ids,
-    /// The steps recorded in this level, if steps are recorded.
-    pub(super) steps: Steps,
-    /// How many more states are compared in full, and how many more are examined twice, before sampling begins.
-    early: (u32, u32),
-    actions: Vec<M::Action>,
-    batch: Vec<Successor<M::State>>,
-    recent: Recent,
-    doing: Option<u32>,
+    /// The number of states that are still examined twice before sampling begins.
+    early: u32,
+    buffers: Buffers<M>,
     reported: (u64, u64),
 }
 
@@ -125,17 +111,13 @@ impl<M: Model, T> Worker<M, T> {
     pub(super) fn new(number: usize, tally: Tally) -> Self {
         Worker {
             number,
-            tally,
+            notes: Notes::new(tally),
             produced: Vec::new(),
             left: Vec::new(),
             replaced: Vec::new(),
             ids: Ids::default(),
-            steps: Steps::default(),
-            early: (sample::EARLY, purity::EARLY),
-            actions: Vec::new(),
-            batch: Vec::new(),
-            recent: Recent::new(),
-            doing: None,
+            early: purity::EARLY,
+            buffers: Buffers::default(),
             reported: (0, 0),
         }
     }
@@ -149,7 +131,7 @@ impl<M: Model, T> Worker<M, T> {
         S: Subject<M>,
     {
         let mut table = Some(read(field.table));
-        self.recent.prepare(field.control.found(), level.keeping != Keeping::First);
+        self.notes.recent.prepare(field.control.found(), level.keeping != Keeping::First);
         loop {
             let Some(chunk) = level.take(self.number) else { break };
             self.chunk(field, level, chunk, &mut table);
@@ -187,7 +169,12 @@ impl<M: Model, T> Worker<M, T> {
             last = at;
             let outcome = catch_unwind(AssertUnwindSafe(|| self.visit(field, level, &state, at, table)));
             if let Err(panic) = outcome {
-                control.panicked(Caught { rank, id, action: self.doing, message: panic_message(&*panic) });
+                control.panicked(Caught {
+                    rank,
+                    id,
+                    action: self.notes.doing,
+                    message: panic_message(&*panic),
+                });
             }
             until_poll -= 1;
             if until_poll == 0 {
@@ -227,81 +214,32 @@ impl<M: Model, T> Worker<M, T> {
         K: Keep<M, Kept = T>,
         S: Subject<M>,
     {
-        self.doing = None;
-        self.tally.examined += 1;
-        if self.tally.state(field.model, field.claims, state, at) && field.stop == Stop::FirstViolation {
+        self.notes.doing = None;
+        self.notes.tally.examined += 1;
+        let rules = Rules { model: field.model, subject: field.subject, claims: field.claims };
+        if field.keep.examine(&rules, state, at, &mut self.notes.tally) && field.stop == Stop::FirstViolation
+        {
             field.control.only_examine.store(true, Relaxed);
         }
         if !level.expand || field.control.only_examine.load(Relaxed) {
             return;
         }
         let from = if level.keeping == Keeping::First { at.id } else { at.rank };
-        let is_end = self.generate(field, state, at, from);
+        let origin = Origin { at, from, has_step_claims: field.steps, records_steps: field.reach };
+        let is_end = field.keep.expand(&rules, (state, origin), &mut self.notes, &mut self.buffers);
         if is_end {
-            self.tally.end(field.model, field.claims, state, at);
+            self.notes.tally.end(field.model, field.claims, state, at);
             if field.reach {
-                self.steps.end(at.id);
+                self.notes.steps.end(at.id);
             }
         }
-        if self.early.1 > 0 || at.id & 0xff == 0xff {
-            self.early.1 = self.early.1.saturating_sub(1);
+        if self.early > 0 || at.id & 0xff == 0xff {
+            self.early = self.early.saturating_sub(1);
             field.look(state);
         }
-        if self.batch.len() >= BATCH {
+        if self.buffers.batch.len() >= BATCH {
             self.insert(field, level, table);
         }
-    }
-
-    /// Adds the successors of a state to the batch, except those found in the cache. Returns whether the state has no
-    /// successor but by faults. `from` identifies the state in links.
-    fn generate<K, S>(&mut self, field: &Field<'_, M, K, S>, state: &M::State, at: Place, from: u32) -> bool
-    where
-        M::State: Clone,
-        M::Action: Clone,
-        K: Keep<M, Kept = T>,
-        S: Subject<M>,
-    {
-        let (model, tally) = (field.model, &mut self.tally);
-        let mut is_end = true;
-        self.actions.clear();
-        model.actions(state, &mut self.actions);
-        for (number, action) in self.actions.drain(..).enumerate() {
-            self.doing = Some(number as u32);
-            let kind = tally.coverage.index(field.subject.kind(model, &action));
-            let copy = field.steps.then(|| action.clone());
-            let is_fault = is_end && field.subject.is_fault(model, &action);
-            let Some(next) = model.next_state(state, action) else { continue };
-            let is_stutter = field.subject.is_stutter(model, state, &next);
-            is_end &= is_fault || is_stutter;
-            if !model.within_boundary(&next) {
-                tally.outside += 1;
-                continue;
-            }
-            tally.transitions += 1;
-            if let Some(action) = &copy {
-                let at = Place { action: Some(number as u32), ..at };
-                tally.step(model, field.claims, (state, action, &next), at);
-            }
-            if is_stutter {
-                continue;
-            }
-            tally.coverage.count(kind);
-            let fingerprint = field.keep.fingerprint(model, &next);
-            if self.early.0 > 0 || sample::is_chosen(fingerprint) {
-                self.early.0 = self.early.0.saturating_sub(1);
-                field.keep.arrive(model, fingerprint, &next);
-            }
-            if field.reach {
-                self.steps.step(at.id, fingerprint);
-            }
-            let link = link(from, number as u32);
-            // Known states are dropped at once, while their memory is still at the top of the allocator's free lists.
-            if !self.recent.knew(fingerprint, link) {
-                self.batch.push(Successor { fingerprint, link, state: next });
-            }
-        }
-        self.doing = None;
-        is_end
     }
 
     /// Inserts the batch into the table, and adds the new states to the next level.
@@ -314,16 +252,18 @@ impl<M: Model, T> Worker<M, T> {
         K: Keep<M, Kept = T>,
     {
         if !self.reserve(field, guard) {
-            self.batch.clear();
+            self.buffers.batch.clear();
             return;
         }
         let table = guard.as_ref().expect("the table is held but while it grows");
         // Touches all home buckets first, so that the memory accesses overlap.
-        std::hint::black_box(self.batch.iter().fold(0, |sum, one| sum ^ table.touch(one.fingerprint)));
-        for Successor { fingerprint, link, state } in self.batch.drain(..) {
+        std::hint::black_box(
+            self.buffers.batch.iter().fold(0, |sum, one| sum ^ table.touch(one.fingerprint)),
+        );
+        for Successor { fingerprint, link, state } in self.buffers.batch.drain(..) {
             match table.insert(fingerprint, link, &mut self.ids, level.keeping) {
                 Seen::New(id) => {
-                    self.tally.found += 1;
+                    self.notes.tally.found += 1;
                     if self.produced.last().is_none_or(|chunk| chunk.len() == CHUNK) {
                         self.produced.push(Chunk { owner: self.number, ..Chunk::new() });
                     }
@@ -344,7 +284,7 @@ impl<M: Model, T> Worker<M, T> {
     ) -> bool {
         loop {
             let table = guard.get_or_insert_with(|| read(field.table));
-            if table.reserve(&mut self.ids, self.batch.len()) {
+            if table.reserve(&mut self.ids, self.buffers.batch.len()) {
                 return true;
             }
             if table.is_exhausted() {
@@ -355,7 +295,7 @@ impl<M: Model, T> Worker<M, T> {
             let growing = field.growing.lock().expect("no model code runs under this lock");
             // Another thread may have grown the table while this one waited.
             let grown = read(field.table);
-            if grown.reserve(&mut self.ids, self.batch.len()) {
+            if grown.reserve(&mut self.ids, self.buffers.batch.len()) {
                 *guard = Some(grown);
                 return true;
             }
@@ -367,13 +307,13 @@ impl<M: Model, T> Worker<M, T> {
 
     fn report(&mut self, control: &Control<'_>) {
         let (found, examined) = self.reported;
-        control.report(self.tally.found - found, self.tally.examined - examined);
-        self.reported = (self.tally.found, self.tally.examined);
+        control.report(self.notes.tally.found - found, self.notes.tally.examined - examined);
+        self.reported = (self.notes.tally.found, self.notes.tally.examined);
     }
 
     /// Moves the counts to `total`, and prepares for the next level.
     pub(super) fn hand_over(&mut self, total: &mut Tally) {
-        total.absorb(&mut self.tally);
+        total.absorb(&mut self.notes.tally);
         self.reported = (0, 0);
     }
 }

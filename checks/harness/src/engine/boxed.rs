@@ -1,0 +1,107 @@
+//! The states and actions of any model, each as one type.
+
+use super::fingerprint::fingerprint;
+use std::any::Any;
+use std::hash::{Hash, Hasher};
+
+/// A state of any model.
+pub(super) struct State(Box<dyn AnyState>);
+
+/// An action of any model.
+pub(super) struct Action(Box<dyn AnyAction>);
+
+trait AnyAction: Any + Send + Sync {
+    fn copy(&self) -> Action;
+}
+
+impl<A: Clone + Any + Send + Sync> AnyAction for A {
+    fn copy(&self) -> Action {
+        Action(Box::new(self.clone()))
+    }
+}
+
+impl Clone for Action {
+    fn clone(&self) -> Action {
+        (*self.0).copy()
+    }
+}
+
+trait AnyState: Any + Send + Sync {
+    fn print(&self) -> u128;
+    fn equals(&self, other: &State) -> bool;
+    fn copy(&self) -> State;
+}
+
+impl<S: Clone + Eq + Hash + Any + Send + Sync> AnyState for S {
+    fn print(&self) -> u128 {
+        fingerprint(self)
+    }
+
+    fn equals(&self, other: &State) -> bool {
+        self == other.typed::<S>()
+    }
+
+    fn copy(&self) -> State {
+        State(Box::new(self.clone()))
+    }
+}
+
+impl Clone for State {
+    fn clone(&self) -> State {
+        (*self.0).copy()
+    }
+}
+
+impl PartialEq for State {
+    fn eq(&self, other: &State) -> bool {
+        (*self.0).equals(other)
+    }
+}
+
+impl Eq for State {}
+
+impl Hash for State {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        hasher.write_u128((*self.0).print());
+    }
+}
+
+impl State {
+    #[inline]
+    pub(super) fn new(state: impl Clone + Eq + Hash + Any + Send + Sync) -> State {
+        State(Box::new(state))
+    }
+
+    /// The fingerprint of the model's own state.
+    pub(super) fn print(&self) -> u128 {
+        (*self.0).print()
+    }
+
+    #[inline]
+    pub(super) fn typed<S: Any>(&self) -> &S {
+        let any: &dyn Any = &*self.0;
+        any.downcast_ref().expect("a state of this model")
+    }
+
+    pub(super) fn into_typed<S: Any>(self) -> S {
+        let any: Box<dyn Any> = self.0;
+        *any.downcast().expect("a state of this model")
+    }
+}
+
+impl Action {
+    pub(super) fn new(action: impl Clone + Any + Send + Sync) -> Action {
+        Action(Box::new(action))
+    }
+
+    #[inline]
+    pub(super) fn typed<A: Any>(&self) -> &A {
+        let any: &dyn Any = &*self.0;
+        any.downcast_ref().expect("an action of this model")
+    }
+
+    pub(super) fn into_typed<A: Any>(self) -> A {
+        let any: Box<dyn Any> = self.0;
+        *any.downcast().expect("an action of this model")
+    }
+}
