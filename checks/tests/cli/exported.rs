@@ -33,11 +33,9 @@ fn package(name: &str) -> PathBuf {
     // again in any case, because they have other names outside the workspace. They are not optimised, because each test
     // replays a single run.
     let manifest = std::fs::read_to_string(workspace.join("Cargo.toml")).unwrap();
-    let is_wanted = |section: &&str| {
-        section.starts_with("profile.dev") && !section.starts_with("profile.dev.package.quorate")
-    };
-    let profile: String =
-        manifest.split("\n[").filter(is_wanted).map(|section| format!("[{section}\n")).collect();
+    let sections = manifest.split("\n[").filter(|section| section.starts_with("profile.dev"));
+    let profile: String = sections.map(|section| format!("[{section}\n")).collect();
+    let profile: String = profile.split_inclusive('\n').filter(|line| !line.starts_with("quorate")).collect();
     let quick = OWN.map(|name| format!("[profile.dev.package.{name}]\nopt-level = 0\n\n")).concat();
     let at = |name: &str, path: &str| format!("{name} = {{ path = {:?} }}", workspace.join(path));
     let (harness, model) = (at("quorate", "checks/harness"), at("quorate-model", "model"));

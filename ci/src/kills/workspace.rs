@@ -12,6 +12,9 @@ use std::{
 /// Its folder, below the root.
 const FOLDER: &str = "target/quorate/kills";
 
+/// The profiles of the two packages that each defect changes.
+const PARTS: &str = "quorate-core = { codegen-units = 256 }\nquorate-kills = { codegen-units = 256, debug-assertions = false }\n";
+
 /// The workspace, locked by one process at a time.
 pub(super) struct Workspace {
     root: PathBuf,
@@ -144,6 +147,8 @@ fn members(manifest: &str, root: &Path) -> String {
     let (before, rest) = manifest.split_once("members = [").unwrap_or((manifest, "]"));
     let after = rest.split_once(']').map_or("", |(_, after)| after);
     let text = format!("{before}members = [\"core\", \"kills\"]{after}");
+    // Our packages are compiled in many small parts here, so that a defect compiles few functions again.
+    let text = text.replace("[profile.dev.package]\n", &format!("[profile.dev.package]\n{PARTS}"));
     let text = elsewhere(&text, root);
     text.replace(&format!("{}/impl/core\"", root.display()), "core\"")
 }

@@ -57,6 +57,15 @@ fn a_test_that_is_never_compiled_is_found() {
 }
 
 #[test]
+fn a_test_that_no_package_lists_is_found() {
+    let planted = workspace();
+    planted.write("model/tests/guards.rs", "//! A test.\n");
+    planted.expect_clean();
+    package(&planted, "model", "quorate-model", "autotests = false\n");
+    planted.expect("asleep", "model/tests/guards.rs:1", "is no target of any package");
+}
+
+#[test]
 fn a_core_with_a_runtime_is_found() {
     let planted = workspace();
     let rest =

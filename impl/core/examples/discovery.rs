@@ -1,4 +1,4 @@
-//! Instances of a service come and go, and a balancer follows: `cargo run -p quorate-core --example discovery`.
+//! Instances of a service come and go, and a balancer follows: `cargo run --example discovery`.
 //!
 //! One server has the registry, and one client watches it. Between them there is nothing but memory; a real program has a network
 //! and a disk there.

@@ -4,7 +4,7 @@
 //! the second gets the lock. No lock service can keep the first from believing that it still has it. The database can: it
 //! remembers the greatest fencing token that it has seen.
 //!
-//! `cargo run -p quorate-core --example fencing`
+//! `cargo run --example fencing`
 
 use quorate_core::lock::{
     Caller, Command, Create, Grant, Lifetime, Operation, Operations, Outcome, Output, SessionId, Tree, Zxid,

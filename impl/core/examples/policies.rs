@@ -1,5 +1,5 @@
 //! Which policy should I choose? The waiting times of clients under each, in a simulated service with one slow host:
-//! `cargo run --release -p quorate-core --example policies`
+//! `cargo run --release --example policies`
 //!
 //! Four balancers send 400,000 requests to 20 hosts, in virtual time. Each host serves one request after the other, and is busy
 //! for 60 percent of the time. Most requests take less than a millisecond and few take a hundred times as long. One host takes

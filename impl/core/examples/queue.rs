@@ -1,4 +1,4 @@
-//! Two workers share a queue of work, and each task is done once: `cargo run -p quorate-core --example queue`.
+//! Two workers share a queue of work, and each task is done once: `cargo run --example queue`.
 //!
 //! The tasks are nodes, numbered by the server. A worker takes the lock, reads the list, and deletes the first task by a write that
 //! takes effect only while it holds the lock. If its connection breaks before the answer, it looks at the list again once it is

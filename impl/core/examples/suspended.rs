@@ -1,4 +1,4 @@
-//! The duties of a program whose lock client is suspended: `cargo run -p quorate-core --example suspended`.
+//! The duties of a program whose lock client is suspended: `cargo run --example suspended`.
 //!
 //! A client that has lost its connection may still hold the lock, or may have lost it a moment ago. Nobody can tell it before it
 //! is connected again. So it stops what needs the lock, or goes on only where every write is checked against the fencing token.

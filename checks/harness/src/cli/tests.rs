@@ -64,7 +64,7 @@ fn a_sentence_leads_to_the_property_the_place_that_states_it_and_a_defect_that_b
         text.contains("T-S1 has the most, and not \"live\":\nT-S1  at most one client holds the lock\n"),
         "{text}"
     );
-    assert!(text.contains("stated in checks/harness/src/trace/toy.rs:"), "{text}");
+    assert!(text.contains("stated in checks/unoptimised/../harness/src/trace/toy.rs:"), "{text}");
     assert!(text.contains("see a defect break it: `toys check toy --scope lossy`"), "{text}");
     let (code, text) = run_checks(checks(), &["list", "--property", "nothing alike"]);
     assert_eq!(code, 2, "{text}");

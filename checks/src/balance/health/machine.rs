@@ -128,7 +128,7 @@ fn inward(input: Input<Party>) -> Option<Input<Core>> {
 fn outward(effect: Effect<Core>, effects: &mut Effects<Party>) {
     match effect {
         Effect::Send { to, message } => {
-            debug_assert_eq!(to, INSTANCE, "the check speaks to its instance alone");
+            assert_eq!(to, INSTANCE, "the check speaks to its instance alone");
             effects.send(to, message);
         }
         Effect::Reply { id, response } => effects.reply(id, response),

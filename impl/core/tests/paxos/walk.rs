@@ -5,6 +5,9 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+/// The folder of the core, from that of the package which builds this test.
+const CORE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../impl/core");
+
 /// Where the walk leads, relative to this package: each folder alone.
 const FOLDERS: [&str; 8] = [
     "src",
@@ -19,7 +22,7 @@ const FOLDERS: [&str; 8] = [
 
 /// A file's name, and its text.
 fn files() -> BTreeMap<String, String> {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let root = Path::new(CORE);
     let mut files = BTreeMap::new();
     for folder in FOLDERS {
         let entries = fs::read_dir(root.join(folder)).expect("the folder is there");
@@ -84,7 +87,7 @@ fn has_word(text: &str, word: &str) -> bool {
 #[test]
 fn every_file_and_function_on_the_way_of_a_command_is_there() {
     let files = files();
-    let documentation = fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("src/paxos/mod.rs"));
+    let documentation = fs::read_to_string(Path::new(CORE).join("src/paxos/mod.rs"));
     let documentation = documentation.expect("it can be read");
     assert_eq!(errors(&documentation, &files), Vec::<String>::new());
     assert!(names(&documentation).len() > 80, "it was found at all");
@@ -104,7 +107,7 @@ fn what_is_not_there_is_named() {
 
 #[test]
 fn every_behaviour_that_is_listed_has_its_tests() {
-    let tests = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests");
+    let tests = Path::new(CORE).join("tests");
     let list = fs::read_to_string(tests.join("paxos/main.rs")).expect("it can be read");
     for (column, folder) in [(2, "paxos"), (3, "server")] {
         let entries = fs::read_dir(tests.join(folder)).expect("the folder is there");

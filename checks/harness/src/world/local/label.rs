@@ -91,7 +91,7 @@ impl Budgets {
 
     fn fits(&self, label: &Label, crashes_left: u8) -> bool {
         let kinds = self.timers.len();
-        debug_assert!(kinds <= TIMER_KINDS);
+        assert!(kinds <= TIMER_KINDS);
         let fired =
             |kind: usize| -> u32 { (0..self.replicas).map(|id| u32::from(label.0[id * kinds + kind])).sum() };
         if self.timers.iter().enumerate().any(|(kind, budget)| fired(kind) > u32::from(*budget)) {
