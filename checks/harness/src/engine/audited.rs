@@ -5,7 +5,7 @@
 
 use super::audit::Audit;
 use super::fingerprint::fingerprint;
-use super::sample::lock;
+use super::sample::{Like, lock};
 use hashbrown::HashMap;
 use stateright::Model;
 use std::collections::VecDeque;
@@ -47,7 +47,7 @@ where
 {
     /// A fingerprint that no other state has; `print` is the hash of the state.
     #[cold]
-    pub(super) fn distinct_fingerprint(&self, print: u128, state: &M::State) -> u128 {
+    pub(super) fn distinct_fingerprint(&self, print: u128, state: &(impl Like<M::State> + ?Sized)) -> u128 {
         match self.number(print, state) {
             0 => print,
             number => fingerprint(&(print, number)),
@@ -55,14 +55,14 @@ where
     }
 
     /// The index of this state among those with the same hash.
-    fn number(&self, print: u128, state: &M::State) -> usize {
+    fn number(&self, print: u128, state: &(impl Like<M::State> + ?Sized)) -> usize {
         lock(&self.result).compared += 1;
         let mut shelf = lock(&self.shelves[print as usize % SHELVES]);
         let alike = shelf.entry(print).or_default();
-        if let Some(number) = alike.iter().position(|known| known == state) {
+        if let Some(number) = alike.iter().position(|known| state.is(known)) {
             return number;
         }
-        alike.push(state.clone());
+        alike.push(state.stored());
         if let [first, .., last] = alike.as_slice() {
             let mut result = lock(&self.result);
             result.hash_broken += 1;
@@ -74,15 +74,15 @@ where
         number
     }
 
-    fn compare_with_recent(&self, print: u128, state: &M::State) {
-        let copy = state.clone();
+    fn compare_with_recent(&self, print: u128, state: &(impl Like<M::State> + ?Sized)) {
+        let copy = state.stored();
         let mut recent = lock(&self.recent);
-        let twin = recent.iter().find(|(other, known)| *other != print && known == state);
+        let twin = recent.iter().find(|(other, known)| *other != print && state.is(known));
         let own = ((self.hash)(&copy) != print).then_some(&copy);
         if let Some(other) = twin.map(|(_, known)| known).or(own) {
             let mut result = lock(&self.result);
             result.eq_broken += 1;
-            result.apart.get_or_insert_with(|| (other.clone(), state.clone()));
+            result.apart.get_or_insert_with(|| (other.clone(), state.stored()));
         }
         if recent.len() == RECENT {
             recent.pop_front();

@@ -1,7 +1,10 @@
 //! The states and actions of any model, each as one type.
 
 use super::fingerprint::fingerprint;
+use super::frontier::Queue;
+use super::sample::Like;
 use std::any::Any;
+use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
 
 /// A state of any model.
@@ -26,10 +29,12 @@ impl Clone for Action {
     }
 }
 
-trait AnyState: Any + Send + Sync {
+/// The operations that a search needs of a state.
+pub(super) trait AnyState: Any + Send + Sync {
     fn print(&self) -> u128;
     fn equals(&self, other: &State) -> bool;
     fn copy(&self) -> State;
+    fn join(self: Box<Self>, queue: &mut States);
 }
 
 impl<S: Clone + Eq + Hash + Any + Send + Sync> AnyState for S {
@@ -43,6 +48,20 @@ impl<S: Clone + Eq + Hash + Any + Send + Sync> AnyState for S {
 
     fn copy(&self) -> State {
         State(Box::new(self.clone()))
+    }
+
+    fn join(self: Box<Self>, queue: &mut States) {
+        queue.typed().push(*self);
+    }
+}
+
+impl Like<State> for dyn AnyState {
+    fn is(&self, other: &State) -> bool {
+        self.equals(other)
+    }
+
+    fn stored(&self) -> State {
+        self.copy()
     }
 }
 
@@ -103,5 +122,39 @@ impl Action {
     pub(super) fn into_typed<A: Any>(self) -> A {
         let any: Box<dyn Any> = self.0;
         *any.downcast().expect("an action of this model")
+    }
+}
+
+/// A queue of the states of any model. They lie side by side with their own type, so that none has an allocation of its own.
+#[derive(Default)]
+pub(super) struct States(Option<Box<dyn AnyQueue>>);
+
+trait AnyQueue: Any + Send {
+    fn first(&mut self) -> Option<State>;
+}
+
+impl<S: Clone + Eq + Hash + Any + Send + Sync> AnyQueue for VecDeque<S> {
+    fn first(&mut self) -> Option<State> {
+        self.pop_front().map(State::new)
+    }
+}
+
+impl States {
+    #[inline]
+    pub(super) fn typed<S: Clone + Eq + Hash + Any + Send + Sync>(&mut self) -> &mut VecDeque<S> {
+        let any: &mut dyn Any = &mut **self.0.get_or_insert_with(|| Box::new(VecDeque::<S>::new()));
+        any.downcast_mut().expect("the states of this model")
+    }
+}
+
+impl Queue for States {
+    type Item = State;
+
+    fn push(&mut self, state: State) {
+        state.0.join(self);
+    }
+
+    fn pop(&mut self) -> Option<State> {
+        self.0.as_mut()?.first()
     }
 }

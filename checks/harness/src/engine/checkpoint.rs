@@ -66,7 +66,7 @@ where
     let mut failed = None;
     let mut written = Instant::now();
     let every = Duration::from_secs_f64(checkpoint.every_seconds.max(0.0));
-    let mut save = |standing: &Standing<Box<[u8]>>| {
+    let mut save = |standing: &Standing<stored::Bytes>| {
         if failed.is_none() && written.elapsed() >= every {
             failed = stored::write(path, (&identity, &flaws(keep.failures())), standing).err();
             written = Instant::now();

@@ -63,8 +63,8 @@ where
 /// Continues a search from `standing`, and builds its report.
 pub(super) fn pursue<M, K, S>(
     search: &Search<'_, M, K, S>,
-    standing: &mut Standing<K::Kept>,
-    after_level: &mut dyn FnMut(&Standing<K::Kept>),
+    standing: &mut Standing<K::Queue>,
+    after_level: &mut dyn FnMut(&Standing<K::Queue>),
 ) -> Report<M>
 where
     M: Model + Sync,

@@ -1,36 +1,42 @@
 //! Any model as one type: [`Erased`]. The engine is compiled once for it, instead of once for every model that is searched, which
 //! takes seconds for each.
 //!
-//! The model is called through a table of functions, twice for each state: to examine it, and to take all its steps (`expand.rs`). Only
-//! the successors that may be new lose their types.
+//! The model is called through a table of functions, once for each state (`expand.rs`) and once for each batch of successors. Only
+//! the states of samples and of reported runs lose their types one by one.
 
-use super::boxed::{Action, State};
-use super::expand::{Buffers, Notes, Origin, Rules, Successor};
+use super::boxed::{Action, AnyState, State, States};
+use super::expand::{Lists, Notes, Rules, Visit};
 use super::fingerprint::fingerprint;
-use super::keep::{Keep, Plain};
+use super::frontier::{Chunk, Queue};
 use super::options::Options;
 use super::recast::Recast;
 use super::report::Report;
 use super::subject::Subject;
-use super::tally::{Place, Tally};
+use super::table::Seen;
 use quorate_spec::{Claim, Claims, Kind, OfState, OfStep, Reason, Remarks, Shape, Trigger};
 use stateright::Model;
-use std::any::Any;
 use std::hash::Hash;
 
 /// Any model, with its claims and kinds.
 pub(super) struct Erased<'m>(pub(super) &'m dyn Object);
 
+/// The comparison of whole states: of all in an audit, and else of a sample.
+pub(super) struct Comparison<'a> {
+    pub(super) is_audit: bool,
+    /// Compares a state with those that have the same hash, and returns its fingerprint.
+    pub(super) compare: &'a dyn Fn(u128, &dyn AnyState) -> u128,
+}
+
 /// The questions that a search asks a model.
 pub(super) trait Object: Sync {
-    fn examine(&self, state: &State, at: Place, tally: &mut Tally) -> bool;
-    fn expand<'m>(
+    fn visit(
         &self,
-        from: (&State, Origin),
+        first: (&mut States, &Visit<'_>),
         notes: &mut Notes,
-        buffers: &mut Buffers<Erased<'m>>,
-        plain: (&Erased<'m>, &Plain<Erased<'m>>),
-    ) -> bool;
+        buffers: &mut Lists<State, Action>,
+        comparison: &Comparison<'_>,
+    ) -> Option<State>;
+    fn store(&self, buffers: &mut Lists<State, Action>, seen: &[Seen], chunk: &mut Chunk<States>);
     fn init_states(&self) -> Vec<State>;
     fn actions(&self, state: &State, actions: &mut Vec<Action>);
     fn next_state(&self, state: &State, action: Action) -> Option<State>;
@@ -108,34 +114,32 @@ where
     M::Action: Clone + Send + Sync + 'static,
     S: Subject<M>,
 {
-    fn examine(&self, state: &State, at: Place, tally: &mut Tally) -> bool {
-        tally.state(self.model, &self.claims, state.typed(), at)
+    fn visit(
+        &self,
+        (queue, visit): (&mut States, &Visit<'_>),
+        notes: &mut Notes,
+        buffers: &mut Lists<State, Action>,
+        comparison: &Comparison<'_>,
+    ) -> Option<State> {
+        let state: M::State = queue.typed().pop()?;
+        let rules = Rules { model: self.model, subject: self.subject, claims: &self.claims };
+        let identify = |notes: &Notes, next: &M::State| {
+            let hash = fingerprint(next);
+            if comparison.is_audit || notes.is_sampled(hash) {
+                (comparison.compare)(hash, next)
+            } else {
+                hash
+            }
+        };
+        rules.visit((&state, visit), notes, buffers.typed(), identify).then(|| State::new(state))
     }
 
-    fn expand<'m>(
-        &self,
-        (state, origin): (&State, Origin),
-        notes: &mut Notes,
-        Buffers { batch, typed_actions, .. }: &mut Buffers<Erased<'m>>,
-        (erased, plain): (&Erased<'m>, &Plain<Erased<'m>>),
-    ) -> bool {
-        let actions: &mut dyn Any =
-            &mut **typed_actions.get_or_insert_with(|| Box::new(Vec::<M::Action>::new()));
-        let actions = actions.downcast_mut().expect("the actions of this model");
-        let rules = Rules { model: self.model, subject: self.subject, claims: &self.claims };
-        let is_audited = plain.is_exact();
-        rules.successors((state.typed(), origin), notes, actions, |notes, action, next| {
-            let fingerprint = fingerprint(&next);
-            if is_audited || notes.is_sampled(fingerprint) {
-                let state = State::new(next);
-                let fingerprint = compare(erased, plain, fingerprint, &state);
-                if let Some(link) = notes.admit(origin, action, fingerprint) {
-                    batch.push(Successor { fingerprint, link, state });
-                }
-            } else if let Some(link) = notes.admit(origin, action, fingerprint) {
-                batch.push(Successor { fingerprint, link, state: State::new(next) });
-            }
-        })
+    fn store(&self, buffers: &mut Lists<State, Action>, seen: &[Seen], chunk: &mut Chunk<States>) {
+        let queue = chunk.kept.typed();
+        buffers.typed::<M::State, M::Action>().keep_new(seen, |state, id| {
+            queue.push(state);
+            chunk.ids.push(id);
+        });
     }
 
     fn init_states(&self) -> Vec<State> {
@@ -220,13 +224,6 @@ where
     fn is_stutter(&self, before: &State, after: &State) -> bool {
         self.subject.is_stutter(self.model, before.typed(), after.typed())
     }
-}
-
-/// Compares a state in full with those that have the same hash, and returns its fingerprint.
-fn compare<'m>(model: &Erased<'m>, plain: &Plain<Erased<'m>>, hash: u128, state: &State) -> u128 {
-    let fingerprint = plain.distinct(hash, state);
-    plain.arrive(model, fingerprint, state);
-    fingerprint
 }
 
 /// The shape of the claim with the index `at`, evaluated by the model.

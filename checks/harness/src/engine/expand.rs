@@ -1,21 +1,22 @@
 //! The inner loop of a search: every step from one state.
 //!
-//! This loop is the only part of the engine that is compiled for each model. Most successors end here, in the cache of recent states,
-//! and never reach the parts that know the model without its types (`erased.rs`).
+//! This file is the only part of the engine that is compiled for each model. The other parts see fingerprints, and queues of states
+//! without their types (`erased.rs`).
 
 use super::frontier::link;
 use super::reach::Steps;
 use super::recent::Recent;
 use super::sample;
 use super::subject::Subject;
+use super::table::Seen;
 use super::tally::{Place, Tally};
 use quorate_spec::Claim;
 use stateright::Model;
 use std::any::Any;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
-/// The state that is expanded, and the records that the search keeps of its steps.
-#[derive(Clone, Copy)]
-pub(super) struct Origin {
+/// The place of a state in the search, and the work that is wanted for it.
+pub(super) struct Visit<'a> {
     pub(super) at: Place,
     /// The number that identifies the state in links.
     pub(super) from: u32,
@@ -23,6 +24,14 @@ pub(super) struct Origin {
     pub(super) has_step_claims: bool,
     /// Whether steps are recorded, to find the states that can reach an end.
     pub(super) records_steps: bool,
+    /// Whether the states of this level are expanded, or only examined.
+    pub(super) expands: bool,
+    /// Whether a violation ends the expansion of this level.
+    pub(super) stops_at_violation: bool,
+    /// Set when a violation has ended it.
+    pub(super) only_examine: &'a AtomicBool,
+    /// Whether the state is examined a second time after its expansion.
+    pub(super) is_repeated: bool,
 }
 
 /// The notes of one thread about the steps that it takes. They are the same for every model.
@@ -31,6 +40,8 @@ pub(super) struct Notes {
     /// The steps recorded in this level, if steps are recorded.
     pub(super) steps: Steps,
     pub(super) recent: Recent,
+    /// The fingerprint and the link of each state in the batch.
+    pub(super) batch: Vec<(u128, u64)>,
     /// The number of the action that is being taken, for the report of a panic.
     pub(super) doing: Option<u32>,
     /// The number of states that are still compared in full before sampling begins.
@@ -39,7 +50,14 @@ pub(super) struct Notes {
 
 impl Notes {
     pub(super) fn new(tally: Tally) -> Self {
-        Notes { tally, steps: Steps::default(), recent: Recent::new(), doing: None, early: sample::EARLY }
+        Notes {
+            tally,
+            steps: Steps::default(),
+            recent: Recent::new(),
+            batch: Vec::new(),
+            doing: None,
+            early: sample::EARLY,
+        }
     }
 
     /// Whether a state with this fingerprint is compared in full.
@@ -48,36 +66,54 @@ impl Notes {
         self.early > 0 || sample::is_chosen(fingerprint)
     }
 
-    /// Records a step. Returns its link if the table must be asked, and `None` if the thread met the state a moment ago.
-    #[inline]
-    pub(super) fn admit(&mut self, origin: Origin, action: u32, fingerprint: u128) -> Option<u64> {
+    /// Records a step. Returns whether its state joins the batch: it does not if the thread met it a moment ago.
+    #[inline(always)]
+    fn admit(&mut self, visit: &Visit<'_>, action: u32, fingerprint: u128) -> bool {
         self.early = self.early.saturating_sub(1);
-        if origin.records_steps {
-            self.steps.step(origin.at.id, fingerprint);
+        if visit.records_steps {
+            self.steps.step(visit.at.id, fingerprint);
         }
-        let link = link(origin.from, action);
-        (!self.recent.knew(fingerprint, link)).then_some(link)
+        let link = link(visit.from, action);
+        let joins = !self.recent.knew(fingerprint, link);
+        if joins {
+            self.batch.push((fingerprint, link));
+        }
+        joins
     }
 }
 
-/// A successor that waits to be inserted into the table.
-pub(super) struct Successor<T> {
-    pub(super) fingerprint: u128,
-    pub(super) link: u64,
-    pub(super) state: T,
-}
-
 /// The lists of one thread, which keep their memory from state to state.
-pub(super) struct Buffers<M: Model> {
-    pub(super) batch: Vec<Successor<M::State>>,
-    pub(super) actions: Vec<M::Action>,
-    /// For a model without its types: the list of its own actions.
-    pub(super) typed_actions: Option<Box<dyn Any + Send>>,
+pub(super) struct Lists<State, Action> {
+    /// The successors that wait to be inserted into the table.
+    pub(super) batch: Vec<State>,
+    actions: Vec<Action>,
+    /// For a model without its types: the lists with its types, which are used instead of these.
+    typed: Option<Box<dyn Any + Send>>,
 }
 
-impl<M: Model> Default for Buffers<M> {
-    fn default() -> Self {
-        Buffers { batch: Vec::new(), actions: Vec::new(), typed_actions: None }
+/// The lists for the model `M`.
+pub(super) type Buffers<M> = Lists<<M as Model>::State, <M as Model>::Action>;
+
+impl<State, Action> Lists<State, Action> {
+    pub(super) fn new() -> Self {
+        Lists { batch: Vec::new(), actions: Vec::new(), typed: None }
+    }
+
+    /// The lists with the types of the model.
+    #[inline]
+    pub(super) fn typed<S: Any + Send, A: Any + Send>(&mut self) -> &mut Lists<S, A> {
+        let typed = self.typed.get_or_insert_with(|| Box::new(Lists::<S, A>::new()));
+        typed.downcast_mut().expect("the lists of this model")
+    }
+
+    /// Empties the batch, and gives `keep` each new state with its identity.
+    #[inline]
+    pub(super) fn keep_new(&mut self, seen: &[Seen], mut keep: impl FnMut(State, u32)) {
+        for (state, seen) in self.batch.drain(..).zip(seen) {
+            if let Seen::New(id) = seen {
+                keep(state, *id);
+            }
+        }
     }
 }
 
@@ -89,15 +125,39 @@ pub(super) struct Rules<'a, M: Model, S> {
 }
 
 impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
-    /// Takes every step from `state` and evaluates the claims about it. `found` gets each successor with the number of its action.
-    /// Returns whether the state has no successor but by faults.
+    /// Evaluates the claims about a state, and expands it if that is wanted. `identify` gives the fingerprint of a successor. Returns
+    /// whether the state is to be examined a second time.
     #[inline]
-    pub(super) fn successors(
+    pub(super) fn visit(
         &self,
-        (state, origin): (&M::State, Origin),
+        (state, visit): (&M::State, &Visit<'_>),
         notes: &mut Notes,
-        actions: &mut Vec<M::Action>,
-        mut found: impl FnMut(&mut Notes, u32, M::State),
+        buffers: &mut Buffers<M>,
+        identify: impl Fn(&Notes, &M::State) -> u128,
+    ) -> bool {
+        if notes.tally.state(self.model, self.claims, state, visit.at) && visit.stops_at_violation {
+            visit.only_examine.store(true, Relaxed);
+        }
+        if !visit.expands || visit.only_examine.load(Relaxed) {
+            return false;
+        }
+        if self.expand((state, visit), notes, buffers, identify) {
+            notes.tally.end(self.model, self.claims, state, visit.at);
+            if visit.records_steps {
+                notes.steps.end(visit.at.id);
+            }
+        }
+        visit.is_repeated
+    }
+
+    /// Takes every step from `state` and evaluates the claims about it. Returns whether the state has no successor but by faults.
+    #[inline]
+    fn expand(
+        &self,
+        (state, visit): (&M::State, &Visit<'_>),
+        notes: &mut Notes,
+        Lists { batch, actions, .. }: &mut Buffers<M>,
+        identify: impl Fn(&Notes, &M::State) -> u128,
     ) -> bool {
         let Rules { model, subject, claims } = *self;
         let mut is_end = true;
@@ -107,7 +167,7 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
             notes.doing = Some(number);
             let tally = &mut notes.tally;
             let kind = tally.coverage.index(subject.kind(model, &action));
-            let copy = origin.has_step_claims.then(|| action.clone());
+            let copy = visit.has_step_claims.then(|| action.clone());
             let is_fault = is_end && subject.is_fault(model, &action);
             let Some(next) = model.next_state(state, action) else { continue };
             let is_stutter = subject.is_stutter(model, state, &next);
@@ -118,16 +178,15 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
             }
             tally.transitions += 1;
             if let Some(action) = &copy {
-                tally.step(
-                    model,
-                    claims,
-                    (state, action, &next),
-                    Place { action: Some(number), ..origin.at },
-                );
+                tally.step(model, claims, (state, action, &next), Place { action: Some(number), ..visit.at });
             }
-            if !is_stutter {
-                tally.coverage.count(kind);
-                found(notes, number, next);
+            if is_stutter {
+                continue;
+            }
+            tally.coverage.count(kind);
+            // Known states are dropped at once, while their memory is still at the top of the allocator's free lists.
+            if notes.admit(visit, number, identify(notes, &next)) {
+                batch.push(next);
             }
         }
         notes.doing = None;

@@ -1,14 +1,41 @@
 //! The states of one level, in chunks. Threads take chunks one by one, and free them when done.
 
 use super::table::Table;
+use std::collections::VecDeque;
 
 /// States in a chunk: enough to make taking one cheap, few enough that memory is freed as the level is consumed.
 pub(super) const CHUNK: usize = 256;
 
+/// The states of a chunk, first in, first out.
+pub(super) trait Queue: Default + Send {
+    /// One state, in the form in which the search stores it.
+    type Item;
+
+    fn push(&mut self, item: Self::Item);
+    fn pop(&mut self) -> Option<Self::Item>;
+}
+
+impl<T: Send> Queue for VecDeque<T> {
+    type Item = T;
+
+    #[inline]
+    fn push(&mut self, item: T) {
+        if self.capacity() == 0 {
+            self.reserve_exact(CHUNK);
+        }
+        self.push_back(item);
+    }
+
+    #[inline]
+    fn pop(&mut self) -> Option<T> {
+        self.pop_front()
+    }
+}
+
 /// Some states of a level.
 pub(super) struct Chunk<K> {
     /// The states, in the form in which the search stores them.
-    pub(super) kept: Vec<K>,
+    pub(super) kept: K,
     /// Their identities.
     pub(super) ids: Vec<u32>,
     /// Their ranks in the level: the order in which a single thread would have found them.
@@ -18,20 +45,16 @@ pub(super) struct Chunk<K> {
     pub(super) owner: usize,
 }
 
-impl<K> Chunk<K> {
+impl<K: Queue> Chunk<K> {
     pub(super) fn new() -> Self {
-        Chunk { kept: Vec::new(), ids: Vec::new(), ranks: Vec::new(), owner: 0 }
+        Chunk { kept: K::default(), ids: Vec::with_capacity(CHUNK), ranks: Vec::new(), owner: 0 }
     }
 
     pub(super) fn len(&self) -> usize {
-        self.kept.len()
+        self.ids.len()
     }
 
-    pub(super) fn push(&mut self, kept: K, id: u32) {
-        if self.kept.capacity() == 0 {
-            self.kept.reserve_exact(CHUNK);
-            self.ids.reserve_exact(CHUNK);
-        }
+    pub(super) fn push(&mut self, kept: K::Item, id: u32) {
         self.kept.push(kept);
         self.ids.push(id);
     }
@@ -47,7 +70,7 @@ pub(super) struct Frontier<K> {
     pub(super) in_order: bool,
 }
 
-impl<K> Frontier<K> {
+impl<K: Queue> Frontier<K> {
     pub(super) fn len(&self) -> usize {
         self.chunks.iter().map(Chunk::len).sum()
     }
@@ -106,10 +129,11 @@ impl<K> Frontier<K> {
         if self.in_order {
             return self;
         }
-        let mut places: Vec<Option<K>> = std::iter::repeat_with(|| None).take(self.order.len()).collect();
-        for chunk in self.chunks {
-            for (kept, rank) in chunk.kept.into_iter().zip(chunk.ranks) {
-                places[rank as usize] = Some(kept);
+        let mut places: Vec<Option<K::Item>> =
+            std::iter::repeat_with(|| None).take(self.order.len()).collect();
+        for mut chunk in self.chunks {
+            for rank in chunk.ranks {
+                places[rank as usize] = chunk.kept.pop();
             }
         }
         let mut chunks = vec![Chunk::new()];

@@ -2,14 +2,16 @@
 
 use super::audit::Audit;
 use super::audited::Audited;
-use super::expand::{Buffers, Notes, Origin, Rules, Successor};
+use super::expand::{Buffers, Notes, Rules, Visit};
 use super::fingerprint::{fingerprint, scatter};
-use super::sample::{Sample, is_chosen};
+use super::frontier::{Chunk, Queue};
+use super::sample::{Like, Sample, is_chosen};
 use super::subject::Subject;
-use super::tally::{Place, Tally};
+use super::table::Seen;
 use serde::{Serialize, de::DeserializeOwned};
 use stateright::Model;
 use std::cell::RefCell;
+use std::collections::VecDeque;
 use std::hash::Hash;
 use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 
@@ -28,6 +30,8 @@ pub trait Packed: Sized {
 pub(super) trait Keep<M: Model>: Sync {
     /// The stored form of a state in the frontier.
     type Kept: Send;
+    /// The states of one chunk.
+    type Queue: Queue<Item = Self::Kept>;
 
     /// 128 bits that identify the state. Called once for every successor that the model generates.
     fn fingerprint(&self, model: &M, state: &M::State) -> u128;
@@ -52,34 +56,34 @@ pub(super) trait Keep<M: Model>: Sync {
         false
     }
 
-    /// Evaluates the claims about a single state. Returns whether one of them is violated.
+    /// Visits the first state of `queue`, and adds its successors to the batch, except those found in the cache. Returns the state
+    /// if it is to be examined a second time.
     #[inline]
-    fn examine<S>(&self, rules: &Rules<'_, M, S>, state: &M::State, at: Place, tally: &mut Tally) -> bool {
-        tally.state(rules.model, rules.claims, state, at)
-    }
-
-    /// Adds the successors of a state to the batch, except those found in the cache. Returns whether the state has no
-    /// successor but by faults.
-    fn expand<S: Subject<M>>(
+    fn visit<S: Subject<M>>(
         &self,
         rules: &Rules<'_, M, S>,
-        (state, origin): (&M::State, Origin),
+        (queue, visit): (&mut Self::Queue, &Visit<'_>),
         notes: &mut Notes,
-        Buffers { batch, actions, .. }: &mut Buffers<M>,
-    ) -> bool
+        buffers: &mut Buffers<M>,
+    ) -> Option<M::State>
     where
         M::Action: Clone,
     {
-        rules.successors((state, origin), notes, actions, |notes, action, state| {
-            let fingerprint = self.fingerprint(rules.model, &state);
+        let state = self.open(queue.pop()?);
+        let identify = |notes: &Notes, next: &M::State| {
+            let fingerprint = self.fingerprint(rules.model, next);
             if notes.is_sampled(fingerprint) {
-                self.arrive(rules.model, fingerprint, &state);
+                self.arrive(rules.model, fingerprint, next);
             }
-            // Known states are dropped at once, while their memory is still at the top of the allocator's free lists.
-            if let Some(link) = notes.admit(origin, action, fingerprint) {
-                batch.push(Successor { fingerprint, link, state });
-            }
-        })
+            fingerprint
+        };
+        rules.visit((&state, visit), notes, buffers, identify).then_some(state)
+    }
+
+    /// Empties the batch, of whose states the table has said `seen`. The new states go into `chunk`.
+    #[inline]
+    fn store(&self, _: &M, buffers: &mut Buffers<M>, seen: &[Seen], chunk: &mut Chunk<Self::Queue>) {
+        buffers.keep_new(seen, |state, id| chunk.push(self.keep(state), id));
     }
 }
 
@@ -125,6 +129,18 @@ impl<M: Model> Plain<M> {
         }
     }
 
+    /// Compares a state that has the hash `print` in full, for the audit or else for the sample. Returns its fingerprint.
+    pub(super) fn compare(&self, print: u128, state: &(impl Like<M::State> + ?Sized)) -> u128
+    where
+        M::State: Clone + Eq,
+    {
+        if let Some(audited) = &self.audited {
+            return audited.distinct_fingerprint(print, state);
+        }
+        self.sample.arrive(print, state, self.hash);
+        print
+    }
+
     /// The findings of the audit, if there was one.
     pub(super) fn into_audit(self) -> Option<Audit<M>> {
         self.audited.map(Audited::result)
@@ -136,6 +152,7 @@ where
     M::State: Clone + Eq + Hash + Send,
 {
     type Kept = M::State;
+    type Queue = VecDeque<Self::Kept>;
 
     #[inline]
     fn fingerprint(&self, _: &M, state: &M::State) -> u128 {
@@ -176,6 +193,7 @@ where
     M::State: Packed + Eq,
 {
     type Kept = u128;
+    type Queue = VecDeque<Self::Kept>;
 
     #[inline]
     fn fingerprint(&self, _: &M, state: &M::State) -> u128 {
@@ -254,6 +272,7 @@ where
     M::State: Clone + Hash + Eq + Send + Serialize + DeserializeOwned,
 {
     type Kept = Box<[u8]>;
+    type Queue = VecDeque<Self::Kept>;
 
     #[inline]
     fn fingerprint(&self, _: &M, state: &M::State) -> u128 {

@@ -4,9 +4,9 @@
 //! changes nothing leads back to its origin. Each thread has a small direct-mapped cache, which fits into the cache of
 //! its core.
 
-/// The least and the greatest size, as powers of two. 2^15 entries take half a megabyte.
+/// The least and the greatest size, as powers of two. 2^13 entries take 128 KiB.
 const LEAST: u32 = 8;
-const MOST: u32 = 15;
+const MOST: u32 = 13;
 /// The cache grows by one entry for this many states found.
 const STATES_PER_PLACE: u64 = 4;
 

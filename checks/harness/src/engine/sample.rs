@@ -24,6 +24,22 @@ pub(super) fn is_chosen(print: u128) -> bool {
     (print >> 40) as u8 == 0
 }
 
+/// A state that can be compared with stored states of the type `S`, and copied to become one.
+pub(super) trait Like<S> {
+    fn is(&self, other: &S) -> bool;
+    fn stored(&self) -> S;
+}
+
+impl<S: Clone + Eq> Like<S> for S {
+    fn is(&self, other: &S) -> bool {
+        self == other
+    }
+
+    fn stored(&self) -> S {
+        self.clone()
+    }
+}
+
 /// Values by fingerprint, up to a limit.
 pub(super) struct Store<T> {
     by_print: HashMap<u128, T>,
@@ -95,26 +111,31 @@ where
 {
     /// Compares a state with the stored state of the same fingerprint, or stores it if there is none. `again` computes
     /// the fingerprint of a copy.
-    pub(super) fn arrive(&self, print: u128, state: &M::State, again: impl Fn(&M::State) -> u128) {
+    pub(super) fn arrive(
+        &self,
+        print: u128,
+        state: &(impl Like<M::State> + ?Sized),
+        again: impl Fn(&M::State) -> u128,
+    ) {
         let kept = &mut *lock(&self.0);
         kept.result.compared += 1;
         if let Some(known) = kept.states.get(print) {
-            if known != state {
+            if !state.is(known) {
                 kept.result.hash_broken += 1;
-                kept.result.alike.get_or_insert_with(|| (known.clone(), state.clone()));
+                kept.result.alike.get_or_insert_with(|| (known.clone(), state.stored()));
             }
             return;
         }
         if !kept.states.has_room() {
             return;
         }
-        let copy = state.clone();
+        let copy = state.stored();
         let latest = kept.recent.iter().filter_map(|print| kept.states.get(*print));
-        let twin = latest.into_iter().find(|known| *known == state);
+        let twin = latest.into_iter().find(|known| state.is(known));
         let own = || (again(&copy) != print).then_some(&copy);
         if let Some(other) = twin.or_else(own) {
             kept.result.eq_broken += 1;
-            kept.result.apart.get_or_insert_with(|| (other.clone(), state.clone()));
+            kept.result.apart.get_or_insert_with(|| (other.clone(), state.stored()));
         }
         if kept.recent.len() == RECENT {
             kept.recent.pop_front();

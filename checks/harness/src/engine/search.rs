@@ -1,7 +1,7 @@
 //! The search itself: level by level, each with as many threads as its size is worth.
 
 use super::control::Control;
-use super::frontier::{CHUNK, Chunk, Frontier, link};
+use super::frontier::{CHUNK, Chunk, Frontier, Queue, link};
 use super::keep::Keep;
 use super::options::{Options, Stop};
 use super::path::{self, ROOT, Retraced, Retracer};
@@ -89,7 +89,7 @@ where
     ///
     /// # Errors
     /// The message, if the model panics while its initial states are listed or fingerprinted.
-    pub(super) fn begin(&self) -> Result<Standing<K::Kept>, String> {
+    pub(super) fn begin(&self) -> Result<Standing<K::Queue>, String> {
         let mut total = Tally::new(self.claims.len(), &self.subject.kinds(self.model));
         let mut table = Table::new();
         let mut chunks = vec![Chunk::new()];
@@ -134,13 +134,13 @@ where
     /// processor seconds of the threads that it started. `after_level` is called between two levels.
     pub(super) fn run(
         &self,
-        standing: &mut Standing<K::Kept>,
+        standing: &mut Standing<K::Queue>,
         control: &Control<'_>,
-        after_level: &mut dyn FnMut(&Standing<K::Kept>),
+        after_level: &mut dyn FnMut(&Standing<K::Queue>),
     ) -> (Outcome<M>, f64) {
         let threads = self.options.threads.max(1);
         let tally = Tally::new(self.claims.len(), &self.subject.kinds(self.model));
-        let mut workers: Vec<Worker<M, K::Kept>> =
+        let mut workers: Vec<Worker<M, K::Queue>> =
             (0..threads).map(|number| Worker::new(number, tally.clone())).collect();
         let mut seconds = 0.0;
         loop {
@@ -160,9 +160,9 @@ where
     /// Examines a level, and generates the next one.
     fn level(
         &self,
-        standing: &mut Standing<K::Kept>,
+        standing: &mut Standing<K::Queue>,
         control: &Control<'_>,
-        workers: &mut [Worker<M, K::Kept>],
+        workers: &mut [Worker<M, K::Queue>],
         expand: bool,
     ) -> f64 {
         let size = standing.frontier.len();
@@ -201,7 +201,7 @@ where
 
     /// The rule for links. A single thread processes a level in order, so the first link that it finds is the least.
     /// Several threads must compare links.
-    fn keeping(&self, standing: &mut Standing<K::Kept>, team: usize) -> Keeping {
+    fn keeping(&self, standing: &mut Standing<K::Queue>, team: usize) -> Keeping {
         if team == 1 {
             let empty = Frontier { chunks: Vec::new(), order: Vec::new(), in_order: true };
             let frontier = std::mem::replace(&mut standing.frontier, empty);
@@ -213,10 +213,10 @@ where
 
     fn work(
         &self,
-        standing: &Standing<K::Kept>,
+        standing: &Standing<K::Queue>,
         control: &Control<'_>,
-        team: &mut [Worker<M, K::Kept>],
-        level: &Level<K::Kept>,
+        team: &mut [Worker<M, K::Queue>],
+        level: &Level<K::Queue>,
     ) -> f64 {
         let growing = Mutex::new(());
         let field = Field {
@@ -249,17 +249,16 @@ where
 
     /// For searches of symmetry classes: if the least link leads to another state of the class, that state is expanded
     /// instead.
-    fn replace(&self, produced: &mut [Chunk<K::Kept>], replaced: Vec<(u32, u64, M::State)>, table: &Table) {
+    fn replace(&self, produced: &mut [Chunk<K::Queue>], replaced: Vec<(u32, u64, M::State)>, table: &Table) {
         if replaced.is_empty() {
             return;
         }
         let last = replaced.into_iter().filter(|(id, link, _)| table.link(*id) == *link);
         let mut last: hashbrown::HashMap<u32, M::State> = last.map(|(id, _, state)| (id, state)).collect();
         for chunk in produced {
-            for (kept, id) in chunk.kept.iter_mut().zip(&chunk.ids) {
-                if let Some(state) = last.remove(id) {
-                    *kept = self.keep.keep(state);
-                }
+            for id in &chunk.ids {
+                let kept = chunk.kept.pop().expect("a state for each identity");
+                chunk.kept.push(last.remove(id).map_or(kept, |state| self.keep.keep(state)));
             }
         }
     }
@@ -268,7 +267,7 @@ where
     /// level.
     fn end_level(
         &self,
-        standing: &mut Standing<K::Kept>,
+        standing: &mut Standing<K::Queue>,
         control: &Control<'_>,
         expand: bool,
     ) -> Option<Outcome<M>> {
@@ -335,7 +334,7 @@ where
 }
 
 /// Makes the produced level the current one.
-fn settle<T>(frontier: &mut Frontier<T>, begun: &mut Option<(Vec<Chunk<T>>, Keeping)>, table: &Table) {
+fn settle<T: Queue>(frontier: &mut Frontier<T>, begun: &mut Option<(Vec<Chunk<T>>, Keeping)>, table: &Table) {
     let Some((produced, keeping)) = begun.take() else { return };
     *frontier = match keeping {
         Keeping::First => Frontier::in_order(produced),
@@ -344,7 +343,7 @@ fn settle<T>(frontier: &mut Frontier<T>, begun: &mut Option<(Vec<Chunk<T>>, Keep
 }
 
 /// Converts the outcome for the report.
-pub(super) fn ended<M: Model, T>(outcome: Outcome<M>, standing: &Standing<T>) -> Ended<M> {
+pub(super) fn ended<M: Model, T: Queue>(outcome: Outcome<M>, standing: &Standing<T>) -> Ended<M> {
     let produced = standing.begun.as_ref().map_or(0, |(chunks, _)| chunks.iter().map(Chunk::len).sum());
     let frontier = (standing.frontier.len() + produced) as u64;
     // At the depth limit, states are examined and removed from the frontier without being expanded.

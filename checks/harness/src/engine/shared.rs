@@ -1,15 +1,16 @@
 //! The search that all models share: it is compiled once, for the model without its types.
 
 use super::audit::Audit;
-use super::boxed::State;
+use super::boxed::{AnyState, State, States};
 use super::conclude::conclude;
-use super::erased::{ByObject, Erased};
-use super::expand::{Buffers, Notes, Origin, Rules};
+use super::erased::{ByObject, Comparison, Erased};
+use super::expand::{Buffers, Notes, Rules, Visit};
+use super::frontier::Chunk;
 use super::keep::{Flaws, Keep, Plain};
 use super::options::{Options, Store};
 use super::report::Report;
 use super::subject::Subject;
-use super::tally::{Place, Tally};
+use super::table::Seen;
 
 /// The search by hash.
 pub(super) fn search_erased<'m>(model: &Erased<'m>, options: &Options) -> Report<Erased<'m>> {
@@ -24,6 +25,7 @@ struct ByModel<'m>(Plain<Erased<'m>>);
 
 impl<'m> Keep<Erased<'m>> for ByModel<'m> {
     type Kept = State;
+    type Queue = States;
 
     fn fingerprint(&self, _: &Erased<'m>, state: &State) -> u128 {
         self.0.distinct(state.print(), state)
@@ -49,23 +51,29 @@ impl<'m> Keep<Erased<'m>> for ByModel<'m> {
         self.0.flaws()
     }
 
-    fn examine<S>(
+    fn visit<S: Subject<Erased<'m>>>(
         &self,
         rules: &Rules<'_, Erased<'m>, S>,
-        state: &State,
-        at: Place,
-        tally: &mut Tally,
-    ) -> bool {
-        rules.model.0.examine(state, at, tally)
-    }
-
-    fn expand<S: Subject<Erased<'m>>>(
-        &self,
-        rules: &Rules<'_, Erased<'m>, S>,
-        from: (&State, Origin),
+        first: (&mut States, &Visit<'_>),
         notes: &mut Notes,
         buffers: &mut Buffers<Erased<'m>>,
-    ) -> bool {
-        rules.model.0.expand(from, notes, buffers, (rules.model, &self.0))
+    ) -> Option<State> {
+        let compare = |hash, state: &dyn AnyState| self.0.compare(hash, state);
+        rules.model.0.visit(
+            first,
+            notes,
+            buffers,
+            &Comparison { is_audit: self.is_exact(), compare: &compare },
+        )
+    }
+
+    fn store(
+        &self,
+        model: &Erased<'m>,
+        buffers: &mut Buffers<Erased<'m>>,
+        seen: &[Seen],
+        chunk: &mut Chunk<States>,
+    ) {
+        model.0.store(buffers, seen, chunk);
     }
 }

@@ -7,6 +7,7 @@ use super::search::{Decision, Standing};
 use super::table::{Keeping, Table};
 use super::tally::{Place, Tally};
 use quorate_spec::Kind;
+use std::collections::VecDeque;
 use std::fs::File;
 use std::io::{self, BufReader, BufWriter, Read, Write};
 use std::path::{Path, PathBuf};
@@ -16,7 +17,8 @@ const MAGIC: &[u8; 16] = b"quorate search 3";
 /// Encodes "none" for an optional number.
 const NONE: u64 = u64::MAX;
 
-type Bytes = Box<[u8]>;
+/// The encoded states of a chunk.
+pub(super) type Bytes = VecDeque<Box<[u8]>>;
 
 /// The reason why a checkpoint could not be resumed or written.
 #[derive(Debug, thiserror::Error)]

@@ -20,6 +20,7 @@ use super::subject::{BySpec, Subject};
 use quorate_spec::{Claim, Shape, Spec, Truth};
 use stateright::Model;
 use std::collections::BTreeSet;
+use std::collections::VecDeque;
 use std::hash::Hash;
 use std::sync::Mutex;
 
@@ -195,6 +196,7 @@ where
     C: Hash,
 {
     type Kept = M::State;
+    type Queue = VecDeque<Self::Kept>;
 
     #[inline]
     fn fingerprint(&self, _: &M, state: &M::State) -> u128 {

@@ -9,7 +9,7 @@
 //! fingerprints therefore stays the same when the table grows, so growing streams through memory and frees the old
 //! table while it fills the new one.
 
-use std::hint::spin_loop;
+use std::hint::{select_unpredictable, spin_loop};
 use std::ops::Range;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering::*};
 
@@ -37,6 +37,23 @@ struct Bucket {
     low: [AtomicU64; SLOTS],
     high: [AtomicU64; SLOTS],
     mark: [AtomicU32; SLOTS],
+}
+
+impl Bucket {
+    /// The mark of a fingerprint, or [`EMPTY`], and the number of slots from the first on that are published. No branch depends
+    /// on the slots, because a processor cannot predict which one matches.
+    #[inline(always)]
+    fn scan(&self, low: u64, high: u64) -> (u32, usize) {
+        let (mut found, mut filled, mut is_published) = (EMPTY, 0, true);
+        for slot in 0..SLOTS {
+            let mark = self.mark[slot].load(Acquire);
+            let difference = (self.low[slot].load(Relaxed) ^ low) | (self.high[slot].load(Relaxed) ^ high);
+            is_published &= mark >= BASE;
+            found = select_unpredictable(is_published & (difference == 0), mark, found);
+            filled += usize::from(is_published);
+        }
+        (found, filled)
+    }
 }
 
 fn piece() -> Box<[Bucket]> {
@@ -157,13 +174,21 @@ impl Table {
     }
 
     /// Inserts a fingerprint. A new one gets an identity from `ids` and the given link.
-    #[inline]
+    #[inline(always)]
     pub(super) fn insert(&self, fingerprint: u128, link: u64, ids: &mut Ids, keeping: Keeping) -> Seen {
         let (low, high) = (fingerprint as u64, (fingerprint >> 64) as u64);
         let mut index = self.home(fingerprint);
         loop {
             let bucket = self.bucket(index);
-            for slot in 0..SLOTS {
+            let (found, filled) = bucket.scan(low, high);
+            if found != EMPTY {
+                return self.met_again(found - BASE, link, keeping);
+            }
+            // A single thread need not claim the slot.
+            if keeping == Keeping::First && filled < SLOTS {
+                return self.publish(bucket, filled, (low, high), link, ids);
+            }
+            for slot in filled..SLOTS {
                 let mut mark = bucket.mark[slot].load(Acquire);
                 if mark == EMPTY {
                     match bucket.mark[slot].compare_exchange(EMPTY, BUSY, Acquire, Acquire) {
@@ -278,13 +303,12 @@ impl Table {
                 *piece_of = self.spare.pop().unwrap_or_else(piece);
             }
             let bucket = &mut piece_of[index % PIECE];
-            for slot in 0..SLOTS {
-                if *bucket.mark[slot].get_mut() == EMPTY {
-                    *bucket.low[slot].get_mut() = low;
-                    *bucket.high[slot].get_mut() = high;
-                    *bucket.mark[slot].get_mut() = mark;
-                    return;
-                }
+            let slot: usize = bucket.mark.iter_mut().map(|mark| usize::from(*mark.get_mut() != EMPTY)).sum();
+            if slot < SLOTS {
+                *bucket.low[slot].get_mut() = low;
+                *bucket.high[slot].get_mut() = high;
+                *bucket.mark[slot].get_mut() = mark;
+                return;
             }
             index = if index + 1 == self.buckets as usize { 0 } else { index + 1 };
         }

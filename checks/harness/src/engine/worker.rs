@@ -1,8 +1,8 @@
 //! One thread's part of a level: examines states, generates their successors, and stores the new ones.
 
 use super::control::{Caught, Control, POLL};
-use super::expand::{Buffers, Notes, Origin, Rules, Successor};
-use super::frontier::{CHUNK, Chunk};
+use super::expand::{Buffers, Notes, Rules, Visit};
+use super::frontier::{CHUNK, Chunk, Queue};
 use super::keep::Keep;
 use super::options::Stop;
 use super::purity::{self, Eye, Purity};
@@ -94,7 +94,7 @@ impl<T> Level<T> {
 pub(super) struct Worker<M: Model, T> {
     number: usize,
     pub(super) notes: Notes,
-    /// New states. All chunks but the last are full.
+    /// New states. All chunks but the last are about full.
     pub(super) produced: Vec<Chunk<T>>,
     /// States that were taken but not examined, because the search was halted.
     pub(super) left: Vec<Chunk<T>>,
@@ -104,10 +104,12 @@ pub(super) struct Worker<M: Model, T> {
     /// The number of states that are still examined twice before sampling begins.
     early: u32,
     buffers: Buffers<M>,
+    /// The table's answer for each state of the batch.
+    seen: Vec<Seen>,
     reported: (u64, u64),
 }
 
-impl<M: Model, T> Worker<M, T> {
+impl<M: Model, T: Queue> Worker<M, T> {
     pub(super) fn new(number: usize, tally: Tally) -> Self {
         Worker {
             number,
@@ -117,7 +119,8 @@ impl<M: Model, T> Worker<M, T> {
             replaced: Vec::new(),
             ids: Ids::default(),
             early: purity::EARLY,
-            buffers: Buffers::default(),
+            buffers: Buffers::<M>::new(),
+            seen: Vec::new(),
             reported: (0, 0),
         }
     }
@@ -127,7 +130,7 @@ impl<M: Model, T> Worker<M, T> {
     where
         M::State: Clone,
         M::Action: Clone,
-        K: Keep<M, Kept = T>,
+        K: Keep<M, Queue = T>,
         S: Subject<M>,
     {
         let mut table = Some(read(field.table));
@@ -151,23 +154,23 @@ impl<M: Model, T> Worker<M, T> {
     ) where
         M::State: Clone,
         M::Action: Clone,
-        K: Keep<M, Kept = T>,
+        K: Keep<M, Queue = T>,
         S: Subject<M>,
     {
         let control = field.control;
         let mut until_poll = POLL;
         let mut last = Place { rank: 0, action: None, id: chunk.ids.first().copied().unwrap_or(0) };
-        let places = chunk.ids.drain(..).zip(chunk.ranks.drain(..));
-        let mut states = chunk.kept.into_iter().zip(places);
+        let mut places = chunk.ids.into_iter().zip(chunk.ranks);
         while !control.is_halted() {
-            let Some((kept, (id, rank))) = states.next() else { break };
+            let Some((id, rank)) = places.next() else { break };
             if rank > control.panicked_at.load(Relaxed) {
+                chunk.kept.pop();
                 continue;
             }
-            let state = field.keep.open(kept);
             let at = Place { rank, action: None, id };
             last = at;
-            let outcome = catch_unwind(AssertUnwindSafe(|| self.visit(field, level, &state, at, table)));
+            let outcome =
+                catch_unwind(AssertUnwindSafe(|| self.visit(field, level, &mut chunk.kept, at, table)));
             if let Err(panic) = outcome {
                 control.panicked(Caught {
                     rank,
@@ -191,11 +194,8 @@ impl<M: Model, T> Worker<M, T> {
                 message: panic_message(&*panic),
             });
         }
-        let mut rest = Chunk { owner: self.number, ..Chunk::new() };
-        for (kept, (id, rank)) in states {
-            rest.push(kept, id);
-            rest.ranks.push(rank);
-        }
+        let (ids, ranks) = places.unzip();
+        let rest = Chunk { kept: chunk.kept, ids, ranks, owner: self.number };
         if rest.len() > 0 {
             self.left.push(rest);
         }
@@ -205,39 +205,33 @@ impl<M: Model, T> Worker<M, T> {
         &mut self,
         field: &Field<'a, M, K, S>,
         level: &Level<T>,
-        state: &M::State,
+        queue: &mut T,
         at: Place,
         table: &mut Option<RwLockReadGuard<'a, Table>>,
     ) where
         M::State: Clone,
         M::Action: Clone,
-        K: Keep<M, Kept = T>,
+        K: Keep<M, Queue = T>,
         S: Subject<M>,
     {
         self.notes.doing = None;
         self.notes.tally.examined += 1;
         let rules = Rules { model: field.model, subject: field.subject, claims: field.claims };
-        if field.keep.examine(&rules, state, at, &mut self.notes.tally) && field.stop == Stop::FirstViolation
-        {
-            field.control.only_examine.store(true, Relaxed);
-        }
-        if !level.expand || field.control.only_examine.load(Relaxed) {
-            return;
-        }
-        let from = if level.keeping == Keeping::First { at.id } else { at.rank };
-        let origin = Origin { at, from, has_step_claims: field.steps, records_steps: field.reach };
-        let is_end = field.keep.expand(&rules, (state, origin), &mut self.notes, &mut self.buffers);
-        if is_end {
-            self.notes.tally.end(field.model, field.claims, state, at);
-            if field.reach {
-                self.notes.steps.end(at.id);
-            }
-        }
-        if self.early > 0 || at.id & 0xff == 0xff {
+        let visit = Visit {
+            at,
+            from: if level.keeping == Keeping::First { at.id } else { at.rank },
+            has_step_claims: field.steps,
+            records_steps: field.reach,
+            expands: level.expand,
+            stops_at_violation: field.stop == Stop::FirstViolation,
+            only_examine: &field.control.only_examine,
+            is_repeated: self.early > 0 || at.id & 0xff == 0xff,
+        };
+        if let Some(state) = field.keep.visit(&rules, (queue, &visit), &mut self.notes, &mut self.buffers) {
             self.early = self.early.saturating_sub(1);
-            field.look(state);
+            field.look(&state);
         }
-        if self.buffers.batch.len() >= BATCH {
+        if self.notes.batch.len() >= BATCH {
             self.insert(field, level, table);
         }
     }
@@ -249,31 +243,35 @@ impl<M: Model, T> Worker<M, T> {
         level: &Level<T>,
         guard: &mut Option<RwLockReadGuard<'a, Table>>,
     ) where
-        K: Keep<M, Kept = T>,
+        K: Keep<M, Queue = T>,
+        M::State: Clone,
     {
-        if !self.reserve(field, guard) {
-            self.buffers.batch.clear();
-            return;
+        self.seen.clear();
+        if self.reserve(field, guard) {
+            let table = guard.as_ref().expect("the table is held but while it grows");
+            let batch = &self.notes.batch;
+            // Touches all home buckets first, so that the memory accesses overlap.
+            std::hint::black_box(batch.iter().fold(0, |sum, (print, _)| sum ^ table.touch(*print)));
+            self.seen.extend(
+                batch.iter().map(|(print, link)| table.insert(*print, *link, &mut self.ids, level.keeping)),
+            );
         }
-        let table = guard.as_ref().expect("the table is held but while it grows");
-        // Touches all home buckets first, so that the memory accesses overlap.
-        std::hint::black_box(
-            self.buffers.batch.iter().fold(0, |sum, one| sum ^ table.touch(one.fingerprint)),
-        );
-        for Successor { fingerprint, link, state } in self.buffers.batch.drain(..) {
-            match table.insert(fingerprint, link, &mut self.ids, level.keeping) {
-                Seen::New(id) => {
-                    self.notes.tally.found += 1;
-                    if self.produced.last().is_none_or(|chunk| chunk.len() == CHUNK) {
-                        self.produced.push(Chunk { owner: self.number, ..Chunk::new() });
-                    }
-                    let chunk = self.produced.last_mut().expect("a chunk was just put there");
-                    chunk.push(field.keep.keep(state), id);
+        if field.keep.is_quotient() {
+            for ((state, (_, link)), seen) in self.buffers.batch.iter().zip(&self.notes.batch).zip(&self.seen)
+            {
+                if let Seen::Lowered(id) = seen {
+                    self.replaced.push((*id, *link, state.clone()));
                 }
-                Seen::Lowered(id) if field.keep.is_quotient() => self.replaced.push((id, link, state)),
-                Seen::Lowered(_) | Seen::Known => {}
             }
         }
+        self.notes.batch.clear();
+        let new = self.seen.iter().filter(|seen| matches!(seen, Seen::New(_))).count();
+        self.notes.tally.found += new as u64;
+        if self.produced.last().is_none_or(|chunk| chunk.len() + new > CHUNK) {
+            self.produced.push(Chunk { owner: self.number, ..Chunk::new() });
+        }
+        let chunk = self.produced.last_mut().expect("a chunk was just put there");
+        field.keep.store(field.model, &mut self.buffers, &self.seen, chunk);
     }
 
     /// Reserves identities for the whole batch, growing the table if necessary. `false` if it cannot grow.
@@ -284,7 +282,7 @@ impl<M: Model, T> Worker<M, T> {
     ) -> bool {
         loop {
             let table = guard.get_or_insert_with(|| read(field.table));
-            if table.reserve(&mut self.ids, self.buffers.batch.len()) {
+            if table.reserve(&mut self.ids, self.notes.batch.len()) {
                 return true;
             }
             if table.is_exhausted() {
@@ -295,7 +293,7 @@ impl<M: Model, T> Worker<M, T> {
             let growing = field.growing.lock().expect("no model code runs under this lock");
             // Another thread may have grown the table while this one waited.
             let grown = read(field.table);
-            if grown.reserve(&mut self.ids, self.buffers.batch.len()) {
+            if grown.reserve(&mut self.ids, self.notes.batch.len()) {
                 *guard = Some(grown);
                 return true;
             }
