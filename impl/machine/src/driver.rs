@@ -144,9 +144,12 @@ impl<M: Machine> Driver<M> {
         self.deliver_own(out);
     }
 
+    #[inline(always)]
     fn run(&mut self, input: Input<M>, out: &mut (impl Shell<M> + ?Sized)) {
         self.step(input, out);
-        self.deliver_own(out);
+        if !self.own.is_empty() {
+            self.deliver_own(out);
+        }
     }
 
     fn deliver_own(&mut self, out: &mut (impl Shell<M> + ?Sized)) {
@@ -158,25 +161,24 @@ impl<M: Machine> Driver<M> {
         }
     }
 
+    #[inline(always)]
     fn step(&mut self, input: Input<M>, out: &mut (impl Shell<M> + ?Sized)) {
         self.machine.handle(input, &mut self.effects);
         if self.checked {
             self.machine.check_invariants();
         }
-        if self.effects.as_slice().is_empty() {
-            return;
+        if !self.effects.as_slice().is_empty() {
+            self.perform(out);
         }
-        let mut effects = mem::take(&mut self.effects);
+    }
+
+    /// Performs the effects of one step in their order, and holds those behind a barrier.
+    fn perform(&mut self, out: &mut (impl Shell<M> + ?Sized)) {
         let mut barred = false;
-        for effect in effects.drain() {
-            match effect {
-                Effect::Send { to, message } if !barred && to != self.id => out.send(to, message),
-                Effect::Reply { id, response } if !barred => out.reply(id, response),
-                Effect::Publish(notice) if !barred => out.publish(notice),
-                Effect::Persist(write) => {
-                    self.writes += 1;
-                    out.write(write);
-                }
+        // Hot path: each effect is matched where it lies, and only its own fields are moved. A copy of the whole effect would wait
+        // until the processor has finished writing it.
+        for at in 0..self.effects.as_slice().len() {
+            match self.effects.as_slice()[at] {
                 Effect::Barrier => barred = self.writes > 0 || !self.held.is_empty(),
                 Effect::SetTimer(kind) => {
                     self.armed.insert(kind);
@@ -187,11 +189,24 @@ impl<M: Machine> Driver<M> {
                         out.cancel_timer(kind);
                     }
                 }
-                effect if barred => self.hold(effect),
-                effect => self.release(effect, out),
+                Effect::Persist(_) => {
+                    if let Effect::Persist(write) = self.effects.take(at) {
+                        self.writes += 1;
+                        out.write(write);
+                    }
+                }
+                Effect::Reply { .. } if !barred => {
+                    if let Effect::Reply { id, response } = self.effects.take(at) {
+                        out.reply(id, response);
+                    }
+                }
+                Effect::Send { .. } | Effect::Reply { .. } | Effect::Publish(_) => {
+                    let effect = self.effects.take(at);
+                    if barred { self.hold(effect) } else { self.release(effect, out) }
+                }
             }
         }
-        self.effects = effects;
+        self.effects.forget();
     }
 
     /// Keeps an effect until the writes before it are durable. A message that already waits for the same writes is not
@@ -216,7 +231,7 @@ impl<M: Machine> Driver<M> {
     }
 
     /// Performs one effect that waits for nothing.
-    #[inline]
+    #[inline(always)]
     fn release(&mut self, effect: Effect<M>, out: &mut (impl Shell<M> + ?Sized)) {
         match effect {
             Effect::Send { to, message } if to == self.id => self.own.push_back(message),

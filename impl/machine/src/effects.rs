@@ -1,6 +1,8 @@
 //! Effects: what a machine wants done, in the order in which it must be done.
 
 use crate::{Machine, NodeId, RequestId};
+use std::iter;
+use std::mem::{self, ManuallyDrop};
 
 /// One thing a machine wants done.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -49,55 +51,49 @@ impl<M: Machine> Effects<M> {
     /// Send `message` to replica `to`.
     #[inline(always)]
     pub fn send(&mut self, to: NodeId, message: M::Message) {
-        self.list.push(Effect::Send { to, message });
+        self.push(Effect::Send { to, message });
     }
 
     /// Append `write` to the log.
     #[inline(always)]
     pub fn persist(&mut self, write: M::Write) {
-        self.list.push(Effect::Persist(write));
+        self.push(Effect::Persist(write));
     }
 
     /// What follows in this call waits until every write so far, of this call and of earlier ones, is durable.
     #[inline(always)]
     pub fn barrier(&mut self) {
-        self.list.push(Effect::Barrier);
+        self.push(Effect::Barrier);
     }
 
     /// Answer request `id`.
     #[inline(always)]
     pub fn reply(&mut self, id: RequestId, response: M::Response) {
-        // There is one for every command. With the room made first, the effect is not put together elsewhere to be
-        // dropped in case that there is none.
-        if self.list.len() == self.list.capacity() {
-            self.list.reserve(1);
-            assert!(self.list.len() < self.list.capacity(), "room was made");
-        }
-        self.list.push(Effect::Reply { id, response });
+        self.push(Effect::Reply { id, response });
     }
 
     /// Announce `notice` to this process.
     #[inline(always)]
     pub fn publish(&mut self, notice: M::Notice) {
-        self.list.push(Effect::Publish(notice));
+        self.push(Effect::Publish(notice));
     }
 
     /// Arm the timer `kind`.
     #[inline(always)]
     pub fn set_timer(&mut self, kind: M::TimerKind) {
-        self.list.push(Effect::SetTimer(kind));
+        self.push(Effect::SetTimer(kind));
     }
 
     /// Disarm the timer `kind`.
     #[inline(always)]
     pub fn cancel_timer(&mut self, kind: M::TimerKind) {
-        self.list.push(Effect::CancelTimer(kind));
+        self.push(Effect::CancelTimer(kind));
     }
 
     /// Adds an effect as it is: for a machine that passes on what another one wants done.
     #[inline(always)]
     pub fn push(&mut self, effect: Effect<M>) {
-        self.list.push(effect);
+        push_in_place(&mut self.list, || Effect::Barrier, effect);
     }
 
     /// The effects so far, in order.
@@ -105,8 +101,32 @@ impl<M: Machine> Effects<M> {
         &self.list
     }
 
+    /// Takes one effect out, and leaves one in its place that owns nothing.
+    #[inline(always)]
+    pub(crate) fn take(&mut self, at: usize) -> Effect<M> {
+        mem::replace(&mut self.list[at], Effect::Barrier)
+    }
+
+    /// Empties the list without a look at its effects. Each one that owns something must have been taken.
+    #[inline(always)]
+    pub(crate) fn forget(&mut self) {
+        while self.list.pop().map(mem::forget).is_some() {}
+    }
+
     /// Takes the effects out, in order, and keeps the buffer.
     pub fn drain(&mut self) -> std::vec::Drain<'_, Effect<M>> {
         self.list.drain(..)
     }
+}
+
+/// Appends a large value on a hot path. `vacant` makes a value that owns nothing, which holds the place meanwhile.
+///
+/// [`Vec::push`] must drop its argument if the list cannot grow. So the compiler builds the argument on the stack, and the copy from
+/// there waits until the processor has written it. Here the value is built in the list, and leaks if the list cannot grow.
+#[doc(hidden)]
+#[inline(always)]
+pub fn push_in_place<T>(list: &mut Vec<T>, vacant: impl FnOnce() -> T, value: T) {
+    let (value, at) = (ManuallyDrop::new(value), list.len());
+    list.extend(iter::once_with(vacant));
+    mem::forget(mem::replace(&mut list[at], ManuallyDrop::into_inner(value)));
 }

@@ -40,7 +40,7 @@ mod shell;
 pub use agreed::{Agreed, News, Outcome, release};
 pub use connection::{Connected, Connection};
 pub use driver::Driver;
-pub use effects::{Effect, Effects};
+pub use effects::{Effect, Effects, push_in_place};
 pub use replicated::Replicated;
 pub use shell::{Output, Shell};
 

@@ -1,6 +1,7 @@
 //! What waits for the disk: found by the crash scope, whose states had no end.
 
-use quorate_machine::{Driver, Effects, Input, Machine, NodeId, Output};
+use quorate_machine::{Driver, Effects, Input, Machine, NodeId, Output, RequestId};
+use std::sync::Arc;
 
 /// Writes once, and answers every message behind a barrier.
 struct Answering;
@@ -50,4 +51,44 @@ fn a_peer_that_repeats_itself_while_the_disk_stalls_fills_no_memory() {
         .filter_map(|output| if let Output::Send { message, .. } = output { Some(*message) } else { None })
         .collect();
     assert_eq!(sent, [7, 8], "equal messages behind the same write are held once, in order");
+}
+
+/// Passes a request on in every kind of effect, before a barrier and behind it.
+struct Sharing;
+
+impl Machine for Sharing {
+    type Config = ();
+    type Message = Arc<u8>;
+    type Write = Arc<u8>;
+    type Durable = ();
+    type Request = Arc<u8>;
+    type Response = Arc<u8>;
+    type Notice = Arc<u8>;
+    type TimerKind = ();
+
+    fn recover((): &(), _: NodeId, (): &()) -> Self {
+        Sharing
+    }
+
+    fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
+        let Input::Request { id, request } = input else { return };
+        for _ in 0..2 {
+            effects.persist(request.clone());
+            [0, 1, 1].into_iter().for_each(|to| effects.send(NodeId(to), request.clone()));
+            effects.reply(id, request.clone());
+            effects.publish(request.clone());
+            effects.barrier();
+        }
+    }
+
+    fn persist((): &mut (), _: &Arc<u8>) {}
+}
+
+#[test]
+fn the_driver_leaks_no_effect() {
+    let (value, mut out) = (Arc::new(7), Vec::new());
+    let mut driver = Driver::<Sharing>::start(&(), NodeId(0), &(), &mut out);
+    driver.request(RequestId(0), value.clone(), &mut out);
+    driver.persisted(2, &mut out);
+    assert_eq!((out.len(), Arc::strong_count(&value)), (9, 10), "each output has one reference");
 }

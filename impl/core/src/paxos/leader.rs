@@ -5,7 +5,7 @@ use super::message::{Ballot, Chunk, Message, Payload, Response, Slot, TimerKind,
 use super::quorum::reached_by;
 use super::state::{Leader, Replica, Role};
 use crate::batch::Batch;
-use quorate_machine::{Effects, NodeId, RequestId, Weigh};
+use quorate_machine::{Effects, NodeId, RequestId, Weigh, push_in_place};
 use std::{iter, vec};
 
 impl<C: Payload, S: Chunk> Replica<C, S> {
@@ -53,7 +53,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
         let Replica { config, role: Role::Leader(leader), .. } = self else { return };
         leader.weight += command.weight();
-        leader.queue.extend(iter::once(Value::Command(command)));
+        push_in_place(&mut leader.queue, || Value::Noop, Value::Command(command));
         let is_heavy = config.message_bytes > 0 && leader.weight >= u64::from(config.message_bytes);
         if (leader.queue.len() >= batch || is_heavy) && self.room() > 0 {
             self.flush(effects);

@@ -76,6 +76,7 @@ impl<K: Copy, T> Log<K, T> {
     }
 
     /// One past the full slots, contiguous from `from`, that have this tag; `from` if there are none.
+    #[inline(always)]
     pub fn tagged_upto(&self, from: u64, tag: K) -> u64
     where
         K: PartialEq,
@@ -83,6 +84,13 @@ impl<K: Copy, T> Log<K, T> {
         if let Some(newest) = self.runs.back().filter(|run| run.first <= from) {
             return if newest.tag == tag { newest.end().max(from) } else { from };
         }
+        self.tagged_among_older(from, tag)
+    }
+
+    fn tagged_among_older(&self, from: u64, tag: K) -> u64
+    where
+        K: PartialEq,
+    {
         let runs = self.runs.range(self.first_ending_after(from)..);
         let (mut upto, mut runs) = (from, runs.take_while(|run| run.tag == tag));
         while let Some(run) = runs.next().filter(|run| run.first <= upto) {
@@ -92,7 +100,7 @@ impl<K: Copy, T> Log<K, T> {
     }
 
     /// Fills the slots from `first` on. Those that are cut off stay so, and those before `first` stay empty.
-    #[inline]
+    #[inline(always)]
     pub fn put(&mut self, first: u64, tag: K, values: Batch<T>) {
         if values.is_empty() {
             return;
@@ -104,6 +112,7 @@ impl<K: Copy, T> Log<K, T> {
         }
     }
 
+    #[cold]
     fn put_over(&mut self, new: Run<K, T>) {
         if new.end() > self.offset {
             self.replace(if new.first < self.offset { new.within(self.offset..u64::MAX) } else { new });

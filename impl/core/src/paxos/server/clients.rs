@@ -125,7 +125,8 @@ impl<O: Plain> Table<O> {
         } else {
             shard.get(stamp.client)
         };
-        client.map_or(Known::New, |client| client.known(stamp.sequence))
+        let Some(client) = client else { return Known::New };
+        client.known(stamp.sequence)
     }
 
     /// Executes the command chosen at `index`, unless it was executed before, and gives the reply of the first time.

@@ -11,14 +11,14 @@ pub(super) struct Waiters(VecDeque<(Slot, RequestId)>);
 
 impl Waiters {
     /// `id` waits for what is chosen at `slot`, which is above every slot that is waited for.
-    #[inline]
+    #[inline(always)]
     pub(super) fn add(&mut self, slot: Slot, id: RequestId) {
         debug_assert!(self.0.back().is_none_or(|(last, _)| *last < slot), "slots are given out in order");
         self.0.push_back((slot, id));
     }
 
     /// Who waits for `slot`. Asked for one slot after the other.
-    #[inline]
+    #[inline(always)]
     pub(super) fn take(&mut self, slot: Slot) -> Option<RequestId> {
         self.0.pop_front_if(|(first, _)| *first == slot).map(|(_, id)| id)
     }
