@@ -27,9 +27,11 @@
 //! if one of them began with a snapshot. Two maps are equal if they hold the same entries, whatever their borders.
 
 mod firsts;
+mod guess;
 mod key;
 mod page;
 
+pub(crate) use guess::guess_both;
 pub use key::{Key, head};
 pub use page::Page;
 

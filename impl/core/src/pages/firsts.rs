@@ -42,8 +42,10 @@ impl<K: Key> Firsts<K> {
     /// The page in which a key is or would be.
     pub(super) fn nearest(&self, key: &K) -> usize {
         let head = key.head();
-        let low = self.heads.partition_point(|other| *other < head);
-        let high = low + self.heads[low..].partition_point(|other| *other == head);
+        let low = count_below(&self.heads, head);
+        let is_shared = self.heads.get(low) == Some(&head);
+        let high =
+            if is_shared { low + self.heads[low..].partition_point(|other| *other == head) } else { low };
         let after = low + self.keys[low..high].partition_point(|first| first <= key);
         debug_assert_eq!(
             after,
@@ -73,4 +75,16 @@ impl<K: Key> Firsts<K> {
         self.heads.splice(page..=page, parts.heads);
         self.keys.splice(page..=page, parts.keys);
     }
+}
+
+/// The number of ascending `heads` that are less than `head`. Each step compares three and keeps a quarter, without a branch: the
+/// binary search of the standard library branches on numbers of 128 bits, and a processor predicts half of that wrongly.
+fn count_below(heads: &[u128], head: u128) -> usize {
+    let (mut low, mut size) = (0, heads.len());
+    while size >= 4 {
+        let quarter = size / 4;
+        low += quarter * (1..4).map(|nth| usize::from(heads[low + nth * quarter - 1] < head)).sum::<usize>();
+        size -= 3 * quarter;
+    }
+    low + heads[low..low + size].iter().filter(|other| **other < head).count()
 }

@@ -31,6 +31,9 @@ pub(super) struct Inner<K, V> {
 /// microseconds for a new entry, because the places after it change.
 type Mark = u16;
 
+/// The marks in one line of the cache. They are compared at once, in a few vector instructions.
+const RUN: usize = 32;
+
 fn mark<K: Hash>(key: &K) -> Mark {
     foldhash::fast::FixedState::default().hash_one(key) as Mark
 }
@@ -42,15 +45,30 @@ impl<K: Hash, V> Inner<K, V> {
         K: Eq,
     {
         let wanted = mark(key);
-        // A whole run is compared at once, in a few vector instructions.
-        const RUN: usize = 32;
-        let runs = self.marks.chunks(RUN).enumerate();
-        let near = runs.filter(|(_, run)| run.iter().fold(false, |found, mark| found | (*mark == wanted)));
-        let places = near.flat_map(|(at, run)| (at * RUN..).zip(run));
-        places
-            .filter(|(_, mark)| **mark == wanted)
-            .map(|(place, _)| place)
-            .find(|place| self.entries[*place].0 == *key)
+        let mut place = self.marked(wanted, 0)?;
+        while self.entries[place].0 != *key {
+            place = self.marked(wanted, place + 1)?;
+        }
+        Some(place)
+    }
+
+    /// Starts to load the marks: it reads one in each line of the cache.
+    #[inline]
+    pub(super) fn touch(&self) -> Mark {
+        self.marks.iter().step_by(RUN).fold(0, |sum, mark| sum ^ mark)
+    }
+
+    /// The first place with the mark of a key. It opens no entry, and is nearly always the place of that key, if it has one.
+    pub(super) fn guess(&self, key: &K) -> Option<usize> {
+        self.marked(mark(key), 0)
+    }
+
+    /// The first place from `from` on with this mark.
+    fn marked(&self, wanted: Mark, from: usize) -> Option<usize> {
+        let marks = &self.marks[from..];
+        let has = |run: &[Mark; RUN]| run.iter().fold(false, |found, mark| found | (*mark == wanted));
+        let passed = RUN * marks.as_chunks().0.iter().take_while(|run| !has(run)).count();
+        Some(from + passed + marks[passed..].iter().position(|mark| *mark == wanted)?)
     }
 
     pub(super) fn insert(&mut self, place: usize, key: K, value: V) {

@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     balance::health::{Incarnation, Status},
-    pages::Spot,
+    pages::{Spot, guess_both},
 };
 use quorate_machine::Weigh;
 use smol_str::SmolStr;
@@ -17,6 +17,16 @@ const MOST_INSTANCES: usize = 1_000_000;
 
 /// The most bytes of all descriptions.
 const HEAVIEST: u64 = 4 << 30;
+
+/// The lists of a service that are loaded ahead: those of an instance with one tag.
+const LISTS: usize = 4;
+
+/// The place of an instance, and a place from which the lists of its service are soon found.
+#[derive(Clone, Copy)]
+struct Spots {
+    record: Spot,
+    lists: Spot,
+}
 
 impl Set {
     /// Its name in parts. A list of passing instances is another one.
@@ -40,8 +50,8 @@ impl Registry {
         match command {
             Command::Register { instance, seen } => self.register(now, instance, *seen, changed),
             Command::Deregister { name, incarnation } => {
-                let spot = self.instances.seek(name);
-                let record = self.instances.at(spot);
+                let spot = self.seek(name);
+                let record = self.instances.at(spot.record);
                 if incarnation.is_some_and(|wanted| record.map(|own| own.incarnation) != Some(wanted)) {
                     return Output::Unknown;
                 }
@@ -55,14 +65,28 @@ impl Registry {
                 self.report(now, (name, *incarnation), check, result, changed)
             }
             Command::Maintain { name, is_on } => {
-                let spot = self.instances.seek(name);
-                let Some(record) = self.instances.at(spot) else { return Output::Unknown };
+                let spot = self.seek(name);
+                let Some(record) = self.instances.at(spot.record) else { return Output::Unknown };
                 if record.is_maintained != *is_on {
-                    self.revise(now, spot, |record| record.is_maintained = *is_on, changed);
+                    self.revise(now, (name, spot), |record| record.is_maintained = *is_on, changed);
                 }
                 Output::Done
             }
         }
+    }
+
+    /// Finds an instance, and the lists of its service. Both are loaded from memory at the same time.
+    fn seek(&self, name: &Name) -> Spots {
+        let all = Set { service: name.service.clone(), tag: None, is_passing: false };
+        let (record, lists) = guess_both((&self.instances, name), (&self.lists, &all));
+        self.instances.touch(record, 1, |name, record| {
+            (
+                name.service.is_heap_allocated(),
+                record.instance.tags.iter().next().map(SmolStr::is_heap_allocated),
+            )
+        });
+        self.lists.touch(lists, LISTS, |set, list| (set.service.is_heap_allocated(), list.members));
+        Spots { record: self.instances.seek_after(record.before(), name), lists: lists.before() }
     }
 
     fn register(
@@ -76,8 +100,8 @@ impl Registry {
             return Output::Invalid(invalid);
         }
         let name = &instance.name;
-        let spot = self.instances.seek(name);
-        let before = self.instances.at(spot);
+        let spot = self.seek(name);
+        let before = self.instances.at(spot.record);
         if let Some(record) = before.filter(|record| record.instance == *instance) {
             return registered(record);
         }
@@ -120,8 +144,8 @@ impl Registry {
         result: Checked,
         changed: &mut Vec<Question>,
     ) -> Output {
-        let spot = self.instances.seek(name);
-        let record = self.instances.at(spot).filter(|record| record.incarnation == incarnation);
+        let spot = self.seek(name);
+        let record = self.instances.at(spot.record).filter(|record| record.incarnation == incarnation);
         let Some(record) = record else { return Output::Unknown };
         let Some(at) = record.instance.checks.iter().position(|other| other == check) else {
             return Output::Unknown;
@@ -130,9 +154,9 @@ impl Registry {
             return Output::Stale(record.checks[at].number);
         }
         if result.status == record.checks[at].status {
-            self.instances.edit(spot, |record| record.checks[at] = result);
+            self.instances.edit(spot.record, |record| record.checks[at] = result);
         } else {
-            self.revise(now, spot, |record| record.checks[at] = result, changed);
+            self.revise(now, (name, spot), |record| record.checks[at] = result, changed);
         }
         Output::Done
     }
@@ -141,40 +165,39 @@ impl Registry {
     fn replace(
         &mut self,
         now: u64,
-        (name, spot): (&Name, Spot),
+        (name, spot): (&Name, Spots),
         after: Option<Record>,
         changed: &mut Vec<Question>,
     ) {
-        let before = self.instances.at(spot);
+        let before = self.instances.at(spot.record);
         let touched = Listed::of(before).touched(&name.service, Listed::of(after.as_ref()));
         match after {
-            Some(record) => _ = self.instances.put(spot, name.clone(), record),
+            Some(record) => _ = self.instances.put(spot.record, name.clone(), record),
             None => _ = self.instances.remove(name),
         }
-        self.note(now, touched, changed);
+        self.note(now, spot.lists, touched, changed);
     }
 
     /// Changes what is known of an instance, but not its description.
     fn revise(
         &mut self,
         now: u64,
-        spot: Spot,
+        (name, spot): (&Name, Spots),
         change: impl FnOnce(&mut Record),
         changed: &mut Vec<Question>,
     ) {
-        let was_well = Listed::of(self.instances.at(spot)).is_well;
-        self.instances.edit(spot, change);
-        let Some(record) = self.instances.at(spot) else { return };
+        let was_well = Listed::of(self.instances.at(spot.record)).is_well;
+        self.instances.edit(spot.record, change);
+        let Some(record) = self.instances.at(spot.record) else { return };
         let after = Listed::of(Some(record));
         let before = Listed { is_well: was_well, ..after };
-        let touched = before.touched(&record.instance.name.service, after);
-        self.note(now, touched, changed);
+        let touched = before.touched(&name.service, after);
+        self.note(now, spot.lists, touched, changed);
     }
 
     /// The index of every list that looks different now is `now`.
-    fn note(&mut self, now: u64, touched: Vec<Touched>, changed: &mut Vec<Question>) {
+    fn note(&mut self, now: u64, mut spot: Spot, touched: Vec<Touched>, changed: &mut Vec<Question>) {
         let mut is_new_name = false;
-        let mut spot = Spot::default();
         for Touched { set, had, has } in touched {
             // These lists mostly stand side by side.
             spot = self.lists.seek_after(spot, &set);
