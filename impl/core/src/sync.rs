@@ -4,16 +4,15 @@
 //! every interleaving of what is built on them.
 
 // Counting references is not what is looked at, and loom's own count cannot unwind through a deadlock that it found.
-// `Counted` is for the one place whose count is read.
 pub(crate) use std::sync::Arc;
 
 #[cfg(feature = "loom")]
 pub(crate) use loom::sync::{
-    Arc as Counted, Condvar, Mutex, MutexGuard,
+    Condvar, Mutex, MutexGuard,
     atomic::{AtomicU64, Ordering, fence},
 };
 #[cfg(not(feature = "loom"))]
 pub(crate) use std::sync::{
-    Arc as Counted, Condvar, Mutex, MutexGuard,
+    Condvar, Mutex, MutexGuard,
     atomic::{AtomicU64, Ordering, fence},
 };

@@ -5,6 +5,7 @@ use quorate_core::balance::{
     Ask, Change, Config, Draw, Ejection, Host, HostId, Invalid, Members, Near, Outcome, Picker, Policy,
     Publisher, Refused, Retries, Snapshot, Why, decide, open,
 };
+use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 fn balancer(config: Config, hosts: u64) -> (Publisher, Picker) {
@@ -201,6 +202,36 @@ fn the_least_of_all_has_no_better_one_beside_it() {
                 |one: usize, other: usize| u128::from(costs[one]) * u128::from(snapshot.hosts[other].weight);
             assert!((0..4).all(|other| times(best, other) <= times(other, best)), "{best} of {costs:?}");
             assert!(decide([u64::MAX; 4]).expect("a host").index < 4);
+        }
+    }
+}
+
+/// Each number of hosts has its own loop, and so have weights without a small common multiple.
+#[test]
+fn a_pick_reads_different_hosts_and_takes_the_least_loaded() {
+    let sizes = [2, 3, 5, 6, 64, 65, 300];
+    for (count, base) in sizes.into_iter().flat_map(|count| [(count, 1), (count, 1_000_003)]) {
+        let all = if count <= Policy::EXACT { count } else { Policy::SAMPLE };
+        for (policy, compared) in [(Policy::LeastRequests, all), (Policy::TwoChoices, 2)] {
+            let mut members = Members::new(Config { policy, ..Config::default() });
+            members.apply(&Change::Hosts(
+                (0..count as u32).map(|id| Host::new(id.into(), base + id % 3)).collect(),
+            ));
+            let snapshot = Snapshot::of(&members, |_| ());
+            for random in (0..200_u64).map(|number| number.wrapping_mul(0x9E37_79B9_7F4A_7C15)) {
+                let mut read = BTreeMap::new();
+                let decision = decide(&snapshot, &Draw { random, ..Draw::default() }, |host| {
+                    let cost = random.rotate_left(host.id.0 as u32) % 23;
+                    assert_eq!(read.insert(host.id.0 as usize, (cost, host.weight)), None);
+                    cost
+                });
+                let (cost, weight) = read[&decision.expect("a host").index];
+                assert_eq!(read.len(), compared, "{policy:?} of {count}");
+                assert!(
+                    read.values().all(|other| cost * other.1 <= other.0 * weight),
+                    "{decision:?} of {read:?}"
+                );
+            }
         }
     }
 }

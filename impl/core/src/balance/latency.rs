@@ -42,9 +42,9 @@ impl Latency {
     pub fn at(self, now_ms: u32, Decay(each): Decay) -> u32 {
         // The whole half-lives are in the upper half of this word, their part in the lower one.
         let halves = ((u128::from(self.age_ms(now_ms)) * u128::from(each.get())) >> 31) as u64;
-        let left = u64::from(self.us.checked_shr((halves >> 32) as u32).unwrap_or(0));
-        // Rounded up, since a part of a microsecond that is never forgotten adds up to all of it.
-        (left - (left * (halves & u64::from(u32::MAX))).div_ceil(1 << 33)) as u32
+        let left = u64::from(self.us) >> (halves >> 32).min(32);
+        // The loss is rounded up, since a part of a microsecond that is never forgotten adds up to all of it.
+        (((left << 32) - left * u64::from(halves as u32 >> 1)) >> 32) as u32
     }
 
     /// The estimate as one word.

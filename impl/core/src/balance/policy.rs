@@ -1,7 +1,8 @@
 //! The decision of a pick: a pure function of a snapshot, of the loads that it reads, and of chance.
 
 use super::message::{HostId, Policy};
-use super::snapshot::{Candidate, Method, Snapshot};
+use super::ring::Ring;
+use super::snapshot::{Candidate, Comparison, Method, Snapshot};
 use serde::{Deserialize, Serialize};
 use std::hint::select_unpredictable;
 
@@ -86,11 +87,11 @@ pub fn decide<L>(
 /// host has the place.
 ///
 /// Two numbers are returned in registers. A [`Decision`] would go through memory, which can take longer than to decide.
-#[inline]
+#[inline(always)]
 pub(super) fn choose<L>(
     snapshot: &Snapshot<L>,
     draw: &Draw,
-    mut cost: impl FnMut(&Candidate<L>) -> u64,
+    cost: impl FnMut(&Candidate<L>) -> u64,
 ) -> (usize, u64) {
     let hosts = &snapshot.hosts;
     match (&snapshot.method, hosts.len()) {
@@ -98,20 +99,27 @@ pub(super) fn choose<L>(
         (Method::Chance(shares), _) => (shares.host(below(draw.random, shares.total())), 0),
         (Method::Round, _) => (draw.turn as usize, 0),
         (Method::Turns(turns), _) => (turns.host(draw.turn), 0),
-        (Method::Least { of, distances, first }, _) => {
-            let low = draw.random << 32;
-            let first = match first {
-                Some(shares) => shares.host(below(low, shares.total())),
-                None => below(low, hosts.len() as u64) as usize,
-            };
-            least(hosts, (*of, *distances), (first, draw.random >> 32 << 32), cost)
-        }
-        (Method::Ring(ring), _) => {
-            let load = |host: usize| (cost(&hosts[host]), hosts[host].weight);
-            let (index, passed) = ring.host(draw.key, draw.all, load);
-            (index, passed.into())
-        }
+        (Method::Least(comparison), count) => match comparison.of {
+            _ if hosts[0].factor == 0 => least_by_weights(hosts, comparison, draw.random, cost),
+            2 => least::<2, L>(hosts, comparison, draw.random, cost),
+            of if of == count => least_of_all(hosts, comparison, draw.random, cost),
+            _ => least::<{ Policy::SAMPLE }, L>(hosts, comparison, draw.random, cost),
+        },
+        (Method::Ring(ring), _) => on_ring(hosts, ring, (draw.key, draw.all), cost),
     }
+}
+
+/// The host for a key, and the points that were passed. Like the other long ways to choose, it is not inlined: the short ones would
+/// pay for its registers.
+#[inline(never)]
+fn on_ring<L>(
+    hosts: &[Candidate<L>],
+    ring: &Ring,
+    (key, all): (u64, u64),
+    mut cost: impl FnMut(&Candidate<L>) -> u64,
+) -> (usize, u64) {
+    let (index, passed) = ring.host(key, all, move |host| (cost(&hosts[host]), hosts[host].weight));
+    (index, passed.into())
 }
 
 /// The reason for a choice of [`choose`], from the number that it returned.
@@ -122,8 +130,8 @@ pub(super) fn why<L>(snapshot: &Snapshot<L>, number: u64) -> Why {
         (_, 0 | 1) => Why::Only,
         (Method::Chance(_), _) => Why::Chance,
         (Method::Round | Method::Turns(_), _) => Why::Turn,
-        (Method::Least { of, .. }, count) if *of == count => Why::Least { cost },
-        (Method::Least { of, .. }, _) => Why::Sampled { of: *of as u8, cost },
+        (Method::Least(Comparison { of, .. }), count) if *of == count => Why::Least { cost },
+        (Method::Least(Comparison { of, .. }), _) => Why::Sampled { of: *of as u8, cost },
         (Method::Ring(_), _) => Why::Ring { passed: cost },
     }
 }
@@ -141,14 +149,10 @@ pub fn decide_again<L>(
     let first = decide(snapshot, draw, &mut cost).filter(|decision| is_new(&decision.index));
     first.or_else(|| {
         let others = around(draw.random, hosts.len()).filter(is_new).take(Policy::OTHERS);
-        let compared = others.map(|index| (index, cost(&hosts[index]))).collect::<Vec<_>>();
-        // A cost for its weight is less than another if it is less times the other's weight.
-        let times = |cost: u64, other: usize| u128::from(cost) * u128::from(hosts[other].weight);
-        let least = compared.iter().min_by(|a, b| times(a.1, b.0).cmp(&times(b.1, a.0)));
-        least.map(|(index, cost)| Decision {
-            index: *index,
-            why: Why::Sampled { of: compared.len() as u8, cost: shown(*cost) },
-        })
+        let mut of = 0;
+        let (index, cost) =
+            cheapest(hosts, others.inspect(|_| of += 1).map(|index| (index, cost(&hosts[index]))))?;
+        Some(Decision { index, why: Why::Sampled { of, cost: shown(cost) } })
     })
 }
 
@@ -160,59 +164,85 @@ pub(super) fn around(random: u64, count: usize) -> impl Iterator<Item = usize> {
     (start..count).chain(0..start)
 }
 
-/// The one with the least cost for its weight, of so many different hosts; the first of several. They stand at equal
-/// distances, and chance gives the `first` place and the distance, so that two are any two. If all are compared, they are
-/// neighbours.
+impl Comparison {
+    /// The place of the first of the hosts that are compared, among `count`. It takes the lower half of `random`.
+    #[inline(always)]
+    fn start(&self, random: u64, count: usize) -> usize {
+        match &self.first {
+            Some(shares) => shares.host(below(random << 32, shares.total())),
+            None => below(random << 32, count as u64) as usize,
+        }
+    }
+
+    /// The places of `of` different hosts. They stand at equal distances, and chance gives the first place and the distance, so that
+    /// two are any two. If all are compared, they are neighbours.
+    #[inline(always)]
+    fn places(&self, random: u64, of: usize, count: usize) -> impl Iterator<Item = usize> {
+        let mut next = self.start(random, count);
+        let distance = 1 + below(random >> 32 << 32, self.distances) as usize;
+        (0..of).map(move |_| {
+            let place = next;
+            next += distance;
+            next = select_unpredictable(next >= count, next.wrapping_sub(count), next);
+            place
+        })
+    }
+}
+
+/// The host with the least cost for its weight, of `OF` different hosts; the first of several.
 ///
 /// No branch depends on the loads or on chance, because a processor would predict half of them wrongly.
-#[inline]
-fn least<L>(
+#[inline(never)]
+fn least<const OF: usize, L>(
     hosts: &[Candidate<L>],
-    (of, distances): (usize, u64),
-    (first, random): (usize, u64),
+    comparison: &Comparison,
+    random: u64,
     mut cost: impl FnMut(&Candidate<L>) -> u64,
 ) -> (usize, u64) {
-    if of == hosts.len() && of > 2 && hosts[0].factor > 0 {
-        return least_of_all(hosts, first, cost);
-    }
-    let mut next = first;
-    let distance = 1 + below(random, distances) as usize;
-    let costs = (0..of).map(|_| {
-        let (index, host) = (next, &hosts[next]);
-        next += distance;
-        next = select_unpredictable(next >= hosts.len(), next.wrapping_sub(hosts.len()), next);
-        (index, cost(host), host)
+    let loads = comparison.places(random, OF, hosts.len()).map(|index| {
+        let cost = cost(&hosts[index]);
+        (index, cost, cost.saturating_mul(hosts[index].factor.into()))
     });
-    let least = if hosts[0].factor > 0 {
-        let loads = costs.map(|(index, cost, host)| (index, cost, cost.saturating_mul(host.factor)));
-        loads
-            .reduce(|best, next| select_unpredictable(next.2 < best.2, next, best))
-            .map(|best| (best.0, best.1))
-    } else {
-        let times = |cost: u64, other: &Candidate<L>| u128::from(cost) * u128::from(other.weight);
-        let is_less =
-            |one: &(_, u64, &_), other: &(_, u64, &_)| times(one.1, other.2) < times(other.1, one.2);
-        costs
-            .reduce(|best, next| if is_less(&next, &best) { next } else { best })
-            .map(|best| (best.0, best.1))
-    };
-    least.unwrap_or_default()
+    let least = loads.reduce(|best, next| select_unpredictable(next.2 < best.2, next, best));
+    least.map_or((0, 0), |(index, cost, _)| (index, cost))
+}
+
+/// As [`least`], for weights without a small common multiple.
+#[inline(never)]
+fn least_by_weights<L>(
+    hosts: &[Candidate<L>],
+    comparison: &Comparison,
+    random: u64,
+    mut cost: impl FnMut(&Candidate<L>) -> u64,
+) -> (usize, u64) {
+    let costs =
+        comparison.places(random, comparison.of, hosts.len()).map(|index| (index, cost(&hosts[index])));
+    cheapest(hosts, costs).unwrap_or_default()
+}
+
+/// The first of the places with the least cost for the weight of its host.
+fn cheapest<L>(hosts: &[Candidate<L>], costs: impl Iterator<Item = (usize, u64)>) -> Option<(usize, u64)> {
+    // A cost for its weight is less than another if it is less times the other's weight.
+    let times = |cost: u64, other: usize| u128::from(cost) * u128::from(hosts[other].weight);
+    costs.min_by(|a, b| times(a.1, b.0).cmp(&times(b.1, a.0)))
 }
 
 /// As [`least`], where all are compared. One number holds the load of a host and its distance from the first one, so that the
 /// least of these numbers is all that is sought. The loop goes over all hosts from the beginning: a processor could not foresee
 /// where it ends if it began at a place of chance.
-#[inline]
+#[inline(never)]
 fn least_of_all<L>(
     hosts: &[Candidate<L>],
-    first: usize,
+    comparison: &Comparison,
+    random: u64,
     mut cost: impl FnMut(&Candidate<L>) -> u64,
 ) -> (usize, u64) {
     const { assert!(Policy::EXACT.is_power_of_two(), "distances wrap around with the numbers") };
+    let first = comparison.start(random, hosts.len());
     let costs = (0..).zip(hosts).map(|(index, host): (usize, _)| {
         let (cost, distance) = (cost(host), index.wrapping_sub(first) % Policy::EXACT);
-        let load = cost.saturating_mul(host.factor * Policy::EXACT as u64);
-        (load / Policy::EXACT as u64 * Policy::EXACT as u64 + distance as u64, cost)
+        // A factor is at most 2^26, and has the bits of a distance free. No host has 2^37 requests.
+        (cost.min(1 << 37) * u64::from(host.factor) + distance as u64, cost)
     });
     let least = costs.reduce(|best, next| select_unpredictable(next.0 < best.0, next, best));
     let (rank, cost) = least.unwrap_or_default();
@@ -227,6 +257,7 @@ fn shown(cost: u64) -> u32 {
 /// A number below `bound`, in proportion to `random`. Source: Lemire, *Fast Random Integer Generation in an Interval*
 /// (2019), without its last step: the probabilities differ by less than `bound` parts of 2^64, or of 2^32 where half
 /// the bits are used.
+#[inline]
 pub fn below(random: u64, bound: u64) -> u64 {
     ((u128::from(random) * u128::from(bound)) >> 64) as u64
 }

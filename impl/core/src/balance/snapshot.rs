@@ -18,9 +18,9 @@ pub struct Candidate<L = ()> {
     pub id: HostId,
     /// Its weight, smaller during its slow start.
     pub weight: u64,
-    /// The least common multiple of all weights, divided by this one. Costs are compared times this number, which is faster than
+    /// A common multiple of all weights, divided by this one. Costs are compared times this number, which is faster than
     /// to divide them by the weight. 0: the multiple is too great.
-    pub(super) factor: u64,
+    pub(super) factor: u32,
     /// The counter of its requests.
     pub load: L,
 }
@@ -35,16 +35,20 @@ pub enum Method {
     /// One turn after the other.
     Turns(Turns),
     /// The least loaded of some.
-    Least {
-        /// The number of hosts that are compared: 2 at least.
-        of: usize,
-        /// The number of distances from one to the next from which chance chooses.
-        distances: u64,
-        /// Chance takes the first one from here, so that idle hosts get requests by their weights. `None`: all weights are equal.
-        first: Option<Shares>,
-    },
+    Least(Comparison),
     /// The next point on a ring.
     Ring(Ring),
+}
+
+/// The rule that selects the hosts whose loads are compared.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub struct Comparison {
+    /// The number of hosts that are compared: 2 at least.
+    pub(super) of: usize,
+    /// The number of distances from one to the next from which chance chooses.
+    pub(super) distances: u64,
+    /// Chance takes the first one from here, so that idle hosts get requests by their weights. `None`: all weights are equal.
+    pub(super) first: Option<Shares>,
 }
 
 /// The hosts as they were at one moment.
@@ -121,6 +125,12 @@ impl<L> Snapshot<L> {
         }
     }
 
+    /// Whether the policy takes turns.
+    #[inline]
+    pub(super) fn takes_turns(&self) -> bool {
+        matches!(self.method, Method::Round | Method::Turns(_))
+    }
+
     /// The turn after `turn`.
     pub fn after(&self, turn: u64) -> u64 {
         match &self.method {
@@ -166,11 +176,13 @@ fn compare<L>(of: usize, hosts: &mut [Candidate<L>]) -> Method {
         let multiple = (host.weight / divisor(host.weight, multiple)).checked_mul(multiple);
         multiple.filter(|multiple| *multiple <= MOST)
     });
+    // Where all hosts are compared, the lowest bits of a product hold the place of the host.
+    let scale = if of > 2 { Policy::EXACT as u64 } else { 1 };
     for host in hosts.iter_mut() {
-        host.factor = multiple.map_or(0, |multiple| multiple / host.weight);
+        host.factor = multiple.map_or(0, |multiple| (multiple / host.weight * scale) as u32);
     }
     let (others, spaces) = (hosts.len().saturating_sub(1), of.saturating_sub(1));
     let weights: Vec<u64> = hosts.iter().map(|host| host.weight).collect();
     let first = weights.iter().any(|weight| *weight != weights[0]).then(|| Shares::new(&weights));
-    Method::Least { of, distances: (others / spaces.max(1)) as u64, first }
+    Method::Least(Comparison { of, distances: (others / spaces.max(1)) as u64, first })
 }

@@ -36,11 +36,13 @@ impl Shares {
     }
 
     /// The length of the line.
+    #[inline]
     pub fn total(&self) -> u64 {
         self.ends.last().copied().unwrap_or(0)
     }
 
     /// The host at this place, which is below the total.
+    #[inline]
     pub fn host(&self, place: u64) -> usize {
         let first = self.parts[(place >> self.shift) as usize] as usize;
         if self.shift == 0 {
@@ -96,6 +98,7 @@ impl Turns {
     }
 
     /// The number of different turns.
+    #[inline]
     pub fn cycle(&self) -> u64 {
         match self {
             Turns::Listed(hosts) => hosts.len() as u64,
@@ -104,6 +107,7 @@ impl Turns {
     }
 
     /// The turn after `turn`, which is below [`Turns::cycle`].
+    #[inline]
     pub fn after(&self, turn: u64) -> u64 {
         let step = if let Turns::Strided { step, .. } = self { *step } else { 1 };
         let (next, cycle) = (turn + step, self.cycle());
@@ -111,6 +115,7 @@ impl Turns {
     }
 
     /// The host that has this turn.
+    #[inline]
     pub fn host(&self, turn: u64) -> usize {
         match self {
             Turns::Listed(hosts) => hosts[turn as usize] as usize,

@@ -161,8 +161,8 @@ fn randoms(snapshot: &Snapshot) -> Vec<u64> {
 }
 
 /// A host that has these requests and failures: some requests fail there, and some run.
-fn counted((in_flight, failures): (u64, u64)) -> (Load, Vec<Running>) {
-    let load = Load::default();
+fn counted((in_flight, failures): (u64, u64)) -> (std::sync::Arc<Load>, Vec<Running>) {
+    let load = std::sync::Arc::new(Load::default());
     for _ in 0..failures {
         load.begin().into_iter().for_each(|request| request.end(Outcome::Failed));
     }

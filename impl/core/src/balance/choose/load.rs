@@ -4,7 +4,7 @@ use super::{Discipline, Sound};
 use crate::balance::latency::{Decay, Latency};
 use crate::balance::message::{Config, Outcome, Policy};
 use crate::balance::snapshot::Snapshot;
-use crate::sync::{Arc, AtomicU64, Counted, Ordering};
+use crate::sync::{Arc, AtomicU64, Ordering};
 use std::marker::PhantomData;
 
 /// A snapshot as pickers use it: each host with its counters.
@@ -12,14 +12,10 @@ pub(super) type Shown<D> = Snapshot<Arc<Load<D>>>;
 
 /// The requests, failures and latency of one host.
 ///
-/// Each request in flight is a reference to the counters, so the count of references is the count of requests. A pick needs
-/// one atomic operation for both, and its end another one.
-#[derive(Debug)]
-pub struct Load<D = Sound>(Counted<Counters<D>>);
-
 /// The counters need no order among each other: a pick may use loads that are out of date, and the models say so.
 #[derive(Debug)]
-struct Counters<D> {
+pub struct Load<D = Sound> {
+    in_flight: AtomicU64,
     /// The failures since the last answer.
     failures: AtomicU64,
     latency: AtomicU64,
@@ -27,8 +23,6 @@ struct Counters<D> {
     decay: Option<Decay>,
     /// The most requests at a time. 0: no limit.
     limit: u32,
-    /// The requests in flight, if there is a limit: references cannot be compared with it and counted in one step.
-    places: AtomicU64,
     /// The requests to all hosts together. Only a ring needs them, because many threads write here.
     all: Option<Arc<AtomicU64>>,
     of: PhantomData<D>,
@@ -40,7 +34,7 @@ const UNKNOWN: u64 = u64::MAX >> 1;
 impl<D: Discipline> Load<D> {
     /// The counters of a new host. `all` counts the requests to all hosts, if the policy needs it.
     pub(super) fn new(config: &Config, all: Option<Arc<AtomicU64>>) -> Self {
-        Load(Counted::new(Counters {
+        Load {
             failures: AtomicU64::new(0),
             latency: AtomicU64::new(Latency::default().to_word()),
             decay: if let Policy::PeakEwma { decay_ms } = config.policy {
@@ -49,21 +43,22 @@ impl<D: Discipline> Load<D> {
                 None
             },
             limit: config.limit,
-            places: AtomicU64::new(0),
+            in_flight: AtomicU64::new(0),
             all,
             of: PhantomData,
-        }))
+        }
     }
 
     /// The requests that the host has now.
     #[inline]
     pub fn in_flight(&self) -> u64 {
-        Counted::strong_count(&self.0) as u64 - 1
+        // No host has 2^32 requests. A product of 32 bits needs no test for overflow.
+        u64::from(self.in_flight.load(Ordering::Relaxed) as u32)
     }
 
     /// The requests that it failed since its last answer.
     pub fn failures(&self) -> u64 {
-        self.0.failures.load(Ordering::Relaxed)
+        self.failures.load(Ordering::Relaxed)
     }
 
     /// The cost by which policies compare hosts: the requests in flight. An idle host costs nothing, whatever its weight,
@@ -71,34 +66,35 @@ impl<D: Discipline> Load<D> {
     ///
     /// For [`Policy::PeakEwma`] it is the latency that the next request can expect: the requests with that one, times the
     /// latency of one.
-    #[inline]
+    #[inline(always)]
     pub fn cost(&self, now_ms: u32) -> u64 {
-        let Counters { latency, decay, .. } = &*self.0;
-        let Some(decay) = *decay else { return self.in_flight() };
-        let latency = Latency::from_word(latency.load(Ordering::Relaxed));
-        // Whoever has never answered may be tried, but by one request at a time: it may hang.
-        if latency.us == 0 && self.in_flight() > 0 {
-            return UNKNOWN + self.in_flight();
+        let in_flight = self.in_flight();
+        let Some(decay) = self.decay else { return in_flight };
+        let latency = Latency::from_word(self.latency.load(Ordering::Relaxed));
+        // A host that has never answered may be tried, but by one request at a time: it may hang.
+        if latency.us == 0 {
+            return if in_flight == 0 { 1 } else { UNKNOWN + in_flight };
         }
-        (self.in_flight() + 1).saturating_mul(u64::from(latency.at(now_ms, decay)) + 1)
+        (in_flight + 1).saturating_mul(u64::from(latency.at(now_ms, decay)) + 1)
     }
 
     /// A request goes to the host, unless that has as many as it may have.
     #[inline]
-    pub fn begin(&self) -> Option<Running<D>> {
-        let Counters { limit, places, all, .. } = &*self.0;
-        if *limit > 0 && !take_place::<D>(places, (*limit).into()) {
+    pub fn begin(self: &Arc<Self>) -> Option<Running<D>> {
+        if self.limit == 0 {
+            self.in_flight.fetch_add(1, Ordering::Relaxed);
+        } else if !take_place::<D>(&self.in_flight, self.limit.into()) {
             return None;
         }
-        if let Some(all) = all {
+        if let Some(all) = &self.all {
             all.fetch_add(1, Ordering::Relaxed);
         }
-        Some(Running(Counted::clone(&self.0)))
+        Some(Running(Arc::clone(self)))
     }
 
     /// The failures so far no longer count.
     pub fn forgive(&self) {
-        self.0.failures.store(0, Ordering::Relaxed);
+        self.failures.store(0, Ordering::Relaxed);
     }
 }
 
@@ -121,7 +117,7 @@ fn take_place<D: Discipline>(places: &AtomicU64, limit: u64) -> bool {
 
 /// A request in flight. It counts for its host until it is dropped.
 #[derive(Debug)]
-pub struct Running<D: Discipline = Sound>(Counted<Counters<D>>);
+pub struct Running<D: Discipline = Sound>(Arc<Load<D>>);
 
 impl<D: Discipline> Running<D> {
     /// The request has ended.
@@ -153,7 +149,7 @@ impl<D: Discipline> Running<D> {
 
     /// The host has answered within `us` microseconds.
     pub(super) fn took(&self, us: u32, now_ms: u32) {
-        let Counters { latency, decay, .. } = &*self.0;
+        let Load { latency, decay, .. } = &*self.0;
         if let Some(decay) = *decay {
             let after = |word| Some(Latency::from_word(word).after(us.max(1), now_ms, decay).to_word());
             // It always succeeds, because `after` returns a value for every word.
@@ -165,10 +161,8 @@ impl<D: Discipline> Running<D> {
 impl<D: Discipline> Drop for Running<D> {
     #[inline]
     fn drop(&mut self) {
-        let Counters { limit, places, all, .. } = &*self.0;
-        if *limit > 0 {
-            places.fetch_sub(D::RETURNS, Ordering::Relaxed);
-        }
+        let Load { in_flight, all, .. } = &*self.0;
+        in_flight.fetch_sub(D::RETURNS, Ordering::Relaxed);
         if let Some(all) = all {
             all.fetch_sub(1, Ordering::Relaxed);
         }

@@ -30,7 +30,7 @@ pub trait Discipline: Send + Sync + 'static {
     const SWAPS_FIRST: bool;
     /// A counter is changed in one step.
     const IS_ATOMIC: bool;
-    /// The number of places that the end of a request gives back to a host with a limit.
+    /// The number by which the end of a request lowers the count of its host.
     const RETURNS: u64;
     /// A request that is dropped counts as ended.
     const ENDS_WHEN_DROPPED: bool;

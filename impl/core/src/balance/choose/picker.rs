@@ -130,7 +130,7 @@ impl<D: Discipline> Picker<D> {
     ///
     /// # Errors
     /// If no host takes new requests.
-    #[inline]
+    #[inline(always)]
     pub fn peek(&mut self, ask: impl Into<Ask>) -> Result<HostId, Refused> {
         let Ask { random, key, now_ms } = ask.into();
         let (index, _) = self.choose(random, key, now_ms);
@@ -163,12 +163,12 @@ impl<D: Discipline> Picker<D> {
         }
     }
 
-    /// Decides as [`choose`] does. It is not inlined, so that [`Picker::pick`] is small and can be.
-    #[inline(never)]
+    /// Decides as [`choose`] does.
+    #[inline(always)]
     fn choose(&mut self, random: u64, key: u64, now_ms: u32) -> (usize, u64) {
         let draw = self.draw(random, key);
         if self.is_timed {
-            choose(&self.held.value, &draw, |host| host.load.cost(now_ms))
+            choose(&self.held.value, &draw, move |host| host.load.cost(now_ms))
         } else {
             choose(&self.held.value, &draw, |host| host.load.in_flight())
         }
@@ -181,12 +181,15 @@ impl<D: Discipline> Picker<D> {
     }
 
     /// The inputs of a decision from the newest snapshot.
-    #[inline]
+    #[inline(always)]
     fn draw(&mut self, random: u64, key: u64) -> Draw {
         self.refresh();
         let snapshot = &*self.held.value;
-        let turn = self.turn.map_or_else(|| below(random, snapshot.cycle()), |turn| snapshot.after(turn));
-        self.turn = Some(turn);
+        let mut turn = 0;
+        if snapshot.takes_turns() {
+            turn = self.turn.map_or_else(|| below(random, snapshot.cycle()), |turn| snapshot.after(turn));
+            self.turn = Some(turn);
+        }
         let all = self.all.as_ref().map_or(0, |all| all.load(Ordering::Relaxed));
         Draw { random, turn, key, all }
     }
