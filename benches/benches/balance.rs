@@ -5,15 +5,18 @@
 //! `cargo bench -p quorate-benches --bench balance -- --summary` prints the table of `benches/README.md`. Without it
 //! criterion measures, and `-- --test` runs everything once.
 
+mod misses;
+mod overview;
 mod picks;
 mod queueing;
 mod services;
+mod threads;
 
 use criterion::{BenchmarkId, Criterion};
-use picks::{POLICIES, ask, balancer, costs, each, send};
-use quorate_benches::clock;
+use picks::{HOSTS, PICKS, POLICIES, ask, balancer, name, picking, send};
+use quorate_benches::clock::{self, lap, race};
 use quorate_core::balance::{
-    Change, HostId, Outcome, Picker, Policy,
+    Change, HostId, Outcome, Policy,
     health::{self, Health, INSTANCE, Incarnation, Probe, Status},
     requests::{self, BALANCER, Repeat, Tries, Try},
 };
@@ -23,13 +26,10 @@ use std::future::{Ready, ready};
 use std::hint::black_box;
 use std::pin::pin;
 use std::task::{Context, Poll, Waker};
-use std::time::Instant;
 use tower::balance::p2c::Balance;
 use tower::discover::ServiceList;
 use tower::load::{CompleteOnResponse, PendingRequests};
 use tower::{Service, service_fn};
-
-const HOSTS: [u64; 3] = [10, 1_000, 100_000];
 
 /// The services of `tower` answer at once.
 type Answering =
@@ -85,67 +85,39 @@ fn request_cost(count: u64) -> f64 {
     })
 }
 
-/// How much faster two threads are than one: picks that name a host, picks that are also counted, and a loop that shares nothing.
-fn speed_up(count: u64) -> [f64; 3] {
-    let (_publisher, picker) = balancer(Policy::TwoChoices, 1_000);
-    let name = |picker: &mut Picker, state: &mut u64| _ = black_box(picker.peek(ask(state)));
-    let pick = |picker: &mut Picker, state: &mut u64| send(picker, state);
-    let alone = |_: &mut Picker, state: &mut u64| {
-        (0..12).for_each(|_| {
-            black_box(ask(state));
-        });
-    };
-    [two_threads(count, &picker, name), two_threads(count, &picker, pick), two_threads(count, &picker, alone)]
+/// Nanoseconds for a publish that changes the health of one host.
+fn publish_cost(hosts: u64) -> f64 {
+    let ((mut publisher, _), mut is_healthy) = (balancer(Policy::TwoChoices, hosts), true);
+    each(5, || {
+        is_healthy = !is_healthy;
+        publisher.publish(&[Change::Health { host: HostId(1), is_healthy }]);
+    })
 }
 
-fn two_threads(count: u64, picker: &Picker, run: impl Fn(&mut Picker, &mut u64) + Sync) -> f64 {
-    let work = |seed: u64| {
-        let (mut picker, mut state) = (picker.clone(), seed);
-        (0..count).for_each(|_| run(&mut picker, &mut state));
-    };
-    let round = |threads: u64| {
-        let begin = Instant::now();
-        std::thread::scope(|scope| (0..threads).for_each(|seed| drop(scope.spawn(move || work(seed)))));
-        begin.elapsed().as_secs_f64()
-    };
-    let fastest = |threads| (0..7).map(|_| round(threads)).fold(f64::INFINITY, f64::min);
-    2.0 * fastest(1) / fastest(2)
+fn each(count: u64, act: impl FnMut()) -> f64 {
+    race(count, vec![lap(act)])[0]
 }
 
 fn summary() {
-    let count = 400_000;
-    let peers = HOSTS.map(|hosts| {
+    picks::table(&[("`tower`, two choices", |hosts| {
         let mut balance = peer(hosts);
-        each(count, || send_to_peer(&mut balance))
-    });
-    println!("| a pick, in nanoseconds | 10 hosts | 1,000 hosts | 100,000 hosts |");
-    println!("|---|--:|--:|--:|");
-    for (name, policy) in POLICIES {
-        let cells = HOSTS.map(|hosts| costs(count, policy, hosts));
-        let cells = cells.iter().zip(&peers);
-        let cells = cells.map(|((named, sent), peer)| format!("{named:.0}, {sent:.0} ({:.2}×)", sent / peer));
-        println!("| {name} | {} |", cells.collect::<Vec<_>>().join(" | "));
-    }
-    let peers = peers.map(|peer| format!("{peer:.0} (1.00×)")).join(" | ");
-    println!("| `tower`, two choices | {peers} |");
-    let publishes = HOSTS.map(|hosts| {
-        let (mut publisher, _picker) = balancer(Policy::TwoChoices, hosts);
-        let mut is_healthy = false;
-        let publish = || {
-            publisher.publish(&[Change::Health { host: HostId(1), is_healthy }]);
-            is_healthy = !is_healthy;
-        };
-        format!("{:.0}", each(20, publish))
-    });
-    println!("| a publish, two choices | {} |", publishes.join(" | "));
-    println!("\nAn input of a health check takes {:.0} ns.", check_cost(count));
-    println!("A request with its pick and its deadlines takes {:.0} ns.", request_cost(count));
-    let [named, counted, alone] = speed_up(count);
+        lap(move || send_to_peer(&mut balance))
+    })]);
     println!(
-        "Two threads pick {named:.2} times as fast as one, and {counted:.2} times if they count requests that end at once; a loop \
-         that shares nothing, {alone:.2} times."
+        "| a publish, two choices | {} |",
+        HOSTS.map(|hosts| format!("{:.0}", publish_cost(hosts))).join(" | ")
     );
+    let widest = race(PICKS, vec![picking(Policy::LeastRequests, Policy::EXACT as u64, name)])[0];
+    println!(
+        "\nLeast requests is slowest at {} hosts, the most of which it reads all: {widest:.0} ns.",
+        Policy::EXACT
+    );
+    println!("An input of a health check takes {:.0} ns.", check_cost(PICKS));
+    println!("A request with its pick and its deadlines takes {:.0} ns.", request_cost(PICKS));
+    threads::summary();
+    misses::summary();
     queueing::summary(&POLICIES);
+    queueing::shares();
     services::summary();
 }
 
@@ -167,15 +139,28 @@ fn picks(criterion: &mut Criterion) {
         });
     }
     group.finish();
-    criterion
-        .bench_function("balance/a small registry with 10 clients", |bencher| bencher.iter(services::once));
+}
+
+fn registry(criterion: &mut Criterion) {
+    let mut group = criterion.benchmark_group("balance/registry");
+    for services in [10, 10_000] {
+        let mut change = services::routing(services);
+        let id = BenchmarkId::new("from its entry to a pick", services * services::INSTANCES);
+        group.bench_function(id, |bencher| bencher.iter(|| change(1)));
+    }
+    group.bench_function("a new server wakes 10 clients", |bencher| bencher.iter(|| services::wakes(10)));
+    group.finish();
 }
 
 fn main() {
+    if misses::run_if_asked() {
+        return;
+    }
     if std::env::args().any(|argument| argument == "--summary") {
         return summary();
     }
-    let mut criterion = Criterion::default().configure_from_args();
-    picks(&mut criterion);
-    criterion.final_summary();
+    overview::run("balance", |criterion| {
+        picks(criterion);
+        registry(criterion);
+    });
 }

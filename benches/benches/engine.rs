@@ -2,12 +2,12 @@
 //!
 //! For CPU seconds, memory and two threads, see the program `engine_peers`.
 
-use criterion::{
-    BenchmarkGroup, Criterion, Throughput, criterion_group, criterion_main, measurement::WallTime,
-};
+mod overview;
+
+use criterion::{BenchmarkGroup, Criterion, Throughput, measurement::WallTime};
 use quorate::engine::{Options, search, search_encoded, search_packed, search_typed};
-use quorate_checks::calibration::paxos_register::PaxosRegister;
-use quorate_checks::calibration::two_phase_commit::{TwoPhaseCommit, packed::PackedTwoPhaseCommit};
+use quorate_model_checks::calibration::paxos_register::PaxosRegister;
+use quorate_model_checks::calibration::two_phase_commit::{TwoPhaseCommit, packed::PackedTwoPhaseCommit};
 use quorate_spec::Spec;
 use serde::{Serialize, de::DeserializeOwned};
 use stateright::Checker;
@@ -24,7 +24,7 @@ where
     group.bench_function("quorate", |bencher| {
         bencher.iter(|| black_box(search(model, &Options::single()).unique_states));
     });
-    group.bench_function("typed", |bencher| {
+    group.bench_function("quorate-typed", |bencher| {
         bencher.iter(|| black_box(search_typed(model, &Options::single()).unique_states));
     });
     group.bench_function("stateright", |bencher| {
@@ -71,5 +71,9 @@ fn paxos_register(criterion: &mut Criterion) {
     group.finish();
 }
 
-criterion_group!(benches, two_phase_commit, paxos_register);
-criterion_main!(benches);
+fn main() {
+    overview::run("engine", |criterion| {
+        two_phase_commit(criterion);
+        paxos_register(criterion);
+    });
+}

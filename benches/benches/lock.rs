@@ -5,6 +5,7 @@
 //! memory that a node takes. Without it criterion measures, and `-- --test` runs everything once.
 
 mod doors;
+mod overview;
 
 use criterion::{BenchmarkId, Criterion};
 use quorate_benches::{applied::Applied, clock::timed, trio::Trio};
@@ -115,7 +116,7 @@ fn alone(sessions: u64, cycles: u64) -> f64 {
 }
 
 /// Locks taken and given back in a second, by so many clients with a lock each, through three servers in this thread.
-fn served(clients: usize, cycles: usize) -> f64 {
+fn through_servers(clients: usize, cycles: usize) -> f64 {
     let mut trio = Applied::<Service>::start(clients);
     let mut sessions = vec![SessionId(0); clients];
     while trio.send(Entry::Tree(Command::Open { timeout_ms: 1, password: [0; 16] })).is_some() {}
@@ -194,7 +195,7 @@ fn summary() {
     println!("| a free lock, one state machine | {:.0} ns |", alone(1, 200_000));
     println!("| a lock for which 8 sessions queue, one state machine | {:.0} ns |", alone(8, 200_000));
     for clients in [1, 64, 256] {
-        let rate = served(clients, 200_000);
+        let rate = through_servers(clients, 200_000);
         println!("| {clients} clients with a lock each, three servers in one thread | {rate:.0} a second |");
     }
     doors::summary(10_000);
@@ -226,7 +227,7 @@ fn locks(criterion: &mut Criterion) {
     group.bench_function("one state machine, 8 sessions queue", |bencher| {
         bencher.iter(|| alone(8, 1_000));
     });
-    group.bench_function("three servers, 64 clients", |bencher| bencher.iter(|| served(64, 1_000)));
+    group.bench_function("three servers, 64 clients", |bencher| bencher.iter(|| through_servers(64, 1_000)));
     group.bench_function("a door, 10 clients, each with a watch", |bencher| bencher.iter(doors::once));
     group.finish();
 }
@@ -235,8 +236,8 @@ fn main() {
     if std::env::args().any(|argument| argument == "--summary") {
         return summary();
     }
-    let mut criterion = Criterion::default().configure_from_args();
-    writes(&mut criterion);
-    locks(&mut criterion);
-    criterion.final_summary();
+    overview::run("lock", |criterion| {
+        writes(criterion);
+        locks(criterion);
+    });
 }

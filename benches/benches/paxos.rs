@@ -15,10 +15,11 @@
 //! rates, and `-- --test` runs everything once.
 
 mod figures;
+mod overview;
 mod peers;
 mod report;
 
-use criterion::{BatchSize, BenchmarkId, Criterion, Throughput};
+use criterion::{BatchSize, BenchmarkGroup, BenchmarkId, Throughput, measurement::WallTime};
 use figures::Effort;
 use peers::{omni::Omni, raft::Raft};
 use quorate_benches::applied::{Applied, Weighing};
@@ -145,8 +146,7 @@ fn write(path: Option<&String>, results: &serde_json::Value) {
     }
 }
 
-fn bench<T: Trio>(criterion: &mut Criterion, name: &str, command: &T::Command) {
-    let mut group = criterion.benchmark_group("paxos/decided");
+fn bench<T: Trio>(group: &mut BenchmarkGroup<'_, WallTime>, name: &str, command: &T::Command) {
     for window in WINDOWS {
         let count = 10_000;
         group.throughput(Throughput::Elements(count as u64));
@@ -159,7 +159,6 @@ fn bench<T: Trio>(criterion: &mut Criterion, name: &str, command: &T::Command) {
             bencher.iter_batched(|| T::start(window), measured, BatchSize::LargeInput);
         });
     }
-    group.finish();
 }
 
 fn main() {
@@ -175,16 +174,17 @@ fn main() {
     if let Some(path) = after("--rates") {
         return rates_alone(path);
     }
-    let mut criterion = Criterion::default().configure_from_args();
-    bench::<Ours<Batch<u8>, false>>(&mut criterion, "quorate-shared", &shared());
-    bench::<Omni<Batch<u8>>>(&mut criterion, "omnipaxos-shared", &shared());
-    bench::<Ours<Vec<u8>, false>>(&mut criterion, "quorate-owned", &owned());
-    bench::<Omni<Vec<u8>>>(&mut criterion, "omnipaxos-owned", &owned());
-    bench::<Applied<Weighing<Batch<u8>>>>(&mut criterion, "quorate-applied-shared", &shared());
-    bench::<Applied<Weighing<Vec<u8>>>>(&mut criterion, "quorate-applied-owned", &owned());
-    bench::<Raft>(&mut criterion, "raft-rs-owned", &owned());
+    overview::run("paxos", |criterion| {
+        let mut group = criterion.benchmark_group("paxos/decided");
+        bench::<Ours<Batch<u8>, false>>(&mut group, "quorate-shared", &shared());
+        bench::<Omni<Batch<u8>>>(&mut group, "omnipaxos-shared", &shared());
+        bench::<Ours<Vec<u8>, false>>(&mut group, "quorate-owned", &owned());
+        bench::<Omni<Vec<u8>>>(&mut group, "omnipaxos-owned", &owned());
+        bench::<Applied<Weighing<Batch<u8>>>>(&mut group, "quorate-applied-shared", &shared());
+        bench::<Applied<Weighing<Vec<u8>>>>(&mut group, "quorate-applied-owned", &owned());
+        bench::<Raft>(&mut group, "raft-rs-owned", &owned());
+    });
     if arguments.iter().any(|argument| argument == "--test") {
         assert!(!report::figures(&figures::measure(&Effort::SMOKE)).is_empty());
     }
-    criterion.final_summary();
 }

@@ -29,3 +29,41 @@ pub fn timed<T>(act: impl FnOnce() -> T) -> (T, Duration) {
     let value = act();
     (value, now() - start)
 }
+
+/// One contender of a [`race`]: it does its work the given number of times.
+pub type Lap<'a> = Box<dyn FnMut(u64) + 'a>;
+
+/// The contender that repeats `act`.
+pub fn lap<'a>(mut act: impl FnMut() + 'a) -> Lap<'a> {
+    Box::new(move |count| (0..count).for_each(|_| act()))
+}
+
+/// The rounds of a [`race`] that count. One more comes before them.
+pub const ROUNDS: u64 = 21;
+
+/// The nanoseconds that each contender takes for one piece of work: the median of [`ROUNDS`] rounds of `count` pieces. The contenders
+/// take turns, so that a slow moment of the machine affects all alike.
+///
+/// # Examples
+/// ```
+/// use quorate_benches::clock::{lap, race};
+///
+/// let times = race(100, vec![lap(|| drop(vec![0_u8; 16])), lap(|| drop(vec![0_u8; 4096]))]);
+/// assert_eq!(times.len(), 2);
+/// ```
+pub fn race(count: u64, mut contenders: Vec<Lap<'_>>) -> Vec<f64> {
+    contenders.iter_mut().for_each(|run| run(count));
+    let mut times = vec![Vec::new(); contenders.len()];
+    for _ in 0..ROUNDS {
+        for (run, times) in contenders.iter_mut().zip(&mut times) {
+            times.push(timed(|| run(count)).1.as_secs_f64() * 1e9 / count as f64);
+        }
+    }
+    times.into_iter().map(median).collect()
+}
+
+/// The value in the middle; not a number if there is none.
+pub fn median(mut values: Vec<f64>) -> f64 {
+    values.sort_by(f64::total_cmp);
+    values.get(values.len() / 2).copied().unwrap_or(f64::NAN)
+}

@@ -5,7 +5,7 @@
 //! so the results are the same on every machine.
 
 use plotters::prelude::*;
-use quorate_core::balance::{Ask, Change, Config, Host, Outcome, Pick, Policy, open};
+use quorate_core::balance::{Ask, Change, Config, Host, Outcome, Pick, Policy, Turns, open};
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::path::{Path, PathBuf};
@@ -101,6 +101,40 @@ fn errors(policy: Policy) -> Vec<f64> {
     picks.collect()
 }
 
+/// The most requests that smooth round robin gives a host above its share and below it from the start of a cycle, and its largest
+/// error in any run of picks.
+fn share_errors(weights: &[u64]) -> [f64; 3] {
+    let (turns, total) = (Turns::new(weights), weights.iter().sum::<u64>() as f64);
+    let mut hosts = vec![(0.0, 0.0_f64, 0.0_f64); weights.len()];
+    let cycle = std::iter::successors(Some(0), |turn| Some(turns.after(*turn)));
+    for (before, turn) in (0..turns.cycle()).zip(cycle) {
+        let host = turns.host(turn);
+        let ((count, over, under), share) = (&mut hosts[host], weights[host] as f64 / total);
+        *under = under.max(before as f64 * share - *count);
+        *count += 1.0;
+        *over = over.max(*count - (before + 1) as f64 * share);
+    }
+    hosts.iter().fold([0.0; 3], |most, (_, over, under)| {
+        [over.max(most[0]), under.max(most[1]), (over + under).max(most[2])]
+    })
+}
+
+/// Prints the errors of smooth round robin.
+pub(crate) fn shares() {
+    println!(
+        "\n| smooth round robin, in requests | overshoot | undershoot | error in any window |\n|---|--:|--:|--:|"
+    );
+    let upto = |most: u64| (1..=most).collect::<Vec<u64>>();
+    for (name, weights) in
+        [("5, 1, 1", vec![5, 1, 1]), ("1 to 100", upto(100)), ("1 to 1,000, by stride", upto(1_000))]
+    {
+        println!(
+            "| weights {name} | {} |",
+            share_errors(&weights).map(|error| format!("{error:.2}")).join(" | ")
+        );
+    }
+}
+
 fn row(at: impl Fn(f64) -> f64) -> String {
     PLACES.map(|(_, share)| format!("{:.1}", at(share))).join(" | ")
 }
@@ -110,7 +144,7 @@ type Line = (&'static str, Vec<(f64, f64)>);
 /// Prints the table, and draws both plots into the folder of the package.
 pub(crate) fn summary(policies: &[(&'static str, Policy)]) {
     println!(
-        "\nMilliseconds within which so many requests are answered, if one of ten hosts takes twice as long:\n"
+        "\nMilliseconds within which a share of the requests is answered, if one of ten hosts takes twice as long:\n"
     );
     let heads = PLACES.map(|(head, _)| head);
     println!("| policy | {} |", heads.join(" | "));

@@ -1,11 +1,14 @@
 //! The cost of the registry: many services, and clients that wait for a change of one.
 
-use crate::picks::{ask, each};
+use crate::clock::{Lap, ROUNDS, lap, race};
+use crate::picks::ask;
 use quorate_core::{
     balance::{
+        Config, open,
         queries::{Ask, Line, Order, Queries},
-        registry::{Command, Instance, Name, Question, Registry, Set},
+        registry::{Command, Found, Instance, Name, Question, Registry, Set},
         store::Store,
+        watch,
     },
     paxos::{
         TimerKind,
@@ -16,7 +19,8 @@ use quorate_core::{
 use quorate_machine::{Connection, Driver, NodeId, Output, Replicated, RequestId};
 use std::{hint::black_box, sync::Arc, time::Instant};
 
-const INSTANCES: u64 = 10;
+/// The instances of each service.
+pub(crate) const INSTANCES: u64 = 10;
 
 fn name(service: u64, id: u64) -> Name {
     Name::new(&format!("service-{service}"), &id.to_string())
@@ -46,28 +50,57 @@ fn changes(instances: u64, count: u64) -> impl Iterator<Item = Command> {
     })
 }
 
-/// `each` runs so many rounds, after one run to begin with.
-const ROUNDS: u64 = 5;
+/// The changes in one round of a measurement.
 const CHANGES: u64 = 20_000;
 
-/// Nanoseconds for a change in the registry alone, for one that a server brings to its log and applies, and for an answer with a list
-/// of ten.
-fn costs(services: u64) -> [f64; 3] {
-    let (mut registry, instances) = (filled(services), services * INSTANCES);
-    let question = list(services / 2);
-    let answer = each(CHANGES, || _ = black_box(registry.query(&question)));
-    let all = || changes(instances, ROUNDS * CHANGES + 1).collect::<Vec<_>>().into_iter();
-    let mut next = all().zip(instances..);
-    let alone = each(CHANGES, || {
-        let (command, index) = next.next().expect("one command for each change");
-        black_box(registry.apply(index, &command));
-    });
-    drop(registry);
-    let mut server = Server::start();
-    (0..instances).for_each(|at| _ = server.change(register(at / INSTANCES, at % INSTANCES)));
-    let mut next = all();
-    let served = each(CHANGES, || _ = server.change(next.next().expect("one command for each change")));
-    [alone, served, answer]
+/// The changes of all rounds, made beforehand.
+fn prepared(services: u64) -> impl FnMut() -> Command {
+    let mut all = changes(services * INSTANCES, (ROUNDS + 1) * CHANGES).collect::<Vec<_>>().into_iter();
+    move || all.next().expect("one command for each change")
+}
+
+/// A change in the registry alone, in one of the first `changed` services.
+fn applying(services: u64, changed: u64) -> Lap<'static> {
+    let (mut registry, mut next, mut index) = (filled(services), prepared(changed), services * INSTANCES);
+    lap(move || {
+        index += 1;
+        black_box(registry.apply(index, &next()));
+    })
+}
+
+/// A change that a server brings to its log and applies.
+fn serving(services: u64) -> Lap<'static> {
+    let (mut server, mut next) = (Server::start(), prepared(services));
+    (0..services * INSTANCES).for_each(|at| _ = server.change(register(at / INSTANCES, at % INSTANCES)));
+    lap(move || _ = server.change(next()))
+}
+
+/// An answer with a list of ten.
+fn answering(services: u64) -> Lap<'static> {
+    let (registry, question) = (filled(services), list(services / 2));
+    lap(move || _ = black_box(registry.query(&question)))
+}
+
+/// The way from an entry of the log to the first pick that follows it, without a network: the entry is applied, a list is answered, and
+/// a balancer publishes its changes. Nine of the ten instances are out of service, and the entry takes the last one out or puts it back.
+pub(crate) fn routing(services: u64) -> Lap<'static> {
+    let (mut registry, question, mut index) = (filled(services), list(0), services * INSTANCES);
+    let (mut publisher, mut picker) = open(Config::default()).expect("it makes sense");
+    let mut maintain = move |id, is_on| {
+        index += 1;
+        registry.apply(index, &Command::Maintain { name: name(0, id), is_on });
+        registry.query(&question).found
+    };
+    (1..INSTANCES).for_each(|id| drop(maintain(id, true)));
+    let mut is_on = false;
+    lap(move || {
+        is_on = !is_on;
+        let Found::Instances(instances) = maintain(0, is_on) else {
+            unreachable!("the question is for instances")
+        };
+        publisher.publish(&watch::changes(publisher.members(), &instances));
+        assert_eq!(picker.peek(0).is_err(), is_on, "the pick follows the entry");
+    })
 }
 
 fn register(service: u64, id: u64) -> Command {
@@ -107,7 +140,7 @@ impl Server {
 }
 
 /// One server, with so many clients that wait for one list. Returns the milliseconds from a change to the last answer.
-fn wakes(clients: u16) -> f64 {
+pub(crate) fn wakes(clients: u16) -> f64 {
     let mut server = Server::start();
     for client in (1..=clients).map(NodeId) {
         let ask = Ask { question: list(0).into(), after: 1, wait_ms: None, max_age_ms: None };
@@ -122,29 +155,29 @@ fn wakes(clients: u16) -> f64 {
     ms
 }
 
+/// The name of a row, and its work in a registry with a number of services.
+type Row = (&'static str, fn(u64) -> Lap<'static>);
+
 /// Prints the table.
 pub(crate) fn summary() {
-    let (small, large) = (costs(10), costs(10_000));
     let kept = allocation_counter::measure(|| std::mem::forget(filled(10_000)));
     let bytes = kept.bytes_current / (10_000 * INSTANCES as i64);
     println!("\n| the registry | 100 instances | 100,000 instances |\n|---|--:|--:|");
-    let rows = [
-        "a change of an instance, in the state alone",
-        "the same through a server",
-        "a list of ten instances",
+    let rows: [Row; 5] = [
+        ("a change of any instance, in the state alone", |services| applying(services, services)),
+        ("a change of one of the same 100 instances", |services| applying(services, 10)),
+        ("a change of any instance, through a server", serving),
+        ("a list of ten instances", answering),
+        ("from an entry to the first pick that follows it", routing),
     ];
-    for (row, (small, large)) in rows.into_iter().zip(small.into_iter().zip(large)) {
-        println!("| {row} | {small:.0} ns | {large:.0} ns ({:.1}×) |", large / small);
+    for (row, work) in rows {
+        let times = race(CHANGES, vec![work(10), work(10_000)]);
+        let (small, large) = (times[0], times[1]);
+        println!("| {row} | {small:.0} ns | {large:.0} ns ({:.2}×) |", large / small);
     }
     println!("\nAn instance takes {bytes} bytes.");
     println!(
         "10,000 clients that wait for one list are answered within {:.1} ms of its change.",
         wakes(10_000)
     );
-}
-
-/// A few of everything, for a smoke run.
-pub(crate) fn once() {
-    black_box(filled(2));
-    wakes(10);
 }

@@ -3,8 +3,8 @@
 use quorate::engine::{
     Options, Store, Symmetry, search, search_encoded, search_packed, search_symmetric, search_typed,
 };
-use quorate_checks::calibration::paxos_register::PaxosRegister;
-use quorate_checks::calibration::two_phase_commit::{
+use quorate_model_checks::calibration::paxos_register::PaxosRegister;
+use quorate_model_checks::calibration::two_phase_commit::{
     TwoPhaseCommit, canonical, packed::PackedTwoPhaseCommit, swaps,
 };
 use serde::{Serialize, de::DeserializeOwned};

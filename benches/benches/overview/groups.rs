@@ -1,0 +1,29 @@
+//! The groups of benches, and the meaning of each.
+
+/// The name of each group in criterion, and the work that it times.
+pub(super) const GROUPS: [(&str, &str); 8] = [
+    ("engine/2pc-7", "A complete search of two-phase commit with 7 managers, on one thread: 296,448 states."),
+    ("engine/2pc-7-u64", "The same search with each state in one word, so that the engine's own cost shows."),
+    (
+        "engine/paxos-3",
+        "A complete search of stateright's Paxos register with 3 clients: 1,194,428 large states.",
+    ),
+    (
+        "paxos/decided",
+        "Three replicas in one thread decide 10,000 commands, by the number in flight. Nothing is synced.",
+    ),
+    ("lock/tree", "One operation on the tree of the lock service, by the number of its nodes."),
+    (
+        "lock/cycles",
+        "A lock is taken and given back 1,000 times; or a server starts, and tells its clients a change.",
+    ),
+    ("balance/pick", "A host is picked, and its request is counted and ended, by the number of hosts."),
+    ("balance/registry", "A change in a registry, by the number of its instances."),
+];
+
+/// The beginnings of the names of benches that measure other projects.
+pub(super) const PEERS: [&str; 4] = ["omnipaxos", "raft-rs", "stateright", "tower"];
+
+/// The panels of `peers.svg`, the plot in `benches/README.md`.
+pub(super) const FIRST_PAGE: [&str; 5] =
+    ["balance/pick, 1000", "engine/2pc-7", "engine/paxos-3", "paxos/decided, 1", "paxos/decided, 64"];

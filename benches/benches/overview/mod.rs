@@ -1,0 +1,81 @@
+//! The overview of all benches: a summary in the terminal, and a page that says what each bench means, with a plot beside its peers.
+//!
+//! The figures are criterion's medians, read from its folder. So the page also has the benches of earlier runs.
+
+mod groups;
+mod plot;
+mod results;
+
+use criterion::Criterion;
+use groups::GROUPS;
+use results::Panel;
+use std::error::Error;
+use std::fmt::Write;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+/// Runs `benches` under criterion. If they were measured, prints the summary of the groups whose names begin with `subject`, and writes
+/// the page.
+pub(crate) fn run(subject: &str, benches: impl FnOnce(&mut Criterion)) {
+    let folder = folder();
+    let mut criterion = Criterion::default()
+        .output_directory(&folder)
+        .warm_up_time(Duration::from_millis(500))
+        .measurement_time(Duration::from_secs(2))
+        .nresamples(10_000)
+        .configure_from_args();
+    benches(&mut criterion);
+    criterion.final_summary();
+    let has = |flag| std::env::args().any(|argument| argument == flag);
+    if has("--bench")
+        && !has("--test")
+        && !has("--list")
+        && folder.exists()
+        && let Err(error) = show(subject, &folder)
+    {
+        eprintln!("the overview in {} was not written: {error}", folder.display());
+        std::process::exit(1);
+    }
+}
+
+/// Criterion's folder, in cargo's `target`.
+fn folder() -> PathBuf {
+    Path::new(env!("CARGO_TARGET_TMPDIR")).with_file_name("criterion")
+}
+
+const HEAD: &str = "<!doctype html><html lang=en><meta charset=utf-8><title>Quorate's benches</title>
+<style>body { font: 16px/1.5 system-ui, sans-serif; max-width: 900px; margin: 2em auto } img { max-width: 100% }</style>
+<h1>Quorate's benches</h1>
+<p>Each bar is a median time, so shorter is faster. Peers are grey. Ratios carry over to other machines, and times do not.
+<a href=report/index.html>Criterion's reports</a> have the distributions, and the changes since the run before.
+";
+
+fn show(subject: &str, folder: &Path) -> Result<(), Box<dyn Error>> {
+    let panels = results::read(folder)?;
+    let mut page = HEAD.to_owned();
+    for (group, meaning) in GROUPS {
+        let own: Vec<&Panel> = panels.iter().filter(|panel| panel.group == group).collect();
+        writeln!(page, "<h2>{group}</h2>\n<p>{meaning}")?;
+        if own.is_empty() {
+            writeln!(page, "<p>Not measured yet: <code>cargo bench -- {group}</code>")?;
+            continue;
+        }
+        let name = group.replace('/', "_");
+        plot::draw(&folder.join(format!("{name}.svg")), &own)?;
+        writeln!(
+            page,
+            "<p><a href={name}/report/index.html><img src={name}.svg alt=\"The times of {group}\"></a>"
+        )?;
+        if group.starts_with(subject) {
+            println!("\n{meaning}");
+            own.iter().for_each(|panel| print!("{panel}"));
+        }
+    }
+    let chosen: Vec<&Panel> =
+        panels.iter().filter(|panel| groups::FIRST_PAGE.contains(&panel.title.as_str())).collect();
+    plot::draw(&folder.join("peers.svg"), &chosen)?;
+    let file = folder.join("index.html");
+    std::fs::write(&file, page)?;
+    println!("\nAll benches with their plots: {}", file.display());
+    Ok(())
+}
