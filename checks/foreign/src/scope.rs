@@ -2,8 +2,8 @@
 
 use crate::PROTOCOL;
 use quorate::foreign::{Foreign, Replayed};
-use quorate::registry::{Check, Expect, Identity, Sampling};
-use quorate::simulate::{Pick, Plan, Steering};
+use quorate::registry::{Check, Expect, Sampling};
+use quorate::simulate::Pick;
 use quorate::trace::Form;
 use serde::Serialize;
 use std::ops::Range;
@@ -39,24 +39,14 @@ where
     F::Live: 'static,
 {
     let Sampled { name, scope, says, seeds, steps, property, exercised, triggered, expect } = sampled;
-    let identity = Identity {
-        protocol: PROTOCOL.to_owned(),
-        kind: "random".to_owned(),
-        model: name.to_owned(),
-        scope: scope.to_owned(),
-        says: says.to_owned(),
-        ..Identity::default()
-    };
-    let sampling = Sampling {
-        model: Replayed::new(system),
-        form: Form::serde(),
-        plan: Plan { seeds, steps },
-        property,
-        faults: &["lose", "duplicate", "overtake", "cut", "restart"],
-        exercised,
-        triggered,
-        after: None,
-        expect,
-    };
-    sampling.steered(identity, Steering { pick: Some(pick), ..Steering::default() })
+    let sampling = Sampling::new(PROTOCOL, name, Replayed::new(system), Form::serde())
+        .scope(scope, says)
+        .pick(pick)
+        .seeds(seeds)
+        .steps(steps)
+        .property(property)
+        .faults(&["lose", "duplicate", "overtake", "cut", "restart"])
+        .exercised(exercised)
+        .triggered(triggered);
+    if expect == Expect::Holds { sampling.into() } else { sampling.violated(property).into() }
 }

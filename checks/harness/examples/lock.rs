@@ -9,11 +9,9 @@
 //!
 //! The planted defect: the server grants the lock before it is on disk that it did.
 
-use quorate::lockstep::Reach;
 use quorate::prelude::*;
 use quorate::refine::{OnWorld, Refinement, Refines, Walk};
-use quorate::registry::{Expect, Following, Identity, Registry, Sampling, Search};
-use quorate::simulate::Plan;
+use quorate::registry::{Choosing, Following, Registry, Sampling, Search};
 use quorate::trace::Form;
 use quorate::world::Role;
 use serde::{Deserialize, Serialize};
@@ -281,25 +279,21 @@ fn refinement(scope: Scope<Party, Holders>) -> Refinement<OnWorld<RefinesLock>> 
 // ---- The third rung: random runs, where a search would not end. ----------------------------------------------------
 
 fn random(is_hasty: bool) -> Sampling<Refinement<OnWorld<RefinesLock>>> {
-    Sampling {
-        model: refinement(scope(is_hasty, 12)),
-        form: Form::serde(),
-        plan: Plan { seeds: 0..200, steps: 200 },
-        property: "refines",
-        faults: &["crash"],
-        exercised: &["deliver", "timer", "request", "crash"],
-        triggered: &["exclusion"],
-        after: None,
-        expect: Expect::Holds,
-    }
+    Sampling::new("lock", "server", refinement(scope(is_hasty, 12)), Form::serde()).scope("many", "12 uses")
+}
+
+/// The same with runs that proptest chooses and shrinks.
+fn chosen(is_hasty: bool) -> Choosing<Refinement<OnWorld<RefinesLock>>> {
+    Choosing::new("lock", "server", refinement(scope(is_hasty, 4)), Form::serde()).scope("few", "4 uses")
 }
 
 // ---- The model in the lead: the code must be able to do what the model does. ---------------------------------------
 
 fn lockstep() -> Following<OnWorld<RefinesLock>> {
-    let refinement = refinement(scope(false, 4));
-    let walks = Plan { seeds: 0..20, steps: 4 };
-    Following { refinement, walks, reach: Reach { events: 6, states: 10_000 } }
+    Following::new("lock", "server", refinement(scope(false, 4)))
+        .scope("walks", "4 uses")
+        .seeds(0..20)
+        .steps(4)
 }
 
 fn main() -> ExitCode {
@@ -307,8 +301,7 @@ fn main() -> ExitCode {
     let says = "two clients use the lock twice in all, and the server crashes once";
     let search = |is_hasty| Search::refinement("lock", "server", world(scope(is_hasty, 2)), RefinesLock);
     registry.add(search(false).scope("one-crash", says));
-    registry.add(random(false).check(Identity::new("lock", "random", "server").scope("many", "12 uses")));
-    registry.add(lockstep().check(Identity::new("lock", "lockstep", "server").scope("walks", "4 uses")));
+    registry.add(random(false)).add(chosen(false)).add(lockstep());
     let hasty = search(true).scope("hasty", says).planted("hasty");
     let hasty = hasty.waive("sync", "nothing waits for the disk").violated("exclusion", 7);
     registry.add(hasty.violated("refines", 7));
@@ -333,13 +326,17 @@ fn the_code_does_what_the_model_allows() {
 
 #[test]
 fn the_code_can_do_whatever_the_model_does() {
-    quorate::test::check(lockstep().check(Identity::new("lock", "lockstep", "server")));
+    quorate::test::check(lockstep());
 }
 
 #[test]
 fn random_runs_hold_and_find_the_defect() {
-    quorate::test::check(random(false).check(Identity::new("lock", "random", "server")));
-    let mut hasty = random(true);
-    hasty.expect = Expect::Violated { steps: None };
-    quorate::test::check(hasty.check(Identity::new("lock", "random", "server").planted("hasty")));
+    quorate::test::check(random(false));
+    quorate::test::check(random(true).planted("hasty"));
+}
+
+#[test]
+fn chosen_runs_hold_and_find_the_defect() {
+    quorate::test::check(chosen(false));
+    quorate::test::check(chosen(true).planted("hasty"));
 }

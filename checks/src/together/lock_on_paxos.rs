@@ -12,8 +12,8 @@ use crate::lock::{
     },
 };
 use quorate::{
-    registry::{Check, Expect, Identity, Sampling},
-    simulate::{Plan, Steering},
+    registry::{Check, Sampling},
+    simulate::Plan,
     trace::Form,
     world::{Member, Members, Observation, Role, Scope, World, WorldModel},
 };
@@ -91,30 +91,25 @@ pub const RANDOM: Plan = Plan { seeds: 0..120, steps: 3_000 };
 
 /// Random runs of the whole service.
 pub fn random(plan: Plan) -> Check {
-    let sampling = Sampling {
-        model: WorldModel::new(wild()).claim(claims).forgetting(),
-        form: Form::serde(),
-        plan,
-        property: "LK-S1",
-        faults: &["crash", "drop", "duplicate", "partition", "cut"],
-        exercised: &[
-            "deliver",
-            "timer",
-            "request",
-            "crash",
-            "restart",
-            "partition",
-            "heal",
-            "link-down",
-            "cut",
-        ],
-        triggered: &["LK-S1", "LK-S4", "LK-S7", "LK-S17", "LK-S4-share", "LK-S13-share", "LK-S16"],
-        after: None,
-        expect: Expect::Holds,
-    };
+    let sampling =
+        Sampling::new(PROTOCOL, "door", WorldModel::new(wild()).claim(claims).forgetting(), Form::serde())
+            .plan(plan)
+            .property("LK-S1")
+            .faults(&["crash", "drop", "duplicate", "partition", "cut"])
+            .exercised(&[
+                "deliver",
+                "timer",
+                "request",
+                "crash",
+                "restart",
+                "partition",
+                "heal",
+                "link-down",
+                "cut",
+            ])
+            .triggered(&["LK-S1", "LK-S4", "LK-S7", "LK-S17", "LK-S4-share", "LK-S13-share", "LK-S16"]);
     let says = "four clients take two locks at Paxos servers, with every fault at once";
-    let steering = Steering { pick: Some(faults::pick), ..Steering::default() };
-    sampling.steered(Identity::new(PROTOCOL, "random", "door").scope("wild", says), steering)
+    sampling.pick(faults::pick).scope("wild", says).into()
 }
 
 /// Adds the claims of the whole service on Paxos.

@@ -11,8 +11,8 @@ use crate::balance::{
     },
 };
 use quorate::{
-    registry::{Check, Expect, Identity, Sampling},
-    simulate::{Plan, Steering},
+    registry::{Check, Sampling},
+    simulate::Plan,
     trace::Form,
     world::{Member, Members, Observation, Role, Scope, World, WorldModel},
 };
@@ -125,32 +125,21 @@ pub const RANDOM: Plan = Plan { seeds: 0..60, steps: 3_000 };
 
 /// Random runs of the whole registry.
 pub fn random(plan: Plan) -> Check {
-    let sampling = Sampling {
-        model: WorldModel::new(wild())
+    let sampling = Sampling::new(
+        PROTOCOL,
+        "queries",
+        WorldModel::new(wild())
             .claim(property::always)
             .claim(property::bounds)
             .claim(property::ages)
             .forgetting(),
-        form: Form::serde(),
-        plan,
-        property: "RB-S18-watch",
-        faults: &["crash", "drop", "duplicate", "partition", "cut"],
-        exercised: &[
-            "deliver",
-            "timer",
-            "request",
-            "crash",
-            "restart",
-            "partition",
-            "heal",
-            "link-down",
-            "cut",
-        ],
-        triggered: &["RB-S17-watch", "RB-S18-watch", "RB-fresh", "RB-age", "RB-L3-state", "RB-L5-wait"],
-        after: None,
-        expect: Expect::Holds,
-    };
+        Form::serde(),
+    )
+    .plan(plan)
+    .property("RB-S18-watch")
+    .faults(&["crash", "drop", "duplicate", "partition", "cut"])
+    .exercised(&["deliver", "timer", "request", "crash", "restart", "partition", "heal", "link-down", "cut"])
+    .triggered(&["RB-S17-watch", "RB-S18-watch", "RB-fresh", "RB-age", "RB-L3-state", "RB-L5-wait"]);
     let says = "four clients watch services and keys at Paxos servers, with every fault at once";
-    let steering = Steering { pick: Some(faults::pick), ..Steering::default() };
-    sampling.steered(Identity::new(PROTOCOL, "random", "queries").scope("wild", says), steering)
+    sampling.pick(faults::pick).scope("wild", says).into()
 }

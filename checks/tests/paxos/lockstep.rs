@@ -1,7 +1,6 @@
 //! The core in lockstep with the model: it follows walks of the model, and refines it in runs picked by proptest.
 
-use quorate::lockstep::{Choices, choice_driven, choice_driven_for, model_driven};
-use quorate::registry::Following;
+use quorate::lockstep::{Choices, choice_driven, choice_driven_for};
 use quorate_checks::paxos::{
     log::{planted::P01, random, scopes},
     refine::claim::refining,
@@ -9,9 +8,7 @@ use quorate_checks::paxos::{
 
 #[test]
 fn the_core_follows_every_kind_of_step_of_the_model() {
-    let Following { refinement, walks, reach } = random::following();
-    let lockstep = model_driven(&refinement, &walks, reach);
-    assert_eq!(lockstep.failures(), [""; 0], "{:?}", lockstep.followed);
+    quorate::test::check(random::following());
 }
 
 #[test]

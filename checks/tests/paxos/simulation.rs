@@ -1,6 +1,6 @@
 //! Random runs of the core in a scope that no search finishes.
 
-use quorate::registry::{Check, Context, Expect, Identity, Judgement, PropertyResult};
+use quorate::registry::{Check, Context, Judgement, PropertyResult};
 use quorate::simulate::Plan;
 use quorate::trace::Trace;
 use quorate_checks::paxos::log::{planted::*, random, scopes};
@@ -13,8 +13,8 @@ fn run(check: &Check, context: &Context) -> PropertyResult {
 
 #[test]
 fn random_runs_with_every_fault_find_nothing_and_exercise_everything() {
-    let runs = random::random(scopes::wild(), random::RANDOM, Expect::Holds);
-    let check = runs.steered(Identity::default(), random::untested(random::WILD));
+    let runs = random::random(scopes::wild(), random::RANDOM);
+    let check = Check::from(runs.untested(random::WILD));
     let result = run(&check, &Context { traces: None, ..Context::default() });
     assert_eq!(result.judgement, Judgement::Met, "{:?}", result.sentence);
 }
@@ -22,7 +22,7 @@ fn random_runs_with_every_fault_find_nothing_and_exercise_everything() {
 #[test]
 fn random_runs_with_every_mechanism_find_nothing_and_exercise_them_all() {
     let runs = random::mechanisms(scopes::wild_mechanisms(1), random::RANDOM_MECHANISMS);
-    let check = runs.steered(Identity::default(), random::untested(random::WILD_MECHANISMS));
+    let check = Check::from(runs.untested(random::WILD_MECHANISMS));
     let result = run(&check, &Context { traces: None, ..Context::default() });
     assert_eq!(result.judgement, Judgement::Met, "{:?}", result.sentence);
 }
@@ -31,7 +31,7 @@ fn random_runs_with_every_mechanism_find_nothing_and_exercise_them_all() {
 fn a_mechanism_that_never_acted_is_not_green() {
     let plan = Plan { seeds: 0..2, steps: 5 };
     let runs = random::mechanisms(scopes::wild_mechanisms(1), plan);
-    let result = run(&runs.check(Identity::default()), &Context { traces: None, ..Context::default() });
+    let result = run(&runs.into(), &Context { traces: None, ..Context::default() });
     assert!(matches!(result.judgement, Judgement::Unmet(_)), "{:?}", result.judgement);
     let said = result.sentence.expect("it says what was missed");
     assert!(said.contains("read-index") && said.contains("Install"), "{said}");
@@ -40,7 +40,7 @@ fn a_mechanism_that_never_acted_is_not_green() {
 #[test]
 fn a_claim_that_few_runs_put_to_the_test_is_said_to_be_near_the_edge() {
     let plan = Plan { seeds: 0..2, steps: 5 };
-    let runs = random::mechanisms(scopes::wild_mechanisms(1), plan).check(Identity::default());
+    let runs = Check::from(random::mechanisms(scopes::wild_mechanisms(1), plan));
     let lines = runs.run(&Context { traces: None, ..Context::default() }, "random").lines;
     let edge = lines.iter().find(|line| line.starts_with("near the edge, exercised by fewer than 5 runs: "));
     assert!(edge.is_some_and(|edge| edge.contains("read-index in 0")), "{lines:?}");
@@ -51,9 +51,7 @@ fn a_random_run_that_fails_is_shortened_and_its_trace_replays() {
     let folder = tempfile::tempdir().unwrap();
     let context = Context { traces: Some(folder.path().to_owned()), ..Context::default() };
     let plan = Plan { seeds: 0..300, steps: 300 };
-    let expect = Expect::Violated { steps: None };
-    let check =
-        random::random(scopes::planted(&P01, scopes::wild()), plan, expect).check(Identity::default());
+    let check = Check::from(random::random(scopes::planted(&P01, scopes::wild()), plan).violated("refines"));
     let result = run(&check, &context);
     assert_eq!(result.judgement, Judgement::Met, "{:?}", result.sentence);
     let sentence = result.sentence.expect("a finding has a sentence");
@@ -67,8 +65,8 @@ fn a_random_run_that_fails_is_shortened_and_its_trace_replays() {
 #[test]
 fn a_mechanism_that_no_run_exercised_is_not_green() {
     let plan = Plan { seeds: 0..1, steps: 3 };
-    let runs = random::random(scopes::wild(), plan, Expect::Holds);
-    let result = run(&runs.check(Identity::default()), &Context { traces: None, ..Context::default() });
+    let runs = random::random(scopes::wild(), plan);
+    let result = run(&runs.into(), &Context { traces: None, ..Context::default() });
     assert!(matches!(result.judgement, Judgement::Unmet(_)), "{:?}", result.judgement);
     assert!(result.sentence.is_some_and(|said| said.starts_with("never exercised: ")));
 }

@@ -1,8 +1,7 @@
 //! Tests of random runs on the command line: selected seeds, and models that panic.
 
 use super::tests::{run_checks, run_in};
-use crate::registry::{Check, Expect, Identity, Sampling, Search};
-use crate::simulate::Plan;
+use crate::registry::{Check, Expect, Sampling, Search};
 use crate::trace::Form;
 use quorate_spec::{Claims, Kind, Spec};
 use stateright::Model;
@@ -48,26 +47,14 @@ impl Spec for Up {
 }
 
 fn sampled(scope: &str, claim: fn(u8) -> bool, when: fn(u8) -> bool, expect: Expect) -> Check {
-    let sampling = Sampling {
-        model: Up { claim, when },
-        form: Form::serde(),
-        plan: Plan { seeds: 0..10, steps: 50 },
-        property: "U-1",
-        faults: &[],
-        exercised: &["up"],
-        triggered: &["U-1"],
-        after: None,
-        expect,
-    };
-    let text = |text: &str| text.to_owned();
-    let identity = Identity {
-        protocol: text("toy"),
-        kind: text("random"),
-        model: text("up"),
-        scope: text(scope),
-        ..Identity::default()
-    };
-    sampling.check(identity)
+    let sampling = Sampling::new("toy", "up", Up { claim, when }, Form::serde())
+        .scope(scope, "")
+        .seeds(0..10)
+        .steps(50)
+        .property("U-1")
+        .exercised(&["up"])
+        .triggered(&["U-1"]);
+    if expect == Expect::Holds { sampling.into() } else { sampling.violated("U-1").into() }
 }
 
 fn sound(scope: &str) -> Check {

@@ -6,7 +6,7 @@ use crate::steps::{self, Attempt};
 use crate::verdict::Run;
 use proptest::test_runner::{Config, RngAlgorithm, TestCaseError, TestError, TestRng, TestRunner};
 use quorate_spec::{Claim, Claims, Spec, Truth};
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::fmt;
 
 /// The number and length of the lists of choices.
@@ -127,39 +127,66 @@ where
     M::State: Clone,
     M::Action: Clone + fmt::Debug,
 {
+    try_choices(model, choices, demanded).map(drop).map_err(|failure| failure.text)
+}
+
+/// The reason why lists of choices did not pass.
+pub(crate) struct Failure<M: Spec> {
+    /// The reason, ready to print.
+    pub(crate) text: String,
+    /// The broken claim and the shrunk run, if that is the reason.
+    pub(crate) broken: Option<(&'static str, Run<M>)>,
+}
+
+impl<M: Spec> From<String> for Failure<M> {
+    fn from(text: String) -> Self {
+        Failure { text, broken: None }
+    }
+}
+
+/// As [`choice_driven_for`]. Returns the numbers of steps and of faults taken.
+pub(crate) fn try_choices<M: Spec>(
+    model: &M,
+    choices: Choices,
+    demanded: &[&str],
+) -> Result<(u64, u64), Failure<M>>
+where
+    M::State: Clone,
+    M::Action: Clone + fmt::Debug,
+{
     let seed = choices.seed;
     let mut claims = Claims::default();
     model.claims(&mut claims);
     let claims = claims.as_slice();
     if let Some(unknown) = demanded.iter().find(|id| claims.iter().all(|claim| claim.id() != **id)) {
-        return Err(format!("the model has no property {unknown}"));
+        return Err(format!("the model has no property {unknown}").into());
     }
     let initial = steps::initial(model);
     if initial.is_empty() {
-        return Err("the model has no initial state within its boundary".to_owned());
+        return Err("the model has no initial state within its boundary".to_owned().into());
     }
     let start = |list: &[u16]| Run {
         init: begin(&initial, list).expect("there is an initial state"),
         steps: Vec::new(),
     };
     let triggers = RefCell::new(vec![0; claims.len()]);
-    let config = Config { cases: choices.cases, failure_persistence: None, ..Config::default() };
-    let mut bytes = [0; 32];
-    bytes[..8].copy_from_slice(&seed.to_le_bytes());
-    let mut runner = TestRunner::new_with_rng(config, TestRng::from_seed(RngAlgorithm::ChaCha, &bytes));
+    let (steps, faults) = (Cell::new(0), Cell::new(0));
     let lists = proptest::collection::vec(0..=u16::MAX, 1..=choices.longest);
     let go = |list: &[u16], run: &mut Run<M>| {
-        let walked = quietly(|| walk(model, claims, list, run, &mut triggers.borrow_mut()));
-        match walked {
-            Ok(broken) => broken.map(|claim| format!("{claim} is broken")),
-            Err(message) => Some(format!("the model panics: {message}")),
-        }
+        quietly(|| walk(model, claims, list, run, &mut triggers.borrow_mut()))
     };
     model.before_runs();
-    let tried = runner.run(&lists, |list| {
-        let found = go(&list, &mut start(&list));
+    let tried = runner(choices).run(&lists, |list| {
+        let mut run = start(&list);
+        let walked = go(&list, &mut run);
+        steps.set(steps.get() + run.len() as u64);
+        faults.set(faults.get() + run.actions().filter(|action| model.is_fault(action)).count() as u64);
         model.forget();
-        found.map_or(Ok(()), |found| Err(TestCaseError::fail(found)))
+        match walked {
+            Ok(None) => Ok(()),
+            Ok(Some(claim)) => Err(TestCaseError::fail(format!("{claim} is broken"))),
+            Err(message) => Err(TestCaseError::fail(format!("the model panics: {message}"))),
+        }
     });
     match tried {
         Ok(()) => {
@@ -170,17 +197,27 @@ where
             let untested =
                 (!untested.is_empty()).then(|| format!("never triggered: {}", untested.join(", ")));
             let missing: Vec<String> = untested.into_iter().chain(model.after_runs().failures).collect();
-            if missing.is_empty() { Ok(()) } else { Err(format!("seed {seed}: {}", missing.join("; "))) }
+            if missing.is_empty() {
+                return Ok((steps.get(), faults.get()));
+            }
+            Err(format!("seed {seed}: {}", missing.join("; ")).into())
         }
-        Err(TestError::Abort(reason)) => Err(format!("seed {seed}: {reason}")),
+        Err(TestError::Abort(reason)) => Err(format!("seed {seed}: {reason}").into()),
         Err(TestError::Fail(found, list)) => {
             let mut run = start(&list);
-            go(&list, &mut run);
+            let broken = go(&list, &mut run).ok().flatten();
             let mut text = format!("{found}; seed {seed}, shrunk choices {list:?}\n");
             for (at, (action, _)) in run.steps.iter().enumerate() {
                 text.push_str(&format!("{:>4}  {}\n", at + 1, visible(&format!("{action:?}"))));
             }
-            Err(text)
+            Err(Failure { text, broken: broken.map(|claim| (claim, run)) })
         }
     }
+}
+
+fn runner(choices: Choices) -> TestRunner {
+    let config = Config { cases: choices.cases, failure_persistence: None, ..Config::default() };
+    let mut bytes = [0; 32];
+    bytes[..8].copy_from_slice(&choices.seed.to_le_bytes());
+    TestRunner::new_with_rng(config, TestRng::from_seed(RngAlgorithm::ChaCha, &bytes))
 }

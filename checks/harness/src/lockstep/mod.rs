@@ -8,4 +8,5 @@ mod choices;
 mod model_driven;
 
 pub use choices::{Choices, choice_driven, choice_driven_for, follow};
+pub(crate) use choices::{Failure, try_choices};
 pub use model_driven::{Lockstep, Reach, model_driven};

@@ -2,7 +2,7 @@
 
 use super::context::Context;
 use super::identity::Identity;
-use super::live_model::LiveModel;
+use super::live_model::{ClaimInfo, LiveModel};
 use super::result::{Conclusion, Expect, NO_PANIC, PropertyResult};
 use crate::guard::caught;
 use crate::verdict::PANIC;
@@ -17,6 +17,18 @@ pub struct Property {
     pub text: String,
     /// The expected result.
     pub expect: Expect,
+}
+
+impl Property {
+    /// The claim under which a check of all `claims` is listed: `chosen`, or else `refines`, or else the first that can be broken.
+    pub(super) fn standing_for(claims: &[ClaimInfo], chosen: Option<&str>, expect: Expect) -> Property {
+        let named = |id: &str| claims.iter().find(|claim| claim.id == id);
+        let breakable = claims.iter().find(|claim| claim.kind != "sometimes");
+        let default = named("refines").or(breakable).or(claims.first());
+        let id = chosen.or(default.map(|claim| claim.id.as_str())).unwrap_or(NO_PANIC);
+        let text = named(id).map_or_else(String::new, |claim| claim.text.clone());
+        Property { id: id.to_owned(), text, expect }
+    }
 }
 
 /// The result of a check.
@@ -43,7 +55,7 @@ pub struct Check {
 }
 
 impl Check {
-    /// A check with its own code: random runs, lockstep, an inductive step. `run` gets the context, and the beginning
+    /// A check with its own code, where no builder of this module fits. `run` gets the context, and the beginning
     /// of the name of each file that it writes.
     pub fn custom(
         identity: Identity,

@@ -5,6 +5,7 @@ use super::check::{Check, Outcome, Property};
 use super::context::Context;
 use super::identity::Identity;
 use super::live::Live;
+use super::naming::naming_methods;
 use super::result::{Conclusion, Expect, PropertyResult};
 use crate::simulate::{Plan, Random};
 use crate::steps;
@@ -13,21 +14,49 @@ use crate::verdict::Run;
 use quorate_spec::{Again, Claim, Claims, Kind, Spec, Truth};
 use std::fmt::Debug;
 use std::hash::Hash;
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Instant;
 
-/// Random runs up to one that reaches a claim.
+/// Random runs up to one that reaches a claim. The conversion to a [`Check`] panics if the model has no such claim.
 pub struct Demonstration<M: Spec> {
-    /// The model.
-    pub model: M,
-    /// The format of its traces.
-    pub form: Form<M>,
-    /// The claim to reach, by its id: one that must hold `sometimes`.
-    pub reaches: &'static str,
-    /// The seeds to try, in order, and the most steps of a run.
-    pub plan: Plan,
-    /// The number of runs that are shortened. The shortest one is kept.
-    pub compared: usize,
+    identity: Identity,
+    deep: bool,
+    model: M,
+    form: Form<M>,
+    reaches: &'static str,
+    plan: Plan,
+    compared: usize,
+}
+
+impl<M: Spec> Demonstration<M> {
+    /// Looks for a run of `model` that reaches its `sometimes` claim `reaches`, in at most 2,000 runs of 200 steps. The model
+    /// belongs to `protocol` and is registered as `name`. `form` defines the format of the trace.
+    pub fn new(protocol: &str, name: &str, model: M, form: Form<M>, reaches: &'static str) -> Self {
+        let identity = Identity::of(protocol, "demonstration", name, &model);
+        let plan = Plan { seeds: 0..2_000, steps: 200 };
+        Demonstration { identity, deep: false, model, form, reaches, plan, compared: 10 }
+    }
+
+    naming_methods!();
+
+    /// The seeds to try, in order.
+    pub fn seeds(mut self, seeds: Range<u64>) -> Self {
+        self.plan.seeds = seeds;
+        self
+    }
+
+    /// The most steps of a run.
+    pub fn steps(mut self, steps: usize) -> Self {
+        self.plan.steps = steps;
+        self
+    }
+
+    /// The number of runs that are shortened, 10 by default. The shortest one is kept.
+    pub fn compared(mut self, runs: usize) -> Self {
+        self.compared = runs;
+        self
+    }
 }
 
 /// The run that was kept.
@@ -40,18 +69,14 @@ pub struct Kept<M: Spec> {
     pub run: Run<M>,
 }
 
-impl<M> Demonstration<M>
+impl<M> From<Demonstration<M>> for Check
 where
     M: Spec + Send + Sync + 'static,
     M::State: Clone + Hash + Send + Sync + 'static,
     M::Action: Clone + PartialEq + Debug + Send + Sync + 'static,
 {
-    /// The check, with this `identity`.
-    ///
-    /// # Panics
-    /// If the model has no claim `reaches`.
-    pub fn check(self, identity: Identity) -> Check {
-        let Demonstration { model, form, reaches, plan, compared } = self;
+    fn from(demonstration: Demonstration<M>) -> Check {
+        let Demonstration { identity, deep, model, form, reaches, plan, compared } = demonstration;
         let claim = claim(&model, reaches);
         let (id, text, expect) = (claim.id(), claim.text(), Expect::Reachable { steps: None });
         let listed = vec![Property { id: id.to_owned(), text: text.to_owned(), expect }];
@@ -66,7 +91,7 @@ where
             result.cpu_seconds = result.wall_seconds;
             Outcome { results: vec![result.judge(false)], lines, ..Outcome::default() }
         };
-        Check::custom(identity, listed, run).replays_in(replays)
+        Check { deep, ..Check::custom(identity, listed, run).replays_in(replays) }
     }
 }
 

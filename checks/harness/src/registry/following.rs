@@ -3,25 +3,28 @@
 use super::check::{Check, Outcome, Property};
 use super::context::Context;
 use super::identity::Identity;
+use super::naming::naming_methods;
 use super::result::{Conclusion, Expect, PropertyResult};
 use crate::lockstep::{Lockstep, Reach, model_driven};
 use crate::refine::{Mapping, Refinement};
 use crate::simulate::Plan;
 use stateright::Model;
 use std::fmt::Debug;
+use std::ops::Range;
 use std::time::Instant;
 
 const ID: &str = "follows";
 const TEXT: &str = "every kind of step that the specification can take, the code can be made to take";
 
 /// Random walks of a specification that the code must follow. Refinement does not notice missing behaviour; this does.
+///
+/// `examples/lock.rs` registers one. With a planted defect, the code is expected not to follow.
 pub struct Following<R: Mapping> {
-    /// The code, with the claim that it refines the specification.
-    pub refinement: Refinement<R>,
-    /// The walks of the specification: their seeds, and their length.
-    pub walks: Plan,
-    /// How far the code may be pushed to follow one step.
-    pub reach: Reach,
+    identity: Identity,
+    deep: bool,
+    refinement: Refinement<R>,
+    walks: Plan,
+    reach: Reach,
 }
 
 impl<R> Following<R>
@@ -32,16 +35,53 @@ where
     <R::Abstract as Model>::Action: Debug,
     <R::Abstract as Model>::State: Debug,
 {
-    /// The check, with this `identity`.
-    pub fn check(self, identity: Identity) -> Check {
-        let listed = Property { id: ID.to_owned(), text: TEXT.to_owned(), expect: Expect::Holds };
-        let about = identity.clone();
-        Check::custom(identity, vec![listed], move |_: &Context, _: &str| {
+    /// 30 walks of 14 steps through the specification of `refinement`, which belongs to `protocol` and is registered as `name`.
+    pub fn new(protocol: &str, name: &str, refinement: Refinement<R>) -> Self {
+        let identity = Identity::of(protocol, "lockstep", name, &refinement);
+        let (walks, reach) = (Plan { seeds: 0..30, steps: 14 }, Reach { events: 6, states: 10_000 });
+        Following { identity, deep: false, refinement, walks, reach }
+    }
+
+    naming_methods!();
+
+    /// The seeds, one for each walk.
+    pub fn seeds(mut self, seeds: Range<u64>) -> Self {
+        self.walks.seeds = seeds;
+        self
+    }
+
+    /// The most steps of a walk.
+    pub fn steps(mut self, steps: usize) -> Self {
+        self.walks.steps = steps;
+        self
+    }
+
+    /// How far the code may be pushed to follow one step. The default is 6 events and 10,000 states.
+    pub fn reach(mut self, reach: Reach) -> Self {
+        self.reach = reach;
+        self
+    }
+}
+
+impl<R> From<Following<R>> for Check
+where
+    R: Mapping + Send + 'static,
+    R::Concrete: Send + 'static,
+    R::Abstract: 'static,
+    <R::Abstract as Model>::Action: Debug,
+    <R::Abstract as Model>::State: Debug,
+{
+    fn from(following: Following<R>) -> Check {
+        let Following { identity, deep, refinement, walks, reach } = following;
+        let (about, expect) = (identity.clone(), Expect::of(&identity));
+        let listed = Property { id: ID.to_owned(), text: TEXT.to_owned(), expect };
+        let run = move |_: &Context, _: &str| {
             let start = Instant::now();
-            let result = PropertyResult::new(&about, ID, TEXT, Expect::Holds);
-            let lockstep = model_driven(&self.refinement, &self.walks, self.reach);
+            let result = PropertyResult::new(&about, ID, TEXT, expect);
+            let lockstep = model_driven(&refinement, &walks, reach);
             outcome(&lockstep, PropertyResult { wall_seconds: start.elapsed().as_secs_f64(), ..result })
-        })
+        };
+        Check { deep, ..Check::custom(identity, vec![listed], run) }
     }
 }
 

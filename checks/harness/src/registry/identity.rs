@@ -1,5 +1,6 @@
 //! The names of a check: [`Identity`].
 
+use quorate_spec::Spec;
 use serde_json::{Map, Value};
 
 /// Identifies a check: by its protocol, kind, model and scope. No two checks agree in all four.
@@ -28,6 +29,11 @@ impl Identity {
     pub fn new(protocol: &str, kind: &str, model: &str) -> Identity {
         let [protocol, kind, model] = [protocol, kind, model].map(str::to_owned);
         Identity { protocol, kind, model, ..Identity::default() }
+    }
+
+    /// As [`Identity::new`]; `model` says whether the check runs production code.
+    pub(super) fn of(protocol: &str, kind: &str, name: &str, model: &impl Spec) -> Identity {
+        Identity { runs_code: model.runs_code(), ..Identity::new(protocol, kind, name) }
     }
 
     /// The scope: its name, and what it is in one sentence.

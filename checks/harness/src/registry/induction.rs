@@ -5,6 +5,7 @@ use super::check::{Check, Outcome, Property};
 use super::context::Context;
 use super::identity::Identity;
 use super::live::Live;
+use super::naming::naming_methods;
 use super::result::{Conclusion, Expect, PropertyResult};
 use crate::engine::{Crew, Induction, inductive};
 use crate::trace::{CheckInfo, Form};
@@ -18,19 +19,43 @@ use std::sync::Arc;
 use std::time::Instant;
 
 /// An invariant that should be inductive, with its model and the states to enumerate.
+///
+/// With a planted defect, one step is expected to break the invariant.
 pub struct Inductive<M: Spec> {
-    /// The model.
-    pub model: M,
-    /// The property's id, and the property in one sentence.
-    pub property: (&'static str, &'static str),
-    /// The invariant.
-    pub invariant: StateFn<M>,
-    /// Every type-correct state, reachable or not. Traces name their initial state by its index in this order.
-    pub states: fn() -> Box<dyn Iterator<Item = M::State> + Send>,
-    /// Whether a state is type-correct.
-    pub typed: StateFn<M>,
-    /// Whether the invariant is expected to be inductive, or to be refuted in one step.
-    pub expect: Expect,
+    identity: Identity,
+    deep: bool,
+    model: M,
+    property: (&'static str, &'static str),
+    invariant: StateFn<M>,
+    states: StatesFn<M>,
+    typed: StateFn<M>,
+}
+
+type StatesFn<M> = fn() -> Box<dyn Iterator<Item = <M as Model>::State> + Send>;
+
+impl<M: Spec> Inductive<M> {
+    /// Checks that `invariant` is inductive in `model`, which belongs to `protocol` and is registered as `name`.
+    ///
+    /// `states` lists every type-correct state, reachable or not. Traces name their initial state by its index in this order.
+    pub fn new(protocol: &str, name: &str, model: M, invariant: StateFn<M>, states: StatesFn<M>) -> Self {
+        let identity = Identity::of(protocol, "inductive", name, &model);
+        let property = ("inductive", "the invariant holds initially, and is preserved by every step");
+        Inductive { identity, deep: false, model, property, invariant, states, typed: |_, _| true }
+    }
+
+    naming_methods!();
+
+    /// Lists the result under this property: its id, and the property in one sentence.
+    pub fn property(mut self, id: &'static str, text: &'static str) -> Self {
+        self.property = (id, text);
+        self
+    }
+
+    /// Says which states are type-correct; by default all are. The check fails if it meets a state that is not.
+    pub fn typed(mut self, typed: StateFn<M>) -> Self {
+        self.typed = typed;
+        self
+    }
 }
 
 /// A model whose initial states are all states that satisfy the invariant.
@@ -95,24 +120,24 @@ impl<M: Spec> Spec for FromAnywhere<M> {
     }
 }
 
-impl<M> Inductive<M>
+impl<M> From<Inductive<M>> for Check
 where
     M: Spec + Send + Sync + 'static,
     M::State: Clone + Hash + Debug + Serialize + Send + Sync + 'static,
     M::Action: Clone + Debug + Serialize + Send + Sync + 'static,
 {
-    /// The check, with this `identity`.
-    pub fn check(self, identity: Identity) -> Check {
-        let (id, text) = self.property;
-        let expect = self.expect;
+    fn from(inductive: Inductive<M>) -> Check {
+        let (identity, deep, (id, text)) = (inductive.identity.clone(), inductive.deep, inductive.property);
+        let expect =
+            if identity.defect.is_some() { Expect::Violated { steps: Some(1) } } else { Expect::Holds };
         let listed = Property { id: id.to_owned(), text: text.to_owned(), expect };
-        let live = Live::new(Arc::new(FromAnywhere(self)), Form::serde(), identity.clone());
+        let live = Live::new(Arc::new(FromAnywhere(inductive)), Form::serde(), identity.clone());
         let replays = live.replays();
         let run = move |context: &Context, stem: &str| {
             let result = judged(&live, PropertyResult::new(live.identity(), id, text, expect), context, stem);
             Outcome { results: vec![result], ..Outcome::default() }
         };
-        Check::custom(identity, vec![listed], run).replays_in(replays)
+        Check { deep, ..Check::custom(identity, vec![listed], run).replays_in(replays) }
     }
 }
 

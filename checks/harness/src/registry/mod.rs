@@ -49,6 +49,7 @@
 
 mod any_live;
 mod check;
+mod choosing;
 mod context;
 mod demonstration;
 mod following;
@@ -56,6 +57,7 @@ mod identity;
 mod induction;
 mod live;
 mod live_model;
+mod naming;
 mod nearest;
 mod recorded;
 mod result;
@@ -70,6 +72,7 @@ mod untraced;
 mod untyped;
 
 pub use check::{Check, Outcome, Property};
+pub use choosing::Choosing;
 pub use context::{Context, TRACES};
 pub use demonstration::{Demonstration, Kept, find};
 pub use following::Following;
@@ -122,7 +125,7 @@ impl Registry {
         self
     }
 
-    /// Adds a check.
+    /// Adds a check: a [`Search`], [`Sampling`], [`Choosing`], [`Following`], [`Inductive`] or [`Demonstration`].
     ///
     /// # Panics
     /// If a check with the same protocol, kind, model and scope exists; if the check does not name its protocol and

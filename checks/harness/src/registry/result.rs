@@ -27,6 +27,11 @@ pub enum Expect {
 }
 
 impl Expect {
+    /// The default of a check with one property: it holds, unless a defect is planted.
+    pub(super) fn of(identity: &Identity) -> Expect {
+        if identity.defect.is_some() { Expect::Violated { steps: None } } else { Expect::Holds }
+    }
+
     /// One word, as in `--json`: `holds`, `violated`, `reachable`.
     pub fn word(self) -> &'static str {
         match self {

@@ -1,46 +1,141 @@
 //! A check by random runs with seeds, for scopes that are too large to search. A run that breaks a claim is shortened,
 //! and saved as a trace that replays and names its seed.
 
-use super::check::{Check, Outcome, Property};
+mod runs;
+
+use super::check::{Check, Property};
 use super::context::Context;
 use super::identity::Identity;
 use super::live::Live;
-use super::live_model::ClaimInfo;
-use super::result::{Conclusion, Expect, Judgement, NO_PANIC, PropertyResult};
-use super::search::Remarks;
-use crate::engine::{Limits, full, resident_bytes};
-use crate::guard::{caught, quietly};
-use crate::simulate::{Panicked, Plan, Sample, Spread, Steering, runs_on};
-use crate::trace::{CheckInfo, Form};
-use crate::verdict::{PANIC, Run};
-use quorate_spec::{Kind, Shape, Spec};
+use super::naming::naming_methods;
+use super::result::Expect;
+use crate::guard::quietly;
+use crate::simulate::{Pick, Plan, Steering, Tally};
+use crate::trace::Form;
+use quorate_spec::{Claim, Claims, Remarks, Spec};
+use runs::{Demands, Runs};
 use std::fmt::Debug;
 use std::hash::Hash;
+use std::ops::Range;
 use std::sync::Arc;
-use std::time::Instant;
 
-/// The memory by which this process may grow during the random runs of one check, unless [`Context::limits`] says
-/// otherwise. It is more than any check needs, because caches are cleared after each run.
-const MOST_BYTES: u64 = 4 << 30;
+/// The kinds of a world's events that are faults.
+const FAULTS: [&str; 8] =
+    ["crash", "crash-during", "wipe", "cut", "link-down", "partition", "duplicate", "drop"];
 
-/// Random runs of a model, with the expected result.
+/// Random runs of a model.
+///
+/// ```
+/// use quorate::{prelude::*, registry::Sampling, trace::Form};
+///
+/// /// A counter that goes up by one or two.
+/// struct Counter;
+///
+/// impl Model for Counter {
+///     type State = u32;
+///     type Action = u32;
+///
+///     fn init_states(&self) -> Vec<u32> { vec![0] }
+///     fn actions(&self, _: &u32, actions: &mut Vec<u32>) { actions.extend([1, 2]) }
+///     fn next_state(&self, count: &u32, by: u32) -> Option<u32> { Some(count + by) }
+/// }
+///
+/// impl Spec for Counter {
+///     fn kinds(&self) -> Vec<Kind> { vec![Kind("add")] }
+///     fn kind(&self, _: &u32) -> Kind { Kind("add") }
+///     fn claims(&self, claims: &mut Claims<Self>) {
+///         claims.always("lucky", "the count is never 13", |_, count| *count != 13);
+///     }
+/// }
+///
+/// let runs = || Sampling::new("counting", "counter", Counter, Form::serde());
+/// quorate::test::check(runs().scope("short", "six additions").seeds(0..50).steps(6));
+/// quorate::test::check(runs().violated("lucky"));
+/// ```
+///
+/// Every claim is evaluated, and the result is listed under one of them ([`Sampling::property`]). By default, the runs must
+/// trigger every claim and take every kind of action. With a planted defect, some run must break the listed claim, and the
+/// check stops at that run.
 pub struct Sampling<M: Spec> {
-    /// The model.
-    pub model: M,
-    /// The format of its traces.
-    pub form: Form<M>,
-    /// The seeds, and the length of each run. [`Context::seeds`] may replace the seeds.
-    pub plan: Plan,
-    /// The property under which the result is listed: the id of one of the model's claims. Every claim of the model is
-    /// evaluated, and the finding names the one that breaks first. A run ends there, so a planted defect is found under that name: that
-    /// of a [`Refinement`](crate::refine::Refinement) is `refines`. A claim that no run triggers fails the check, unless
-    /// [`Steering::untested`] gives a reason.
-    pub property: &'static str,
-    /// The kinds of action that are faults. They are counted, and rare, so that they occur throughout a run. Name `timer` here if
-    /// timers use up their budgets before messages arrive.
-    pub faults: &'static [&'static str],
-    /// The kinds of action that must be taken at least once, because a mechanism that no run exercised was not sampled.
-    pub exercised: &'static [&'static str],
+    identity: Identity,
+    deep: bool,
+    model: M,
+    form: Form<M>,
+    plan: Plan,
+    steering: Steering<M>,
+    property: Option<&'static str>,
+    expect: Option<Expect>,
+    faults: Option<&'static [&'static str]>,
+    exercised: Option<&'static [&'static str]>,
+    triggered: &'static [&'static str],
+    after: Option<fn(&M) -> Remarks>,
+}
+
+impl<M: Spec> Sampling<M> {
+    /// 200 runs of 200 steps of `model`, which belongs to `protocol` and is registered as `name`. `form` defines the format of
+    /// its traces.
+    pub fn new(protocol: &str, name: &str, model: M, form: Form<M>) -> Self {
+        Sampling {
+            identity: Identity::of(protocol, "random", name, &model),
+            deep: false,
+            model,
+            form,
+            plan: Plan { seeds: 0..200, steps: 200 },
+            steering: Steering::default(),
+            property: None,
+            expect: None,
+            faults: None,
+            exercised: None,
+            triggered: &[],
+            after: None,
+        }
+    }
+
+    naming_methods!();
+
+    /// The seeds, one for each run. [`Context::seeds`] may replace them.
+    pub fn seeds(mut self, seeds: Range<u64>) -> Self {
+        self.plan.seeds = seeds;
+        self
+    }
+
+    /// The most steps of a run.
+    pub fn steps(mut self, steps: usize) -> Self {
+        self.plan.steps = steps;
+        self
+    }
+
+    /// The seeds and the steps at once.
+    pub fn plan(mut self, plan: Plan) -> Self {
+        self.plan = plan;
+        self
+    }
+
+    /// Lists the result under this claim. The default is `refines`, or else the first claim that can be broken.
+    pub fn property(mut self, id: &'static str) -> Self {
+        self.property = Some(id);
+        self
+    }
+
+    /// Some run is expected to break this claim. A run ends at its first broken claim, so no other may break before it.
+    pub fn violated(mut self, id: &'static str) -> Self {
+        self.expect = Some(Expect::Violated { steps: None });
+        self.property(id)
+    }
+
+    /// The kinds of action that are faults. They are counted, and rare, so that they occur throughout a run. The default is
+    /// every fault that a world has a budget for. Add `timer` if timers use up their budgets before messages arrive.
+    pub fn faults(mut self, kinds: &'static [&'static str]) -> Self {
+        self.faults = Some(kinds);
+        self
+    }
+
+    /// Only these kinds of action must be taken, instead of all.
+    pub fn exercised(mut self, kinds: &'static [&'static str]) -> Self {
+        self.exercised = Some(kinds);
+        self
+    }
+
     /// The claims, by id, whose trigger counts are printed. Like all others, they must be triggered.
     ///
     /// A claim that no run triggered, or an action that none took, fails the check. This does not mean that the claim
@@ -48,333 +143,74 @@ pub struct Sampling<M: Spec> {
     /// or a change has made it impossible, which may be a defect. The printed number of runs that exercised it before
     /// tells which: an effect seen in many runs does not vanish by chance, one seen in a few of hundreds may. Claims
     /// that fewer than five runs exercised are printed as "near the edge".
-    pub triggered: &'static [&'static str],
-    /// Further remarks after the runs, in addition to the model's own ([`Spec::after_runs`]).
-    pub after: Option<fn(&M) -> Remarks>,
-    /// The expected result.
-    pub expect: Expect,
+    pub fn triggered(mut self, claims: &'static [&'static str]) -> Self {
+        self.triggered = claims;
+        self
+    }
+
+    /// Claims that the runs need not trigger, each with the reason.
+    pub fn untested(mut self, claims: &'static [(&'static str, &'static str)]) -> Self {
+        self.steering.untested = claims;
+        self
+    }
+
+    /// Lets `pick` propose the actions, instead of choosing among all on offer.
+    pub fn pick(mut self, pick: Pick<M>) -> Self {
+        self.steering.pick = Some(pick);
+        self
+    }
+
+    /// Counts events at the end of each run. A count that is 0 over all runs fails the check.
+    pub fn tally(mut self, tally: Tally<M>) -> Self {
+        self.steering.tally = Some(tally);
+        self
+    }
+
+    /// Adds remarks after the runs, beside those of the model itself ([`Spec::after_runs`]).
+    pub fn after(mut self, after: fn(&M) -> Remarks) -> Self {
+        self.after = Some(after);
+        self
+    }
 }
 
-impl<M> Sampling<M>
+impl<M> From<Sampling<M>> for Check
 where
     M: Spec + Send + Sync + 'static,
     M::State: Clone + Hash + Send + Sync + 'static,
     M::Action: Clone + Debug + Send + Sync + 'static,
 {
-    /// The check, with this `identity`.
-    pub fn check(self, identity: Identity) -> Check {
-        self.steered(identity, Steering::default())
-    }
-
-    /// The check, with runs led by `steering`. Every tallied event must happen: a count that is 0 over all runs fails
-    /// the check. If the property is expected to be broken, the check stops at the first run that breaks it.
-    pub fn steered(self, mut identity: Identity, steering: Steering<M>) -> Check {
-        let Sampling { model, form, plan, property, faults, exercised, triggered, after, expect } = self;
-        identity.bounds.insert("seeds".to_owned(), format!("{:?}", plan.seeds).into());
-        identity.bounds.insert("steps".to_owned(), plan.steps.into());
-        identity.runs_code = model.runs_code();
+    fn from(sampling: Sampling<M>) -> Check {
+        let Sampling { identity, deep, model, form, plan, mut steering, triggered, after, .. } = sampling;
+        let identity = identity.bound("seeds", format!("{:?}", plan.seeds)).bound("steps", plan.steps);
         let live = Live::new(Arc::new(model), form, identity.clone());
         // A panic of the model is ignored here; it occurs again when the check runs, and is reported there.
-        let text = text_of(&quietly(|| live.claims()).unwrap_or_default(), property);
-        let listed = Property { id: property.to_owned(), text, expect };
+        let claims = quietly(|| live.claims()).unwrap_or_default();
+        let kinds = quietly(|| live.model().kinds()).unwrap_or_default();
+        let kinds: Vec<&str> = kinds.iter().map(|kind| kind.0).collect();
+        let expect = sampling.expect.unwrap_or(Expect::of(&identity));
+        let listed = Property::standing_for(&claims, sampling.property, expect);
+        steering.rare = sampling.faults.unwrap_or_else(|| faults_among(&kinds));
+        let exercised = sampling.exercised.map_or(kinds, <[_]>::to_vec);
+        let demands = Demands { listed: listed.clone(), exercised, triggered, after };
         let replays = live.replays();
-        let until = matches!(expect, Expect::Violated { .. }).then_some(property);
-        let steering = Steering { until, rare: faults, ..steering };
         let run = move |context: &Context, stem: &str| {
             let seeds = context.seeds.clone().unwrap_or_else(|| plan.seeds.clone());
             let plan = Plan { seeds, steps: plan.steps };
-            let own = Own { property, faults, exercised, triggered, after, expect };
-            Runs { live: &live, plan, steering, own, context, stem }.run()
+            let steering = Steering { until: to_break(live.model(), &demands.listed), ..steering };
+            Runs { live: &live, plan, steering, demands: &demands, context, stem }.run()
         };
-        Check::custom(identity, vec![listed], run).replays_in(replays).sampled()
+        Check { deep, ..Check::custom(identity, vec![listed], run).replays_in(replays).sampled() }
     }
 }
 
-/// The settings of a sampling, without its model.
-struct Own<M: Spec> {
-    property: &'static str,
-    faults: &'static [&'static str],
-    exercised: &'static [&'static str],
-    triggered: &'static [&'static str],
-    after: Option<fn(&M) -> Remarks>,
-    expect: Expect,
+/// The faults among `kinds`. The list is made once for each check, and kept until the program ends.
+fn faults_among(kinds: &[&str]) -> &'static [&'static str] {
+    FAULTS.into_iter().filter(|fault| kinds.contains(fault)).collect::<Vec<_>>().leak()
 }
 
-/// One run of the check.
-struct Runs<'a, M: Spec> {
-    live: &'a Live<M>,
-    plan: Plan,
-    steering: Steering<M>,
-    own: Own<M>,
-    context: &'a Context,
-    stem: &'a str,
-}
-
-impl<M> Runs<'_, M>
-where
-    M: Spec + Send + Sync + 'static,
-    M::State: Clone + Hash + Send + Sync + 'static,
-    M::Action: Clone + Debug + Send + Sync + 'static,
-{
-    fn run(&self) -> Outcome {
-        let start = Instant::now();
-        let id = self.own.property;
-        let known = self.live.claims();
-        let mut result = self.result(id, &text_of(&known, id), self.own.expect);
-        let named = [id].into_iter().chain(self.own.triggered.iter().copied());
-        let named = named.chain(self.steering.untested.iter().map(|(claim, _)| *claim));
-        if let Some(unknown) = named.into_iter().find(|id| known.iter().all(|claim| claim.id != *id)) {
-            let known: Vec<&str> = known.iter().map(|claim| claim.id.as_str()).collect();
-            let problem = format!("the model has no property {unknown}; it has {}", known.join(", "));
-            (result.judgement, result.sentence) = (Judgement::Unmet(problem), None);
-            return Outcome { results: vec![result], ..Outcome::default() };
-        }
-        self.live.model().before_runs();
-        let Spread { sample, panicked, cpu_seconds } = runs_on(
-            (self.context.threads, self.context.crew.as_deref()),
-            self.live.model(),
-            &self.plan,
-            &self.steering,
-            &self.stopper(),
-        );
-        self.count(&mut result, &sample);
-        self.broken(&mut result, &sample);
-        let is_found = result.conclusion == Conclusion::Violated || result.sentence.is_some();
-        let Remarks { mut lines, failures, .. } = match panicked {
-            None => self.after(),
-            Some(_) => Remarks::default(),
-        };
-        let idle: Vec<String> = self.idle(&sample).into_iter().chain(failures).collect();
-        let mut result = match (&panicked, &sample.cut, is_found) {
-            (_, _, true) => result.judge(false),
-            (Some(_), _, _) => Self::cut(result, PANIC),
-            (None, Some(limit), _) => Self::cut(result, limit),
-            (None, None, _) => self.judge(result, &idle),
-        };
-        let elapsed = start.elapsed().as_secs_f64();
-        (result.wall_seconds, result.cpu_seconds) = (elapsed, cpu_seconds.unwrap_or(elapsed));
-        lines.insert(0, self.summary(&sample, elapsed));
-        if self.own.expect == Expect::Holds && known.len() > 1 {
-            lines
-                .push(format!("{id} stands for all {} claims of the model: each was evaluated", known.len()));
-        }
-        lines.extend(self.trigger_counts(&sample));
-        lines.extend(self.again(&sample, panicked.as_ref()));
-        let mut results = vec![result];
-        results.extend(panicked.map(|panicked| self.panic(panicked)));
-        Outcome { results, lines, ..Outcome::default() }
-    }
-
-    fn result(&self, id: &str, text: &str, expect: Expect) -> PropertyResult {
-        let mut result = PropertyResult::new(self.live.identity(), id, text, expect);
-        result.bounds.insert("seeds".to_owned(), format!("{:?}", self.plan.seeds).into());
-        result
-    }
-
-    /// Returns a function that gives a reason to stop, if there is one: an interrupt, or full memory.
-    fn stopper(&self) -> impl Fn() -> Option<String> {
-        let held = resident_bytes().unwrap_or(0);
-        let limits = self.context.limits.or(Limits { bytes: Some(MOST_BYTES), ..Limits::default() });
-        move || match self.context.is_interrupted() {
-            true => Some("interrupted".to_owned()),
-            false => full(&limits, held),
-        }
-    }
-
-    fn cut(result: PropertyResult, limit: &str) -> PropertyResult {
-        let conclusion = Conclusion::Bounded { limit: limit.to_owned(), frontier: 0 };
-        PropertyResult { conclusion, ..result }.judge(false)
-    }
-
-    /// The remarks after the runs, from the model and from the check.
-    fn after(&self) -> Remarks {
-        let model = self.live.model();
-        let said = caught(|| {
-            let mut remarks = model.after_runs();
-            let more = self.own.after.map(|after| after(model)).unwrap_or_default();
-            remarks.lines.extend(more.lines);
-            remarks.failures.extend(more.failures);
-            remarks
-        });
-        said.unwrap_or_else(|message| Remarks {
-            failures: vec![format!("the remarks after the runs panic: {message}")],
-            ..Remarks::default()
-        })
-    }
-
-    /// How to repeat the run that broke a claim, or in which the model panicked: a command, if a program has this check.
-    fn again(&self, sample: &Sample<M>, panicked: Option<&Panicked<M>>) -> Option<String> {
-        let broken = sample.broken().map(|(_, seed, _)| seed).next();
-        let seed = broken.or_else(|| panicked.and_then(|panicked| panicked.seed))?;
-        let own = self.live.identity();
-        let (program, next) = (&self.context.program, seed.saturating_add(1));
-        if program.is_empty() {
-            return Some(format!("again: the same check with the seeds {seed}..{next} in its plan"));
-        }
-        let scope = if own.scope.is_empty() { String::new() } else { format!(" --scope {}", own.scope) };
-        Some(format!("again: {program} check {}{scope} --seeds {seed}..{next}", own.protocol))
-    }
-
-    /// The required kinds, events and claims that no run exercised.
-    fn idle(&self, sample: &Sample<M>) -> Vec<String> {
-        let untaken = self.own.exercised.iter().filter(|kind| taken(sample, &[kind]) == 0).copied();
-        let tallied = sample.tally.iter().filter(|(_, count)| *count == 0).map(|(name, _)| *name);
-        let unexercised: Vec<&str> = untaken.chain(tallied).collect();
-        let waived = |id: &str| self.steering.untested.iter().any(|(claim, _)| *claim == id);
-        let untested: Vec<&str> = sample.vacuous().map(|claim| claim.id()).filter(|id| !waived(id)).collect();
-        let idle = [("never exercised", unexercised), ("never triggered", untested)];
-        let idle = idle.into_iter().filter(|(_, names)| !names.is_empty());
-        idle.map(|(what, names)| format!("{what}: {}", names.join(", "))).collect()
-    }
-
-    /// Judges runs that broke nothing. If something was not exercised, the check fails. If the seeds were chosen by the
-    /// user, there may be too few of them to conclude this, so the result is undecided instead.
-    fn judge(&self, mut result: PropertyResult, idle: &[String]) -> PropertyResult {
-        let is_asked = self.context.seeds.is_some();
-        let is_idle = !idle.is_empty();
-        if is_idle && !is_asked {
-            result.conclusion = Conclusion::Unreached;
-            result.sentence = Some(idle.join("; "));
-            result.judgement = Judgement::Unmet("not everything was exercised".to_owned());
-            return result;
-        }
-        let result = result.judge(false);
-        let why = match self.own.expect {
-            Expect::Violated { .. } => "none of these runs refutes it".to_owned(),
-            _ => idle.join("; "),
-        };
-        let is_open = is_asked && (is_idle || result.judgement != Judgement::Met);
-        let judgement = Judgement::Cut(format!("seeds {:?}: {why}", self.plan.seeds));
-        if is_open { PropertyResult { judgement, ..result } } else { result }
-    }
-
-    fn count(&self, result: &mut PropertyResult, sample: &Sample<M>) {
-        (result.triggers, result.transitions) = (sample.steps, sample.steps);
-        let (seeds, steps, faults) = (sample.runs, sample.steps, taken(sample, self.own.faults));
-        result.conclusion = Conclusion::Sampled { seeds, steps, faults };
-    }
-
-    fn summary(&self, sample: &Sample<M>, seconds: f64) -> String {
-        let kinds = sample.coverage.iter().map(|(kind, count)| (kind.0, *count));
-        let counted: Vec<_> = kinds
-            .chain(sample.tally.iter().copied())
-            .map(|(name, count)| format!("{name} {count}"))
-            .collect();
-        let each = 1e3 * seconds / sample.runs.max(1) as f64;
-        let step = 1e6 * seconds / sample.steps.max(1) as f64;
-        let seeds = &self.plan.seeds;
-        format!("seeds {seeds:?}, {each:.1} ms a run, {step:.0} us a step: {}", counted.join(", "))
-    }
-
-    fn trigger_counts(&self, sample: &Sample<M>) -> Vec<String> {
-        let triggered = self.own.triggered.iter();
-        let counts =
-            triggered.clone().map(|id| format!("{id} {} in {}", tested(sample, id), runs(sample, id)));
-        let counts: Vec<String> = counts.collect();
-        let head = format!("times triggered, and in how many of {} runs", sample.runs);
-        let counts = (!counts.is_empty()).then(|| format!("{head}: {}", counts.join(", ")));
-        let edge: Vec<String> = triggered
-            .filter(|id| runs(sample, id) < EDGE)
-            .map(|id| format!("{id} in {}", runs(sample, id)))
-            .collect();
-        let head = format!("near the edge, exercised by fewer than {EDGE} runs");
-        let edge = (!edge.is_empty()).then(|| format!("{head}: {}", edge.join(", ")));
-        let waived = self.steering.untested.iter().filter(|(id, _)| tested(sample, id) == 0);
-        let waived = waived.map(|(id, why)| format!("{id} need not be triggered: {why}"));
-        counts.into_iter().chain(edge).chain(waived).collect()
-    }
-
-    fn about(&self, seed: Option<u64>) -> CheckInfo {
-        let mut about = CheckInfo {
-            engine: "random runs".to_owned(),
-            seed: seed.map(|seed| seed.to_string()),
-            ..self.live.about()
-        };
-        about.config.insert("seeds".to_owned(), format!("{:?}", self.plan.seeds).into());
-        about
-    }
-
-    /// Reports the first run that broke a claim: shortens it, writes its trace and describes it. If a property is
-    /// expected to be broken, a violation of another one does not count.
-    fn broken(&self, result: &mut PropertyResult, sample: &Sample<M>) {
-        let named = sample.broken().find(|(claim, _, _)| claim.id() == result.property);
-        let Some((claim, seed, run)) = named.or_else(|| sample.broken().next()) else { return };
-        if matches!(result.expect, Expect::Violated { .. }) && claim.id() != result.property {
-            result.conclusion = Conclusion::Unreached;
-            let (first, own) = (claim.id(), &result.property);
-            let hint = format!("if that is the defect, list the runs under `property: {first:?}`");
-            result.sentence = Some(format!("seed {seed} breaks {first}, and not {own}: {hint}"));
-            return;
-        }
-        result.conclusion = Conclusion::Violated;
-        let about = CheckInfo {
-            property: claim.id().to_owned(),
-            expect: result.expect.word().to_owned(),
-            unmet: result.unmet(false),
-            ..self.about(Some(seed))
-        };
-        self.save(result, seed, run, about, claim.id());
-    }
-
-    /// The run in which the model panicked, up to the state whose examination panics.
-    fn panic(&self, panicked: Panicked<M>) -> PropertyResult {
-        let Panicked { seed, run, message } = panicked;
-        let mut result = self.result(NO_PANIC, "the model does not panic", Expect::Holds);
-        result.conclusion = Conclusion::Violated;
-        result.sentence = Some(format!("the model panics before any run starts: {message}"));
-        if let (Some(seed), Some(mut run)) = (seed, run) {
-            let panics = |run: &Run<M>| quietly(|| self.live.panics_at_end(run)).ok().flatten().is_some();
-            if !panics(&run) {
-                // The panic was in a claim over the last step, or in the digest of the state that it leads to.
-                let before =
-                    Run { init: run.init.clone(), steps: run.steps[..run.len().max(1) - 1].to_vec() };
-                if panics(&before) {
-                    run = before;
-                }
-            }
-            let about = CheckInfo {
-                panic: Some(message),
-                expect: result.expect.word().to_owned(),
-                unmet: result.unmet(false),
-                ..self.about(Some(seed))
-            };
-            self.save(&mut result, seed, &run, about, NO_PANIC);
-        }
-        result.judge(false)
-    }
-
-    fn save(&self, result: &mut PropertyResult, seed: u64, run: &Run<M>, about: CheckInfo, name: &str) {
-        let (steps, file, sentence) = self.live.save_shortened(run, about, self.context, self.stem, name);
-        (result.trace_steps, result.trace) = (Some(steps), file);
-        result.sentence = Some(format!("seed {seed}, {} steps shortened to {steps}: {sentence}", run.len()));
-    }
-}
-
-/// The wording of the claim `id`; empty if there is no such claim.
-fn text_of(claims: &[ClaimInfo], id: &str) -> String {
-    claims.iter().find(|claim| claim.id == id).map_or_else(String::new, |claim| claim.text.clone())
-}
-
-fn taken<M: Spec>(sample: &Sample<M>, kinds: &[&'static str]) -> u64 {
-    kinds.iter().map(|kind| sample.coverage.get(&Kind(kind)).copied().unwrap_or(0)).sum()
-}
-
-/// A claim that fewer runs exercised than this is near the edge: other seeds might not exercise it at all.
-const EDGE: u64 = 5;
-
-/// The number of runs in which the claim `id` was triggered, or reached.
-fn runs<M: Spec>(sample: &Sample<M>, id: &str) -> u64 {
-    let claims = sample.claims.iter().filter(|sampled| sampled.claim.id() == id);
-    claims.map(|sampled| sampled.runs).sum()
-}
-
-/// How often the claim `id` was triggered, or reached.
-fn tested<M: Spec>(sample: &Sample<M>, id: &str) -> u64 {
-    let claims = sample.claims.iter().filter(|sampled| sampled.claim.id() == id);
-    claims
-        .map(|sampled| match sampled.claim.shape() {
-            Shape::Sometimes(_) => u64::from(sampled.found.is_some()),
-            Shape::Always(_) | Shape::AlwaysStep(_) | Shape::AtEnd(_) => sampled.triggers,
-        })
-        .sum()
+/// The claim that the runs are expected to break, if there is one.
+fn to_break<M: Spec>(model: &M, listed: &Property) -> Option<&'static str> {
+    let mut claims = Claims::default();
+    model.claims(&mut claims);
+    claims.as_slice().iter().map(Claim::id).find(|id| *id == listed.id && listed.expect != Expect::Holds)
 }

@@ -2,6 +2,7 @@
 
 use super::identity::Identity;
 use super::live_model::{ClaimInfo, claims_of};
+use super::naming::naming_methods;
 use super::result::Expect;
 use crate::engine::{Limits, Stop};
 use crate::refine::{OnWorld, Refinement, Refines};
@@ -11,7 +12,6 @@ use crate::world::{Event, World, WorldModel};
 pub use quorate_spec::Remarks;
 use quorate_spec::Spec;
 use serde::Serialize;
-use serde_json::Value;
 use stateright::Model;
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -21,7 +21,7 @@ use std::sync::Arc;
 type AfterFn<M> = Box<dyn Fn(&M) -> Remarks + Send + Sync>;
 
 /// A search of a model, with the expected results. By default, a claim is expected to hold, and a `sometimes` claim to
-/// be reached.
+/// be reached. With a planted defect, list every claim that it breaks with [`Search::violated`].
 pub struct Search<M: Spec> {
     pub(super) model: Arc<M>,
     pub(super) form: Form<M>,
@@ -51,13 +51,7 @@ where
     /// Searches every state of `model`, which belongs to `protocol` and is registered as `name`. `form` defines the
     /// format of its traces.
     pub fn new(protocol: &str, name: &str, model: M, form: Form<M>) -> Self {
-        let identity = Identity {
-            protocol: protocol.to_owned(),
-            kind: "exhaustive".to_owned(),
-            model: name.to_owned(),
-            runs_code: model.runs_code(),
-            ..Identity::default()
-        };
+        let identity = Identity::of(protocol, "exhaustive", name, &model);
         Search {
             model: Arc::new(model),
             form,
@@ -76,36 +70,11 @@ where
         }
     }
 
-    /// The kind of check, if it is not `exhaustive`: `refinement`, `lockstep`.
-    pub fn kind(mut self, kind: &str) -> Self {
-        kind.clone_into(&mut self.terms.identity.kind);
-        self
-    }
-
-    /// A defect is planted in the model, and the check has to find it. `defect` is its id. If the same defect is planted in
-    /// several models, it has the same id in each, and `quorate defects` shows it on one line. List every claim that it breaks with
-    /// [`Search::violated`]: the others are expected to hold.
-    pub fn planted(mut self, defect: &str) -> Self {
-        self.terms.identity = self.terms.identity.planted(defect);
-        self
-    }
+    naming_methods!(terms);
 
     /// Its traces also show intervals, whose beginnings and ends `marks` derives from each step.
     pub fn marked(mut self, marks: MarksFn<M>) -> Self {
         self.form = self.form.marked(marks);
-        self
-    }
-
-    /// The scope: its name, and a sentence that describes it.
-    pub fn scope(mut self, name: &str, says: &str) -> Self {
-        name.clone_into(&mut self.terms.identity.scope);
-        says.clone_into(&mut self.terms.identity.says);
-        self
-    }
-
-    /// One bound, by name: `ballots`, 3.
-    pub fn bound(mut self, name: &str, value: impl Into<Value>) -> Self {
-        self.terms.identity.bounds.insert(name.to_owned(), value.into());
         self
     }
 
@@ -134,12 +103,6 @@ where
     /// reported all the same, unless a known defect explains it.
     pub fn only(mut self, properties: &[&str]) -> Self {
         self.terms.only = properties.iter().map(|id| (*id).to_owned()).collect();
-        self
-    }
-
-    /// Runs only under `--deep`, where a cut search is allowed and reported as such.
-    pub fn deep(mut self) -> Self {
-        self.terms.deep = true;
         self
     }
 

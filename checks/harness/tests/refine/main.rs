@@ -6,7 +6,7 @@ mod premises;
 use quorate::engine::{Limits, Options, Stop, search};
 use quorate::lockstep::{Choices, Reach, choice_driven, model_driven};
 use quorate::refine::{Mapping, Refinement, Waiver, Walk};
-use quorate::registry::{Check, Context, Expect, Identity, Judgement, Sampling, Search};
+use quorate::registry::{Check, Context, Expect, Judgement, Sampling, Search};
 use quorate::simulate::Plan;
 use quorate::trace::Form;
 use quorate_spec::{Claims, Kind, Spec};
@@ -221,18 +221,9 @@ fn each_search_counts_for_itself() {
 }
 
 fn sampled(model: Refinement<AsLock>, expect: Expect) -> (Judgement, Vec<String>) {
-    let sampling = Sampling {
-        model,
-        form: Form::debug(),
-        plan: Plan { seeds: 0..20, steps: 10 },
-        property: "refines",
-        faults: &[],
-        exercised: &[],
-        triggered: &[],
-        after: None,
-        expect,
-    };
-    let check = sampling.check(Identity { protocol: "lock".to_owned(), ..Identity::default() });
+    let sampling =
+        Sampling::new("lock", "server", model, Form::debug()).exercised(&[]).seeds(0..20).steps(10);
+    let check = Check::from(if expect == Expect::Holds { sampling } else { sampling.violated("refines") });
     let outcome = check.run(&Context { traces: None, ..Context::default() }, "lock-random");
     (outcome.results[0].judgement.clone(), outcome.lines)
 }

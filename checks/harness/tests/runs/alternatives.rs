@@ -1,7 +1,6 @@
 //! The alternatives in a trace, and a run that does not replay.
 
-use quorate::registry::{Context, Expect, Identity, Sampling};
-use quorate::simulate::Plan;
+use quorate::registry::{Check, Context, Sampling};
 use quorate::trace::{CheckInfo, Form, Recorder};
 use quorate_spec::{Claims, Kind, Spec};
 use serde::{Deserialize, Serialize};
@@ -120,19 +119,12 @@ impl Spec for Drifts {
 #[test]
 fn a_run_whose_trace_does_not_replay_says_so() {
     let folder = tempfile::tempdir().unwrap();
-    let sampling = Sampling {
-        model: Drifts(AtomicU64::new(0)),
-        form: Form::serde(),
-        plan: Plan { seeds: 0..1, steps: 20 },
-        property: "low",
-        faults: &[],
-        exercised: &[],
-        triggered: &[],
-        after: None,
-        expect: Expect::Holds,
-    };
+    let sampling = Sampling::new("toy", "drifts", Drifts(AtomicU64::new(0)), Form::serde())
+        .seeds(0..1)
+        .steps(20)
+        .property("low");
     let context = Context { traces: Some(folder.path().to_owned()), ..Context::default() };
-    let result = sampling.check(Identity::default()).run(&context, "drifts").results.remove(0);
+    let result = Check::from(sampling).run(&context, "drifts").results.remove(0);
     let sentence = result.sentence.expect("it is broken");
     assert!(sentence.contains("its trace does not replay"), "{sentence}");
 }

@@ -239,18 +239,9 @@ fn induction_starts_and_stays_within_the_boundary() {
 
 /// A check that samples `Inc` up to `last`, for the property `property`.
 fn sampled(last: u8, property: &'static str) -> Check {
-    let sampling = Sampling {
-        model: Inc { last },
-        form: Form::serde(),
-        plan: Plan { seeds: 0..5, steps: 9 },
-        property,
-        faults: &[],
-        exercised: &[],
-        triggered: &[],
-        after: None,
-        expect: quorate::registry::Expect::Holds,
-    };
-    sampling.check(Identity { protocol: "inc".to_owned(), model: "inc".to_owned(), ..Identity::default() })
+    let sampling =
+        Sampling::new("inc", "inc", Inc { last }, Form::serde()).seeds(0..5).steps(9).property(property);
+    Check::from(sampling)
 }
 
 /// The judgement of the check's only result.

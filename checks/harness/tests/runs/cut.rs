@@ -1,6 +1,6 @@
 //! Random runs that are stopped report it, at whatever point they are stopped.
 
-use quorate::registry::{Conclusion, Context, Expect, Identity, Judgement, PropertyResult, Sampling};
+use quorate::registry::{Check, Conclusion, Context, Judgement, PropertyResult, Sampling};
 use quorate::simulate::Plan;
 use quorate::trace::Form;
 use quorate_spec::{Claims, Kind, Spec};
@@ -54,19 +54,12 @@ const NEVER: u32 = u32::MAX;
 
 fn result(carries: usize, stops_at: u32, plan: Plan, context: &Context) -> PropertyResult {
     let flag = Arc::new(AtomicBool::new(false));
-    let sampling = Sampling {
-        model: Walker { carries, stops_at, flag: Arc::clone(&flag) },
-        form: Form::debug(),
-        plan,
-        property: "far",
-        faults: &[],
-        exercised: &[],
-        triggered: &[],
-        after: None,
-        expect: Expect::Holds,
-    };
+    let sampling =
+        Sampling::new("toy", "walker", Walker { carries, stops_at, flag: Arc::clone(&flag) }, Form::debug())
+            .plan(plan)
+            .property("far");
     let context = Context { traces: None, interrupt: Some(flag), ..context.clone() };
-    sampling.check(Identity::default()).run(&context, "cut").results.remove(0)
+    Check::from(sampling).run(&context, "cut").results.remove(0)
 }
 
 #[test]

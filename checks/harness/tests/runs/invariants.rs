@@ -1,8 +1,7 @@
 //! A request that breaks a machine's invariant is reported by the check, in random runs and in a search.
 
-use crate::panics::{identity, no_panic, run};
-use quorate::registry::{Check, Expect, Judgement, Sampling, Search};
-use quorate::simulate::Plan;
+use crate::panics::{no_panic, run};
+use quorate::registry::{Check, Judgement, Sampling, Search};
 use quorate::trace::Form;
 use quorate::world::{Scope, World, WorldModel};
 use quorate_machine::{Effects, Input, Machine, NodeId};
@@ -56,18 +55,12 @@ pub(crate) fn shelves(most: u8) -> Shelves {
 }
 
 fn sampling(most: u8) -> Check {
-    let sampling = Sampling {
-        model: shelves(most),
-        form: Form::serde(),
-        plan: Plan { seeds: 20..60, steps: 9 },
-        property: "up",
-        faults: &[],
-        exercised: &["request"],
-        triggered: &[],
-        after: None,
-        expect: Expect::Holds,
-    };
-    sampling.check(identity("shelves"))
+    let sampling = Sampling::new("toy", "shelves", shelves(most), Form::serde())
+        .seeds(20..60)
+        .steps(9)
+        .property("up")
+        .exercised(&["request"]);
+    Check::from(sampling.scope("shelves", ""))
 }
 
 const SAYS: &str = "a shelf holds 3 books of 2";

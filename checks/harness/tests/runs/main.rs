@@ -3,6 +3,7 @@
 
 mod alternatives;
 mod boundary;
+mod builders;
 mod cut;
 mod invariants;
 mod memory;

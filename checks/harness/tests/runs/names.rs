@@ -1,7 +1,6 @@
 //! Actions with the same text.
 
-use quorate::registry::{Check, Context, Expect, Identity, Live, Sampling, Search};
-use quorate::simulate::Plan;
+use quorate::registry::{Check, Context, Identity, Live, Sampling, Search};
 use quorate::trace::{CheckInfo, Form, Recorder, Trace};
 use quorate::verdict::Run;
 use quorate_spec::{Again, Claims, Kind, Spec};
@@ -196,19 +195,9 @@ fn random_runs_and_searches_write_traces_that_replay() {
     let folder = tempfile::tempdir().unwrap();
     let context = Context { traces: Some(folder.path().to_owned()), ..Context::default() };
     let search = Search::new("doors", "doors", Doors, Form::serde()).violated("shut", 2).violated("last", 2);
-    let sampling = Sampling {
-        model: Doors,
-        form: Form::serde(),
-        plan: Plan { seeds: 0..50, steps: 20 },
-        property: "shut",
-        faults: &[],
-        exercised: &[],
-        triggered: &[],
-        after: None,
-        expect: Expect::Violated { steps: None },
-    };
-    for (check, stem) in [(Check::from(search), "search"), (sampling.check(Identity::default()), "sampling")]
-    {
+    let sampling =
+        Sampling::new("doors", "doors", Doors, Form::serde()).seeds(0..50).steps(20).violated("shut");
+    for (check, stem) in [(Check::from(search), "search"), (Check::from(sampling), "sampling")] {
         for result in check.run(&context, stem).results.iter().filter(|result| result.property != "coverage")
         {
             let trace = Trace::load(result.trace.as_ref().expect("it is broken")).unwrap();

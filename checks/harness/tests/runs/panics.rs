@@ -148,30 +148,10 @@ const EVERYWHERE: [At; 12] = [
     At::ListingClaims,
 ];
 
-pub(crate) fn identity(scope: &str) -> Identity {
-    let own = |text: &str| text.to_owned();
-    Identity {
-        protocol: own("toy"),
-        kind: own("random"),
-        model: own("touchy"),
-        scope: own(scope),
-        ..Identity::default()
-    }
-}
-
 fn sampling(at: At) -> Check {
-    let sampling = Sampling {
-        model: Touchy(at),
-        form: Form::serde(),
-        plan: Plan { seeds: 40..60, steps: 9 },
-        property: "small",
-        faults: &[],
-        exercised: &[],
-        triggered: &[],
-        after: None,
-        expect: Expect::Holds,
-    };
-    sampling.check(identity("all"))
+    let sampling =
+        Sampling::new("toy", "touchy", Touchy(at), Form::serde()).seeds(40..60).steps(9).property("small");
+    Check::from(sampling.scope("all", ""))
 }
 
 /// Runs a check, and verifies every trace that it writes.
@@ -242,18 +222,12 @@ fn a_panic_in_the_remarks_after_a_check_is_a_finding() {
     let outcome = run(&Check::from(search.after(|_| panic!("nothing to say"))), "after");
     let unmet = |result: &PropertyResult| format!("{:?}", result.judgement).contains("panic: nothing to say");
     assert!(outcome.results.iter().any(unmet), "{:?}", outcome.results);
-    let sampling = Sampling {
-        model: Touchy(At::Nowhere),
-        form: Form::serde(),
-        plan: Plan { seeds: 0..9, steps: 9 },
-        property: "small",
-        faults: &[],
-        exercised: &[],
-        triggered: &[],
-        after: Some(|_| panic!("nothing to say")),
-        expect: Expect::Holds,
-    };
-    let outcome = run(&sampling.check(identity("after")), "after");
+    let sampling = Sampling::new("toy", "touchy", Touchy(At::Nowhere), Form::serde())
+        .seeds(0..9)
+        .steps(9)
+        .property("small")
+        .after(|_| panic!("nothing to say"));
+    let outcome = run(&Check::from(sampling.scope("after", "")), "after");
     let sentence = outcome.results[0].sentence.as_deref().unwrap();
     assert!(sentence.contains("panic: nothing to say"), "{sentence}");
     assert_ne!(outcome.results[0].judgement, Judgement::Met);
@@ -261,15 +235,11 @@ fn a_panic_in_the_remarks_after_a_check_is_a_finding() {
 
 #[test]
 fn a_panic_in_an_induction_is_a_finding() {
-    let inductive = Inductive {
-        model: Touchy(At::Next),
-        property: ("small", "it is small"),
-        invariant: |_, count| count.n < 9,
-        states: || Box::new((0..5).map(|n| Count { n, shy: None })),
-        typed: |_, count| count.n < 9,
-        expect: Expect::Holds,
-    };
-    let outcome = run(&inductive.check(identity("induction")), "induction");
+    let small = |_: &Touchy, count: &Count| count.n < 9;
+    let inductive = Inductive::new("toy", "touchy", Touchy(At::Next), small, || {
+        Box::new((0..5).map(|n| Count { n, shy: None }))
+    });
+    let outcome = run(&inductive.typed(small).into(), "induction");
     let sentence = no_panic(&outcome, "induction").sentence.clone().unwrap();
     assert!(sentence.contains("in state 3 of those enumerated: Next at 3"), "{sentence}");
 }
@@ -277,7 +247,8 @@ fn a_panic_in_an_induction_is_a_finding() {
 #[test]
 fn a_panic_in_a_custom_check_is_a_finding() {
     let listed = Property { id: "own".to_owned(), text: "it is".to_owned(), expect: Expect::Holds };
-    let check = Check::custom(identity("own"), vec![listed], |_, _| panic!("not made"));
+    let check =
+        Check::custom(Identity::new("toy", "custom", "touchy"), vec![listed], |_, _| panic!("not made"));
     let outcome = run(&check, "own");
     assert_eq!(outcome.results.len(), 2);
     assert!(no_panic(&outcome, "own").sentence.as_deref().unwrap().contains("not made"));

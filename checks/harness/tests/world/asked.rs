@@ -3,8 +3,7 @@
 use crate::ledger::{Ledger, Told};
 use quorate::{
     engine::{Limits, Options, search},
-    registry::{Check, Context, Expect, Identity, Judgement, Sampling},
-    simulate::Plan,
+    registry::{Check, Context, Judgement, Sampling},
     trace::Form,
     world::{Persistence, Scope, World, WorldModel},
 };
@@ -63,18 +62,11 @@ fn of_a_search_that_was_cut_nobody_knows_what_the_rest_would_have_asked() {
 #[test]
 fn random_runs_that_never_ask_a_request_are_not_green_and_name_it() {
     for is_bound in [true, false] {
-        let sampling = Sampling {
-            model: world(is_bound),
-            form: Form::debug(),
-            plan: Plan { seeds: 0..20, steps: 20 },
-            property: "few",
-            faults: &[],
-            exercised: &[],
-            triggered: &[],
-            after: None,
-            expect: Expect::Holds,
-        };
-        let check: Check = sampling.check(Identity::default());
+        let sampling = Sampling::new("toy", "asked", world(is_bound), Form::debug())
+            .seeds(0..20)
+            .steps(20)
+            .property("few");
+        let check = Check::from(sampling);
         let outcome = check.run(&Context { traces: None, threads: 1, ..Context::default() }, "asked");
         let [result] = outcome.results.as_slice() else { panic!("{:?}", outcome.results) };
         assert_eq!(result.judgement == Judgement::Met, !is_bound, "{result:?}");

@@ -2,34 +2,26 @@
 //! any length, with the listed numbers of acceptors, ballots and values (Lamport's TLA+ module `Voting`).
 
 use super::PROTOCOL;
-use quorate::registry::{Check, Expect, Identity, Inductive, Registry};
+use quorate::registry::{Inductive, Registry};
 use quorate_model::paxos::voting::{Voting, planted, property, state::State};
 use quorate_spec::StateFn;
 
 /// Adds the inductive checks.
 pub(super) fn register(registry: &mut Registry) {
     let says = "safe votes stay safe, from every type-correct state: agreement at any depth";
-    let identity = Identity::new(PROTOCOL, "inductive", "voting").scope("invariant", says);
-    registry.add(check(identity, property::inductive_invariant, Expect::Holds));
+    registry.add(inductive(property::inductive_invariant).scope("invariant", says));
     for planted::Weaker { name, says, holds } in planted::all() {
-        let identity = Identity::new(PROTOCOL, "inductive", "voting").planted(name).scope(name, says);
-        registry.add(check(identity, holds, Expect::Violated { steps: Some(1) }));
+        registry.add(inductive(holds).scope(name, says).planted(name));
     }
 }
 
-fn check(identity: Identity, invariant: StateFn<Voting>, expect: Expect) -> Check {
-    let bounds = [("acceptors", 3), ("ballots", 3), ("values", 2)];
-    let identity = bounds.into_iter().fold(identity, |identity, (name, bound)| identity.bound(name, bound));
-    let inductive = Inductive {
-        model: Voting,
-        property: (
-            "PX-S10",
-            "safe at its ballot: an invariant that implies it holds initially, and is preserved by every step",
-        ),
-        invariant,
-        states: || Box::new(State::all()),
-        typed: property::type_ok,
-        expect,
-    };
-    inductive.check(identity)
+fn inductive(invariant: StateFn<Voting>) -> Inductive<Voting> {
+    let text =
+        "safe at its ballot: an invariant that implies it holds initially, and is preserved by every step";
+    Inductive::new(PROTOCOL, "voting", Voting, invariant, || Box::new(State::all()))
+        .property("PX-S10", text)
+        .typed(property::type_ok)
+        .bound("acceptors", 3)
+        .bound("ballots", 3)
+        .bound("values", 2)
 }

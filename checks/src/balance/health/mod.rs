@@ -24,7 +24,7 @@ use history::Past;
 use machine::Party;
 use quorate::{
     engine::Stop,
-    registry::{Check, Expect, Identity, Registry, Sampling, Search},
+    registry::{Check, Expect, Registry, Sampling, Search},
     simulate::Plan,
     trace::{Form, Mark},
     world::{Event, Scope, World, WorldModel},
@@ -54,19 +54,18 @@ pub const RANDOM: Plan = Plan { seeds: 0..1_000, steps: 200 };
 
 /// Random runs of many probes, registrations and restarts.
 pub fn random(plan: Plan) -> Check {
-    let sampling = Sampling {
-        model: refining(scopes::wild()),
-        form: Form::serde().beside_specification().marked(marks),
-        plan,
-        property: "refines",
-        faults: &[],
-        exercised: &["deliver", "timer", "request", "crash"],
-        triggered: &["refines", "goes-on", "removal"],
-        after: None,
-        expect: Expect::Holds,
-    };
+    let sampling = Sampling::new(
+        PROTOCOL,
+        "health-check",
+        refining(scopes::wild()),
+        Form::serde().beside_specification().marked(marks),
+    )
+    .plan(plan)
+    .faults(&[])
+    .exercised(&["deliver", "timer", "request", "crash"])
+    .triggered(&["refines", "goes-on", "removal"]);
     let says = "many probes, registrations and restarts";
-    sampling.check(Identity::new(PROTOCOL, "random", "health-check").scope("wild", says))
+    sampling.scope("wild", says).into()
 }
 
 /// The claims on timers alone, which need no specification.

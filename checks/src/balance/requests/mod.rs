@@ -24,7 +24,7 @@ use history::Past;
 use machine::Party;
 use quorate::{
     engine::Stop,
-    registry::{Check, Expect, Identity, Registry, Sampling, Search},
+    registry::{Check, Expect, Registry, Sampling, Search},
     simulate::Plan,
     trace::{Form, Mark},
     world::{Event, Scope, World, WorldModel},
@@ -55,18 +55,17 @@ pub const RANDOM: Plan = Plan { seeds: 0..1_000, steps: 100 };
 
 /// Random runs of more requests, hosts and tries.
 pub fn random(plan: Plan) -> Check {
-    let sampling = Sampling {
-        model: refining(scopes::wild()),
-        form: Form::serde().beside_specification().marked(marks),
-        plan,
-        property: "refines",
-        faults: &[],
-        exercised: &["deliver", "timer", "request"],
-        triggered: &["refines", "deadline", "total-deadline"],
-        after: None,
-        expect: Expect::Holds,
-    };
-    sampling.check(Identity::new(PROTOCOL, "random", "requests").scope("wild", "four requests to four hosts"))
+    let sampling = Sampling::new(
+        PROTOCOL,
+        "requests",
+        refining(scopes::wild()),
+        Form::serde().beside_specification().marked(marks),
+    )
+    .plan(plan)
+    .faults(&[])
+    .exercised(&["deliver", "timer", "request"])
+    .triggered(&["refines", "deadline", "total-deadline"]);
+    sampling.scope("wild", "four requests to four hosts").into()
 }
 
 /// The claims on timers alone, which need no specification.

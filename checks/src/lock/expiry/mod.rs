@@ -24,7 +24,7 @@ use history::Past;
 use machine::Server;
 use quorate::{
     engine::Stop,
-    registry::{Check, Expect, Identity, Registry, Sampling, Search},
+    registry::{Check, Expect, Registry, Sampling, Search},
     simulate::Plan,
     trace::{Form, Mark},
     world::{Event, Scope, World},
@@ -48,19 +48,18 @@ pub const RANDOM: Plan = Plan { seeds: 0..600, steps: 300 };
 
 /// Random runs of three servers that reign in turn.
 pub fn random(plan: Plan) -> Check {
-    let sampling = Sampling {
-        model: refining(scopes::wild()),
-        form: Form::serde().beside_specification().marked(marks),
-        plan,
-        property: "refines",
-        faults: &[],
-        exercised: &["deliver", "timer", "request"],
-        triggered: &["refines", "LK-S10", "LK-S11"],
-        after: None,
-        expect: Expect::Holds,
-    };
+    let sampling = Sampling::new(
+        PROTOCOL,
+        "expiry",
+        refining(scopes::wild()),
+        Form::serde().beside_specification().marked(marks),
+    )
+    .plan(plan)
+    .faults(&[])
+    .exercised(&["deliver", "timer", "request"])
+    .triggered(&["refines", "LK-S10", "LK-S11"]);
     let says = "three servers that reign in turn, and a client that is heard now and then";
-    sampling.check(Identity::new(PROTOCOL, "random", "expiry").scope("wild", says))
+    sampling.scope("wild", says).into()
 }
 
 /// The intervals of a run, for the board.

@@ -16,7 +16,7 @@ use crate::paxos::{
 };
 use quorate::{
     refine::{OnWorld, Refinement},
-    registry::{Demonstration, Identity, Registry},
+    registry::{Demonstration, Registry},
     simulate::Plan,
     world::{Comeback, NetworkKind},
 };
@@ -38,9 +38,8 @@ pub const COMPARED: usize = 12;
 /// Adds the demonstration.
 pub fn register(registry: &mut Registry) {
     let says = "production code under loss, copies, crashes and a change of leader";
-    let identity = Identity::new(PROTOCOL, "demonstration", "core").scope(SCOPE, says);
-    let wild = Demonstration { model: wild(), form: form(), reaches: ID, plan: RUNS, compared: COMPARED };
-    registry.add(wild.check(identity));
+    let wild = Demonstration::new(PROTOCOL, "core", wild(), form(), ID).scope(SCOPE, says);
+    registry.add(wild.seeds(RUNS.seeds).steps(RUNS.steps).compared(COMPARED));
 }
 
 /// The wild scope, in which a crashed replica stays down for a while, with the claim that the cluster survives it.

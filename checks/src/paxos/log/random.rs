@@ -10,11 +10,9 @@ use crate::paxos::{
 };
 use quorate::{
     lockstep::Reach,
-    refine::OnWorld,
-    registry::{Expect, Following, Identity, Registry, Sampling},
-    simulate::{Plan, Steering},
+    registry::{Check, Following, Registry, Sampling},
+    simulate::Plan,
 };
-use stateright::Model;
 
 /// The number and length of the random runs in the wild scope.
 pub const RANDOM: Plan = Plan { seeds: 0..300, steps: 300 };
@@ -25,12 +23,6 @@ pub const RANDOM_MECHANISMS: Plan = Plan { seeds: 0..600, steps: 450 };
 
 /// The runs under `--deep`. Their seeds differ from those above.
 pub const LONG: Plan = Plan { seeds: 1_000..6_000, steps: 2_000 };
-
-/// The walks of the specification that the core must follow.
-pub const WALKS: Plan = Plan { seeds: 0..30, steps: 14 };
-
-/// The limits on the search for events with which the core follows one step of the specification.
-pub const REACH: Reach = Reach { events: 6, states: 2_000 };
 
 /// The kinds of events that must each happen in some run.
 pub const EXERCISED: &[&str] =
@@ -58,49 +50,31 @@ pub const WILD_MECHANISMS: &[(&str, &str)] = &[
     ("gives-up", "in one run of 500 a transfer waits so long; the scope transfer is searched for it"),
 ];
 
-/// Random runs that do not have to trigger these claims.
-pub fn untested<M: Model>(claims: &'static [(&'static str, &'static str)]) -> Steering<M> {
-    Steering { untested: claims, ..Steering::default() }
-}
-
 /// Adds the random runs and the lockstep check.
 pub fn register(registry: &mut Registry) {
     let says = "everything at once: crashes between outputs, loss, duplication, bytes, batches";
-    let identity = identity("random", "wild", says);
-    registry.add(random(scopes::wild(), RANDOM, Expect::Holds).steered(identity, untested(WILD)));
+    registry.add(random(scopes::wild(), RANDOM).untested(WILD).scope("wild", says));
     let says = "as wild, more runs and longer ones";
-    let identity = self::identity("random", "wild-for-long", says);
-    let long = random(scopes::wild(), LONG, Expect::Holds);
-    registry.add(long.steered(identity, untested(WILD)).deep());
+    registry.add(random(scopes::wild(), LONG).untested(WILD).scope("wild-for-long", says).deep());
     let says = "as wild, with snapshots, an observer, reads, pre-votes, transfers, a stop and windows";
-    let identity = self::identity("random", "wild-mechanisms", says);
     let random = mechanisms(scopes::wild_mechanisms(1), RANDOM_MECHANISMS);
-    registry.add(random.steered(identity, untested(WILD_MECHANISMS)));
+    registry.add(random.untested(WILD_MECHANISMS).scope("wild-mechanisms", says));
     let says = "as wild-mechanisms, more runs and longer ones";
-    let identity = self::identity("random", "wild-mechanisms-for-long", says);
     let long = mechanisms(scopes::wild_mechanisms(6), LONG);
-    registry.add(long.steered(identity, untested(WILD_MECHANISMS)).deep());
-    let says = "the core follows random walks of the specification";
-    registry.add(following().check(self::identity("lockstep", "holes", says)));
-}
-
-fn identity(kind: &str, scope: &str, says: &str) -> Identity {
-    Identity::new(PROTOCOL, kind, "core").scope(scope, says)
+    registry.add(long.untested(WILD_MECHANISMS).scope("wild-mechanisms-for-long", says).deep());
+    registry.add(following());
 }
 
 /// Random runs in `scope`.
-pub fn random(scope: Scope, plan: Plan, expect: Expect) -> Sampling<Refining> {
-    Sampling {
-        model: refining(scope),
-        form: form(),
-        plan,
-        property: "refines",
-        faults: &["crash", "crash-during", "drop", "duplicate"],
-        exercised: EXERCISED,
-        triggered: &[],
-        after: None,
-        expect,
-    }
+pub fn random(scope: Scope, plan: Plan) -> Sampling<Refining> {
+    sampling(refining(scope), plan)
+}
+
+fn sampling(model: Refining, plan: Plan) -> Sampling<Refining> {
+    Sampling::new(PROTOCOL, "core", model, form())
+        .plan(plan)
+        .faults(&["crash", "crash-during", "drop", "duplicate"])
+        .exercised(EXERCISED)
 }
 
 /// The claims and witnesses of all mechanisms. Some run must trigger each of them.
@@ -134,20 +108,15 @@ pub const MECHANISMS: &[&str] = &[
 /// Random runs with every mechanism. They must also take every action of the specification.
 pub fn mechanisms(scope: Scope, plan: Plan) -> Sampling<Refining> {
     let mapping = executing(&scope, RefinesLog::new(scope.replicas, scope.crashes)).without_clients();
-    Sampling {
-        model: refining_by(scope, mapping),
-        form: form(),
-        plan,
-        property: "refines",
-        faults: &["crash", "crash-during", "drop", "duplicate"],
-        exercised: EXERCISED,
-        triggered: MECHANISMS,
-        after: None,
-        expect: Expect::Holds,
-    }
+    sampling(refining_by(scope, mapping), plan).triggered(MECHANISMS)
 }
 
 /// The core in lockstep with walks of its specification.
-pub fn following() -> Following<OnWorld<RefinesLog>> {
-    Following { refinement: refining(scopes::persistent_holes()), walks: WALKS, reach: REACH }
+pub fn following() -> Check {
+    Following::new(PROTOCOL, "core", refining(scopes::persistent_holes()))
+        .scope("holes", "the core follows random walks of the specification")
+        .seeds(0..30)
+        .steps(14)
+        .reach(Reach { events: 6, states: 2_000 })
+        .into()
 }

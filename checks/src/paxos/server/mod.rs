@@ -34,8 +34,8 @@ use limits::REPLICAS;
 use planted::Defect;
 use quorate::{
     engine::Stop,
-    registry::{Check, Expect, Identity, Registry, Sampling, Search},
-    simulate::{Plan, Steering},
+    registry::{Check, Expect, Registry, Sampling, Search},
+    simulate::Plan,
     trace::Form,
 };
 use quorate_core::paxos::TimerKind;
@@ -83,26 +83,19 @@ pub fn register(registry: &mut Registry) {
     planted_checks(registry);
 }
 
-fn identity(kind: &str, scope: &str, says: &str) -> Identity {
-    Identity::new(PROTOCOL, kind, "server").scope(scope, says)
-}
-
 /// Random runs of servers, with events chosen by `steer`.
 pub fn random(scope: Scope, name: &str, says: &str, plan: Plan) -> Check {
-    runs(scope, plan).steered(identity("random", name, says), steering(Some(tally)))
+    runs(scope, plan).scope(name, says).tally(tally).into()
 }
 
 /// The same, where a mechanism may be switched off and need not act.
 pub fn untallied(scope: Scope, name: &str, says: &str, plan: Plan) -> Check {
-    runs(scope, plan).steered(identity("random", name, says), steering(None))
+    runs(scope, plan).scope(name, says).into()
 }
 
 fn runs(scope: Scope, plan: Plan) -> Sampling<Model> {
-    let sampling = sampling(scope, plan, "PX-S17", Expect::Holds, EXERCISED);
-    Sampling {
-        triggered: &["PX-S1", "PX-S13", "PX-S14", "PX-S15", "PX-S16", "PX-S17", "PX-S24", "PX-L7"],
-        ..sampling
-    }
+    let triggered = &["PX-S1", "PX-S13", "PX-S14", "PX-S15", "PX-S16", "PX-S17", "PX-S24", "PX-L7"];
+    sampling(scope, plan).property("PX-S17").exercised(EXERCISED).triggered(triggered)
 }
 
 /// The complete search of a small scope.
@@ -137,36 +130,18 @@ fn killed(defect: Defect, scope: Scope, label: &str, property: &str, steps: Opti
 
 /// A defect in random runs.
 pub fn caught(defect: Defect, label: &str, property: &'static str) -> Check {
-    let expect = Expect::Violated { steps: None };
     // No planted defect needs a crash within a step, and without such crashes the traces are much shorter, because each
     // state of a trace lists all possible events.
     let scope = Scope { crash_within: false, ..scopes::planted(defect, scopes::wild()) };
-    let identity = identity("random", label, defect.what()).planted(defect.id());
-    sampling(scope, PLANTED, property, expect, &[]).steered(identity, steering(None))
+    let runs = sampling(scope, PLANTED).exercised(&[]).scope(label, defect.what());
+    runs.planted(defect.id()).violated(property).into()
 }
 
-fn sampling(
-    scope: Scope,
-    plan: Plan,
-    property: &'static str,
-    expect: Expect,
-    exercised: &'static [&'static str],
-) -> Sampling<Model> {
-    Sampling {
-        model: scopes::model(scope).forgetting(),
-        form: Form::serde().marked(picture::marks),
-        plan,
-        property,
-        faults: &["crash", "crash-during", "drop", "duplicate", "partition"],
-        exercised,
-        triggered: &[],
-        after: None,
-        expect,
-    }
-}
-
-fn steering(tally: Option<quorate::simulate::Tally<Model>>) -> Steering<Model> {
-    Steering { pick: Some(steer::pick), tally, ..Steering::default() }
+fn sampling(scope: Scope, plan: Plan) -> Sampling<Model> {
+    Sampling::new(PROTOCOL, "server", scopes::model(scope).forgetting(), Form::serde().marked(picture::marks))
+        .plan(plan)
+        .faults(&["crash", "crash-during", "drop", "duplicate", "partition"])
+        .pick(steer::pick)
 }
 
 fn tally(_: &Model, world: &World) -> Vec<(&'static str, u64)> {
