@@ -40,7 +40,7 @@
 //! quorate::test::complete(Light);
 //! ```
 
-pub use crate::world::{Calls, Ghost, Linearizable, Observation, Scope, World, WorldModel};
+pub use crate::world::{Calls, Ghost, Linearizable, Observation, Scope, Step, World, WorldModel};
 pub use quorate_machine::{Driver, Effects, Input, Machine, NodeId, RequestId};
 pub use quorate_spec::{Claims, Kind, Spec};
 pub use stateright::Model;

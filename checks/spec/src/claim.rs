@@ -2,6 +2,7 @@
 
 use crate::predicate::{Answer, OfState, OfStep, StateFn, StepFn};
 use crate::reason::Reason;
+use crate::step::Step;
 use stateright::Model;
 use std::panic::Location;
 
@@ -191,6 +192,17 @@ impl<M: Model> Claims<M> {
         self.add(id, text, Shape::AlwaysStep(T::of_step(holds)))
     }
 
+    /// As [`Claims::always_step`], for a predicate that takes the step as one value.
+    #[track_caller]
+    pub fn every_step<T: Answer>(
+        &mut self,
+        id: &'static str,
+        text: &'static str,
+        holds: fn(&Step<M>) -> T,
+    ) -> &mut Self {
+        self.add(id, text, Shape::AlwaysStep(T::of_whole_step(holds)))
+    }
+
     /// `holds` in every reachable state without a successor but by faults.
     #[track_caller]
     pub fn at_end<T: Answer>(
@@ -228,6 +240,14 @@ impl<M: Model> Claims<M> {
     /// If no claim was added yet, if it has a trigger already, or if it is not [`Shape::AlwaysStep`].
     pub fn when_step(&mut self, trigger: StepFn<M>) -> &mut Self {
         self.triggered(Trigger::Step(bool::of_step(trigger)))
+    }
+
+    /// As [`Claims::when_step`], for a trigger that takes the step as one value.
+    ///
+    /// # Panics
+    /// As [`Claims::when_step`].
+    pub fn on(&mut self, trigger: fn(&Step<M>) -> bool) -> &mut Self {
+        self.triggered(Trigger::Step(bool::of_whole_step(trigger)))
     }
 
     /// As [`Claims::when`] and [`Claims::when_step`], for any trigger.

@@ -11,10 +11,12 @@ mod picture;
 mod predicate;
 mod reason;
 pub mod set;
+mod step;
 pub use claim::{Claim, Claims, Shape, Trigger, Truth};
 pub use picture::{Actor, Picture, Said, short};
 pub use predicate::{Answer, OfState, OfStep, StateAtFn, StateFn, StepAtFn, StepFn};
 pub use reason::Reason;
+pub use step::{Observable, Step};
 
 /// A kind of action: the word the paper uses for it. Coverage is counted per kind.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]

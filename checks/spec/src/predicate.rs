@@ -1,6 +1,7 @@
 //! Predicates of claims: on a state or on a step, with or without a reason, and with or without an index.
 
 use crate::reason::Reason;
+use crate::step::Step;
 use stateright::Model;
 
 /// A predicate on one state. A named function, never a closure, so that a report can cite it.
@@ -39,6 +40,9 @@ pub trait Answer: Sized {
 
     /// Wraps a step predicate that returns this type.
     fn of_step<M: Model>(says: fn(&M, &M::State, &M::Action, &M::State) -> Self) -> OfStep<M>;
+
+    /// Wraps a predicate on a [`Step`] that returns this type.
+    fn of_whole_step<M: Model>(says: fn(&Step<M>) -> Self) -> OfStep<M>;
 }
 
 impl Answer for bool {
@@ -48,6 +52,10 @@ impl Answer for bool {
 
     fn of_step<M: Model>(says: fn(&M, &M::State, &M::Action, &M::State) -> bool) -> OfStep<M> {
         OfStep(InStep::Plain(says))
+    }
+
+    fn of_whole_step<M: Model>(says: fn(&Step<M>) -> Self) -> OfStep<M> {
+        OfStep(InStep::Whole(says))
     }
 }
 
@@ -59,6 +67,10 @@ impl Answer for Result<(), String> {
     fn of_step<M: Model>(says: fn(&M, &M::State, &M::Action, &M::State) -> Self) -> OfStep<M> {
         OfStep(InStep::Why(says))
     }
+
+    fn of_whole_step<M: Model>(says: fn(&Step<M>) -> Self) -> OfStep<M> {
+        OfStep(InStep::WholeWhy(says))
+    }
 }
 
 impl Answer for Result<(), Reason> {
@@ -68,6 +80,10 @@ impl Answer for Result<(), Reason> {
 
     fn of_step<M: Model>(says: fn(&M, &M::State, &M::Action, &M::State) -> Self) -> OfStep<M> {
         OfStep(InStep::Reason(says))
+    }
+
+    fn of_whole_step<M: Model>(says: fn(&Step<M>) -> Self) -> OfStep<M> {
+        OfStep(InStep::WholeReason(says))
     }
 }
 
@@ -90,6 +106,9 @@ enum InStep<M: Model> {
     Plain(StepFn<M>),
     Why(StepWhyFn<M, String>),
     Reason(StepWhyFn<M, Reason>),
+    Whole(fn(&Step<M>) -> bool),
+    WholeWhy(fn(&Step<M>) -> Result<(), String>),
+    WholeReason(fn(&Step<M>) -> Result<(), Reason>),
     Explained(StepFn<M>, ExplainFn<M>),
     At(usize, StepAtFn<M>),
 }
@@ -166,20 +185,27 @@ impl<M: Model> OfStep<M> {
     /// Whether the predicate holds.
     #[inline]
     pub fn holds(&self, model: &M, before: &M::State, action: &M::Action, after: &M::State) -> bool {
+        let step = || Step { model, before, event: action, after };
         match self.0 {
             InStep::Plain(holds) | InStep::Explained(holds, _) => holds(model, before, action, after),
             InStep::Why(says) => says(model, before, action, after).is_ok(),
             InStep::Reason(says) => says(model, before, action, after).is_ok(),
+            InStep::Whole(holds) => holds(&step()),
+            InStep::WholeWhy(says) => says(&step()).is_ok(),
+            InStep::WholeReason(says) => says(&step()).is_ok(),
             InStep::At(place, says) => says(model, before, action, after, place).is_ok(),
         }
     }
 
     /// The reason why the predicate does not hold, if it gives one.
     pub fn why(&self, model: &M, before: &M::State, action: &M::Action, after: &M::State) -> Option<Reason> {
+        let step = Step { model, before, event: action, after };
         match self.0 {
-            InStep::Plain(_) => None,
+            InStep::Plain(_) | InStep::Whole(_) => None,
             InStep::Why(says) => says(model, before, action, after).err().map(Reason::from),
             InStep::Reason(says) => says(model, before, action, after).err(),
+            InStep::WholeWhy(says) => says(&step).err().map(Reason::from),
+            InStep::WholeReason(says) => says(&step).err(),
             InStep::Explained(holds, why) => {
                 if holds(model, before, action, after) {
                     None

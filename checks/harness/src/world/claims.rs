@@ -1,6 +1,6 @@
 //! Claims that every world can make, whatever its machines do.
 
-use super::{Calls, Checkable, Event, Ghost, Observation, World, WorldModel};
+use super::{Calls, Checkable, Event, Ghost, Observation, Step, World, WorldModel};
 use crate::linear::{Sequential, check};
 use quorate_machine::Machine;
 use quorate_spec::Claims;
@@ -9,37 +9,27 @@ use quorate_spec::Claims;
 /// that do, so a scope in which no crash ever loses a write does not pass.
 pub fn suffix_lost<M: Checkable, G: Ghost<M>>(claims: &mut Claims<WorldModel<M, G>>) {
     claims
-        .always_step("suffix-lost", "a crash takes away just what was not synced", loses_the_suffix)
-        .when_step(some_suffix_is_lost);
+        .every_step("suffix-lost", "a crash takes away just what was not synced", loses_the_suffix)
+        .on(some_suffix_is_lost);
 }
 
-fn some_suffix_is_lost<M: Checkable, G: Ghost<M>>(
-    _: &WorldModel<M, G>,
-    before: &World<M, G>,
-    event: &Event<M>,
-    _: &World<M, G>,
-) -> bool {
-    matches!(event, Event::Crash { node, keep } if *keep < before.node(*node).unsynced().len())
+fn some_suffix_is_lost<M: Checkable, G: Ghost<M>>(step: &Step<M, G>) -> bool {
+    matches!(step.event, Event::Crash { node, keep } if *keep < step.before.node(*node).unsynced().len())
 }
 
-fn loses_the_suffix<M: Checkable, G: Ghost<M>>(
-    model: &WorldModel<M, G>,
-    before: &World<M, G>,
-    event: &Event<M>,
-    after: &World<M, G>,
-) -> bool {
-    let Event::Crash { node, keep } = event else { return true };
-    let persist = model.scope().persist;
-    let mut expected = <M as Machine>::Durable::clone(before.node(*node).durable());
-    before.node(*node).unsynced().iter().take(*keep).for_each(|write| persist(&mut expected, write));
+fn loses_the_suffix<M: Checkable, G: Ghost<M>>(step: &Step<M, G>) -> bool {
+    let Event::Crash { node, keep } = step.event else { return true };
+    let persist = step.model.scope().persist;
+    let mut expected = <M as Machine>::Durable::clone(step.before.node(*node).durable());
+    step.before.node(*node).unsynced().iter().take(*keep).for_each(|write| persist(&mut expected, write));
     // The disk may also have what the replica wrote when it started again.
-    let seen = model.observations(before, event);
+    let seen = step.seen();
     for seen in seen.iter().skip_while(|seen| !matches!(seen, Observation::Restarted)) {
         if let Observation::Durable(write) = seen {
             persist(&mut expected, write);
         }
     }
-    **after.node(*node).durable() == expected
+    **step.after.node(*node).durable() == expected
 }
 
 /// Configurations after which the search for an order of a history is given up, which breaks the claim.

@@ -40,6 +40,7 @@ pub mod sequencer;
 mod shared;
 mod spec;
 mod state;
+mod step;
 
 pub use calls::Calls;
 pub use calm::Calm;
@@ -59,6 +60,7 @@ pub use scope::{Ask, Comeback, Disk, Persistence, Scope, Takes, Within};
 pub use sequencer::Sequencer;
 pub use shared::Shared;
 pub use state::World;
+pub use step::Step;
 
 pub(crate) use clocks::Clocks;
 pub(crate) use memo::Memo;

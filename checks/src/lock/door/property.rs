@@ -27,6 +27,7 @@ use quorate_machine::{Connection, NodeId};
 use quorate_spec::{Claims, Reason};
 
 type Model<S> = WorldModel<Of<S>, Past>;
+type Step<'a, S> = quorate::world::Step<'a, Of<S>, Past>;
 type Here<S> = World<Of<S>, Past>;
 
 /// Adds the claims of a scope in which clients use the lock.
@@ -90,12 +91,12 @@ pub fn of_readers<S: Serving>(claims: &mut Claims<Model<S>>) {
             readers(world).all(|reader| !reader.is_fooled())
         })
         .when(|_, world| readers(world).any(|reader| reader.known().is_some()))
-        .always_step(
+        .every_step(
             "LK-S17-sync",
             "a read behind a sync sees every write that took effect before the sync was sent",
             synced_reads_are_current,
         )
-        .when_step(|_, _, event, _| looked(event).is_some())
+        .on(|step| looked(step.event).is_some())
         .at_end(
             "LK-S13-end",
             "in the end a client that watches a node knows its last change",
@@ -136,12 +137,12 @@ pub fn sharers<S: Serving>(claims: &mut Claims<Model<S>>) {
 /// Adds those of a scope in which clients wait for a lock of one round trip.
 pub fn waiting<S: Serving>(claims: &mut Claims<Model<S>>) {
     claims
-        .always_step(
+        .every_step(
             "LK-S13-share",
             "a client hears that it has waited for long enough only after it heard that it waits",
             waits_before_it_is_over,
         )
-        .when_step(|_, _, event, _| settled(event).is_some());
+        .on(|step| settled(step.event).is_some());
 }
 
 /// Adds those on servers and answers, whatever the clients do.
@@ -152,8 +153,8 @@ fn of_servers<S: Serving>(claims: &mut Claims<Model<S>>) {
         .at_end("LK-L4", "every server has applied the whole log", |_, world| {
             servers(world).all(|(applied, _)| applied == world.ghost().index)
         })
-        .always_step("LK-S17", "no client sees an earlier state than before", reads_never_go_back)
-        .when_step(|_, _, event, _| reply(event).is_some());
+        .every_step("LK-S17", "no client sees an earlier state than before", reads_never_go_back)
+        .on(|step| reply(step.event).is_some());
 }
 
 fn servers<S: Serving>(world: &Here<S>) -> impl Iterator<Item = (u64, &Service)> {
@@ -219,15 +220,10 @@ pub fn holds_in_the_log<S: Serving>(_: &Model<S>, world: &Here<S>) -> bool {
 }
 
 /// LK-S13. A client that comes back may have waited since before it lost the connection.
-pub fn waits_before_it_is_over<S: Serving>(
-    _: &Model<S>,
-    before: &Here<S>,
-    event: &Event<Of<S>>,
-    _: &Here<S>,
-) -> bool {
-    let Some(on) = settled(event) else { return true };
+pub fn waits_before_it_is_over<S: Serving>(step: &Step<S>) -> bool {
+    let Some(on) = settled(step.event) else { return true };
     let Some(Member::Client(Person::User(user))) =
-        before.node(on.client).driver().map(|driver| driver.machine())
+        step.before.node(on.client).driver().map(|driver| driver.machine())
     else {
         return true;
     };
@@ -303,14 +299,10 @@ pub fn last_change_known<S: Serving>(_: &Model<S>, world: &Here<S>) -> Result<()
 }
 
 /// LK-S17.
-pub fn reads_never_go_back<S: Serving>(
-    _: &Model<S>,
-    before: &Here<S>,
-    event: &Event<Of<S>>,
-    _: &Here<S>,
-) -> bool {
-    let Some((to, zxid)) = reply(event) else { return true };
-    let Some(Member::Client(Person::User(user))) = before.node(to).driver().map(|driver| driver.machine())
+pub fn reads_never_go_back<S: Serving>(step: &Step<S>) -> bool {
+    let Some((to, zxid)) = reply(step.event) else { return true };
+    let Some(Member::Client(Person::User(user))) =
+        step.before.node(to).driver().map(|driver| driver.machine())
     else {
         return true;
     };
@@ -318,13 +310,8 @@ pub fn reads_never_go_back<S: Serving>(
 }
 
 /// LK-S17, for `sync` with a read behind it. *ZooKeeper* §4.4.
-pub fn synced_reads_are_current<S: Serving>(
-    _: &Model<S>,
-    before: &Here<S>,
-    event: &Event<Of<S>>,
-    _: &Here<S>,
-) -> bool {
-    looked(event).is_none_or(|changed| Some(changed) >= before.ghost().asked)
+pub fn synced_reads_are_current<S: Serving>(step: &Step<S>) -> bool {
+    looked(step.event).is_none_or(|changed| Some(changed) >= step.before.ghost().asked)
 }
 
 /// The last write that a read behind a `sync` has seen.

@@ -16,6 +16,9 @@ use serde::Serialize;
 /// A world of cores, with its history.
 pub type World = quorate::world::World<Wrapped, History>;
 
+/// One step of such a world.
+pub type Step<'a> = quorate::world::Step<'a, Wrapped, History>;
+
 /// The bounds of such a world.
 pub type Scope = quorate::world::Scope<Wrapped, History>;
 

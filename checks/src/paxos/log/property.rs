@@ -21,7 +21,7 @@ mod timers;
 
 use super::{
     core::Core,
-    history::{Execution, Model, QUORUM, Scope, World},
+    history::{Execution, Model, QUORUM, Scope, Step, World},
     machine::{Event, Observation},
 };
 use quorate::world::{NetworkKind, Persistence};
@@ -82,10 +82,6 @@ pub fn keeps_execution(scope: &Scope) -> bool {
     (scope.past)().execution.is_some()
 }
 
-fn seen(model: &Model, before: &World, event: &Event) -> Vec<Observation> {
-    model.observations(before, event)
-}
-
 /// The core of replica `node`, unless it is down.
 fn replica(world: &World, node: NodeId) -> Option<&Core> {
     Some(world.node(node).driver()?.machine().inner())
@@ -99,8 +95,8 @@ fn execution(world: &World) -> Option<&Execution> {
 /// never votes.
 fn observes(claims: &mut Claims<Model>) {
     claims
-        .always_step("observes", "an observer learns and teaches, and does nothing else", only_learns)
-        .when_step(observer_learns);
+        .every_step("observes", "an observer learns and teaches, and does nothing else", only_learns)
+        .on(observer_learns);
 }
 
 /// The observer at which `event` happens, if it is one.
@@ -108,14 +104,14 @@ fn observer(model: &Model, event: &Event) -> Option<NodeId> {
     event.node().filter(|node| !model.scope().config.core.members().votes(*node))
 }
 
-fn observer_learns(model: &Model, before: &World, event: &Event, _: &World) -> bool {
+fn observer_learns(step: &Step) -> bool {
     let learns = |seen: &Observation| {
         matches!(seen, Observation::Published(Notice::Chosen { .. } | Notice::Installed { .. }))
     };
-    observer(model, event).is_some() && seen(model, before, event).iter().any(learns)
+    observer(step.model, step.event).is_some() && step.seen().iter().any(learns)
 }
 
-fn only_learns(model: &Model, before: &World, event: &Event, _: &World) -> bool {
+fn only_learns(step: &Step) -> bool {
     let learner = |seen: &Observation| match seen {
         Observation::Sent { message, .. } => matches!(
             message,
@@ -132,39 +128,39 @@ fn only_learns(model: &Model, before: &World, event: &Event, _: &World) -> bool 
         | Observation::DiskLost(_)
         | Observation::Restarted => true,
     };
-    observer(model, event).is_none() || seen(model, before, event).iter().all(learner)
+    observer(step.model, step.event).is_none() || step.seen().iter().all(learner)
 }
 
 /// Flow control: a leader must not send a slow replica proposals without limit. A proposal that is the next one for the
 /// replica may always be sent. Any other must end within `peer_window` slots after the first slot that the replica lacks.
 fn within_window(claims: &mut Claims<Model>) {
     claims
-        .always_step(
+        .every_step(
             "window",
             "no replica is sent proposals more than a window beyond the slots that it has",
             in_window,
         )
-        .when_step(proposes);
+        .on(proposes);
 }
 
 /// A proposal is sent. Proposals that are held back cannot be the trigger: whether they are is the claim.
-fn proposes(model: &Model, before: &World, event: &Event, _: &World) -> bool {
+fn proposes(step: &Step) -> bool {
     let is_accept =
         |seen: &Observation| matches!(seen, Observation::Sent { message: Message::Accept { .. }, .. });
-    seen(model, before, event).iter().any(is_accept)
+    step.seen().iter().any(is_accept)
 }
 
-fn in_window(model: &Model, before: &World, event: &Event, after: &World) -> bool {
-    let window = u64::from(model.scope().config.core.peer_window);
+fn in_window(step: &Step) -> bool {
+    let window = u64::from(step.model.scope().config.core.peer_window);
     // A leader counts from the floor of its ballot. The slots below are chosen, and it does not know who has them.
     let has = |node: NodeId, floor: Slot| {
-        let disk = after.node(node).durable();
+        let disk = step.after.node(node).durable();
         let held = (disk.log.offset().max(floor.0)..).map(Slot).find(|slot| disk.entry(*slot).is_none());
         let taught =
-            execution(after).and_then(|execution| execution.replica(node)).map(|replica| replica.taught);
+            execution(step.after).and_then(|execution| execution.replica(node)).map(|replica| replica.taught);
         held.max(taught).unwrap_or(floor)
     };
-    seen(model, before, event).iter().all(|seen| match seen {
+    step.seen().iter().all(|seen| match seen {
         Observation::Sent { to, message: Message::Accept { floor, first, values, .. } } => {
             let has = has(*to, *floor);
             *first <= has || first.after(values.len()).since(has) <= window
@@ -177,33 +173,33 @@ fn in_window(model: &Model, before: &World, event: &Event, after: &World) -> boo
 /// *Consensus: Bridging Theory and Practice*, section 9.6). A successor in a transfer may skip them.
 fn asks_first(claims: &mut Claims<Model>) {
     claims
-        .always_step(
+        .every_step(
             "pre-vote",
             "a replica campaigns only if a quorum misses a leader, or if its leader asked it to",
             is_granted,
         )
-        .when_step(campaigns);
+        .on(campaigns);
 }
 
 /// The ballot that a replica starts in this step.
-fn started(model: &Model, before: &World, event: &Event) -> Option<Ballot> {
-    seen(model, before, event).iter().find_map(|seen| match seen {
+fn started(step: &Step) -> Option<Ballot> {
+    step.seen().iter().find_map(|seen| match seen {
         Observation::Sent { message: Message::Prepare { ballot, .. }, .. } => Some(*ballot),
         _ => None,
     })
 }
 
-fn campaigns(model: &Model, before: &World, event: &Event, _: &World) -> bool {
-    started(model, before, event).is_some()
+fn campaigns(step: &Step) -> bool {
+    started(step).is_some()
 }
 
-fn is_granted(model: &Model, before: &World, event: &Event, after: &World) -> bool {
-    let (Some(ballot), Some(execution)) = (started(model, before, event), execution(after)) else {
+fn is_granted(step: &Step) -> bool {
+    let (Some(ballot), Some(execution)) = (started(step), execution(step.after)) else {
         return true;
     };
     // A replica stops missing a leader when it promises another's ballot. With slow disks the history learns of that
     // promise late, so there a grant counts whether or not the history says that its sender missed a leader.
-    let is_late = model.scope().persistence == Persistence::Asynchronous;
+    let is_late = step.model.scope().persistence == Persistence::Asynchronous;
     let others = execution.granted.get(&ballot);
     let others = others.map_or(0, |granted| granted.values().filter(|misses| is_late || **misses).count());
     others + 1 >= QUORUM || execution.successors.contains(&ballot.node)
@@ -212,18 +208,18 @@ fn is_granted(model: &Model, before: &World, event: &Event, after: &World) -> bo
 /// Back pressure: a client that is told `Full` may ask again without risk, because its request left no trace.
 fn turns_away(claims: &mut Claims<Model>) {
     claims
-        .always_step("full", "a request that is refused for lack of room changes nothing", changes_nothing)
-        .when_step(is_full);
+        .every_step("full", "a request that is refused for lack of room changes nothing", changes_nothing)
+        .on(is_full);
 }
 
-fn is_full(model: &Model, before: &World, event: &Event, _: &World) -> bool {
+fn is_full(step: &Step) -> bool {
     let full = |seen: &Observation| matches!(seen, Observation::Replied { response: Response::Full, .. });
-    matches!(event, Event::Request { .. }) && seen(model, before, event).iter().any(full)
+    matches!(step.event, Event::Request { .. }) && step.seen().iter().any(full)
 }
 
-fn changes_nothing(model: &Model, before: &World, event: &Event, after: &World) -> bool {
-    let Some(node) = event.node() else { return true };
-    !is_full(model, before, event, after) || before.node(node).digest() == after.node(node).digest()
+fn changes_nothing(step: &Step) -> bool {
+    let Some(node) = step.event.node() else { return true };
+    !is_full(step) || step.before.node(node).digest() == step.after.node(node).digest()
 }
 
 fn resumes(claims: &mut Claims<Model>) {

@@ -9,7 +9,7 @@
 
 use super::{
     core::{Chunk, Command, Core, Disk},
-    history::{History, Model, State, World},
+    history::{History, Model, State, Step, World},
     limits::{LIMITS, REPLICAS},
     machine::{Event, Observation, Wrapped, operation},
 };
@@ -31,64 +31,65 @@ pub fn claims(claims: &mut Claims<Model>) {
     claims
         .always("PX-S1", "agreement: no two servers ever announce different values for one slot", agree)
         .when(something_is_chosen)
-        .always_step(
+        .every_step(
             "PX-S14",
             "exactly once: a command takes effect at most once, and every answer to it is the same",
             takes_effect_once,
         )
-        .always_step(
+        .every_step(
             "PX-S15",
             "a snapshot is exact: it is the state after its slots, client table included",
             is_cut_right,
         )
-        .when_step(has_another_snapshot)
-        .always_step(
+        .on(has_another_snapshot)
+        .every_step(
             "PX-S13",
             "executed prefix: every server has the state after the chosen slots that it has executed",
             executes_the_prefix,
         )
-        .when_step(executes)
+        .on(executes)
         .always(
             "PX-S24",
             "no session in use is evicted while an eighth of all sessions, or more, were never used",
             is_fair,
         )
         .when(has_a_choice)
-        .always_step(
+        .every_step(
             "PX-S16",
             "what is acknowledged is durable: a quorum holds every answered command on disk",
             is_durable,
         )
-        .when_step(a_client_is_answered)
-        .always_step("PX-S17", "client histories are linearizable", is_linearizable)
-        .when_step(a_client_is_answered);
+        .on(a_client_is_answered)
+        .every_step("PX-S17", "client histories are linearizable", is_linearizable)
+        .on(a_client_is_answered);
 }
 
 /// Adds the claim that the servers recover once faults stop.
 pub fn at_last(claims: &mut Claims<Model>) {
     claims
-        .always_step(
+        .every_step(
             "PX-L7",
             "every request is answered: once faults stop, a leader is elected, and all servers catch up",
             settles,
         )
-        .when_step(is_whole_again);
+        .on(is_whole_again);
 }
 
 /// The network is whole again. To save time, only some of these events are examined. A world with a stopped server is not,
 /// because that server does not lead again before a restart.
-fn is_whole_again(_: &Model, _: &World, event: &Event, after: &World) -> bool {
+fn is_whole_again(step: &Step) -> bool {
     let ids = || (0..REPLICAS).map(NodeId);
-    let is_stopped = ids().any(|id| server(after, id).is_some_and(|server| server.replica().is_stopped()));
-    matches!(event, Event::Heal) && after.ghost().counts.told.is_multiple_of(4) && !is_stopped
+    let is_stopped =
+        ids().any(|id| server(step.after, id).is_some_and(|server| server.replica().is_stopped()));
+    matches!(step.event, Event::Heal) && step.after.ghost().counts.told.is_multiple_of(4) && !is_stopped
 }
 
-fn settles(model: &Model, before: &World, event: &Event, after: &World) -> bool {
+fn settles(step: &Step) -> bool {
     let calm = Calm { rounds: ROUNDS, seldom: TimerKind::Election, links_stay_down: false, is_settled };
-    if !is_whole_again(model, before, event, after) {
+    if !is_whole_again(step) {
         return true;
     }
-    model.settled(after, &calm).is_some_and(|settled| answers_a_client(model, &settled, &calm))
+    step.model.settled(step.after, &calm).is_some_and(|settled| answers_a_client(step.model, &settled, &calm))
 }
 
 /// Whether a settled world executes one more command, or one that is sent again: a server that refuses everything for ever owes
@@ -161,14 +162,14 @@ fn server(world: &World, id: NodeId) -> Option<&Core> {
 }
 
 /// Fails as well if a server says anything else that a correct one never says: no other claim looks at that.
-fn takes_effect_once(model: &Model, before: &World, event: &Event, after: &World) -> Result<(), String> {
-    if let Some(wrong) = after.ghost().wrong {
+fn takes_effect_once(step: &Step) -> Result<(), String> {
+    if let Some(wrong) = step.after.ghost().wrong {
         return Err(wrong.to_string());
     }
-    if !executes(model, before, event, after) {
+    if !executes(step) {
         return Ok(());
     }
-    let Some(server) = event.node().and_then(|id| server(after, id)) else { return Ok(()) };
+    let Some(server) = step.event.node().and_then(|id| server(step.after, id)) else { return Ok(()) };
     let mut entries = server.state().entries.clone();
     entries.sort_unstable();
     let twice = entries.windows(2).find(|pair| pair[0] == pair[1]);
@@ -176,28 +177,28 @@ fn takes_effect_once(model: &Model, before: &World, event: &Event, after: &World
 }
 
 /// Whether the server that acts has executed a slot, or has recovered.
-fn executes(_: &Model, before: &World, event: &Event, after: &World) -> bool {
-    let Some(id) = event.node() else { return false };
+fn executes(step: &Step) -> bool {
+    let Some(id) = step.event.node() else { return false };
     let applied = |world| server(world, id).map(Core::applied);
-    applied(after).is_some_and(|now| now > Slot(0)) && applied(before) != applied(after)
+    applied(step.after).is_some_and(|now| now > Slot(0)) && applied(step.before) != applied(step.after)
 }
 
-fn executes_the_prefix(_: &Model, _: &World, event: &Event, after: &World) -> bool {
-    let Some(server) = event.node().and_then(|id| server(after, id)) else { return true };
-    let Some(state) = after.ghost().log.state(server.applied()) else { return false };
+fn executes_the_prefix(step: &Step) -> bool {
+    let Some(server) = step.event.node().and_then(|id| server(step.after, id)) else { return true };
+    let Some(state) = step.after.ghost().log.state(server.applied()) else { return false };
     state.ledger == *server.state() && state.clients == *server.clients()
 }
 
-fn has_another_snapshot(_: &Model, before: &World, event: &Event, after: &World) -> bool {
-    let Some(id) = event.node() else { return false };
+fn has_another_snapshot(step: &Step) -> bool {
+    let Some(id) = step.event.node() else { return false };
     let upto = |world: &World| world.node(id).durable().snapshot_upto();
-    upto(before) != upto(after)
+    upto(step.before) != upto(step.after)
 }
 
-fn is_cut_right(_: &Model, _: &World, event: &Event, after: &World) -> bool {
-    let Some(disk) = event.node().map(|id| after.node(id).durable()) else { return true };
+fn is_cut_right(step: &Step) -> bool {
+    let Some(disk) = step.event.node().map(|id| step.after.node(id).durable()) else { return true };
     let Some(snapshot) = &disk.snapshot else { return false };
-    restored(snapshot).is_some_and(|state| after.ghost().log.state(snapshot.upto) == Some(&state))
+    restored(snapshot).is_some_and(|state| step.after.ghost().log.state(snapshot.upto) == Some(&state))
 }
 
 /// The state that a snapshot holds.
@@ -212,14 +213,14 @@ fn restored(snapshot: &Snapshot<Chunk>) -> Option<State> {
     Some(State { ledger: Replicated::restore(&chunks)?, clients: Table::restore(LIMITS, sessions) })
 }
 
-fn a_client_is_answered(_: &Model, before: &World, _: &Event, after: &World) -> bool {
-    before.ghost().counts.told != after.ghost().counts.told
+fn a_client_is_answered(step: &Step) -> bool {
+    step.before.ghost().counts.told != step.after.ghost().counts.told
 }
 
-fn is_durable(_: &Model, _: &World, _: &Event, after: &World) -> bool {
-    let Some(command) = after.ghost().last else { return true };
-    let (log, quorum) = (&after.ghost().log, usize::from(Quorums::majority(REPLICAS).accept));
-    let disks = || (0..REPLICAS).map(|id| after.node(NodeId(id)).durable());
+fn is_durable(step: &Step) -> bool {
+    let Some(command) = step.after.ghost().last else { return true };
+    let (log, quorum) = (&step.after.ghost().log, usize::from(Quorums::majority(REPLICAS).accept));
+    let disks = || (0..REPLICAS).map(|id| step.after.node(NodeId(id)).durable());
     let is_held = |slot: Slot, value: &Value<Command>| {
         let has = |disk: &&Shared<Disk>| {
             disk.snapshot_upto() > slot || disk.entry(slot).is_some_and(|entry| entry.value == *value)
@@ -234,7 +235,7 @@ fn is_durable(_: &Model, _: &World, _: &Event, after: &World) -> bool {
         let slots = (disk.log.offset()..disk.end().0).map(Slot);
         let held = slots.filter_map(|slot| Some((slot, disk.entry(slot)?.value)));
         held.into_iter().any(|(slot, value)| {
-            is_command(&value, command, after.ghost().meaning()) && is_held(slot, &value)
+            is_command(&value, command, step.after.ghost().meaning()) && is_held(slot, &value)
         })
     })
 }
@@ -250,9 +251,9 @@ fn is_command(
 }
 
 /// A history that is still undecided when the budget runs out counts as wrong.
-fn is_linearizable(model: &Model, before: &World, event: &Event, after: &World) -> Result<(), Reason> {
-    after.ghost().clients.linearizable(BUDGET).map_err(|why| {
-        let answered = model.observations(before, event).into_iter().filter_map(|seen| match seen {
+fn is_linearizable(step: &Step) -> Result<(), Reason> {
+    step.after.ghost().clients.linearizable(BUDGET).map_err(|why| {
+        let answered = step.seen().into_iter().filter_map(|seen| match seen {
             Observation::Replied { id, .. } => Some(id),
             _ => None,
         });

@@ -4,7 +4,7 @@
 //! which its old vote had decided (*Paxos Made Live*, section 5.1). So every disk has an epoch, and the others admit at most
 //! one disk of each replica. Until its disk is admitted, a replica sends no vote and nothing that counts like one.
 
-use super::{Claims, Event, Message, Model, Observation, World, Write, replica, seen};
+use super::{Claims, Event, Message, Model, Observation, Step, World, Write, replica};
 use quorate_machine::NodeId;
 
 pub(super) fn admits_one_disk(claims: &mut Claims<Model>) {
@@ -15,12 +15,12 @@ pub(super) fn admits_one_disk(claims: &mut Claims<Model>) {
             one_was_admitted,
         )
         .when(a_disk_is_lost)
-        .always_step(
+        .every_step(
             "non-voter",
             "a replica that is not admitted does not vote, campaign or lead",
             is_no_voter,
         )
-        .when_step(is_not_admitted)
+        .on(is_not_admitted)
         .sometimes("admitted", "a replica is admitted", somebody_is_admitted)
         .sometimes("refused", "a replica that lost its disk is refused", is_refused);
 }
@@ -43,11 +43,11 @@ fn newcomer(before: &World, event: &Event) -> Option<NodeId> {
     event.node().filter(|node| replica(before, *node).is_some_and(|core| !core.is_admitted()))
 }
 
-fn is_not_admitted(_: &Model, before: &World, event: &Event, _: &World) -> bool {
-    newcomer(before, event).is_some()
+fn is_not_admitted(step: &Step) -> bool {
+    newcomer(step.before, step.event).is_some()
 }
 
-fn is_no_voter(model: &Model, before: &World, event: &Event, _: &World) -> bool {
+fn is_no_voter(step: &Step) -> bool {
     let votes = |seen: &Observation| match seen {
         Observation::Sent { message, .. } => matches!(
             message,
@@ -62,7 +62,7 @@ fn is_no_voter(model: &Model, before: &World, event: &Event, _: &World) -> bool 
         Observation::Durable(write) => matches!(write, Write::Promise(_) | Write::Accept { .. }),
         _ => false,
     };
-    newcomer(before, event).is_none() || !seen(model, before, event).iter().any(votes)
+    newcomer(step.before, step.event).is_none() || !step.seen().iter().any(votes)
 }
 
 fn somebody_is_admitted(_: &Model, world: &World) -> bool {

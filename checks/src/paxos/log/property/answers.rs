@@ -5,31 +5,31 @@
 //! everything that was announced before the read (`read-index`), and if the quorum answered a question that was asked
 //! after the read came (PX-S20): an older answer says nothing about a leader that was elected in between.
 
-use super::{Claims, Event, Model, Observation, QUORUM, Response, World, execution, replica, seen};
+use super::{Claims, Model, Observation, QUORUM, Response, Step, World, execution, replica};
 use quorate_core::paxos::Standing;
 
 pub(super) fn confirms(claims: &mut Claims<Model>) {
     claims
-        .always_step("read-index", "the index of a read covers every slot announced before the read", covers)
-        .when_step(confirmed)
-        .always_step(
+        .every_step("read-index", "the index of a read covers every slot announced before the read", covers)
+        .on(confirmed)
+        .every_step(
             "PX-S20",
             "a read is answered by a round of probes that began after the read",
             is_of_later_round,
         )
-        .when_step(confirmed);
+        .on(confirmed);
 }
 
-fn confirmed(model: &Model, before: &World, event: &Event, _: &World) -> bool {
+fn confirmed(step: &Step) -> bool {
     let is_told = |seen: &Observation| {
         matches!(seen, Observation::Replied { response: Response::Confirmed { .. }, .. })
     };
-    seen(model, before, event).iter().any(is_told)
+    step.seen().iter().any(is_told)
 }
 
-fn covers(model: &Model, before: &World, event: &Event, after: &World) -> bool {
-    let Some(execution) = execution(after) else { return true };
-    seen(model, before, event).iter().all(|seen| match seen {
+fn covers(step: &Step) -> bool {
+    let Some(execution) = execution(step.after) else { return true };
+    step.seen().iter().all(|seen| match seen {
         Observation::Replied { id, response: Response::Confirmed { index } } => {
             execution.reads.get(&id.0).is_none_or(|read| read.known <= *index)
         }
@@ -38,9 +38,9 @@ fn covers(model: &Model, before: &World, event: &Event, after: &World) -> bool {
 }
 
 /// PX-S20: together with the leader, a majority has answered a round that began after the read.
-fn is_of_later_round(model: &Model, before: &World, event: &Event, after: &World) -> bool {
-    let Some(execution) = execution(after) else { return true };
-    seen(model, before, event).iter().all(|seen| match seen {
+fn is_of_later_round(step: &Step) -> bool {
+    let Some(execution) = execution(step.after) else { return true };
+    step.seen().iter().all(|seen| match seen {
         Observation::Replied { id, response: Response::Confirmed { .. } } => {
             execution.reads.get(&id.0).is_none_or(|read| read.later.len() + 1 >= QUORUM)
         }

@@ -5,27 +5,27 @@
 //! behaviour during partial network failures*). A leader therefore judges each *period*, the time between two firings of
 //! its election timer. `answers` claims exactly what it may count: the answers at its own ballot in the current period.
 
-use super::{Claims, Core, Event, Model, Observation, World, replica, seen};
+use super::{Claims, Core, Event, Model, Observation, Step, World, replica};
 use quorate_core::paxos::{Message, Standing, TimerKind};
 use quorate_flat::Set;
 use quorate_machine::NodeId;
 
 pub(super) fn checks_quorum(claims: &mut Claims<Model>) {
     claims
-        .always_step(
+        .every_step(
             "PX-L5",
             "at the end of a period a leader continues if a quorum has answered it, and steps down otherwise",
             continues_if_answered,
         )
-        .when_step(ends_a_period)
-        .always_step(
+        .on(ends_a_period)
+        .every_step(
             "answers",
             "a leader counts itself and the replicas that answered its ballot in the current period",
             remembers_answers,
         )
-        .when_step(acts)
-        .always_step("asks-the-silent", "with each heartbeat a leader probes the silent replicas", probes)
-        .when_step(beats_to_silent)
+        .on(acts)
+        .every_step("asks-the-silent", "with each heartbeat a leader probes the silent replicas", probes)
+        .on(beats_to_silent)
         .always("period", "the election timer of a leader runs", is_armed)
         .when(a_leader_exists);
 }
@@ -49,15 +49,15 @@ fn ends<'w>(before: &'w World, event: &Event) -> Option<&'w Core> {
     leads(before, *node)
 }
 
-fn ends_a_period(_: &Model, before: &World, event: &Event, _: &World) -> bool {
-    ends(before, event).is_some()
+fn ends_a_period(step: &Step) -> bool {
+    ends(step.before, step.event).is_some()
 }
 
 /// A leader that was asked to stop, or whose disk is behind, may stop at the end of a period even if a quorum has answered it.
-fn continues_if_answered(_: &Model, before: &World, event: &Event, after: &World) -> bool {
-    ends(before, event).is_none_or(|core| {
-        let continues = leads(after, core.id()).is_some_and(|later| later.promised() == core.promised());
-        let is_behind = !before.node(core.id()).unsynced().is_empty();
+fn continues_if_answered(step: &Step) -> bool {
+    ends(step.before, step.event).is_none_or(|core| {
+        let continues = leads(step.after, core.id()).is_some_and(|later| later.promised() == core.promised());
+        let is_behind = !step.before.node(core.id()).unsynced().is_empty();
         continues == is_answered(core) || ((core.is_stopped() || is_behind) && !continues)
     })
 }
@@ -73,17 +73,17 @@ fn answer<'w>(before: &'w World, event: &Event) -> Option<(NodeId, &'w Core)> {
 }
 
 /// The event happens at a replica that leads afterwards.
-fn acts(_: &Model, _: &World, event: &Event, after: &World) -> bool {
-    event.node().is_some_and(|node| leads(after, node).is_some())
+fn acts(step: &Step) -> bool {
+    step.event.node().is_some_and(|node| leads(step.after, node).is_some())
 }
 
-fn remembers_answers(_: &Model, before: &World, event: &Event, after: &World) -> bool {
-    let Some(node) = event.node() else { return true };
-    let Some(now) = leads(after, node) else { return true };
-    let then = leads(before, node).filter(|then| then.promised() == now.promised());
-    let is_new = then.is_none() || ends(before, event).is_some();
+fn remembers_answers(step: &Step) -> bool {
+    let Some(node) = step.event.node() else { return true };
+    let Some(now) = leads(step.after, node) else { return true };
+    let then = leads(step.before, node).filter(|then| then.promised() == now.promised());
+    let is_new = then.is_none() || ends(step.before, step.event).is_some();
     let mut wanted = if is_new { Set::from([node]) } else { then.map(answered).unwrap_or_default() };
-    wanted.extend(answer(before, event).map(|(from, _)| from));
+    wanted.extend(answer(step.before, step.event).map(|(from, _)| from));
     answered(now) == wanted
 }
 
@@ -95,16 +95,16 @@ fn silent(before: &World, event: &Event) -> Vec<NodeId> {
     others.filter(|other| !answered(core).contains(other)).collect()
 }
 
-fn beats_to_silent(_: &Model, before: &World, event: &Event, _: &World) -> bool {
-    !silent(before, event).is_empty()
+fn beats_to_silent(step: &Step) -> bool {
+    !silent(step.before, step.event).is_empty()
 }
 
-fn probes(model: &Model, before: &World, event: &Event, _: &World) -> bool {
-    let silent = silent(before, event);
+fn probes(step: &Step) -> bool {
+    let silent = silent(step.before, step.event);
     if silent.is_empty() {
         return true;
     }
-    let seen = seen(model, before, event);
+    let seen = step.seen();
     silent.iter().all(|silent| {
         seen.iter().any(|seen| match seen {
             Observation::Sent { to, message: Message::Probe { .. } } => to == silent,

@@ -8,38 +8,38 @@
 //! Whether a leader has finished is read from the votes on disks. Its memory does not show it, because a crash within the
 //! same event may already have erased it.
 
-use super::{Claims, Core, Event, Model, Observation, World, execution, replica, rest, seen};
+use super::{Claims, Core, Event, Model, Observation, Step, World, execution, replica, rest};
 use crate::paxos::log::{core::Part, history::History};
 use quorate_core::paxos::{Ballot, Config, Durable, Message, Notice, Slot, Standing, TimerKind};
 use quorate_machine::NodeId;
 
 pub(super) fn when_done(claims: &mut Claims<Model>) {
     claims
-        .always_step("hands-over", "a leader hands over only when all its commands are chosen", is_done)
-        .when_step(hands_over)
-        .always_step(
+        .every_step("hands-over", "a leader hands over only when all its commands are chosen", is_done)
+        .on(hands_over)
+        .every_step(
             "PX-S21",
             "a successor that is asked to campaign has every slot that the leader proposed",
             is_ready,
         )
-        .when_step(hands_over);
+        .on(hands_over);
 }
 
 /// The requests to take over (`TimeoutNow`) that are sent in this step: the leader's ballot, and the successor.
-fn requests(model: &Model, before: &World, event: &Event) -> Vec<(Ballot, NodeId)> {
+fn requests(step: &Step) -> Vec<(Ballot, NodeId)> {
     let request = |seen: &Observation| match seen {
         Observation::Sent { to, message: Message::TimeoutNow { ballot } } => Some((*ballot, *to)),
         _ => None,
     };
-    seen(model, before, event).iter().filter_map(request).collect()
+    step.seen().iter().filter_map(request).collect()
 }
 
-fn hands_over(model: &Model, before: &World, event: &Event, _: &World) -> bool {
-    !requests(model, before, event).is_empty()
+fn hands_over(step: &Step) -> bool {
+    !requests(step).is_empty()
 }
 
-fn is_done(model: &Model, before: &World, event: &Event, after: &World) -> bool {
-    requests(model, before, event).iter().all(|(ballot, _)| is_finished(after, *ballot))
+fn is_done(step: &Step) -> bool {
+    requests(step).iter().all(|(ballot, _)| is_finished(step.after, *ballot))
 }
 
 /// Every slot that was proposed at `ballot` is chosen, and its leader promised no later slot to a client.
@@ -51,22 +51,22 @@ fn is_finished(world: &World, ballot: Ballot) -> bool {
 }
 
 /// PX-S21. The successor has a slot if its disk holds an entry for it, or a snapshot that covers it.
-fn is_ready(model: &Model, before: &World, event: &Event, after: &World) -> bool {
+fn is_ready(step: &Step) -> bool {
     let holds =
         |disk: &Durable<u8, Part>, slot: Slot| slot.0 < disk.log.offset() || disk.entry(slot).is_some();
-    requests(model, before, event).iter().all(|(ballot, to)| {
-        after.ghost().slots_of(*ballot).all(|slot| holds(after.node(*to).durable(), slot))
+    requests(step).iter().all(|(ballot, to)| {
+        step.after.ghost().slots_of(*ballot).all(|slot| holds(step.after.node(*to).durable(), slot))
     })
 }
 
 pub(super) fn gives_up(claims: &mut Claims<Model>) {
     claims
-        .always_step(
+        .every_step(
             "gives-up",
             "a transfer ends at the latest when the election timer of its leader fires",
             is_given_up,
         )
-        .when_step(fires_during_transfer)
+        .on(fires_during_transfer)
         .always("transfer-timed", "the election timer of a leader runs while a transfer waits", is_timed)
         .when(some_transfer_waits);
 }
@@ -84,19 +84,21 @@ fn is_held(world: &World, node: NodeId) -> bool {
     world.node(node).driver().is_some_and(|driver| driver.writes_to_next_release().is_some())
 }
 
-fn fires_during_transfer(model: &Model, before: &World, event: &Event, _: &World) -> bool {
-    let Event::Timer { node, kind: TimerKind::Election } = event else { return false };
-    transfers(model, before).iter().any(|(_, at)| at == node) && !is_held(before, *node)
+fn fires_during_transfer(step: &Step) -> bool {
+    let Event::Timer { node, kind: TimerKind::Election } = step.event else { return false };
+    transfers(step.model, step.before).iter().any(|(_, at)| at == node) && !is_held(step.before, *node)
 }
 
-fn is_given_up(model: &Model, before: &World, event: &Event, after: &World) -> bool {
-    if !fires_during_transfer(model, before, event, after) {
+fn is_given_up(step: &Step) -> bool {
+    if !fires_during_transfer(step) {
         return true;
     }
-    let Some(node) = event.node() else { return true };
-    let waiting = transfers(model, after);
-    transfers(model, before).iter().all(|transfer| transfer.1 != node || !waiting.contains(transfer))
-        || is_held(after, node)
+    let Some(node) = step.event.node() else { return true };
+    let waiting = transfers(step.model, step.after);
+    transfers(step.model, step.before)
+        .iter()
+        .all(|transfer| transfer.1 != node || !waiting.contains(transfer))
+        || is_held(step.after, node)
 }
 
 fn some_transfer_waits(model: &Model, world: &World) -> bool {
@@ -112,27 +114,27 @@ fn is_timed(model: &Model, world: &World) -> bool {
 
 pub(super) fn stops_for_good(claims: &mut Claims<Model>) {
     claims
-        .always_step(
+        .every_step(
             "stops",
             "a leader stops only once it has finished or can finish nothing more, and never campaigns again",
             is_stopped_well,
         )
-        .when_step(was_stopped);
+        .on(was_stopped);
 }
 
-fn was_stopped(model: &Model, before: &World, event: &Event, _: &World) -> bool {
+fn was_stopped(step: &Step) -> bool {
     let stopped = |seen: &Observation| matches!(seen, Observation::Published(Notice::Stopped));
-    seen(model, before, event).iter().any(stopped)
+    step.seen().iter().any(stopped)
 }
 
-fn is_stopped_well(model: &Model, before: &World, event: &Event, after: &World) -> bool {
-    let Some(node) = event.node() else { return true };
-    let (Some(was), Some(is)) = (replica(before, node), replica(after, node)) else { return true };
+fn is_stopped_well(step: &Step) -> bool {
+    let Some(node) = step.event.node() else { return true };
+    let (Some(was), Some(is)) = (replica(step.before, node), replica(step.after, node)) else { return true };
     // Only a new promise counts. A prepare that is sent now may have waited for the disk since before the stop.
     let campaigns = was.is_stopped() && is.promised() > was.promised() && is.promised().node == node;
-    let led = was.standing() == Standing::Leader && was_stopped(model, before, event, after);
-    let may_stop = is_outbid(event, was.promised()) || is_unanswered(event, was);
-    !campaigns && (!led || may_stop || is_finished(after, was.promised()))
+    let led = was.standing() == Standing::Leader && was_stopped(step);
+    let may_stop = is_outbid(step.event, was.promised()) || is_unanswered(step.event, was);
+    !campaigns && (!led || may_stop || is_finished(step.after, was.promised()))
 }
 
 /// Whether a period of the leader ends in which no quorum answered it. Such a leader can finish nothing more.

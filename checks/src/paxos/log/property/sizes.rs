@@ -4,7 +4,7 @@
 //! snapshot. The receiver would have to begin again, and might never finish (*Paxos Made Live*, section 5.5, has the
 //! sender take snapshots while it sends one). So the sender keeps, *pins*, that part of the log, up to a bound.
 
-use super::{Claims, Event, Model, Observation, World, seen};
+use super::{Claims, Event, Model, Observation, Step, World};
 use crate::paxos::log::core::Part;
 use quorate_core::paxos::{Config, Message, Notice, Slot, Value};
 use quorate_machine::Weigh;
@@ -12,8 +12,8 @@ use quorate_machine::Weigh;
 /// PX-S22: a message holds as many commands as its bound allows, and always at least one.
 pub(super) fn within_weight(claims: &mut Claims<Model>) {
     claims
-        .always_step("PX-S22", "no message of several commands weighs more than the bound", is_light)
-        .when_step(sends_at_the_bound);
+        .every_step("PX-S22", "no message of several commands weighs more than the bound", is_light)
+        .on(sends_at_the_bound);
 }
 
 /// The weights of the commands in a message, one by one.
@@ -30,8 +30,8 @@ fn weights(message: &Message<u8, Part>) -> Vec<u64> {
     values.into_iter().filter(|weight| *weight > 0).collect()
 }
 
-fn sent(model: &Model, before: &World, event: &Event) -> Vec<Message<u8, Part>> {
-    let sent = seen(model, before, event).into_iter().filter_map(|seen| match seen {
+fn sent(step: &Step) -> Vec<Message<u8, Part>> {
+    let sent = step.seen().into_iter().filter_map(|seen| match seen {
         Observation::Sent { message, .. } => Some(message),
         _ => None,
     });
@@ -43,22 +43,22 @@ fn bound(model: &Model) -> u64 {
 }
 
 /// A message is sent that reaches the bound.
-fn sends_at_the_bound(model: &Model, before: &World, event: &Event, _: &World) -> bool {
-    sent(model, before, event).iter().any(|message| weights(message).iter().sum::<u64>() >= bound(model))
+fn sends_at_the_bound(step: &Step) -> bool {
+    sent(step).iter().any(|message| weights(message).iter().sum::<u64>() >= bound(step.model))
 }
 
-fn is_light(model: &Model, before: &World, event: &Event, _: &World) -> bool {
-    sent(model, before, event)
+fn is_light(step: &Step) -> bool {
+    sent(step)
         .iter()
         .map(weights)
-        .all(|weights| weights.len() <= 1 || weights.iter().sum::<u64>() <= bound(model))
+        .all(|weights| weights.len() <= 1 || weights.iter().sum::<u64>() <= bound(step.model))
 }
 
 /// PX-L6, in scopes without crashes in which a single replica sends snapshots: no receiver has to begin again.
 pub(super) fn finishes(claims: &mut Claims<Model>) {
     claims
-        .always_step("PX-L6", "a snapshot that is being received is never abandoned for a newer one", goes_on)
-        .when_step(is_overtaken_or_begins_anew);
+        .every_step("PX-L6", "a snapshot that is being received is never abandoned for a newer one", goes_on)
+        .on(is_overtaken_or_begins_anew);
 }
 
 /// PX-S22 for the log: the pinned part weighs at most `pin_bytes`.
@@ -68,20 +68,20 @@ pub(super) fn keeps_little(claims: &mut Claims<Model>) {
         .when(a_snapshot_exists);
 }
 
-fn goes_on(model: &Model, before: &World, event: &Event, _: &World) -> bool {
+fn goes_on(step: &Step) -> bool {
     let anew = |seen: &Observation| matches!(seen, Observation::Published(Notice::StartedAnew { .. }));
-    !seen(model, before, event).iter().any(anew)
+    !step.seen().iter().any(anew)
 }
 
 /// A replica with a newer snapshot is asked for more of an older one.
-fn is_overtaken(_: &Model, before: &World, event: &Event, _: &World) -> bool {
-    let Event::Deliver(envelope) = event else { return false };
-    let newest = before.node(envelope.to).durable().snapshot_upto();
+fn is_overtaken(step: &Step) -> bool {
+    let Event::Deliver(envelope) = step.event else { return false };
+    let newest = step.before.node(envelope.to).durable().snapshot_upto();
     matches!(envelope.message, Message::Fetch { upto, .. } if upto < newest)
 }
 
-fn is_overtaken_or_begins_anew(model: &Model, before: &World, event: &Event, after: &World) -> bool {
-    is_overtaken(model, before, event, after) || !goes_on(model, before, event, after)
+fn is_overtaken_or_begins_anew(step: &Step) -> bool {
+    is_overtaken(step) || !goes_on(step)
 }
 
 /// The weight of the pinned log: what is left below the newest snapshot, without the slots that are always retained. Of all

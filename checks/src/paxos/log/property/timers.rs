@@ -7,7 +7,7 @@
 //! same. The claim therefore gives the message to a copy of the machine before the event, and looks for the effect that
 //! sets the timer.
 
-use super::{Claims, Event, Model, World, replica};
+use super::{Claims, Event, Model, Step, World, replica};
 use crate::paxos::log::core::Part;
 use crate::paxos::log::machine::Wrapped;
 use quorate::world::Envelope;
@@ -16,8 +16,8 @@ use quorate_machine::Output;
 
 pub(super) fn rearms(claims: &mut Claims<Model>) {
     claims
-        .always_step("re-arms", "a follower that hears from its leader restarts its election timer", restarts)
-        .when_step(hears_of_leader);
+        .every_step("re-arms", "a follower that hears from its leader restarts its election timer", restarts)
+        .on(hears_of_leader);
 }
 
 /// The message, if `event` delivers a heartbeat or a probe of a current leader to a follower that may campaign.
@@ -32,13 +32,13 @@ fn heard<'e>(before: &World, event: &'e Event) -> Option<&'e Envelope<Message<u8
     (may_lead && follows && *ballot >= core.promised()).then_some(envelope)
 }
 
-fn hears_of_leader(_: &Model, before: &World, event: &Event, _: &World) -> bool {
-    heard(before, event).is_some()
+fn hears_of_leader(step: &Step) -> bool {
+    heard(step.before, step.event).is_some()
 }
 
-fn restarts(_: &Model, before: &World, event: &Event, _: &World) -> bool {
-    let Some(Envelope { from, to, message }) = heard(before, event) else { return true };
-    let Some(driver) = before.node(*to).driver() else { return true };
+fn restarts(step: &Step) -> bool {
+    let Some(Envelope { from, to, message }) = heard(step.before, step.event) else { return true };
+    let Some(driver) = step.before.node(*to).driver() else { return true };
     let (mut driver, mut out) = (driver.clone(), Vec::new());
     driver.message(*from, message.clone(), &mut out);
     out.iter().any(|output: &Output<Wrapped>| matches!(output, Output::SetTimer(TimerKind::Election)))
