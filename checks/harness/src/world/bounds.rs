@@ -28,6 +28,15 @@ impl<M: Machine, G> Scope<M, G> {
         self
     }
 
+    /// Gives the nodes of `role` a budget of their own: their timers of this kind fire `times` times in all. The budget of
+    /// [`Scope::timer`] then counts for the other nodes alone.
+    ///
+    /// With `.timer_of(Role::SERVER, Tick, 1).timer_of(Role::CLIENT, Tick, 3)`, clients cannot use up the tick of the servers.
+    pub fn timer_of(mut self, role: Role, kind: M::TimerKind, times: u8) -> Self {
+        self.role_timers.insert((kind, role.name), times);
+        self
+    }
+
     /// A timer of the kind `longer` takes at least as long as one of the kind `shorter`, on whatever replicas they run: if it is set
     /// while the shorter one runs, it fires after it. Without this, timers fire in any order. A protocol with leases relies on
     /// clocks that run about alike, and this says so.

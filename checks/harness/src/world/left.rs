@@ -3,7 +3,7 @@
 use super::{Connections, Network};
 use quorate_machine::{Machine, NodeId};
 
-/// Timer kinds that one scope may let fire.
+/// The most budgets of timers in one scope: one for each kind, and one more for each role that has its own.
 pub const TIMER_KINDS: usize = 8;
 
 /// Replicas that a scope with foretold crashes may have.
@@ -41,7 +41,7 @@ impl Crashes {
 /// What is left of a scope's budgets.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, serde::Serialize)]
 pub struct Left {
-    /// For each kind of the scope's table, in order.
+    /// For each entry of the scope's `timers`, then of its `role_timers`, in order.
     pub timers: [u8; TIMER_KINDS],
     /// Crashes.
     pub crashes: Crashes,

@@ -13,6 +13,7 @@
 mod acting;
 mod asked;
 mod bounds;
+mod budgets;
 mod calls;
 mod calm;
 mod claims;

@@ -250,7 +250,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
                 Output::Publish(notice) => self.seen.push(Observation::Published(notice)),
                 // The driver keeps the table of armed timers; in a world no clock runs.
                 Output::SetTimer(kind) => {
-                    self.out_of_scope |= !self.scope.timers.contains_key(&kind);
+                    self.out_of_scope |= self.scope.timer_budget(self.id, kind).is_none();
                     self.set.extend(Some(kind).filter(|_| !self.scope.outlasts.is_empty()));
                 }
                 Output::CancelTimer(_) => {}

@@ -102,8 +102,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             }
             return;
         };
-        for (at, kind) in self.scope().timers.keys().enumerate() {
-            if world.left.timers[at] > 0 && driver.armed().contains(kind) && !world.waits(id, *kind) {
+        for kind in driver.armed() {
+            let budget = self.scope().timer_budget(id, *kind);
+            if budget.is_some_and(|at| world.left.timers[at] > 0) && !world.waits(id, *kind) {
                 events.push(Event::Timer { node: id, kind: *kind });
             }
         }

@@ -18,7 +18,8 @@ struct Found<M: Machine> {
     /// By replica: the least request that it replied to before anybody asked it.
     replies: BTreeMap<NodeId, RequestId>,
     /// Timers that are set, and that the scope does not name.
-    timers: BTreeSet<M::TimerKind>,
+    /// Each with the role of its node, if the same kind has a budget for another role.
+    timers: BTreeSet<(M::TimerKind, Option<&'static str>)>,
 }
 
 impl<M: Machine> Default for OutOfScope<M> {
@@ -58,7 +59,10 @@ impl<M: Checkable> OutOfScope<M> {
             }
         }
         let armed = step.node.driver().into_iter().flat_map(|driver| driver.armed());
-        found.timers.extend(armed.filter(|kind| !scope.timers.contains_key(kind)));
+        for kind in armed.filter(|kind| scope.timer_budget(id, **kind).is_none()) {
+            let fires_elsewhere = scope.role_timers.keys().any(|(of, _)| of == kind);
+            found.timers.insert((*kind, fires_elsewhere.then(|| scope.role_of(id).name)));
+        }
     }
 
     /// Messages that cannot arrive, and replies that nobody waits for: one sentence each.
@@ -78,7 +82,11 @@ impl<M: Checkable> OutOfScope<M> {
     /// The timers that are set and never fire, in one line.
     pub(super) fn timers(&self) -> Option<String> {
         let found = self.found();
-        let timers: Vec<String> = found.timers.iter().map(short).collect();
+        let name = |(kind, role): &(M::TimerKind, Option<&str>)| match role {
+            Some(role) => format!("{role} {}", short(kind)),
+            None => short(kind),
+        };
+        let timers: Vec<String> = found.timers.iter().map(name).collect();
         (!timers.is_empty()).then(|| format!("set, and never fired in this scope: {}", timers.join(", ")))
     }
 }

@@ -23,8 +23,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 }
                 spent.network = Some(world.network.without(envelope)?);
             }
-            Event::Timer { kind, .. } => {
-                let at = self.scope().timers.keys().position(|known| known == kind)?;
+            Event::Timer { node, kind } => {
+                let at = self.scope().timer_budget(*node, *kind)?;
                 left.timers[at] = left.timers[at].checked_sub(1)?;
             }
             Event::Request { id, request, .. } => {

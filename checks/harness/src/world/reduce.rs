@@ -181,7 +181,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         };
         let within = |id, transition: &_| self.is_within_alone(first, id, transition);
         let mut builder = Builder::new(budgets, scope.replicas, &perform, &within);
-        builder.timers = scope.timers.keys().copied().collect();
+        builder.timers = scope.timer_totals().keys().copied().collect();
         builder.requests = requests;
         builder.crash_within = scope.crash_within;
         builder.crash_takes = scope.crash_takes;

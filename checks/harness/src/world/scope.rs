@@ -1,7 +1,6 @@
 //! A scope: everything that bounds a world, in one place, so that every result can print it.
 
-use super::left::{Crashes, FORETOLD, Left, TIMER_KINDS};
-use super::{Codec, Dead, Links, Role, Streams, World, network::NetworkKind};
+use super::{Codec, Dead, Role, Streams, World, network::NetworkKind};
 use quorate_flat::Map;
 use quorate_machine::{Machine, NodeId};
 use std::{fmt, sync::Arc};
@@ -115,6 +114,8 @@ pub struct Scope<M: Machine, G = ()> {
     /// How often timers of a kind may fire, over all replicas together. A kind that is absent never fires, and the result
     /// names it if a replica sets it.
     pub timers: Map<M::TimerKind, u8>,
+    /// The same for the nodes of one role, by its name: see [`Scope::timer_of`].
+    pub role_timers: Map<(M::TimerKind, &'static str), u8>,
     /// Kinds of timers, each with one that takes no longer: see [`Scope::outlasts`](Scope#method.outlasts), which also sets
     /// [`Comeback::Later`].
     pub outlasts: Vec<(M::TimerKind, M::TimerKind)>,
@@ -146,7 +147,7 @@ pub struct Scope<M: Machine, G = ()> {
     /// How often the network may fall apart, if it is a lossy one: on a monotone one, where any message may never
     /// arrive, that is nothing new.
     pub partitions: u8,
-    /// How many one-way links may fail, of at most [`Links::REPLICAS`] replicas.
+    /// How many one-way links may fail, of at most [`Links::REPLICAS`](super::Links::REPLICAS) replicas.
     pub links: u8,
     /// Which messages travel over connections between clients and servers: ordered, and reliable until the connection is
     /// cut. `None`: every message is a datagram. A client that finds a server down is refused at once; let it wait for a
@@ -185,6 +186,7 @@ impl<M: Machine, G> Clone for Scope<M, G> {
             config: self.config.clone(),
             requests: self.requests.clone(),
             timers: self.timers.clone(),
+            role_timers: self.role_timers.clone(),
             outlasts: self.outlasts.clone(),
             codec: self.codec.clone(),
             ..*self
@@ -201,6 +203,7 @@ impl<M: Machine, G: Default> Scope<M, G> {
             config,
             requests: Vec::new(),
             timers: Map::new(),
+            role_timers: Map::new(),
             outlasts: Vec::new(),
             crashes: 0,
             foretold: false,
@@ -269,11 +272,12 @@ impl<M: Machine, G> fmt::Display for Scope<M, G> {
         if let Some((words, _)) = self.bound {
             write!(f, ", {words}")?;
         }
+        for ((kind, role), budget) in &self.role_timers {
+            write!(f, ", {role} {kind:?} {}", fires(*budget))?;
+        }
         for (kind, budget) in &self.timers {
-            match budget {
-                0 => write!(f, ", {kind:?} never fires")?,
-                _ => write!(f, ", {kind:?} fires {}", times((*budget).into()))?,
-            }
+            let other = if self.role_timers.keys().any(|(of, _)| of == kind) { "any other " } else { "" };
+            write!(f, ", {other}{kind:?} {}", fires(*budget))?;
         }
         for (longer, shorter) in &self.outlasts {
             write!(f, ", {longer:?} outlasts {shorter:?}")?;
@@ -329,55 +333,14 @@ fn count(number: usize, one: &str, many: &str) -> String {
     }
 }
 
+fn fires(budget: u8) -> String {
+    if budget == 0 { "never fires".to_owned() } else { format!("fires {}", times(budget.into())) }
+}
+
 fn times(number: u16) -> String {
     match number {
         1 => "once".to_owned(),
         2 => "twice".to_owned(),
         _ => format!("{number} times"),
     }
-}
-
-impl Left {
-    /// The full budgets of `scope`: one value, or one for each way to foretell its crashes.
-    ///
-    /// # Panics
-    /// If the scope has more timer kinds than [`TIMER_KINDS`], more than 255 requests, foretold crashes of more than
-    /// [`FORETOLD`] replicas, or failing links of more than [`Links::REPLICAS`].
-    pub fn of<M: Machine, G>(scope: &Scope<M, G>) -> Vec<Left> {
-        assert!(scope.timers.len() <= TIMER_KINDS, "{}: over {TIMER_KINDS} timer kinds", scope.name);
-        assert!(scope.requests.len() <= 255, "{}: over 255 requests", scope.name);
-        let mut timers = [0; TIMER_KINDS];
-        for (slot, budget) in timers.iter_mut().zip(scope.timers.values()) {
-            *slot = *budget;
-        }
-        let (drops, duplicates) = match scope.network {
-            NetworkKind::Monotone => (0, 0),
-            NetworkKind::Lossy { drops, duplicates } => (drops, duplicates),
-        };
-        let many = Links::REPLICAS;
-        assert!(scope.links == 0 || scope.replicas <= many, "{}: links of over {many} replicas", scope.name);
-        let (partitions, links) = (scope.partitions, scope.links);
-        let cuts = scope.cuts;
-        let left =
-            |crashes| Left { timers, crashes, drops, duplicates, partitions, links, cuts, next_request: 0 };
-        if !scope.foretold {
-            return vec![left(Crashes::Any(scope.crashes))];
-        }
-        let replicas = usize::from(scope.replicas);
-        assert!(replicas <= FORETOLD, "{}: over {FORETOLD} replicas with foretold crashes", scope.name);
-        let ids: Vec<_> =
-            (0..scope.replicas).filter(|id| scope.may_crash(NodeId(*id))).map(usize::from).collect();
-        let mut ways = vec![[0; FORETOLD]];
-        for _ in 0..scope.crashes {
-            ways = ways.into_iter().flat_map(|way| ids.iter().map(move |id| one_more(way, *id))).collect();
-        }
-        ways.sort_unstable();
-        ways.dedup();
-        ways.into_iter().map(|way| left(Crashes::Foretold(way))).collect()
-    }
-}
-
-fn one_more(mut way: [u8; FORETOLD], id: usize) -> [u8; FORETOLD] {
-    way[id] += 1;
-    way
 }

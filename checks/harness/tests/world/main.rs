@@ -16,6 +16,7 @@ mod out_of_scope;
 mod reduction;
 mod remembered;
 mod replies;
+mod roles;
 mod sequencer;
 mod streams;
 

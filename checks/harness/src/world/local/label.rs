@@ -21,7 +21,7 @@ pub(super) struct Label([u8; FIELDS]);
 #[derive(Debug)]
 pub(in super::super) struct Budgets {
     replicas: usize,
-    timers: Vec<u8>,
+    timers: Vec<u32>,
     crashes: u8,
     foretold: bool,
 }
@@ -29,7 +29,7 @@ pub(in super::super) struct Budgets {
 impl Budgets {
     /// The budgets of `scope`, in which clients ask `requests` times in all; `None` if no label can count them.
     pub(in super::super) fn of<M: Machine, G>(scope: &Scope<M, G>, requests: usize) -> Option<Budgets> {
-        let timers: Vec<u8> = scope.timers.values().copied().collect();
+        let timers: Vec<u32> = scope.timer_totals().values().copied().collect();
         let replicas = usize::from(scope.replicas);
         let budgets = Budgets { replicas, timers, crashes: scope.crashes, foretold: scope.foretold };
         (budgets.fixed() + replicas + requests <= FIELDS && replicas < 255).then_some(budgets)
@@ -94,7 +94,7 @@ impl Budgets {
         assert!(kinds <= TIMER_KINDS);
         let fired =
             |kind: usize| -> u32 { (0..self.replicas).map(|id| u32::from(label.0[id * kinds + kind])).sum() };
-        if self.timers.iter().enumerate().any(|(kind, budget)| fired(kind) > u32::from(*budget)) {
+        if self.timers.iter().enumerate().any(|(kind, budget)| fired(kind) > *budget) {
             return false;
         }
         let suffered = |id: usize| u32::from(label.0[self.replicas * kinds + id]);

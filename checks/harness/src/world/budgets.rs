@@ -1,0 +1,78 @@
+//! The budgets of a scope at the start of a run, and the budget that each timer uses.
+
+use super::left::{Crashes, FORETOLD, Left, TIMER_KINDS};
+use super::{Links, NetworkKind, Scope};
+use quorate_flat::Map;
+use quorate_machine::{Machine, NodeId};
+
+impl<M: Machine, G> Scope<M, G> {
+    /// The index in [`Left::timers`] of the budget for this timer of node `id`: that of its role, or else the common one.
+    pub(super) fn timer_budget(&self, id: NodeId, kind: M::TimerKind) -> Option<usize> {
+        let is_own = |(of, role): &(M::TimerKind, &str)| *of == kind && *role == self.role_of(id).name;
+        match self.role_timers.keys().position(is_own) {
+            Some(at) => Some(self.timers.len() + at),
+            None => self.timers.keys().position(|known| *known == kind),
+        }
+    }
+
+    /// How often each kind of timer may fire at all nodes together. The local graph uses these sums: it may allow more steps
+    /// than the search takes, but never fewer.
+    pub(super) fn timer_totals(&self) -> Map<M::TimerKind, u32> {
+        let mut totals = Map::new();
+        let of_roles = self.role_timers.iter().map(|((kind, _), budget)| (kind, budget));
+        for (kind, budget) in self.timers.iter().chain(of_roles) {
+            *totals.entry(*kind).or_default() += u32::from(*budget);
+        }
+        totals
+    }
+}
+
+impl Left {
+    /// The full budgets of `scope`: one value, or one for each way to foretell its crashes.
+    ///
+    /// # Panics
+    /// If the scope has more budgets of timers than [`TIMER_KINDS`], one for a role that no node has, more than 255 requests,
+    /// foretold crashes of more than [`FORETOLD`] replicas, or failing links of more than [`Links::REPLICAS`].
+    pub fn of<M: Machine, G>(scope: &Scope<M, G>) -> Vec<Left> {
+        let budgets = scope.timers.len() + scope.role_timers.len();
+        assert!(budgets <= TIMER_KINDS, "{}: over {TIMER_KINDS} budgets of timers", scope.name);
+        for (_, role) in scope.role_timers.keys() {
+            let exists = (0..scope.replicas).any(|id| scope.role_of(NodeId(id)).name == *role);
+            assert!(exists, "{}: a timer has a budget for the role {role}, which no node has", scope.name);
+        }
+        assert!(scope.requests.len() <= 255, "{}: over 255 requests", scope.name);
+        let mut timers = [0; TIMER_KINDS];
+        for (slot, budget) in timers.iter_mut().zip(scope.timers.values().chain(scope.role_timers.values())) {
+            *slot = *budget;
+        }
+        let (drops, duplicates) = match scope.network {
+            NetworkKind::Monotone => (0, 0),
+            NetworkKind::Lossy { drops, duplicates } => (drops, duplicates),
+        };
+        let many = Links::REPLICAS;
+        assert!(scope.links == 0 || scope.replicas <= many, "{}: links of over {many} replicas", scope.name);
+        let (partitions, links) = (scope.partitions, scope.links);
+        let cuts = scope.cuts;
+        let left =
+            |crashes| Left { timers, crashes, drops, duplicates, partitions, links, cuts, next_request: 0 };
+        if !scope.foretold {
+            return vec![left(Crashes::Any(scope.crashes))];
+        }
+        let replicas = usize::from(scope.replicas);
+        assert!(replicas <= FORETOLD, "{}: over {FORETOLD} replicas with foretold crashes", scope.name);
+        let ids: Vec<_> =
+            (0..scope.replicas).filter(|id| scope.may_crash(NodeId(*id))).map(usize::from).collect();
+        let mut ways = vec![[0; FORETOLD]];
+        for _ in 0..scope.crashes {
+            ways = ways.into_iter().flat_map(|way| ids.iter().map(move |id| one_more(way, *id))).collect();
+        }
+        ways.sort_unstable();
+        ways.dedup();
+        ways.into_iter().map(|way| left(Crashes::Foretold(way))).collect()
+    }
+}
+
+fn one_more(mut way: [u8; FORETOLD], id: usize) -> [u8; FORETOLD] {
+    way[id] += 1;
+    way
+}
