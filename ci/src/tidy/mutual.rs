@@ -13,20 +13,6 @@ use std::collections::BTreeMap;
 const RULE: &str = "mutual";
 const WHY: &str = "no two files import each other";
 
-/// Known pairs that still import each other. A pair that is fixed must be removed from this list.
-const STILL: [(&str, &str); 7] = [
-    ("checks/foreign/src/foca/claims.rs", "checks/foreign/src/foca/system.rs"),
-    ("checks/foreign/src/omnipaxos/claims.rs", "checks/foreign/src/omnipaxos/system.rs"),
-    ("checks/foreign/src/omnipaxos/events.rs", "checks/foreign/src/omnipaxos/system.rs"),
-    ("checks/foreign/src/raft/claims.rs", "checks/foreign/src/raft/system.rs"),
-    ("checks/foreign/src/raft/events.rs", "checks/foreign/src/raft/system.rs"),
-    ("checks/harness/src/world/model.rs", "checks/harness/src/world/reduce.rs"),
-    (
-        "checks/models/src/calibration/two_phase_commit/model.rs",
-        "checks/models/src/calibration/two_phase_commit/picture.rs",
-    ),
-];
-
 /// The files of one crate, by module.
 struct Crate<'t> {
     files: BTreeMap<Vec<String>, (&'t File, Vec<Named>)>,
@@ -41,39 +27,7 @@ pub(super) fn check(tree: &Tree) -> Vec<Finding> {
         let of = crates.entry(root).or_insert_with(|| Crate { files: BTreeMap::new() });
         of.files.insert(module, (file, named));
     }
-    let found: Vec<Pair> = crates.values().flat_map(Crate::mutual).collect();
-    let parted = STILL.iter().filter(|(one, other)| {
-        let is_there = tree.get(one).is_some() && tree.get(other).is_some();
-        is_there && !found.iter().any(|pair| pair.is(one, other))
-    });
-    let parted = parted.map(|(one, other)| Finding {
-        file: (*one).to_owned(),
-        line: 1,
-        rule: RULE,
-        what: format!("is listed as importing {other} and being imported by it, which is no longer true"),
-        why: "a pair that is fixed leaves the list: remove it from ci/src/tidy/mutual.rs",
-    });
-    let new = found.iter().filter(|pair| !STILL.iter().any(|(one, other)| pair.is(one, other)));
-    new.map(Pair::finding).chain(parted).collect()
-}
-
-/// Two files that import each other.
-struct Pair {
-    one: String,
-    other: String,
-    /// The line of the import, and the line of the import in the other direction.
-    lines: (usize, usize),
-}
-
-impl Pair {
-    fn is(&self, one: &str, other: &str) -> bool {
-        self.one == one && self.other == other
-    }
-
-    fn finding(&self) -> Finding {
-        let what = format!("imports {}, which imports it on line {}", self.other, self.lines.1);
-        Finding { file: self.one.clone(), line: self.lines.0, rule: RULE, what, why: WHY }
-    }
+    crates.values().flat_map(Crate::mutual).collect()
 }
 
 /// The folder of a crate: sources, or one target of tests.
@@ -93,7 +47,7 @@ fn is_below(file: &str, door: &str) -> bool {
 }
 
 impl Crate<'_> {
-    fn mutual(&self) -> Vec<Pair> {
+    fn mutual(&self) -> Vec<Finding> {
         let mut imports: BTreeMap<(&str, &str), usize> = BTreeMap::new();
         for (module, (file, named)) in &self.files {
             for path in named.iter().filter(|path| !path.is_passed_on) {
@@ -106,11 +60,11 @@ impl Crate<'_> {
         }
         let both =
             imports.iter().filter(|((one, other), _)| one < other && imports.contains_key(&(*other, *one)));
-        let pair = |((one, other), line): (&(&str, &str), &usize)| {
-            let lines = (*line, imports[&(*other, *one)]);
-            Pair { one: (*one).to_owned(), other: (*other).to_owned(), lines }
+        let finding = |((one, other), line): (&(&str, &str), &usize)| {
+            let what = format!("imports {other}, which imports it on line {}", imports[&(*other, *one)]);
+            Finding { file: (*one).to_owned(), line: *line, rule: RULE, what, why: WHY }
         };
-        both.map(pair).collect()
+        both.map(finding).collect()
     }
 
     /// The file that defines a name, if it belongs to this crate.

@@ -186,12 +186,50 @@ fn a_module_and_those_below_it_may_name_each_other() {
     tree.expect_clean();
 }
 
+/// Expects one finding for each of `crates` that the file at `path` names.
+fn must_not_name(path: &str, crates: &[&str]) {
+    for name in crates {
+        plant(path, &format!("use {name}::x;\n"), "arrows", &format!("{path}:1"), &format!("names {name}"));
+    }
+}
+
 #[test]
-fn a_pair_that_is_fixed_must_leave_the_list() {
-    let tree = Planted::new();
-    let (one, other) = ("checks/harness/src/world/model.rs", "checks/harness/src/world/reduce.rs");
-    tree.write(one, "use super::reduce::Reducer;\n").write(other, "use super::model::WorldModel;\n");
-    tree.expect_clean();
-    tree.write(other, "");
-    tree.expect_only("mutual", &format!("{one}:1"), "which is no longer true");
+fn a_model_that_names_the_harness_is_found() {
+    must_not_name("model/src/paxos/state.rs", &["quorate", "quorate_checks"]);
+}
+
+#[test]
+fn a_machine_contract_that_names_a_core_is_found() {
+    must_not_name("impl/machine/src/lib.rs", &["quorate_core"]);
+}
+
+#[test]
+fn a_spec_contract_that_names_another_package_is_found() {
+    let crates = ["quorate", "quorate_model", "quorate_core", "quorate_machine", "quorate_checks"];
+    must_not_name("checks/spec/src/lib.rs", &crates);
+}
+
+#[test]
+fn a_foreign_check_that_needs_more_than_the_harness_is_found() {
+    let crates = ["quorate_model", "quorate_core", "quorate_core_loom", "quorate_machine", "quorate_checks"];
+    must_not_name("checks/foreign/src/lib.rs", &crates);
+}
+
+#[test]
+fn a_gate_that_names_the_checked_code_is_found() {
+    must_not_name("ci/src/lib.rs", &["quorate_model", "quorate_core", "quorate"]);
+}
+
+#[test]
+fn a_room_of_a_model_that_looks_up_is_found() {
+    for (room, other) in [("state", "step"), ("action", "property"), ("step", "property")] {
+        let (path, what) = (format!("model/src/paxos/{room}.rs"), format!("room {room} names room {other}"));
+        plant(&path, &format!("use super::{other}::x;\n"), "layers", &format!("{path}:1"), &what);
+    }
+}
+
+#[test]
+fn a_core_that_names_loom_outside_sync_is_found() {
+    let path = "impl/core/src/paxos/leader.rs";
+    plant(path, "use loom::thread;\n", "layers", &format!("{path}:1"), "names loom::thread");
 }

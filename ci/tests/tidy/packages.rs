@@ -151,3 +151,38 @@ fn the_dependency_table_lists_what_is_used_and_nothing_else() {
     planted.write("checks/explorer/package.json", "{\"devDependencies\": {\"a-tool\": \"1\"}}");
     planted.expect_only("documents", "ci/README.md:1", "`a-tool`, which checks/explorer/package.json uses");
 }
+
+#[test]
+fn a_harness_with_a_runtime_is_found() {
+    let planted = workspace();
+    package(&planted, "benches/deps/harness", "quorate", "[dependencies]\ntokio.path = \"../tokio\"\n");
+    planted.expect("packages", "benches/deps/harness/Cargo.toml:7", "reaches tokio");
+}
+
+#[test]
+fn a_contract_or_a_twin_with_another_dependency_is_found() {
+    let rest = "[dependencies]\ntokio.path = \"../../benches/deps/tokio\"\n";
+    for (folder, name) in [("impl/machine", "quorate-machine"), ("checks/loom", "quorate-core-loom")] {
+        let planted = workspace();
+        package(&planted, folder, name, rest);
+        planted.expect("packages", &format!("{folder}/Cargo.toml:7"), "depends on tokio, not one of");
+    }
+}
+
+#[test]
+fn a_twin_without_a_library_is_found() {
+    let planted = workspace();
+    package(
+        &planted,
+        "checks/loom",
+        "quorate-core-loom",
+        "[[bin]]\npath = \"src/main.rs\"\nname = \"twin\"\n",
+    );
+    planted.delete("checks/loom/src/lib.rs").write("checks/loom/src/main.rs", "//! A thing.\n");
+    planted.expect("twin", "checks/loom/Cargo.toml:7", "has no library");
+}
+
+#[test]
+fn a_workspace_that_cargo_cannot_read_is_found() {
+    workspace().write("model/Cargo.toml", "[package").expect("packages", "Cargo.toml:1", "cargo metadata");
+}

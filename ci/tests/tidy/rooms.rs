@@ -194,3 +194,12 @@ fn an_obligation_that_is_left_out_without_a_reason_is_found() {
     Planted::new().write(path, &table("Later, with storage.")).expect_clean();
     plant(path, &table("later"), "paper", &format!("{path}:6"), "ELSEWHERE gives no reason but \"later\"");
 }
+
+#[test]
+fn each_model_of_a_protocol_needs_its_rooms() {
+    Planted::new().write("model/src/lock/fenced/mod.rs", "").expect(
+        "grid",
+        "model/src/lock/fenced/step.rs:1",
+        "is missing",
+    );
+}

@@ -1,8 +1,8 @@
 //! The properties of a cluster of foca nodes: the order of SWIM's states, the documented behaviour of notifications,
 //! and that nodes neither fail nor panic on each other's packets and their own timers.
 
+use super::cluster::{Cluster, Event};
 use super::server::NodeView;
-use super::system::{Cluster, Event};
 use quorate::foreign::{Past, Replayed};
 use quorate_spec::Claims;
 

@@ -6,9 +6,10 @@
 //! is deterministic.
 
 pub mod claims;
+pub mod cluster;
 pub mod scopes;
 pub mod server;
 pub mod system;
 
+pub use cluster::{Budgets, Cluster, Event};
 pub use scopes::register;
-pub use system::{Budgets, Cluster, Event};

@@ -1,6 +1,6 @@
 //! The scopes in which foca is searched and sampled.
 
-use super::system::{Budgets, Cluster, Event};
+use super::cluster::{Budgets, Cluster, Event};
 use crate::scope::{Sampled, sampled};
 use crate::shared::{Weights, draw};
 use quorate::foreign::{Past, Replayed};

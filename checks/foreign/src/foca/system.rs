@@ -1,86 +1,13 @@
-//! The cluster as one system: nodes, packets in flight, and budgets for events.
+//! The cluster as one system: its running nodes and links, the possible events, and the effect of each.
 
 use super::claims;
+use super::cluster::{Cluster, Event, Link, Shown, View};
 use super::server::{Id, Input, NodeView, Server, Start};
-use crate::shared::{Envelope, InputHash, Weights};
+use crate::shared::{Envelope, InputHash};
 use foca::{Codec, PostcardCodec};
 use quorate::foreign::{Foreign, Rebuilt, Replayed};
 use quorate_spec::{Actor, Claims, Kind, Picture, Said};
-use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-
-/// Sender and receiver.
-pub type Link = (u8, u8);
-
-/// An event.
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub enum Event {
-    /// A node receives the oldest packet of a link, which has this message name.
-    Deliver(Link, String),
-    /// A node receives the oldest packet, which also stays on the link.
-    Duplicate(Link, String),
-    /// The oldest packet is lost.
-    Lose(Link, String),
-    /// A node announces itself to another, in order to join.
-    Announce(u8, u8),
-    /// A node's next timer fires.
-    Fire(u8),
-    /// A node leaves the cluster.
-    Leave(u8),
-    /// A node restarts with a new identity.
-    Restart(u8),
-}
-
-/// The number of events that may happen, or may still happen.
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
-pub struct Budgets {
-    /// Announcements.
-    pub announces: u16,
-    /// Timers that fire.
-    pub timers: u16,
-    /// Lost packets.
-    pub losses: u16,
-    /// Duplicated packets.
-    pub duplicates: u16,
-    /// Nodes that leave.
-    pub leaves: u16,
-    /// Nodes that restart.
-    pub restarts: u16,
-}
-
-/// A cluster.
-#[derive(Clone, Debug)]
-pub struct Cluster {
-    /// The number of nodes.
-    pub nodes: u8,
-    /// See [`Start::extended`].
-    pub extended: bool,
-    /// The budgets of events.
-    pub budgets: Budgets,
-    /// The weights of events in random runs.
-    pub weights: Weights,
-}
-
-/// A node in a trace.
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
-pub struct Shown {
-    /// Its visible state.
-    #[serde(flatten)]
-    pub node: NodeView,
-    /// The hash of its inputs, which identifies its whole state.
-    pub input_hash: InputHash,
-}
-
-/// The projection of the system.
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
-pub struct View {
-    /// The nodes, from 1.
-    pub nodes: Vec<Shown>,
-    /// The packets in flight, oldest first.
-    pub links: BTreeMap<Link, Vec<Envelope<Vec<u8>>>>,
-    /// The remaining budgets.
-    pub left: Budgets,
-}
 
 /// The running system.
 pub struct Live {

@@ -1,8 +1,8 @@
 //! The properties of a cluster of omnipaxos nodes with correct disks.
 
+use super::cluster::{Cluster, View};
 use super::disk::Defect;
 use super::events::Event;
-use super::system::{Cluster, View};
 use quorate::foreign::{Past, Replayed};
 use quorate_spec::Claims;
 

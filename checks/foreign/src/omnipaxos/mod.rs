@@ -13,13 +13,15 @@
 //! *Not covered*: reconfiguration by stop signs, flexible quorums, priorities, the unicache.
 
 pub mod claims;
+pub mod cluster;
 pub mod disk;
 pub mod events;
+mod picture;
 pub mod scopes;
 pub mod server;
 pub mod system;
 
+pub use cluster::{Budgets, Cluster};
 pub use disk::{Command, Defect};
 pub use events::Event;
 pub use scopes::register;
-pub use system::{Budgets, Cluster};

@@ -1,7 +1,7 @@
 //! The scopes in which omnipaxos is searched and sampled.
 
 use super::Event;
-use super::system::{Budgets, Cluster};
+use super::cluster::{Budgets, Cluster};
 use crate::scope::{Sampled, sampled};
 use crate::shared::{Weights, draw};
 use quorate::engine::{Limits, Stop};

@@ -1,9 +1,9 @@
 //! The properties of a cluster of raft nodes with correct disks: those of the Raft paper's figure 3, linearizable
 //! reads, and the absence of panics.
 
+use super::cluster::Cluster;
 use super::events::Event;
 use super::server::NodeView;
-use super::system::Cluster;
 use quorate::foreign::{Past, Replayed};
 use quorate_spec::Claims;
 

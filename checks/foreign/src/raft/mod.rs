@@ -17,15 +17,17 @@
 //! repeatable.
 
 pub mod claims;
+pub mod cluster;
 pub mod events;
+mod picture;
 pub mod scopes;
 pub mod server;
 pub mod store;
 pub mod system;
 pub mod words;
 
+pub use cluster::{Budgets, Cluster};
 pub use events::Event;
 pub use scopes::register;
 pub use server::Options;
-pub use system::{Budgets, Cluster};
 pub use words::Change;

@@ -1,6 +1,6 @@
 //! The scopes in which raft is searched and sampled.
 
-use super::system::{Budgets, Cluster};
+use super::cluster::{Budgets, Cluster};
 use super::words::Change;
 use super::{Event, Options};
 use crate::scope::{Sampled, sampled};

@@ -2,8 +2,8 @@
 
 use crate::run::{Run, changed};
 use quorate::foreign::Foreign;
+use quorate_foreign::omnipaxos::cluster::{Shown, View};
 use quorate_foreign::omnipaxos::server::NodeView;
-use quorate_foreign::omnipaxos::system::{Shown, View};
 use quorate_foreign::omnipaxos::{Budgets, Cluster, Event};
 
 fn plenty<const S: bool>() -> Cluster<S> {

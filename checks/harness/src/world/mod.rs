@@ -35,6 +35,7 @@ mod out_of_scope;
 mod picture;
 mod possible;
 mod reduce;
+mod reducing;
 mod role;
 mod scope;
 pub mod sequencer;

@@ -12,7 +12,7 @@ use super::{
     network::Envelope,
     node::{self, Cut, Node, Step, Transition, Writes},
     out_of_scope::OutOfScope,
-    reduce::{Reducer, Reducing},
+    reducing::{Reducer, Reducing},
 };
 use quorate_machine::{Driver, NodeId};
 use quorate_spec::{Claim, Claims, Spec};

@@ -1,20 +1,17 @@
 //! A world that drops dead messages while it is searched, and looks over its own shoulder.
 
 use super::acting::step_of;
-use super::local::{Budgets, Builder, Checked, Fate, Reduction, Refuted, Surprise};
+use super::local::{Budgets, Builder, Checked, Fate, Reduction, Surprise};
 use super::node::{Step, Transition};
+use super::reducing::Reducer;
 use super::{Checkable, Envelope, Event, Ghost, Network, NetworkKind, Shared, World, WorldModel};
-use quorate_machine::{Machine, NodeId, RequestId};
+use quorate_machine::{NodeId, RequestId};
 use quorate_spec::{Claim, Claims, Remarks, Spec};
 use stateright::Model;
 use std::cell::Cell;
-use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
-use std::sync::{Arc, Mutex, PoisonError, RwLock};
-
-/// Occasions of a kind that are all checked; of later ones a sample is.
-const ALL_OF: u64 = 10_000;
+use std::sync::PoisonError;
+use std::sync::atomic::Ordering::Relaxed;
 
 /// Drops that are all tried against claims and bounds; of later ones one in 256 is.
 const ALL_DROPS: u64 = 2_000;
@@ -22,89 +19,6 @@ const ALL_DROPS: u64 = 2_000;
 thread_local! {
     /// Are claims being tried with a message put back?
     static TRYING: Cell<bool> = const { Cell::new(false) };
-}
-
-/// How messages are dropped in the search that is running.
-pub(crate) enum Reducer<M: Machine> {
-    /// By the local graph of the machine.
-    Graph(Reduction<M>),
-    /// By the scope's own statement.
-    Stated(Checked<M>),
-}
-
-impl<M: Checkable> Reducer<M> {
-    /// Is the result of the search void?
-    pub(super) fn is_void(&self) -> bool {
-        match self {
-            Reducer::Graph(graph) => graph.is_void(),
-            Reducer::Stated(checked) => checked.is_refuted(),
-        }
-    }
-
-    /// Is there nothing more to be learned from the search?
-    pub(super) fn is_over(&self) -> bool {
-        match self {
-            Reducer::Graph(graph) => graph.is_over(),
-            Reducer::Stated(checked) => checked.is_over(),
-        }
-    }
-}
-
-/// What a world knows of the search that is running.
-pub(crate) struct Reducing<M: Machine> {
-    now: RwLock<Option<Arc<Reducer<M>>>>,
-    /// For which variants of messages earlier searches refuted the scope's own statement.
-    refuted: Mutex<Vec<Refuted<M>>>,
-    /// Steps that earlier searches took and their graphs did not have.
-    learned: Mutex<Vec<Surprise<M>>>,
-    remembered: AtomicU64,
-    dropped: AtomicU64,
-    tried: AtomicU64,
-    failures: Mutex<BTreeSet<String>>,
-}
-
-impl<M: Machine> Default for Reducing<M> {
-    fn default() -> Self {
-        Reducing {
-            now: RwLock::default(),
-            refuted: Mutex::default(),
-            learned: Mutex::default(),
-            remembered: AtomicU64::new(0),
-            dropped: AtomicU64::new(0),
-            tried: AtomicU64::new(0),
-            failures: Mutex::default(),
-        }
-    }
-}
-
-impl<M: Checkable> Reducing<M> {
-    /// The local graph by which messages are dropped now, if any are.
-    pub(super) fn current(&self) -> Option<Arc<Reducer<M>>> {
-        self.now.read().unwrap_or_else(PoisonError::into_inner).clone()
-    }
-
-    fn set(&self, reduction: Option<Reducer<M>>) {
-        *self.now.write().unwrap_or_else(PoisonError::into_inner) = reduction.map(Arc::new);
-    }
-
-    pub(super) fn fail(&self, failure: String) {
-        self.failures.lock().unwrap_or_else(PoisonError::into_inner).insert(failure);
-    }
-
-    /// Is this remembered step one of those that are computed again: the first 10,000, and one in 1,000 after?
-    pub(super) fn is_sampled(&self, key: u128) -> bool {
-        (self.remembered.load(Relaxed) < ALL_OF && self.remembered.fetch_add(1, Relaxed) < ALL_OF)
-            || ((key >> 64) as u64).is_multiple_of(1_000)
-    }
-
-    /// A step that was remembered must be what it is when it is computed again.
-    pub(super) fn compare(&self, one: &Transition<M>, other: &Transition<M>, step: &Step<M>) {
-        if one.node != other.node || one.seen != other.seen || one.unsynced_at != other.unsynced_at {
-            self.fail(format!(
-                "the machine is not a function of its state and input: {step:?} led to two different results"
-            ));
-        }
-    }
 }
 
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {

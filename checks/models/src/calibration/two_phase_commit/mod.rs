@@ -17,6 +17,7 @@
 mod model;
 pub mod packed;
 mod picture;
+mod spec;
 mod symmetry;
 
 pub use model::{Action, Messages, RmState, State, TmState, TwoPhaseCommit, Votes};

@@ -1,8 +1,7 @@
 //! State, actions, steps and claims.
 
-use super::picture;
 use quorate_flat::Set;
-use quorate_spec::{Actor, Claims, Kind, Picture, Spec};
+use quorate_spec::Kind;
 use serde::{Deserialize, Serialize};
 use stateright::{Model, Property};
 
@@ -183,15 +182,15 @@ impl Model for TwoPhaseCommit {
     }
 }
 
-fn consistent(state: &State) -> bool {
+pub(super) fn consistent(state: &State) -> bool {
     !(state.rms.contains(&RmState::Aborted) && state.rms.contains(&RmState::Committed))
 }
 
-fn all_aborted(state: &State) -> bool {
+pub(super) fn all_aborted(state: &State) -> bool {
     state.rms.iter().all(|rm| *rm == RmState::Aborted)
 }
 
-fn all_committed(state: &State) -> bool {
+pub(super) fn all_committed(state: &State) -> bool {
     state.rms.iter().all(|rm| *rm == RmState::Committed)
 }
 
@@ -212,28 +211,4 @@ pub(super) fn kind(action: &Action) -> Kind {
         Action::RmReceiveCommit(_) => "receive commit",
         Action::RmReceiveAbort(_) => "receive abort",
     })
-}
-
-impl Spec for TwoPhaseCommit {
-    fn kinds(&self) -> Vec<Kind> {
-        kinds()
-    }
-
-    fn kind(&self, action: &Action) -> Kind {
-        kind(action)
-    }
-
-    fn claims(&self, claims: &mut Claims<Self>) {
-        claims.always("2PC-1", "no manager has aborted while another has committed", |_, s| consistent(s));
-        claims.sometimes("2PC-2", "all managers abort", |_, s| all_aborted(s));
-        claims.sometimes("2PC-3", "all managers commit", |_, s| all_committed(s));
-    }
-
-    fn actors(&self, _init: &State) -> Vec<Actor> {
-        picture::actors(self)
-    }
-
-    fn picture(&self, before: &State, action: &Action, after: &State) -> Picture {
-        picture::picture(before, action, after)
-    }
 }

@@ -1,0 +1,29 @@
+//! The model as a specification: its kinds of actions, claims and pictures.
+
+use super::model::{Action, State, TwoPhaseCommit, all_aborted, all_committed, consistent, kind, kinds};
+use super::picture;
+use quorate_spec::{Actor, Claims, Kind, Picture, Spec};
+
+impl Spec for TwoPhaseCommit {
+    fn kinds(&self) -> Vec<Kind> {
+        kinds()
+    }
+
+    fn kind(&self, action: &Action) -> Kind {
+        kind(action)
+    }
+
+    fn claims(&self, claims: &mut Claims<Self>) {
+        claims.always("2PC-1", "no manager has aborted while another has committed", |_, s| consistent(s));
+        claims.sometimes("2PC-2", "all managers abort", |_, s| all_aborted(s));
+        claims.sometimes("2PC-3", "all managers commit", |_, s| all_committed(s));
+    }
+
+    fn actors(&self, _init: &State) -> Vec<Actor> {
+        picture::actors(self)
+    }
+
+    fn picture(&self, before: &State, action: &Action, after: &State) -> Picture {
+        picture::picture(before, action, after)
+    }
+}
