@@ -1,37 +1,130 @@
 //! The claims about single states, in the form that stateright's own checker takes.
 
-use quorate_spec::{Claims, Shape, Spec, StateFn, Truth};
+use quorate_spec::{Claim, Claims, Shape, Spec, StateFn, Truth};
 use stateright::Property;
+
+/// The property that stands for the `always` claims beyond the last lookup.
+const REST: &str = "all other claims";
+
+/// The number of claims with a reason that get a property of their own.
+const LOOKUPS: usize = 24;
 
 /// The claims of `model` that stateright can check: those about single states, not those about steps and ends.
 ///
 /// # Panics
-/// If a claim that gives its reason stands behind the 24th place, because stateright would silently skip it.
+/// If more than [`LOOKUPS`] `sometimes` claims give a reason, because these cannot share a property.
 pub(crate) fn properties<M: Spec>(model: &M) -> Vec<Property<M>> {
-    let mut claims = Claims::default();
-    model.claims(&mut claims);
-    let one_state = |(place, claim): (usize, &quorate_spec::Claim<M>)| match claim.shape() {
-        Shape::Always(holds) => {
-            Some(Property::always(claim.id(), holds.as_fn().unwrap_or_else(|| by_place(place))))
-        }
-        Shape::Sometimes(holds) => {
-            Some(Property::sometimes(claim.id(), holds.as_fn().unwrap_or_else(|| by_place(place))))
-        }
-        Shape::AlwaysStep(_) | Shape::AtEnd(_) => None,
-    };
-    claims.as_slice().iter().enumerate().filter_map(one_state).collect()
-}
-
-/// Stateright takes plain functions only. For a claim that gives its reason, this is the one that looks it up.
-fn by_place<M: Spec>(place: usize) -> StateFn<M> {
-    macro_rules! all {
-        ($($place:literal)*) => { [$(holds_at::<M, $place> as StateFn<M>),*] };
+    let (mut properties, reasoned) = state_claims(model);
+    for (claim, holds) in reasoned.iter().zip(lookups()) {
+        properties.push(property(claim, holds));
     }
-    all!(0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23)[place]
+    if let Some(next) = reasoned.get(LOOKUPS) {
+        assert!(!is_sometimes(next), "{}: over {LOOKUPS} `sometimes` claims give a reason", next.id());
+        properties.push(Property::always(REST, |model, state| holds(model, state, LOOKUPS, usize::MAX)));
+    }
+    properties
 }
 
-fn holds_at<M: Spec, const PLACE: usize>(model: &M, state: &M::State) -> bool {
+/// The properties of the plain claims, and the claims that give a reason, the `sometimes` ones first.
+fn state_claims<M: Spec>(model: &M) -> (Vec<Property<M>>, Vec<Claim<M>>) {
     let mut claims = Claims::default();
     model.claims(&mut claims);
-    claims.as_slice()[PLACE].at_state(model, state) != Truth::Broken
+    let (mut plain, mut reasoned) = (Vec::new(), Vec::new());
+    for claim in claims.as_slice() {
+        let (Shape::Always(holds) | Shape::Sometimes(holds)) = claim.shape() else { continue };
+        match holds.as_fn() {
+            Some(holds) => plain.push(property(claim, holds)),
+            None if is_sometimes(claim) => reasoned.insert(0, *claim),
+            None => reasoned.push(*claim),
+        }
+    }
+    (plain, reasoned)
+}
+
+fn is_sometimes<M: Spec>(claim: &Claim<M>) -> bool {
+    matches!(claim.shape(), Shape::Sometimes(_))
+}
+
+fn property<M: Spec>(claim: &Claim<M>, holds: StateFn<M>) -> Property<M> {
+    if is_sometimes(claim) {
+        Property::sometimes(claim.id(), holds)
+    } else {
+        Property::always(claim.id(), holds)
+    }
+}
+
+/// Stateright takes plain functions only. Each of these looks up one claim that gives a reason.
+fn lookups<M: Spec>() -> [StateFn<M>; LOOKUPS] {
+    macro_rules! all {
+        ($($place:literal)*) => { [$(|model, state| holds(model, state, $place, 1)),*] };
+    }
+    all!(0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23)
+}
+
+/// Whether `count` of the claims with a reason hold, from the index `first` on.
+#[inline(never)]
+fn holds<M: Spec>(model: &M, state: &M::State, first: usize, count: usize) -> bool {
+    state_claims(model).1.iter().skip(first).take(count).all(|claim| match claim.at_state(model, state) {
+        Truth::Holds => true,
+        Truth::Silent => !is_sometimes(claim),
+        Truth::Broken => false,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use quorate_spec::Kind;
+    use stateright::Model;
+
+    /// Has 32 claims with reasons. Only the last two depend on the state.
+    struct Many;
+
+    impl Model for Many {
+        type State = bool;
+        type Action = ();
+
+        fn init_states(&self) -> Vec<bool> {
+            vec![false, true]
+        }
+
+        fn actions(&self, _: &bool, _: &mut Vec<()>) {}
+
+        fn next_state(&self, _: &bool, (): ()) -> Option<bool> {
+            None
+        }
+    }
+
+    impl Spec for Many {
+        fn kinds(&self) -> Vec<Kind> {
+            Vec::new()
+        }
+
+        fn kind(&self, (): &()) -> Kind {
+            Kind("none")
+        }
+
+        fn claims(&self, claims: &mut Claims<Self>) {
+            for number in 0..30 {
+                claims.always(number.to_string().leak(), "it holds", |_, _| Ok::<(), String>(()));
+            }
+            let is_on = |_: &Many, is_on: &bool| if *is_on { Ok(()) } else { Err("it is off".to_owned()) };
+            claims.always("on", "it is on", is_on).sometimes("lit", "it is on", is_on);
+        }
+    }
+
+    fn values(name: &str) -> [bool; 2] {
+        let property = properties(&Many).into_iter().find(|property| property.name == name).expect(name);
+        [false, true].map(|state| (property.condition)(&Many, &state))
+    }
+
+    #[test]
+    fn a_claim_beyond_the_last_lookup_is_still_decided() {
+        assert_eq!((values("0"), values(REST)), ([true, true], [false, true]));
+    }
+
+    #[test]
+    fn a_sometimes_claim_with_a_reason_is_reached_only_where_it_holds() {
+        assert_eq!(values("lit"), [false, true]);
+    }
 }

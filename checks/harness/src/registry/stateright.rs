@@ -1,8 +1,8 @@
 //! Any registered model in stateright's own Explorer.
 
 use super::untyped::{Action, State, Untyped};
-use crate::trace::Form;
-use quorate_spec::{Claims, Shape, Spec, Truth};
+use crate::{escape::visible, trace::Form};
+use quorate_spec::{Claim, Claims, Shape, Spec, Truth};
 use serde_json::Value;
 use stateright::{Model, Property};
 use std::{
@@ -13,14 +13,24 @@ use std::{
 
 /// Serves stateright's Explorer for `model` until the process ends.
 pub(super) fn serve(model: Untyped, form: Form<Untyped>, address: SocketAddr) {
-    drop(Served::new(model, form).checker().serve(address));
+    let model = Served::new(model, form);
+    for claim in model.rest().iter().filter(|claim| is_sometimes(claim)) {
+        eprintln!(
+            "{} is not shown: there is room for {} `sometimes` claims",
+            visible(claim.id()),
+            CONDITIONS.len()
+        );
+    }
+    drop(model.checker().serve(address));
 }
 
 /// A model that stateright can show: its states have texts, and its claims are stateright's properties.
 struct Served {
     model: Untyped,
     form: Form<Untyped>,
-    claims: Claims<Untyped>,
+    /// The claims about single states: stateright has none about steps, and its `eventually` is not a claim about ends.
+    /// The `sometimes` claims come first, because only the others can share a property.
+    claims: Vec<Claim<Untyped>>,
 }
 
 #[derive(Clone)]
@@ -66,7 +76,19 @@ impl Served {
     fn new(model: Untyped, form: Form<Untyped>) -> Served {
         let mut claims = Claims::default();
         model.claims(&mut claims);
+        let mut claims = claims.as_slice().to_vec();
+        claims.retain(|claim| matches!(claim.shape(), Shape::Always(_) | Shape::Sometimes(_)));
+        claims.sort_by_key(|claim| !is_sometimes(claim));
         Served { model, form, claims }
+    }
+
+    /// The claims without a property of their own.
+    fn rest(&self) -> &[Claim<Untyped>] {
+        self.claims.get(CONDITIONS.len()..).unwrap_or_default()
+    }
+
+    fn rest_holds(&self, shown: &Shown) -> bool {
+        self.rest().iter().all(|claim| claim.at_state(&self.model, &shown.state) != Truth::Broken)
     }
 
     fn show(&self, state: State) -> Shown {
@@ -74,23 +96,26 @@ impl Served {
     }
 
     fn holds(&self, at: usize, state: &State) -> bool {
-        let claim = &self.claims.as_slice()[at];
+        let claim = &self.claims[at];
         let truth = claim.at_state(&self.model, state);
         // A claim that does not apply in a state is not broken there, and not reached either.
-        if matches!(claim.shape(), Shape::Sometimes(_)) {
-            truth == Truth::Holds
-        } else {
-            truth != Truth::Broken
-        }
+        if is_sometimes(claim) { truth == Truth::Holds } else { truth != Truth::Broken }
     }
 }
+
+fn is_sometimes(claim: &Claim<Untyped>) -> bool {
+    matches!(claim.shape(), Shape::Sometimes(_))
+}
+
+/// The property that stands for the `always` claims beyond [`CONDITIONS`].
+const REST: &str = "all other claims";
 
 /// stateright takes a plain function for each property, which cannot know its index by itself.
 macro_rules! conditions {
     ($($at:literal)*) => { [$(|model, shown| model.holds($at, &shown.state)),*] };
 }
 
-/// For the first claims of a model; stateright does not show more.
+/// The conditions of the first claims of a model.
 const CONDITIONS: [fn(&Served, &Shown) -> bool; 40] = conditions!(
     0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31 32 33 34 35 36 37 38 39
 );
@@ -121,15 +146,13 @@ impl Model for Served {
         self.model.format_action(action)
     }
 
-    /// The claims about single states. stateright has none about steps, and its `eventually` is not a claim about ends.
     fn properties(&self) -> Vec<Property<Served>> {
-        let claims = self.claims.as_slice().iter().zip(CONDITIONS);
-        let property = |(claim, condition): (&quorate_spec::Claim<Untyped>, _)| match claim.shape() {
-            Shape::Always(_) => Some(Property::always(claim.id(), condition)),
-            Shape::Sometimes(_) => Some(Property::sometimes(claim.id(), condition)),
-            Shape::AtEnd(_) | Shape::AlwaysStep(_) => None,
+        let property = |(claim, condition)| match is_sometimes(claim) {
+            true => Property::sometimes(claim.id(), condition),
+            false => Property::always(claim.id(), condition),
         };
-        claims.filter_map(property).collect()
+        let rest = (!self.rest().is_empty()).then(|| Property::always(REST, Served::rest_holds));
+        self.claims.iter().zip(CONDITIONS).map(property).chain(rest).collect()
     }
 }
 
@@ -146,5 +169,15 @@ mod tests {
         let served = Served::new(model, form).checker().spawn_bfs().join();
         let found: BTreeSet<&str> = served.discoveries().into_keys().collect();
         assert_eq!(found, BTreeSet::from(["T-R1", "T-S1"]));
+    }
+
+    #[test]
+    fn a_claim_beyond_the_last_condition_is_still_decided() {
+        for durable in [false, true] {
+            let (model, form) = Untyped::new(Arc::new(Toy { durable }), Form::serde());
+            let mut model = Served::new(model, form);
+            model.claims.splice(..0, [model.claims[0]; CONDITIONS.len()]);
+            assert_eq!(model.checker().spawn_bfs().join().discovery(REST).is_some(), !durable);
+        }
     }
 }
