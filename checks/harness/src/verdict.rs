@@ -13,8 +13,7 @@
 //! | `ListedRun::group`, in `explorer/listed.rs` | one run, on the explorer's page of runs | where it is listed: unexpected, refuted as expected, planted, … |
 //!
 //! A planted defect shows the difference: its claim is [`Verdict::Violated`], and its judgement is that the expectation
-//! is met. ([`linear::Conclusion`](crate::linear::Conclusion) is separate: it says whether one history is
-//! linearizable.)
+//! is met. The result for one history of clients is a [`Linearizability`](crate::linear::Linearizability).
 
 use stateright::Model;
 use std::fmt;

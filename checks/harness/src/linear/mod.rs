@@ -22,7 +22,7 @@
 //! examines the configuration with the most answered operations.
 //!
 //! ```
-//! use quorate::linear::{check, Conclusion, History, Sequential};
+//! use quorate::linear::{check, Linearizability, History, Sequential};
 //! struct Register;
 //! impl Sequential for Register {
 //!     type State = u8;
@@ -41,21 +41,21 @@
 //! let read = history.invoke(2, None);
 //! history.complete(read, 0)?;
 //! let conclusion = check(&Register, &history, 1_000);
-//! assert!(matches!(conclusion, Conclusion::NotLinearizable(_)));
+//! assert!(matches!(conclusion, Linearizability::NotLinearizable(_)));
 //! println!("{}", conclusion.sentence(&history));
 //! # Ok::<(), quorate::linear::HistoryError>(())
 //! ```
 
-mod conclusion;
 mod history;
 mod ledger;
+mod linearizability;
 mod part;
 mod refute;
 mod search;
 
-pub use conclusion::{Conclusion, Refutation};
 pub use history::{History, HistoryError, Operation, OperationId, Outcome};
 pub use ledger::{Adder, Ledger, LedgerOperation};
+pub use linearizability::{Linearizability, Refutation};
 
 use part::Part;
 use quorate_flat::Map;
@@ -98,14 +98,14 @@ pub trait Sequential {
 
 /// Checks whether `history` is linearizable with respect to `object`. At most `budget` configurations are examined for
 /// each key. If they do not decide, up to `budget` more are examined in a faster search that can only refute; a key
-/// that is still open yields [`Conclusion::Unknown`]. Reducing a refutation takes up to `budget` more.
+/// that is still open yields [`Linearizability::Unknown`]. Reducing a refutation takes up to `budget` more.
 pub fn check<S: Sequential>(
     object: &S,
     history: &History<S::Operation, S::Response>,
     budget: u64,
-) -> Conclusion<S::Key> {
+) -> Linearizability<S::Key> {
     if history.operations().all(|(_, operation)| operation.response().is_none()) {
-        return Conclusion::Vacuous;
+        return Linearizability::Vacuous;
     }
     let mut orders = Vec::new();
     let mut cut = None;
@@ -126,11 +126,11 @@ pub fn check<S: Sequential>(
             },
         };
         let refutation = refute::refute(object, history, &ids, longest, budget);
-        return Conclusion::NotLinearizable(Box::new(Refutation { key, ..refutation }));
+        return Linearizability::NotLinearizable(Box::new(Refutation { key, ..refutation }));
     }
     match cut {
-        Some(key) => Conclusion::Unknown { budget, key },
-        None => Conclusion::Linearizable { order: merge(history, orders) },
+        Some(key) => Linearizability::Unknown { budget, key },
+        None => Linearizability::Linearizable { order: merge(history, orders) },
     }
 }
 

@@ -1,8 +1,8 @@
 //! Reduces a refutation to the responses that contradict each other.
 
 use super::Sequential;
-use super::conclusion::Refutation;
 use super::history::{History, OperationId};
+use super::linearizability::Refutation;
 use super::part::Part;
 use super::search::{Found, Unknowns, search, search_fast};
 use crate::trace::minimise;

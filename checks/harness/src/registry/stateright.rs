@@ -13,7 +13,7 @@ use std::{
 
 /// Serves stateright's Explorer for `model` until the process ends.
 pub(super) fn serve(model: Untyped, form: Form<Untyped>, address: SocketAddr) {
-    let model = Served::new(model, form);
+    let model = Explorable::new(model, form);
     for claim in model.rest().iter().filter(|claim| is_sometimes(claim)) {
         eprintln!(
             "{} is not shown: there is room for {} `sometimes` claims",
@@ -25,7 +25,7 @@ pub(super) fn serve(model: Untyped, form: Form<Untyped>, address: SocketAddr) {
 }
 
 /// A model that stateright can show: its states have texts, and its claims are stateright's properties.
-struct Served {
+struct Explorable {
     model: Untyped,
     form: Form<Untyped>,
     /// The claims about single states: stateright has none about steps, and its `eventually` is not a claim about ends.
@@ -72,14 +72,14 @@ impl PartialEq for Step {
     }
 }
 
-impl Served {
-    fn new(model: Untyped, form: Form<Untyped>) -> Served {
+impl Explorable {
+    fn new(model: Untyped, form: Form<Untyped>) -> Explorable {
         let mut claims = Claims::default();
         model.claims(&mut claims);
         let mut claims = claims.as_slice().to_vec();
         claims.retain(|claim| matches!(claim.shape(), Shape::Always(_) | Shape::Sometimes(_)));
         claims.sort_by_key(|claim| !is_sometimes(claim));
-        Served { model, form, claims }
+        Explorable { model, form, claims }
     }
 
     /// The claims without a property of their own.
@@ -116,11 +116,11 @@ macro_rules! conditions {
 }
 
 /// The conditions of the first claims of a model.
-const CONDITIONS: [fn(&Served, &Shown) -> bool; 40] = conditions!(
+const CONDITIONS: [fn(&Explorable, &Shown) -> bool; 40] = conditions!(
     0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31 32 33 34 35 36 37 38 39
 );
 
-impl Model for Served {
+impl Model for Explorable {
     type State = Shown;
     type Action = Step;
 
@@ -146,12 +146,12 @@ impl Model for Served {
         self.model.format_action(action)
     }
 
-    fn properties(&self) -> Vec<Property<Served>> {
+    fn properties(&self) -> Vec<Property<Explorable>> {
         let property = |(claim, condition)| match is_sometimes(claim) {
             true => Property::sometimes(claim.id(), condition),
             false => Property::always(claim.id(), condition),
         };
-        let rest = (!self.rest().is_empty()).then(|| Property::always(REST, Served::rest_holds));
+        let rest = (!self.rest().is_empty()).then(|| Property::always(REST, Explorable::rest_holds));
         self.claims.iter().zip(CONDITIONS).map(property).chain(rest).collect()
     }
 }
@@ -166,8 +166,8 @@ mod tests {
     #[test]
     fn stateright_decides_the_claims_about_single_states() {
         let (model, form) = Untyped::new(Arc::new(Toy { durable: false }), Form::serde());
-        let served = Served::new(model, form).checker().spawn_bfs().join();
-        let found: BTreeSet<&str> = served.discoveries().into_keys().collect();
+        let checked = Explorable::new(model, form).checker().spawn_bfs().join();
+        let found: BTreeSet<&str> = checked.discoveries().into_keys().collect();
         assert_eq!(found, BTreeSet::from(["T-R1", "T-S1"]));
     }
 
@@ -175,7 +175,7 @@ mod tests {
     fn a_claim_beyond_the_last_condition_is_still_decided() {
         for durable in [false, true] {
             let (model, form) = Untyped::new(Arc::new(Toy { durable }), Form::serde());
-            let mut model = Served::new(model, form);
+            let mut model = Explorable::new(model, form);
             model.claims.splice(..0, [model.claims[0]; CONDITIONS.len()]);
             assert_eq!(model.checker().spawn_bfs().join().discovery(REST).is_some(), !durable);
         }

@@ -114,7 +114,7 @@ pub trait Linearizable<M: Machine> {
     ///
     /// A request that is turned down has no effect: then [`Sequential::step`] returns the state as it was. If some replies
     /// leave it open whether the request takes effect, such as "timed out", write the claim with [`Calls::history`] and
-    /// [`Conclusion::explained`](crate::linear::Conclusion::explained).
+    /// [`Linearizability::explained`](crate::linear::Linearizability::explained).
     fn linearizable<S>(&mut self) -> &mut Self
     where
         S: Sequential<Operation = M::Request, Response = M::Response> + Default;

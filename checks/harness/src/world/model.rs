@@ -85,11 +85,6 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         self.steps.iter().for_each(Memo::clear);
     }
 
-    /// How many different (replica state, input) pairs were computed and are remembered.
-    pub fn local_steps(&self) -> usize {
-        self.steps.as_ref().map_or(0, Memo::len)
-    }
-
     /// What `event` shows when it happens in `world`, in order; nothing if it is not possible.
     pub fn observations(&self, world: &World<M, G>, event: &Event<M>) -> Vec<Observation<M>> {
         match self.transition(world, event) {

@@ -90,7 +90,7 @@ pub(super) fn picture<M: Checkable, G: Ghost<M>>(
     picture
 }
 
-type Mail<M> = Vec<Shared<Envelope<<M as Machine>::Message>>>;
+type Envelopes<M> = Vec<Shared<Envelope<<M as Machine>::Message>>>;
 
 /// The fate of messages on connections that no event decides: those that tell a server that its client has moved on, and those
 /// that are lost, because they were sent after a cut or the receiver reads no more.
@@ -99,7 +99,7 @@ fn on_connections<M: Checkable, G: Ghost<M>>(
     before: &World<M, G>,
     event: &Event<M>,
     after: &World<M, G>,
-) -> (Mail<M>, Mail<M>) {
+) -> (Envelopes<M>, Envelopes<M>) {
     let (Some(old), Some(new)) = (before.connections(), after.connections()) else {
         return (Vec::new(), Vec::new());
     };

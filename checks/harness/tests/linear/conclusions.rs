@@ -1,17 +1,17 @@
 //! The texts of conclusions; an empty history or a cut search is never green.
 
 use crate::objects::{Access, Access::*, FetchAdd, Register, Reply, Reply::*, Store, bar, history, open};
-use quorate::linear::{Conclusion, History, HistoryError, OperationId, check};
+use quorate::linear::{History, HistoryError, Linearizability, OperationId, check};
 use quorate::simulate::Random;
 
 #[test]
 fn a_history_without_a_response_is_not_green() {
     let mut nothing = History::default();
     assert!(nothing.is_empty());
-    assert_eq!(check(&Register, &nothing, 1_000), Conclusion::Vacuous);
+    assert_eq!(check(&Register, &nothing, 1_000), Linearizability::Vacuous);
     let _ = nothing.invoke(1, Write(1));
     let conclusion = check(&Register, &nothing, 1_000);
-    assert_eq!(conclusion, Conclusion::Vacuous);
+    assert_eq!(conclusion, Linearizability::Vacuous);
     assert!(!conclusion.is_green());
     assert_eq!(conclusion.sentence(&nothing), "vacuous: no operation was answered");
 }
@@ -21,7 +21,7 @@ fn a_search_that_was_cut_is_unknown_and_not_green() {
     let all: Vec<_> = (0..20).map(|client| bar(client, 0, 1, (7, Write(client as u8)), Done)).collect();
     let all = history(&all);
     let conclusion = check(&Store { split: true }, &all, 5);
-    assert_eq!(conclusion, Conclusion::Unknown { budget: 5, key: Some(7) });
+    assert_eq!(conclusion, Linearizability::Unknown { budget: 5, key: Some(7) });
     assert!(!conclusion.is_green());
     assert_eq!(conclusion.sentence(&all), "unknown, key 7: cut after 5 configurations");
     assert!(check(&Store { split: true }, &all, 1_000).is_green());
@@ -32,7 +32,7 @@ fn a_refutation_of_one_key_stands_even_if_another_was_cut() {
     let mut bars: Vec<_> = (0..20).map(|client| bar(client, 0, 1, (1, Write(client as u8)), Done)).collect();
     bars.push(bar(21, 0, 1, (2, Read), Value(9)));
     let conclusion = check(&Store { split: true }, &history(&bars), 5);
-    let Conclusion::NotLinearizable(refutation) = conclusion else { panic!("{conclusion:?}") };
+    let Linearizability::NotLinearizable(refutation) = conclusion else { panic!("{conclusion:?}") };
     assert_eq!(refutation.key, Some(2));
 }
 
@@ -53,11 +53,14 @@ fn a_stale_read_is_explained_by_three_operations() {
          client 3: Read -> Value(1), from 5 to 6\n\
          whatever the other 9 operations did";
     assert_eq!(conclusion.sentence(&history), sentence);
-    let Conclusion::NotLinearizable(refutation) = conclusion else { panic!("not refuted") };
+    let Linearizability::NotLinearizable(refutation) = conclusion else { panic!("not refuted") };
     assert_eq!(refutation.unplaced.first().map(|id| &history[*id].asked), Some(&Read));
     assert_eq!(history[refutation.first].asked, Read);
     assert!(refutation.minimal);
-    assert!(matches!(check(&Register, &history.only(&refutation.core), 100), Conclusion::NotLinearizable(_)));
+    assert!(matches!(
+        check(&Register, &history.only(&refutation.core), 100),
+        Linearizability::NotLinearizable(_)
+    ));
 }
 
 #[test]
@@ -66,7 +69,7 @@ fn with_a_small_budget_a_refutation_is_marked_as_not_minimal() {
     bars.push(bar(9, 2, 3, 1, 9));
     let history = history(&bars);
     let wanted = |budget| match check(&FetchAdd, &history, budget) {
-        Conclusion::NotLinearizable(refutation) => Some(refutation),
+        Linearizability::NotLinearizable(refutation) => Some(refutation),
         _ => None,
     };
     let least = (1..1_000).find(|budget| wanted(*budget).is_some()).expect("enough of a budget refutes");
@@ -79,7 +82,7 @@ fn equal_operations_of_unknown_outcome_do_not_multiply_the_search() {
     let mut bars: Vec<_> = (0..40).map(|n| open(n, 0, 1)).collect();
     bars.push(bar(99, 1, 2, 1, 41));
     let conclusion = check(&FetchAdd, &history(&bars), 1_000);
-    assert!(matches!(conclusion, Conclusion::NotLinearizable(_)), "41 of 40 increments: {conclusion:?}");
+    assert!(matches!(conclusion, Linearizability::NotLinearizable(_)), "41 of 40 increments: {conclusion:?}");
     bars.push(open(100, 0, 1));
     assert!(check(&FetchAdd, &history(&bars), 1_000).is_green());
 }
@@ -140,7 +143,7 @@ fn one_wrong_answer_among_hundreds_is_isolated() {
         let read = history.invoke(99, Read);
         history.complete(read, Value(201)).expect("it is open");
         let conclusion = check(&Register, &history, 100_000);
-        let Conclusion::NotLinearizable(refutation) = conclusion else {
+        let Linearizability::NotLinearizable(refutation) = conclusion else {
             panic!("seed {seed}: {conclusion:?}")
         };
         assert_eq!((refutation.core, refutation.minimal), (vec![read], true), "seed {seed}");

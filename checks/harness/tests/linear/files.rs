@@ -2,7 +2,7 @@
 
 use crate::objects::{Access, Register, Reply};
 use proptest::{collection::vec, prelude::*, test_runner::*};
-use quorate::linear::{Conclusion, History, HistoryError, Operation, OperationId, Outcome, check};
+use quorate::linear::{History, HistoryError, Linearizability, Operation, OperationId, Outcome, check};
 use serde_json::{Value, json};
 
 /// A history of numbers as JSON: the invocation and the outcome of each operation.
@@ -85,7 +85,7 @@ fn operations_out_of_order_are_sorted_and_a_stale_read_stays_one() {
         let id = history.invoke(operation.client, asked);
         history.complete(id, reply).expect("it is open");
     }
-    assert!(matches!(check(&Register, &history, 1_000), Conclusion::NotLinearizable(_)));
+    assert!(matches!(check(&Register, &history, 1_000), Linearizability::NotLinearizable(_)));
 }
 
 #[test]
@@ -102,7 +102,7 @@ fn a_definite_failure_has_no_effect_and_an_unknown_outcome_may() {
     assert!(check(&Register, &unknown, 1_000).is_green());
     let failed = of(History::failed);
     let conclusion = check(&Register, &failed, 1_000);
-    let Conclusion::NotLinearizable(refutation) = &conclusion else { panic!("{conclusion:?}") };
+    let Linearizability::NotLinearizable(refutation) = &conclusion else { panic!("{conclusion:?}") };
     assert_eq!(refutation.core.len(), 2, "the read, and that the write failed: {refutation:?}");
     assert_eq!(
         conclusion.sentence(&failed),
@@ -125,10 +125,10 @@ fn a_failed_operation_accepts_no_further_outcome() {
     for again in [history.complete(id, 0), history.failed(id), history.unknown(id)] {
         assert_eq!(again, Err(HistoryError::Answered(id)));
     }
-    assert_eq!(check_nothing(&history), Conclusion::Vacuous);
+    assert_eq!(check_nothing(&history), Linearizability::Vacuous);
 }
 
-fn check_nothing(history: &History<u8, u8>) -> Conclusion<()> {
+fn check_nothing(history: &History<u8, u8>) -> Linearizability<()> {
     struct Any;
     impl quorate::linear::Sequential for Any {
         type State = ();

@@ -4,13 +4,13 @@
 //! concurrent objects*, TOPLAS 1990: two that are acceptable, and two that are not, for the reasons given there.
 
 use crate::objects::{Access::*, Bag, Bar, FetchAdd, Queue, Register, Reply::*, Turn::*, bar, history, open};
-use quorate::linear::{Conclusion, Sequential, check};
+use quorate::linear::{Linearizability, Sequential, check};
 
 fn is_linearizable<S: Sequential>(object: &S, bars: &[Bar<S::Operation, S::Response>]) -> bool {
     let conclusion = check(object, &history(bars), 100_000);
     match conclusion {
-        Conclusion::Linearizable { .. } => true,
-        Conclusion::NotLinearizable(_) => false,
+        Linearizability::Linearizable { .. } => true,
+        Linearizability::NotLinearizable(_) => false,
         undecided => panic!("{undecided:?}"),
     }
 }

@@ -3,7 +3,7 @@
 use crate::brute::{explains, is_linearizable};
 use crate::objects::{Access, FetchAdd, Queue, Register, Reply, Store, Turn};
 use proptest::{collection::vec, prelude::*, test_runner::*};
-use quorate::linear::{Conclusion, History, Operation, OperationId, Outcome, Sequential, check};
+use quorate::linear::{History, Linearizability, Operation, OperationId, Outcome, Sequential, check};
 use stateright::semantics::{ConsistencyTester, LinearizabilityTester, SequentialSpec};
 use std::cell::Cell;
 
@@ -90,12 +90,12 @@ impl Seen {
         assert!(seen.failures.get() > cases / 20, "too few failed operations: {seen:?}");
     }
 
-    fn note<O, R, K>(&self, history: &History<O, R>, conclusion: &Conclusion<K>) {
+    fn note<O, R, K>(&self, history: &History<O, R>, conclusion: &Linearizability<K>) {
         let count = match conclusion {
-            Conclusion::Linearizable { .. } => &self.green,
-            Conclusion::NotLinearizable(_) => &self.red,
-            Conclusion::Vacuous => &self.vacuous,
-            Conclusion::Unknown { .. } => panic!("the budget suffices for a handful of operations"),
+            Linearizability::Linearizable { .. } => &self.green,
+            Linearizability::NotLinearizable(_) => &self.red,
+            Linearizability::Vacuous => &self.vacuous,
+            Linearizability::Unknown { .. } => panic!("the budget suffices for a handful of operations"),
         };
         count.set(count.get() + 1);
         let open = history.operations().any(|(_, operation)| operation.settled().is_none());
@@ -119,8 +119,8 @@ fn as_defined<S: Sequential>(
     seen.note(history, &conclusion);
     let by_definition = is_linearizable(object, history);
     match &conclusion {
-        Conclusion::Linearizable { order } => prop_assert!(explains(object, history, order)),
-        Conclusion::NotLinearizable(refutation) => {
+        Linearizability::Linearizable { order } => prop_assert!(explains(object, history, order)),
+        Linearizability::NotLinearizable(refutation) => {
             prop_assert!(!by_definition && refutation.minimal);
             prop_assert!(!is_linearizable(object, &believing(history, &refutation.core)));
             let of_failures = refutation.core.iter().any(|id| has_failed(&history[*id]));
@@ -142,7 +142,7 @@ fn as_defined<S: Sequential>(
         }
         _ => {}
     }
-    prop_assert_eq!(!matches!(conclusion, Conclusion::NotLinearizable(_)), by_definition);
+    prop_assert_eq!(!matches!(conclusion, Linearizability::NotLinearizable(_)), by_definition);
     Ok(())
 }
 
@@ -294,7 +294,7 @@ fn the_verdict_matches_staterights_tester() {
         let conclusion = check(&Register, history, 1_000_000);
         seen.note(history, &conclusion);
         let consistent = tester(history).is_consistent();
-        prop_assert_eq!(!matches!(conclusion, Conclusion::NotLinearizable(_)), consistent);
+        prop_assert_eq!(!matches!(conclusion, Linearizability::NotLinearizable(_)), consistent);
         Ok(())
     });
 }

@@ -7,16 +7,19 @@ use quorate::world::{Scope, World, WorldModel};
 use quorate_machine::{Effects, Input, Machine, NodeId};
 use quorate_spec::Claims;
 use serde::{Deserialize, Serialize};
+use std::sync::Arc;
 
 /// A shelf that should hold two books, but accepts any number.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(crate) struct Shelf {
     pub(crate) books: u8,
-    most: u8,
+    /// Shared with the scope, so that a test can count the shelves in memory.
+    #[serde(skip)]
+    most: Arc<u8>,
 }
 
 impl Machine for Shelf {
-    type Config = u8;
+    type Config = Arc<u8>;
     type Message = ();
     type Write = ();
     type Durable = ();
@@ -25,8 +28,8 @@ impl Machine for Shelf {
     type Notice = ();
     type TimerKind = ();
 
-    fn recover(most: &u8, _: NodeId, (): &()) -> Self {
-        Shelf { books: 0, most: *most }
+    fn recover(most: &Arc<u8>, _: NodeId, (): &()) -> Self {
+        Shelf { books: 0, most: Arc::clone(most) }
     }
 
     fn handle(&mut self, input: Input<Self>, _: &mut Effects<Self>) {
@@ -38,14 +41,14 @@ impl Machine for Shelf {
     fn persist((): &mut (), (): &()) {}
 
     fn check_invariants(&self) {
-        assert!(self.books <= self.most, "a shelf holds {} books of {}", self.books, self.most);
+        assert!(self.books <= *self.most, "a shelf holds {} books of {}", self.books, self.most);
     }
 }
 
 pub(crate) type Shelves = WorldModel<Shelf, ()>;
 
 pub(crate) fn shelves(most: u8) -> Shelves {
-    let mut scope = Scope::new("shelves", 2, most);
+    let mut scope = Scope::new("shelves", 2, Arc::new(most));
     scope.requests = vec![1, 1, 1];
     WorldModel::new(scope).claim(|claims: &mut Claims<Shelves>| {
         claims.always("up", "both shelves hang", |_, world: &World<Shelf, ()>| {

@@ -7,6 +7,7 @@ use quorate::simulate::{Plan, random_runs};
 use quorate::world::{Event, World};
 use quorate_spec::{Claims, Kind, Spec};
 use stateright::Model;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
 /// Walks along a line of numbers, far enough that no two runs share states. Its claim has a configurable name.
@@ -150,26 +151,31 @@ fn step<M: Model<State = World<Shelf, ()>, Action = Event<Shelf>>>(model: &M) {
     assert!(model.next_state(&init, events.remove(0)).is_some());
 }
 
+/// The number of machines in memory. While no state is held, only cached steps keep any.
+fn cached(world: &Shelves) -> usize {
+    Arc::strong_count(&world.scope().config) - 1
+}
+
 #[test]
 fn the_step_cache_of_a_world_does_not_grow_with_the_runs() {
     let plan = Plan { seeds: 0..20, steps: 9 };
     let world = shelves(3);
     step(&world);
-    assert!(world.local_steps() > 0, "a step is remembered");
+    assert!(cached(&world) > 0, "a step is remembered");
     assert_eq!(random_runs(&world, &plan).broken().count(), 0);
-    assert_eq!(world.local_steps(), 0);
+    assert_eq!(cached(&world), 0);
 
     let model = Refinement::new(shelves(3), Books(Line("grows")));
     step(&model);
-    assert!(model.concrete().local_steps() > 0, "a step is remembered");
+    assert!(cached(model.concrete()) > 0, "a step is remembered");
     let sample = random_runs(&model, &plan);
     assert_eq!((sample.broken().count(), sample.steps), (0, 60));
-    assert_eq!((model.concrete().local_steps(), model.remembered()), (0, 0));
+    assert_eq!((cached(model.concrete()), model.remembered()), (0, 0));
 }
 
 #[test]
 fn choices_of_a_world_cache_at_most_one_list() {
     let model = Refinement::new(shelves(3), Books(Line("grows")));
     choice_driven(&model, Choices { cases: 20, longest: 9, seed: 1 }).unwrap();
-    assert_eq!(model.concrete().local_steps(), 0);
+    assert_eq!(cached(model.concrete()), 0);
 }

@@ -1,6 +1,6 @@
 //! Requests of the script that no run ever asks: they are named, and the check is not green.
 
-use crate::ledger::{Ledger, Told};
+use crate::ledger::{Ledger, Receipts};
 use quorate::{
     engine::{Limits, Options, search},
     registry::{Check, Context, Judgement, Sampling},
@@ -9,8 +9,8 @@ use quorate::{
 };
 use quorate_spec::Claims;
 
-type Ledgers = WorldModel<Ledger<false>, Told>;
-type In = World<Ledger<false>, Told>;
+type Ledgers = WorldModel<Ledger<false>, Receipts>;
+type In = World<Ledger<false>, Receipts>;
 
 fn one_is_asked(world: &In) -> bool {
     world.ghost().asked.len() <= 1

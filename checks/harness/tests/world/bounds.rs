@@ -1,11 +1,11 @@
 //! A scope that is written in one expression has the bounds that its words say, and no others.
 
-use crate::ledger::{Ledger, Told};
+use crate::ledger::{Ledger, Receipts};
 use quorate::world::{Comeback, NetworkKind, Persistence, Postcard, Role, Scope};
 use quorate_machine::NodeId;
 use std::sync::Arc;
 
-type Ledgers = Scope<Ledger<false>, Told>;
+type Ledgers = Scope<Ledger<false>, Receipts>;
 
 /// Everything that a scope prints, and the few things that it does not.
 fn shown(scope: &Ledgers) -> String {

@@ -1,7 +1,7 @@
 //! The reduction that is derived from the machine, where machines crash, restart and sync: it finds what a search without
 //! any reduction finds.
 
-use crate::ledger::{Ledger, Told};
+use crate::ledger::{Ledger, Receipts};
 use quorate::{
     engine::{Options, Report, search},
     verdict::Verdict,
@@ -32,7 +32,7 @@ fn drops<M: Checkable, G: Ghost<M>>(reduced: &Report<WorldModel<M, G>>, whole: &
 const FAULTS: [(Comeback, bool); 4] =
     [(Comeback::AtOnce, false), (Comeback::AtOnce, true), (Comeback::Later, false), (Comeback::Later, true)];
 
-fn ledgers<const EARLY: bool>(claims: &mut Claims<WorldModel<Ledger<EARLY>, Told>>) {
+fn ledgers<const EARLY: bool>(claims: &mut Claims<WorldModel<Ledger<EARLY>, Receipts>>) {
     claims.always("durable", "what was acknowledged is on disk", |_, world| {
         let told = &world.ghost().acknowledged;
         told.iter().all(|(at, value)| world.node(*at).durable().contains(value))
@@ -48,7 +48,7 @@ fn ledgers<const EARLY: bool>(claims: &mut Claims<WorldModel<Ledger<EARLY>, Told
 
 fn alike<const EARLY: bool>(expected: (&str, Option<usize>)) {
     for (comeback, crash_within) in FAULTS {
-        let mut scope = Scope::<Ledger<EARLY>, Told>::new("ledger", 2, 2);
+        let mut scope = Scope::<Ledger<EARLY>, Receipts>::new("ledger", 2, 2);
         scope.requests = vec![1, 2];
         (scope.crashes, scope.persistence) = (1, Persistence::Asynchronous);
         (scope.comeback, scope.crash_within) = (comeback, crash_within);

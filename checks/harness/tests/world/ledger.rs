@@ -70,12 +70,12 @@ impl<const EARLY: bool> Ledger<EARLY> {
 
 /// What was asked of whom, and what was acknowledged.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
-pub(crate) struct Told {
+pub(crate) struct Receipts {
     pub(crate) asked: Vec<(NodeId, u8)>,
     pub(crate) acknowledged: BTreeSet<(NodeId, u8)>,
 }
 
-impl<const EARLY: bool> Ghost<Ledger<EARLY>> for Told {
+impl<const EARLY: bool> Ghost<Ledger<EARLY>> for Receipts {
     fn observe(&mut self, at: NodeId, seen: &Observation<Ledger<EARLY>>) {
         match seen {
             Observation::Requested { request, .. } => self.asked.push((at, *request)),

@@ -1,6 +1,6 @@
 //! Links that fail in one direction, and what comes about once nothing fails any more.
 
-use crate::ledger::{Ledger, Told};
+use crate::ledger::{Ledger, Receipts};
 use quorate::{
     engine::{Ended, Options, search},
     world::{Calm, Event, Links, NetworkKind, Persistence, Scope, World, WorldModel},
@@ -8,11 +8,11 @@ use quorate::{
 use quorate_machine::NodeId;
 use stateright::Model;
 
-type Ledgers = WorldModel<Ledger<false>, Told>;
-type In = World<Ledger<false>, Told>;
+type Ledgers = WorldModel<Ledger<false>, Receipts>;
+type In = World<Ledger<false>, Receipts>;
 
 /// Two ledgers, and a value for each to be asked to keep.
-fn scope(network: NetworkKind) -> Scope<Ledger<false>, Told> {
+fn scope(network: NetworkKind) -> Scope<Ledger<false>, Receipts> {
     let mut scope = Scope::new("links", 2, 2);
     scope.requests = vec![1, 2];
     scope.persistence = Persistence::Atomic;

@@ -20,7 +20,7 @@ mod roles;
 mod sequencer;
 mod streams;
 
-use ledger::{Ledger, Told};
+use ledger::{Ledger, Receipts};
 use quorate::{
     engine::{Ended, Options, Report, search},
     lockstep::{Choices, choice_driven},
@@ -33,11 +33,11 @@ use quorate_spec::Claims;
 use stateright::Model;
 use std::sync::Arc;
 
-type Ledgers<const EARLY: bool> = WorldModel<Ledger<EARLY>, Told>;
+type Ledgers<const EARLY: bool> = WorldModel<Ledger<EARLY>, Receipts>;
 
 fn acknowledged_is_durable<const EARLY: bool>(
     _: &Ledgers<EARLY>,
-    world: &World<Ledger<EARLY>, Told>,
+    world: &World<Ledger<EARLY>, Receipts>,
 ) -> bool {
     let on_disk = |(at, value): &(_, _)| world.node(*at).durable().contains(value);
     world.ghost().acknowledged.iter().all(on_disk)
@@ -45,12 +45,12 @@ fn acknowledged_is_durable<const EARLY: bool>(
 
 fn something_is_acknowledged<const EARLY: bool>(
     _: &Ledgers<EARLY>,
-    world: &World<Ledger<EARLY>, Told>,
+    world: &World<Ledger<EARLY>, Receipts>,
 ) -> bool {
     !world.ghost().acknowledged.is_empty()
 }
 
-fn everybody_has_it<const EARLY: bool>(_: &Ledgers<EARLY>, world: &World<Ledger<EARLY>, Told>) -> bool {
+fn everybody_has_it<const EARLY: bool>(_: &Ledgers<EARLY>, world: &World<Ledger<EARLY>, Receipts>) -> bool {
     world.nodes().iter().all(|node| node.durable().len() == 2)
 }
 
@@ -61,7 +61,7 @@ fn claims<const EARLY: bool>(claims: &mut Claims<Ledgers<EARLY>>) {
         .sometimes("spread", "both values reach every disk", everybody_has_it);
 }
 
-fn scope<const EARLY: bool>(persistence: Persistence) -> Scope<Ledger<EARLY>, Told> {
+fn scope<const EARLY: bool>(persistence: Persistence) -> Scope<Ledger<EARLY>, Receipts> {
     let mut scope = Scope::new("ledger", 2, 2);
     scope.requests = vec![1, 2];
     scope.crashes = 1;
@@ -69,11 +69,11 @@ fn scope<const EARLY: bool>(persistence: Persistence) -> Scope<Ledger<EARLY>, To
     scope
 }
 
-fn check<const EARLY: bool>(scope: Scope<Ledger<EARLY>, Told>) -> Report<Ledgers<EARLY>> {
+fn check<const EARLY: bool>(scope: Scope<Ledger<EARLY>, Receipts>) -> Report<Ledgers<EARLY>> {
     search(&WorldModel::new(scope).claim(claims::<EARLY>), &Options::default())
 }
 
-fn steps_to_violation<const EARLY: bool>(scope: Scope<Ledger<EARLY>, Told>) -> Option<usize> {
+fn steps_to_violation<const EARLY: bool>(scope: Scope<Ledger<EARLY>, Receipts>) -> Option<usize> {
     let report = check(scope);
     let finding = report.findings.into_iter().find(|finding| finding.claim.id() == "durable");
     match finding.expect("the claim is judged").verdict {

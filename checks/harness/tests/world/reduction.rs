@@ -25,7 +25,7 @@ struct Pupil {
 enum Habit {
     /// Nothing.
     Plain,
-    /// Told to forget, it takes old news for new.
+    /// Receipts to forget, it takes old news for new.
     Forgets,
     /// Whatever comes in, it sets a timer that is armed already.
     Rearms,

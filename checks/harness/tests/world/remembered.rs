@@ -91,7 +91,7 @@ fn a_machine_that_reads_what_is_not_its_own_is_found() {
 fn it_is_found_too_if_it_does_so_only_after_ten_thousand_steps_were_computed_again() {
     let model = world(1, 18_000..u64::MAX, 100);
     let report = search(&model, &Options::single());
-    assert!(is_found(&report), "{} steps of {} local ones", report.transitions, model.local_steps());
+    assert!(is_found(&report), "{} steps", report.transitions);
 }
 
 #[test]

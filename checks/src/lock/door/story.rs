@@ -13,7 +13,7 @@ use serde::Serialize;
 
 /// An entry of the log that changes the queue.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
-pub enum Deed {
+pub enum Update {
     /// The client has a node in the queue.
     Joined(NodeId),
     /// The client has deleted its node, which this entry had created.
@@ -24,7 +24,7 @@ pub enum Deed {
 
 /// The last thing that a client was told.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize)]
-pub enum Told {
+pub enum Status {
     /// Nothing of the lock.
     #[default]
     Nothing,
@@ -51,9 +51,9 @@ pub enum Told {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Step {
     /// An entry of the log.
-    Deed(Deed),
+    Update(Update),
     /// A client is told this.
-    Told(NodeId, Told),
+    Status(NodeId, Status),
 }
 
 /// The history.
@@ -61,16 +61,16 @@ pub enum Step {
 pub struct Story {
     sessions: Map<SessionId, NodeId>,
     /// The entries, each with its place.
-    pub deeds: Vec<(Zxid, Deed)>,
+    pub updates: Vec<(Zxid, Update)>,
     /// The last thing that each client was told, and how many entries it had seen when it last looked at the queue.
-    pub clients: Map<NodeId, (Told, usize)>,
+    pub clients: Map<NodeId, (Status, usize)>,
     /// The greatest token of a client that was told that it is the first.
     pub granted: Option<Zxid>,
 }
 
 impl Story {
     /// The last thing that a client was told.
-    pub fn told(&self, client: NodeId) -> Told {
+    pub fn status(&self, client: NodeId) -> Status {
         self.clients.get(&client).copied().unwrap_or_default().0
     }
 
@@ -79,7 +79,7 @@ impl Story {
         let Entry::Tree(command) = entry else { return None };
         let said = service.clone().apply(index, entry);
         let client = |session| self.sessions.get(session).copied();
-        let deed = match (command, said) {
+        let update = match (command, said) {
             (
                 Command::Write { caller, operations: Operations::One(operation), .. },
                 Said::Tree(Output::One(done)),
@@ -89,47 +89,49 @@ impl Story {
                 }
                 let client = client(&caller.session)?;
                 match (operation, done) {
-                    (_, Outcome::Created { .. }) => Deed::Joined(client),
+                    (_, Outcome::Created { .. }) => Update::Joined(client),
                     (Operation::Delete { path, .. }, Outcome::Deleted) => {
-                        Deed::Left(client, service.tree.node(path)?.stat().created)
+                        Update::Left(client, service.tree.node(path)?.stat().created)
                     }
                     _ => return None,
                 }
             }
             (Command::Close { session } | Command::Expire { session, .. }, Said::Tree(Output::Done)) => {
-                Deed::Ended(client(session)?)
+                Update::Ended(client(session)?)
             }
             _ => return None,
         };
-        Some(Step::Deed(deed))
+        Some(Step::Update(update))
     }
 
     /// The meaning of a message to a client. `service` is the state of the server that sends it.
     pub fn sent<M>(&self, service: &Service, to: NodeId, line: &Line<M>) -> Option<Step> {
-        let own = match self.told(to) {
-            Told::Joined(own) | Told::Gone(own) | Told::Waits { own, .. } => Some(own),
-            Told::Nothing | Told::Holds(_) | Told::Left | Told::Over => None,
+        let own = match self.status(to) {
+            Status::Joined(own) | Status::Gone(own) | Status::Waits { own, .. } => Some(own),
+            Status::Nothing | Status::Holds(_) | Status::Left | Status::Over => None,
         };
         let before = || {
             let queue = service.tree.children(FOLDER).map(|(_, node)| node.stat().created);
             queue.filter(|other| Some(*other) < own).max()
         };
-        let told = match (line, self.told(to)) {
+        let status = match (line, self.status(to)) {
             // A client that has given the lock back may hear later that its session is over.
-            (Line::Welcome(_, Welcome::Over), Told::Left) => return None,
-            (Line::Welcome(_, Welcome::Over), _) => Told::Over,
+            (Line::Welcome(_, Welcome::Over), Status::Left) => return None,
+            (Line::Welcome(_, Welcome::Over), _) => Status::Over,
             (Line::Reply(_, Reply { body: Body::Answer(Answer::Children(..)), .. }), _)
                 if before().is_none() =>
             {
-                Told::Holds(own?)
+                Status::Holds(own?)
             }
             (Line::Reply(_, Reply { body: Body::Answer(Answer::Data(..)), .. }), _) => {
-                Told::Waits { own: own?, before: before()? }
+                Status::Waits { own: own?, before: before()? }
             }
-            (Line::Event(_, Event::Changed(Change::Deleted(_))), Told::Waits { own, .. }) => Told::Gone(own),
+            (Line::Event(_, Event::Changed(Change::Deleted(_))), Status::Waits { own, .. }) => {
+                Status::Gone(own)
+            }
             _ => return None,
         };
-        Some(Step::Told(to, told))
+        Some(Step::Status(to, status))
     }
 
     /// The sessions are named after the entries that open them, so a client is known by its welcome.
@@ -141,23 +143,25 @@ impl Story {
 
     /// Goes on by a step. `zxid` is that of the entry, if it is one.
     pub(super) fn take(&mut self, zxid: Zxid, step: Step) {
-        let deeds = self.deeds.len();
+        let updates = self.updates.len();
         match step {
-            Step::Deed(deed) => {
-                self.deeds.push((zxid, deed));
-                match deed {
-                    Deed::Joined(client) => self.clients.entry(client).or_default().0 = Told::Joined(zxid),
-                    Deed::Left(client, _) => self.clients.entry(client).or_default().0 = Told::Left,
-                    Deed::Ended(_) => {}
+            Step::Update(update) => {
+                self.updates.push((zxid, update));
+                match update {
+                    Update::Joined(client) => {
+                        self.clients.entry(client).or_default().0 = Status::Joined(zxid)
+                    }
+                    Update::Left(client, _) => self.clients.entry(client).or_default().0 = Status::Left,
+                    Update::Ended(_) => {}
                 }
             }
-            Step::Told(client, told) => {
+            Step::Status(client, status) => {
                 let known = self.clients.entry(client).or_default();
-                known.0 = told;
-                if matches!(told, Told::Holds(_) | Told::Waits { .. }) {
-                    known.1 = deeds;
+                known.0 = status;
+                if matches!(status, Status::Holds(_) | Status::Waits { .. }) {
+                    known.1 = updates;
                 }
-                if let Told::Holds(token) = told {
+                if let Status::Holds(token) = status {
                     self.granted = self.granted.max(Some(token));
                 }
             }

@@ -4,7 +4,7 @@ use crate::lock::door::{
     history::Past,
     machine::Party,
     scopes::InScope,
-    story::{Deed, Step, Story, Told},
+    story::{Status, Step, Story, Update},
 };
 use quorate::{
     refine::{OnWorld, Refinement, Refines, Waiver, Walk},
@@ -44,14 +44,14 @@ impl RefinesRecipe {
 
     fn step(&self, step: Step) -> Option<Action> {
         Some(match step {
-            Step::Deed(Deed::Joined(client)) => Action::Create(self.client(client)),
-            Step::Deed(Deed::Left(client, _)) => Action::Release(self.client(client)),
-            Step::Deed(Deed::Ended(client)) => Action::Expire(self.client(client)),
-            Step::Told(client, told) => match told {
-                Told::Holds(_) | Told::Waits { .. } => Action::List(self.client(client)),
-                Told::Gone(_) => Action::Notify(self.client(client)),
-                Told::Over => Action::Learn(self.client(client)),
-                Told::Nothing | Told::Joined(_) | Told::Left => return None,
+            Step::Update(Update::Joined(client)) => Action::Create(self.client(client)),
+            Step::Update(Update::Left(client, _)) => Action::Release(self.client(client)),
+            Step::Update(Update::Ended(client)) => Action::Expire(self.client(client)),
+            Step::Status(client, status) => match status {
+                Status::Holds(_) | Status::Waits { .. } => Action::List(self.client(client)),
+                Status::Gone(_) => Action::Notify(self.client(client)),
+                Status::Over => Action::Learn(self.client(client)),
+                Status::Nothing | Status::Joined(_) | Status::Left => return None,
             },
         })
     }
@@ -59,7 +59,7 @@ impl RefinesRecipe {
 
 /// The place of an entry among those that change the queue.
 fn token(story: &Story, zxid: Zxid) -> Token {
-    let place = story.deeds.iter().position(|(at, _)| *at == zxid);
+    let place = story.updates.iter().position(|(at, _)| *at == zxid);
     Token(place.map_or(u8::MAX, |place| place as u8))
 }
 
@@ -74,25 +74,25 @@ impl Refines for RefinesRecipe {
 
     fn abstraction(&self, _: &[&<Party as Machine>::Durable], past: &Past) -> State {
         let story = past.story.as_ref().expect("the scope keeps it");
-        let entry = |(_, deed): &(Zxid, Deed)| match *deed {
-            Deed::Joined(client) => Entry::Create(self.client(client)),
-            Deed::Left(_, node) => Entry::Delete(token(story, node)),
-            Deed::Ended(client) => Entry::End(self.client(client)),
+        let entry = |(_, update): &(Zxid, Update)| match *update {
+            Update::Joined(client) => Entry::Create(self.client(client)),
+            Update::Left(_, node) => Entry::Delete(token(story, node)),
+            Update::Ended(client) => Entry::End(self.client(client)),
         };
-        let log: Vec<Entry> = story.deeds.iter().map(entry).collect();
+        let log: Vec<Entry> = story.updates.iter().map(entry).collect();
         let client = |number: u8| {
             let node = NodeId(self.servers + u16::from(number));
-            let (told, seen) = story.clients.get(&node).copied().unwrap_or_default();
-            let phase = match told {
-                Told::Nothing => Phase::Idle,
-                Told::Joined(own) => Phase::Asked(token(story, own)),
-                Told::Gone(own) => Phase::Queued(token(story, own)),
-                Told::Waits { own, before } => {
+            let (status, seen) = story.clients.get(&node).copied().unwrap_or_default();
+            let phase = match status {
+                Status::Nothing => Phase::Idle,
+                Status::Joined(own) => Phase::Asked(token(story, own)),
+                Status::Gone(own) => Phase::Queued(token(story, own)),
+                Status::Waits { own, before } => {
                     Phase::Waiting { node: token(story, own), before: token(story, before) }
                 }
-                Told::Holds(own) => Phase::Holding(token(story, own)),
-                Told::Left => Phase::Done,
-                Told::Over => Phase::Lost,
+                Status::Holds(own) => Phase::Holding(token(story, own)),
+                Status::Left => Phase::Done,
+                Status::Over => Phase::Lost,
             };
             Known { phase, server: Server(0), seen: seen as u8 }
         };

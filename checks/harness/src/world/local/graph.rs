@@ -7,7 +7,7 @@ use super::super::{
 };
 use super::alive::{Acting, alive};
 use super::label::{Budgets, Label, Used};
-use super::parts::{Edge, Local, Mail, Surprise, is_idle};
+use super::parts::{Edge, Incoming, Local, Surprise, is_idle};
 use super::{Place, Reduction, bit};
 use quorate_machine::{Driver, Machine, NodeId, RequestId};
 use std::collections::{HashMap, VecDeque};
@@ -43,10 +43,10 @@ pub(crate) struct Builder<'a, M: Machine> {
     places: Vec<Local<M>>,
     index: HashMap<Place, u32, foldhash::fast::FixedState>,
     of: Vec<Vec<u32>>,
-    mail: Vec<Vec<Mail<M>>>,
-    mail_index: HashMap<u128, u32, foldhash::fast::FixedState>,
+    inboxes: Vec<Vec<Incoming<M>>>,
+    message_index: HashMap<u128, u32, foldhash::fast::FixedState>,
     dirty_places: VecDeque<u32>,
-    dirty_mail: VecDeque<(NodeId, u32)>,
+    dirty_messages: VecDeque<(NodeId, u32)>,
     steps: usize,
 }
 
@@ -79,10 +79,10 @@ impl<'a, M: Checkable> Builder<'a, M> {
             places: Vec::new(),
             index: HashMap::default(),
             of: vec![Vec::new(); replicas],
-            mail: std::iter::repeat_with(Vec::new).take(replicas).collect(),
-            mail_index: HashMap::default(),
+            inboxes: std::iter::repeat_with(Vec::new).take(replicas).collect(),
+            message_index: HashMap::default(),
             dirty_places: VecDeque::new(),
-            dirty_mail: VecDeque::new(),
+            dirty_messages: VecDeque::new(),
             steps: 0,
         }
     }
@@ -122,8 +122,8 @@ impl<'a, M: Checkable> Builder<'a, M> {
             if let Some(place) = self.dirty_places.pop_front() {
                 self.places[place as usize].is_dirty = false;
                 self.visit(place);
-            } else if let Some((to, number)) = self.dirty_mail.pop_front() {
-                self.mail[usize::from(to.0)][number as usize].is_dirty = false;
+            } else if let Some((to, number)) = self.dirty_messages.pop_front() {
+                self.inboxes[usize::from(to.0)][number as usize].is_dirty = false;
                 self.deliver_everywhere(to, number);
             } else {
                 break;
@@ -153,11 +153,11 @@ impl<'a, M: Checkable> Builder<'a, M> {
     }
 
     fn letter(&mut self, envelope: &Shared<Envelope<M::Message>>) -> u32 {
-        let mail = &mut self.mail[usize::from(envelope.to.0)];
-        let number = mail.len() as u32;
-        let known = *self.mail_index.entry(envelope.digest()).or_insert(number);
+        let inbox = &mut self.inboxes[usize::from(envelope.to.0)];
+        let number = inbox.len() as u32;
+        let known = *self.message_index.entry(envelope.digest()).or_insert(number);
         if known == number {
-            mail.push(Mail {
+            inbox.push(Incoming {
                 envelope: envelope.clone(),
                 labels: Vec::new(),
                 is_dirty: false,
@@ -176,10 +176,10 @@ impl<'a, M: Checkable> Builder<'a, M> {
     }
 
     fn send(&mut self, to: NodeId, number: u32, label: Label) {
-        let mail = &mut self.mail[usize::from(to.0)][number as usize];
-        if self.budgets.add(&mut mail.labels, label) && !mail.is_dirty {
-            mail.is_dirty = true;
-            self.dirty_mail.push_back((to, number));
+        let incoming = &mut self.inboxes[usize::from(to.0)][number as usize];
+        if self.budgets.add(&mut incoming.labels, label) && !incoming.is_dirty {
+            incoming.is_dirty = true;
+            self.dirty_messages.push_back((to, number));
         }
     }
 
@@ -190,7 +190,7 @@ impl<'a, M: Checkable> Builder<'a, M> {
         }
         let Local { id, node, .. } = &self.places[place as usize];
         let (id, mut scratch) = (*id, node.driver().cloned());
-        for number in 0..self.mail[usize::from(id.0)].len() as u32 {
+        for number in 0..self.inboxes[usize::from(id.0)].len() as u32 {
             self.deliver(place, number, &mut scratch);
         }
         for edge in 0..self.places[place as usize].edges.len() {
@@ -243,8 +243,8 @@ impl<'a, M: Checkable> Builder<'a, M> {
             let place = self.of[usize::from(to.0)][at];
             self.deliver(place, number, &mut None);
         }
-        for at in 0..self.mail[usize::from(to.0)][number as usize].acts_at.len() {
-            let (place, edge) = self.mail[usize::from(to.0)][number as usize].acts_at[at];
+        for at in 0..self.inboxes[usize::from(to.0)][number as usize].acts_at.len() {
+            let (place, edge) = self.inboxes[usize::from(to.0)][number as usize].acts_at[at];
             self.follow(place, edge as usize);
         }
     }
@@ -256,13 +256,14 @@ impl<'a, M: Checkable> Builder<'a, M> {
         if bit(tried, number) || node.driver().is_none() {
             return;
         }
-        let mail = &self.mail[usize::from(id.0)][number as usize];
-        let meets =
-            |here: &Label| mail.labels.iter().any(|sent| self.budgets.join(here, sent, *crashes).is_some());
+        let incoming = &self.inboxes[usize::from(id.0)][number as usize];
+        let meets = |here: &Label| {
+            incoming.labels.iter().any(|sent| self.budgets.join(here, sent, *crashes).is_some())
+        };
         if !labels.iter().any(meets) {
             return;
         }
-        let envelope = mail.envelope.clone();
+        let envelope = incoming.envelope.clone();
         if is_idle(node, &envelope, scratch) {
             self.steps += 1;
             set(&mut self.places[place as usize].tried, number);
@@ -302,7 +303,7 @@ impl<'a, M: Checkable> Builder<'a, M> {
         }
         let crashes_after = crashes - u8::from(used.crash || cut.is_some()).min(crashes);
         let to = self.place(id, &transition.node, crashes_after);
-        let nodes = self.mail.len();
+        let nodes = self.inboxes.len();
         // A message to a node that the scope lacks arrives nowhere.
         let sends = transition.sends.iter().filter(|sent| usize::from(sent.to.0) < nodes);
         let sends = sends.map(|sent| (sent.to, self.letter(sent))).collect();
@@ -313,7 +314,7 @@ impl<'a, M: Checkable> Builder<'a, M> {
             if !transition.idle {
                 set(&mut local.acts, number);
             }
-            self.mail[usize::from(id.0)][number as usize].acts_at.push((place, edge));
+            self.inboxes[usize::from(id.0)][number as usize].acts_at.push((place, edge));
         }
         self.follow(place, edge as usize);
         if self.crash_within && crashes > 0 && cut.is_none() && !used.crash {
@@ -340,7 +341,7 @@ impl<'a, M: Checkable> Builder<'a, M> {
             _ if *is_forced => add(&self.budgets.nothing()),
             None => labels.iter().for_each(add),
             Some(number) => {
-                let sent = &self.mail[usize::from(id.0)][*number as usize].labels;
+                let sent = &self.inboxes[usize::from(id.0)][*number as usize].labels;
                 for here in labels {
                     let joins = sent.iter().filter_map(|sent| self.budgets.join(here, sent, crashes));
                     joins.for_each(|past| add(&past));
@@ -360,9 +361,9 @@ impl<'a, M: Checkable> Builder<'a, M> {
 
     fn finish(self) -> Reduction<M> {
         // States that were not followed may send messages that no place has been tried with, so a cut graph says nothing of any.
-        let is_cut = !self.dirty_places.is_empty() || !self.dirty_mail.is_empty();
+        let is_cut = !self.dirty_places.is_empty() || !self.dirty_messages.is_empty();
         let open = vec![is_cut; self.places.len()];
-        let widths: Vec<usize> = self.mail.iter().map(|mail| mail.len().div_ceil(64)).collect();
+        let widths: Vec<usize> = self.inboxes.iter().map(|inbox| inbox.len().div_ceil(64)).collect();
         let wide = |mut bits: Vec<u64>, id: NodeId| -> Box<[u64]> {
             bits.resize(widths[usize::from(id.0)], 0);
             bits.into()
@@ -380,7 +381,7 @@ impl<'a, M: Checkable> Builder<'a, M> {
         let alive = alive(Acting { acts, successors });
         Reduction {
             places: self.index,
-            messages: self.mail_index,
+            messages: self.message_index,
             alive,
             open,
             tried,

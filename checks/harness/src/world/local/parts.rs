@@ -43,7 +43,7 @@ pub(super) struct Edge {
 }
 
 /// A message that may be sent.
-pub(super) struct Mail<M: Machine> {
+pub(super) struct Incoming<M: Machine> {
     pub(super) envelope: Shared<Envelope<M::Message>>,
     pub(super) labels: Vec<Label>,
     pub(super) is_dirty: bool,

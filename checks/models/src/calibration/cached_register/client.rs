@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 /// One thing that a client does.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub enum Deed {
+pub enum Operation {
     /// It reads the value: the one that it keeps, if it keeps one.
     Read,
     /// It writes a value.
@@ -22,14 +22,14 @@ pub struct Config {
     /// How many servers there are.
     pub servers: u16,
     /// The operations of each client, by client.
-    pub plans: Vec<&'static [Deed]>,
+    pub plans: Vec<&'static [Operation]>,
     /// Planted: a client keeps the value when it has lost its connection.
     pub keeps_for_ever: bool,
 }
 
 /// The answer of a client to its user.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub enum Told {
+pub enum Notice {
     /// This is written.
     Written(Write),
     /// This is the value.
@@ -47,7 +47,7 @@ pub struct Client {
     servers: u16,
     keeps_for_ever: bool,
     /// The operations that are yet to be done. The first one is under way while `is_waiting`.
-    plan: Vec<Deed>,
+    plan: Vec<Operation>,
     is_waiting: bool,
     done: u32,
     writes: u32,
@@ -63,7 +63,7 @@ impl Machine for Client {
     type Durable = ();
     type Request = ();
     type Response = ();
-    type Notice = Told;
+    type Notice = Notice;
     type TimerKind = Next;
 
     fn recover(config: &Config, client: NodeId, (): &()) -> Self {
@@ -97,7 +97,7 @@ impl Machine for Client {
 impl Client {
     fn begin(&mut self, effects: &mut Effects<Self>) {
         match (self.plan.first(), self.kept) {
-            (Some(Deed::Read), Some(value)) => self.finish(Told::Value(value), effects),
+            (Some(Operation::Read), Some(value)) => self.finish(Notice::Value(value), effects),
             (Some(_), _) => self.ask(effects),
             (None, _) => {}
         }
@@ -106,7 +106,7 @@ impl Client {
     /// The first connection leads to the last server, the second one to the server before it.
     fn ask(&mut self, effects: &mut Effects<Self>) {
         self.is_waiting = true;
-        let write = (self.plan.first() == Some(&Deed::Write))
+        let write = (self.plan.first() == Some(&Operation::Write))
             .then_some(Write { client: self.index, number: self.writes + 1 });
         let servers = u32::from(self.servers);
         let server = servers - 1 - self.on.number % servers;
@@ -118,11 +118,11 @@ impl Client {
         match line {
             Line::Value(_, value) => {
                 self.kept = Some(value);
-                self.finish(Told::Value(value), effects);
+                self.finish(Notice::Value(value), effects);
             }
             Line::Written(_, write) => {
                 self.writes = write.number;
-                self.finish(Told::Written(write), effects);
+                self.finish(Notice::Written(write), effects);
             }
             Line::Changed(_) => self.kept = None,
             Line::Closed(_) => {
@@ -138,11 +138,11 @@ impl Client {
         }
     }
 
-    fn finish(&mut self, told: Told, effects: &mut Effects<Self>) {
+    fn finish(&mut self, notice: Notice, effects: &mut Effects<Self>) {
         self.is_waiting = false;
         self.done += 1;
         self.plan.remove(0);
-        effects.publish(told);
+        effects.publish(notice);
         if !self.plan.is_empty() {
             effects.set_timer(Next);
         }

@@ -1,7 +1,7 @@
 //! The servers and clients refine the register as clients see it.
 
 use super::{
-    client::{Client, Told},
+    client::{Client, Notice},
     model::{Action, CachedRegister, State, Write},
     server::Server,
 };
@@ -25,11 +25,11 @@ pub struct History {
 
 impl History {
     /// After how many writes a client knows the register to be once it was told this; `None` if it never was so.
-    fn point(&self, told: &Told) -> Option<usize> {
+    fn point(&self, notice: &Notice) -> Option<usize> {
         let place = |write| Some(self.order.iter().position(|other| *other == write)? + 1);
-        match told {
-            Told::Value(None) => Some(0),
-            Told::Value(Some(write)) | Told::Written(write) => place(*write),
+        match notice {
+            Notice::Value(None) => Some(0),
+            Notice::Value(Some(write)) | Notice::Written(write) => place(*write),
         }
     }
 }
@@ -38,11 +38,11 @@ impl Ghost<Party> for History {
     fn observe(&mut self, at: NodeId, seen: &Observation<Party>) {
         match seen {
             Observation::Durable(Member::Server(Entry::Command { command, .. })) => self.order.push(*command),
-            Observation::Published(Member::Client(told)) => {
+            Observation::Published(Member::Client(notice)) => {
                 let (point, known) =
-                    (self.point(told).unwrap_or(usize::MAX), self.known.entry(at).or_default());
+                    (self.point(notice).unwrap_or(usize::MAX), self.known.entry(at).or_default());
                 // A confirmation may be of an older write than the one that was read.
-                *known = if matches!(told, Told::Written(_)) { point.max(*known) } else { point };
+                *known = if matches!(notice, Notice::Written(_)) { point.max(*known) } else { point };
             }
             _ => {}
         }
@@ -89,11 +89,11 @@ impl Refines for RefinesRegister {
             Observation::Durable(Member::Server(Entry::Command { command, .. })) => {
                 walk.take(Action::Write(*command));
             }
-            Observation::Published(Member::Client(Told::Written(write))) => {
+            Observation::Published(Member::Client(Notice::Written(write))) => {
                 walk.take(Action::Confirm(*write))
             }
-            Observation::Published(Member::Client(told @ Told::Value(_))) => {
-                let upto = history.point(told).unwrap_or(usize::MAX);
+            Observation::Published(Member::Client(notice @ Notice::Value(_))) => {
+                let upto = history.point(notice).unwrap_or(usize::MAX);
                 walk.take(Action::Read { client: at.0 - self.servers, upto });
             }
             Observation::Durable(Member::Server(Entry::Evict { .. }) | Member::Client(()))

@@ -1,7 +1,7 @@
 //! The scopes in which servers and clients are searched, and those of the planted defects.
 
 use super::{
-    client::{self, Deed, Next},
+    client::{self, Next, Operation},
     model::CachedRegister,
     refine::{History, Party, RefinesRegister},
     server,
@@ -19,7 +19,7 @@ pub type Refining = Refinement<OnWorld<RefinesRegister>>;
 pub type InScope = Scope<Party, History>;
 
 /// Two servers of which the second lags behind, and a client for each plan, which connects to the second one first.
-fn scope(name: &'static str, plans: &[&'static [Deed]], cuts: u8) -> InScope {
+fn scope(name: &'static str, plans: &[&'static [Operation]], cuts: u8) -> InScope {
     const SERVERS: u16 = 2;
     let clients = u16::try_from(plans.len()).expect("a scope has few clients");
     let server = server::Config { log: sequencer::Config::new(SERVERS), names_by_connection: false };
@@ -33,12 +33,12 @@ fn scope(name: &'static str, plans: &[&'static [Deed]], cuts: u8) -> InScope {
 
 /// One client writes twice, and its connection may be cut: what it sent first may arrive last.
 pub fn moved(cuts: u8) -> InScope {
-    scope("moved", &[&[Deed::Write, Deed::Write]], cuts)
+    scope("moved", &[&[Operation::Write, Operation::Write]], cuts)
 }
 
 /// One client reads and keeps the value while another one writes.
 pub fn shared(cuts: u8) -> InScope {
-    scope("shared", &[&[Deed::Read, Deed::Write, Deed::Read], &[Deed::Write]], cuts)
+    scope("shared", &[&[Operation::Read, Operation::Write, Operation::Read], &[Operation::Write]], cuts)
 }
 
 /// Planted: the servers take a write that is sent again for another write.
@@ -56,11 +56,11 @@ pub fn hoarding(mut scope: InScope) -> InScope {
 /// The claim that the servers and clients of `scope` refine the register.
 pub fn refining(scope: InScope) -> Refining {
     let plans = &scope.config.client.plans;
-    let count = |plan: &&[Deed], deed| plan.iter().filter(|other| **other == deed).count();
-    let writes = plans.iter().map(|plan| count(plan, Deed::Write)).max().unwrap_or(0);
+    let count = |plan: &&[Operation], operation| plan.iter().filter(|other| **other == operation).count();
+    let writes = plans.iter().map(|plan| count(plan, Operation::Write)).max().unwrap_or(0);
     let clients = u16::try_from(plans.len()).expect("a scope has few clients");
     let register = CachedRegister::new(clients, u32::try_from(writes).expect("a plan is short"));
-    let reads = plans.iter().any(|plan| plan.contains(&Deed::Read));
+    let reads = plans.iter().any(|plan| plan.contains(&Operation::Read));
     let unread = register.kinds().into_iter().filter(|kind| kind.0 == "read" && !reads);
     let waived = unread.map(|kind| Waiver { kind, reason: "no client reads" }).collect();
     let servers = scope.config.servers;

@@ -1,7 +1,7 @@
 //! The operations of clients with their responses, in real time, and the requests that clients may send next.
 
 use crate::paxos::server::{core::Asked, limits::LIMITS};
-use quorate::linear::{Adder, Conclusion, History, LedgerOperation, check};
+use quorate::linear::{Adder, History, LedgerOperation, Linearizability, check};
 use quorate_core::{
     paxos::server::Request,
     paxos::server::clients::{ClientId, Sequence, Stamp},
@@ -86,9 +86,9 @@ impl Clients {
     pub fn linearizable(&self, budget: u64) -> Result<(), String> {
         let history = self.history();
         match check(&Adder, &history, budget) {
-            Conclusion::Linearizable { .. } | Conclusion::Vacuous => Ok(()),
-            Conclusion::NotLinearizable(refutation) => Err(refutation.in_one_sentence(&history)),
-            cut @ Conclusion::Unknown { .. } => Err(cut.sentence(&history)),
+            Linearizability::Linearizable { .. } | Linearizability::Vacuous => Ok(()),
+            Linearizability::NotLinearizable(refutation) => Err(refutation.in_one_sentence(&history)),
+            cut @ Linearizability::Unknown { .. } => Err(cut.sentence(&history)),
         }
     }
 

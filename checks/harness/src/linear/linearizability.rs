@@ -7,7 +7,7 @@ use std::fmt::{Debug, Write};
 /// Whether a history is linearizable.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[must_use]
-pub enum Conclusion<Key> {
+pub enum Linearizability<Key> {
     /// It is linearizable: this order explains every response.
     Linearizable {
         /// The operations in the order in which they took effect. Operations of unknown outcome are missing here if
@@ -48,20 +48,20 @@ pub struct Refutation<Key> {
     pub minimal: bool,
 }
 
-impl<Key: Debug> Conclusion<Key> {
+impl<Key: Debug> Linearizability<Key> {
     /// One word, as in reports: `linearizable`, `not linearizable`, `unknown`, `vacuous`.
     pub fn word(&self) -> &'static str {
         match self {
-            Conclusion::Linearizable { .. } => "linearizable",
-            Conclusion::NotLinearizable(_) => "not linearizable",
-            Conclusion::Unknown { .. } => "unknown",
-            Conclusion::Vacuous => "vacuous",
+            Linearizability::Linearizable { .. } => "linearizable",
+            Linearizability::NotLinearizable(_) => "not linearizable",
+            Linearizability::Unknown { .. } => "unknown",
+            Linearizability::Vacuous => "vacuous",
         }
     }
 
     /// Whether the history is linearizable.
     pub fn is_green(&self) -> bool {
-        matches!(self, Conclusion::Linearizable { .. })
+        matches!(self, Linearizability::Linearizable { .. })
     }
 
     /// The result as the answer of a claim: an error with the reason in one sentence, unless the history is linearizable or
@@ -74,9 +74,9 @@ impl<Key: Debug> Conclusion<Key> {
     /// If the conclusion belongs to another history, with more operations.
     pub fn explained<O: Debug, R: Debug>(&self, history: &History<O, R>) -> Result<(), String> {
         match self {
-            Conclusion::Linearizable { .. } | Conclusion::Vacuous => Ok(()),
-            Conclusion::NotLinearizable(refutation) => Err(refutation.in_one_sentence(history)),
-            Conclusion::Unknown { .. } => Err(self.sentence(history)),
+            Linearizability::Linearizable { .. } | Linearizability::Vacuous => Ok(()),
+            Linearizability::NotLinearizable(refutation) => Err(refutation.in_one_sentence(history)),
+            Linearizability::Unknown { .. } => Err(self.sentence(history)),
         }
     }
 
@@ -86,14 +86,14 @@ impl<Key: Debug> Conclusion<Key> {
     /// If the conclusion belongs to another history, with more operations.
     pub fn sentence<O: Debug, R: Debug>(&self, history: &History<O, R>) -> String {
         match self {
-            Conclusion::Linearizable { order } => {
+            Linearizability::Linearizable { order } => {
                 format!("linearizable: {} of {} operations took effect", order.len(), history.len())
             }
-            Conclusion::NotLinearizable(refutation) => refutation.explain(history),
-            Conclusion::Unknown { budget, key } => {
+            Linearizability::NotLinearizable(refutation) => refutation.explain(history),
+            Linearizability::Unknown { budget, key } => {
                 format!("unknown{}: cut after {budget} configurations", of(key.as_ref()))
             }
-            Conclusion::Vacuous => "vacuous: no operation was answered".to_owned(),
+            Linearizability::Vacuous => "vacuous: no operation was answered".to_owned(),
         }
     }
 }
