@@ -144,11 +144,13 @@ pub mod paxos {
     pub mod server {
         pub mod core;
         pub mod history;
+        mod ledger;
         mod limits;
         pub mod machine;
         pub mod planted;
         pub mod property;
         pub mod scopes;
+        pub mod workload;
     }
 }
 

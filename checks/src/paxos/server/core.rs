@@ -1,28 +1,29 @@
-//! The production server, with a ledger and one-word commands.
+//! The production server of a state machine `A`: by default, a ledger with one-word commands.
 
 use quorate::linear::Ledger;
 use quorate_core::paxos::{
     self, Durable,
     server::{Part, Request, Response, Server},
 };
+use quorate_machine::Replicated;
 
 /// The production server.
-pub type Core = Server<Ledger>;
+pub type Core<A = Ledger> = Server<A>;
 
 /// A command in the log.
-pub(super) type Command = paxos::server::Command<u32>;
+pub(super) type Command<A = Ledger> = paxos::server::Command<<A as Replicated>::Command>;
 /// A part of a snapshot.
-pub type Chunk = Part<u64, Vec<u32>>;
+pub type Chunk<A = Ledger> = Part<<A as Replicated>::Output, <A as Replicated>::Chunk>;
 /// A message between servers.
-pub type Message = paxos::Message<Command, Chunk>;
+pub type Message<A = Ledger> = paxos::Message<Command<A>, Chunk<A>>;
 /// One record of the write-ahead log.
-pub type Write = paxos::Write<Command, Chunk>;
+pub type Write<A = Ledger> = paxos::Write<Command<A>, Chunk<A>>;
 /// The contents of a disk.
-pub type Disk = Durable<Command, Chunk>;
+pub type Disk<A = Ledger> = Durable<Command<A>, Chunk<A>>;
 /// A request of a client.
-pub type Asked = Request<u32, ()>;
+pub type Asked<A = Ledger> = Request<<A as Replicated>::Command, <A as Replicated>::Query>;
 /// A response to a client.
-pub type Answer = Response<u64, u64>;
+pub type Answer<A = Ledger> = Response<<A as Replicated>::Output, <A as Replicated>::Answer>;
 
 /// A request in words: `add 5 for client 0`.
 pub fn ask(request: &Asked) -> String {

@@ -14,8 +14,10 @@ use super::{
     limits::REPLICAS,
     machine::{Observation, Wrapped},
     planted::command_of,
+    workload::Workload,
 };
 use counts::{Counts, Mechanism};
+use quorate::linear::Ledger;
 use quorate::world::{Ghost, Shared, WorldModel};
 use quorate_core::{
     paxos::server::clients::{ClientId, Refusal, Sequence, Stamp},
@@ -30,22 +32,22 @@ use reference::News;
 use serde::Serialize;
 
 /// A world of servers, with its history.
-pub type World = quorate::world::World<Wrapped, History>;
+pub type World<A = Ledger> = quorate::world::World<Wrapped<A>, History<A>>;
 
 /// One step of such a world.
-pub type Step<'a> = quorate::world::Step<'a, Wrapped, History>;
+pub type Step<'a, A = Ledger> = quorate::world::Step<'a, Wrapped<A>, History<A>>;
 
 /// The bounds of such a world.
-pub type Scope = quorate::world::Scope<Wrapped, History>;
+pub type Scope<A = Ledger> = quorate::world::Scope<Wrapped<A>, History<A>>;
 
 /// The model of such a world.
-pub type Model = WorldModel<Wrapped, History>;
+pub type Model<A = Ledger> = WorldModel<Wrapped<A>, History<A>>;
 
 /// The kind of an unanswered request.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
-enum About {
+enum About<Q> {
     Command(ClientId, Sequence),
-    Read { began: u32 },
+    Read { began: u32, query: Q },
     Other,
 }
 
@@ -67,20 +69,21 @@ const MOST: usize = 8;
 
 /// The observations of a run, as far as claims need them.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
-pub struct History {
+#[serde(bound = "")]
+pub struct History<A: Workload = Ledger> {
     /// The time of client histories: the number of requests and responses so far.
     clock: u32,
     /// The requests that wait for a response, each with its server.
-    asked: Map<RequestId, (NodeId, About)>,
+    asked: Map<RequestId, (NodeId, About<A::Query>)>,
     lives: [Life; MOST],
     /// The operations of clients, with their responses.
-    pub clients: Shared<Clients>,
+    pub clients: Shared<Clients<A>>,
     /// The chosen values, and the state after each of them.
-    pub log: Shared<Reference>,
+    pub log: Shared<Reference<A>>,
     /// The command that was answered last.
     pub last: Option<(ClientId, Sequence)>,
     /// The first thing that a server said although a correct one never says it here.
-    pub wrong: Option<Wrong>,
+    pub wrong: Option<Wrong<A::Output>>,
     /// How often each mechanism acted.
     pub counts: Counts,
     /// The request that arrived last, until anything else is observed. A response to it was immediate.
@@ -107,7 +110,7 @@ impl<T> std::hash::Hash for Counted<T> {
     fn hash<H: std::hash::Hasher>(&self, _: &mut H) {}
 }
 
-impl Default for History {
+impl<A: Workload> Default for History<A> {
     fn default() -> Self {
         History {
             clock: 0,
@@ -124,8 +127,8 @@ impl Default for History {
     }
 }
 
-impl Ghost<Wrapped> for History {
-    fn observe(&mut self, at: NodeId, seen: &Observation) {
+impl<A: Workload> Ghost<Wrapped<A>> for History<A> {
+    fn observe(&mut self, at: NodeId, seen: &Observation<A>) {
         match seen {
             Observation::Requested { id, request } => return self.requested(at, *id, request),
             Observation::Replied { id, response } => self.replied(*id, response),
@@ -147,9 +150,9 @@ impl Ghost<Wrapped> for History {
     }
 }
 
-impl History {
+impl<A: Workload> History<A> {
     /// The initial history for the defect that numbers attempts instead of commands.
-    pub(super) fn of_attempts() -> History {
+    pub(super) fn of_attempts() -> History<A> {
         History { numbers_attempts: true, ..History::default() }
     }
 
@@ -171,7 +174,7 @@ impl History {
         })
     }
 
-    fn clients<T>(&mut self, change: impl FnOnce(&mut Clients) -> T) -> T {
+    fn clients<T>(&mut self, change: impl FnOnce(&mut Clients<A>) -> T) -> T {
         let mut clients = Clients::clone(&self.clients);
         let result = change(&mut clients);
         self.clients = Shared::new(clients);
@@ -179,36 +182,36 @@ impl History {
     }
 
     /// Records what a correct server would not say, unless it `is_right`.
-    fn expect(&mut self, is_right: bool, wrong: Wrong) {
+    fn expect(&mut self, is_right: bool, wrong: Wrong<A::Output>) {
         if !is_right {
             self.wrong.get_or_insert(wrong);
         }
     }
 
-    fn requested(&mut self, at: NodeId, id: RequestId, request: &Asked) {
+    fn requested(&mut self, at: NodeId, id: RequestId, request: &Asked<A>) {
         self.clock += 1;
         let now = self.clock;
         let about = match request {
             Request::Execute { stamp, command } => {
-                self.clients(|clients| clients.send(now, stamp, *command));
+                self.clients(|clients| clients.send(now, stamp, command.clone()));
                 About::Command(stamp.client, stamp.sequence)
             }
-            Request::Read { .. } => About::Read { began: now },
+            Request::Read { query } => About::Read { began: now, query: query.clone() },
             Request::Open | Request::Transfer { .. } | Request::Stop => About::Other,
         };
         self.asked.insert(id, (at, about));
         self.just_received = Counted(Some(id));
     }
 
-    fn replied(&mut self, id: RequestId, response: &Answer) {
+    fn replied(&mut self, id: RequestId, response: &Answer<A>) {
         // A second response to a request is wrong, and so is a response to no request.
         let Some((_, about)) = self.asked.remove(&id) else { return self.expect(false, Wrong::Unasked(id)) };
         self.clock += 1;
         let now = self.clock;
         match (about, response) {
             (About::Command(client, sequence), Response::Done { output }) => {
-                let first = self.clients(|clients| clients.hear(now, (client, sequence), *output));
-                self.expect(first == *output, Wrong::Answer { client, sequence, first, now: *output });
+                let first = self.clients(|clients| clients.hear(now, (client, sequence), output.clone()));
+                self.expect(first == *output, Wrong::Answer { client, sequence, first, now: output.clone() });
                 self.last = Some((client, sequence));
                 self.counts.told += 1;
                 self.counts.note(Mechanism::Answered);
@@ -219,8 +222,8 @@ impl History {
             (About::Command(client, sequence), Response::Refused(refusal)) => {
                 self.refused((client, sequence), *refusal);
             }
-            (About::Read { began }, Response::Answer { answer, .. }) => {
-                self.clients(|clients| clients.read(began, now, *answer));
+            (About::Read { began, query }, Response::Answer { answer, .. }) => {
+                self.clients(|clients| clients.read(began, now, query, answer.clone()));
                 self.counts.told += 1;
                 self.counts.note(Mechanism::Read);
             }
@@ -254,7 +257,7 @@ impl History {
         }
     }
 
-    fn published(&mut self, at: NodeId, notice: &Notice<u32>) {
+    fn published(&mut self, at: NodeId, notice: &Notice<A::Command, A::Change>) {
         match notice {
             Notice::Log(paxos::Notice::Chosen { first, values }) => self.chosen(at, *first, values),
             Notice::Log(paxos::Notice::Role(standing)) => self.plays(at, *standing),
@@ -267,12 +270,13 @@ impl History {
             Notice::Log(paxos::Notice::Stopped) => self.counts.note(Mechanism::Stopped),
             Notice::Evicted(_) => self.counts.note(Mechanism::Evicted),
             Notice::Capturing(_) => self.counts.note(Mechanism::Capturing),
-            // Every snapshot here contains a valid ledger, and a ledger changes nothing that is watched.
-            Notice::Unreadable(_) | Notice::Changed { .. } => self.expect(false, Wrong::Notice),
+            // Every snapshot here contains a valid state.
+            Notice::Unreadable(_) => self.expect(false, Wrong::Notice),
+            Notice::Changed { .. } => self.expect(A::NOTES_CHANGES, Wrong::Notice),
         }
     }
 
-    fn chosen(&mut self, at: NodeId, first: Slot, values: &[Value<Command>]) {
+    fn chosen(&mut self, at: NodeId, first: Slot, values: &[Value<Command<A>>]) {
         if at.0 >= REPLICAS {
             self.counts.note(Mechanism::Observed);
         }
@@ -301,21 +305,21 @@ impl History {
         life.leads = leads;
     }
 
-    fn durable(&mut self, at: NodeId, write: &Write) {
+    fn durable(&mut self, at: NodeId, write: &Write<A>) {
         match write {
-            Write::Chunk { .. } => self.lives[usize::from(at.0)].fresh = false,
-            Write::Snapshot { .. } => self.counts.note(Mechanism::Captured),
+            paxos::Write::Chunk { .. } => self.lives[usize::from(at.0)].fresh = false,
+            paxos::Write::Snapshot { .. } => self.counts.note(Mechanism::Captured),
             _ => {}
         }
     }
 
-    fn sent(&mut self, at: NodeId, message: &Message) {
+    fn sent(&mut self, at: NodeId, message: &Message<A>) {
         match message {
-            Message::Fetch { at: chunk, .. } if *chunk > 0 && self.lives[usize::from(at.0)].fresh => {
+            paxos::Message::Fetch { at: chunk, .. } if *chunk > 0 && self.lives[usize::from(at.0)].fresh => {
                 self.lives[usize::from(at.0)].fresh = false;
                 self.counts.note(Mechanism::Resumed);
             }
-            Message::PreVote { .. } => self.counts.note(Mechanism::PreVote),
+            paxos::Message::PreVote { .. } => self.counts.note(Mechanism::PreVote),
             _ => {}
         }
     }

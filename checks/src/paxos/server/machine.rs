@@ -1,11 +1,11 @@
 //! The server as the checks run it, with an optional planted defect around it.
 
-use super::{core::Core, planted::Planted};
-use quorate::around::Around;
+use super::{core::Core, workload::Workload};
+use quorate::{around::Around, linear::Ledger};
 use quorate_machine::RequestId;
 
 /// The server with its layer. All scopes share this type, so the world of servers and its search are compiled once.
-pub type Wrapped = Around<Core, Planted>;
+pub type Wrapped<A = Ledger> = Around<Core<A>, <A as Workload>::Layer>;
 
 /// The name of a request in traces.
 pub(super) fn operation(RequestId(id): RequestId) -> String {
@@ -13,7 +13,7 @@ pub(super) fn operation(RequestId(id): RequestId) -> String {
 }
 
 /// An event in a world of servers.
-pub type Event = quorate::world::Event<Wrapped>;
+pub type Event<A = Ledger> = quorate::world::Event<Wrapped<A>>;
 
 /// An observation of such an event.
-pub type Observation = quorate::world::Observation<Wrapped>;
+pub type Observation<A = Ledger> = quorate::world::Observation<Wrapped<A>>;

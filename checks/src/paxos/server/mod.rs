@@ -6,7 +6,8 @@
 //!
 //! | file | what it holds |
 //! |---|---|
-//! | `core.rs` | the production server, with a ledger |
+//! | `core.rs` | the production server, by default with a ledger |
+//! | `workload.rs`, `ledger.rs` | the trait that fits any replicated state machine to the history and the claims, and the ledger's implementation |
 //! | `machine.rs` | the server, with the defect that a scope may plant around it |
 //! | `history.rs` | the history of a run, from observations alone |
 //! | `history/clients.rs` | the operations of clients, and their possible next requests |
@@ -20,6 +21,7 @@
 
 pub mod core;
 pub mod history;
+mod ledger;
 mod limits;
 pub mod machine;
 pub mod picture;
@@ -27,6 +29,7 @@ pub mod planted;
 pub mod property;
 pub mod scopes;
 mod steer;
+pub mod workload;
 
 use super::PROTOCOL;
 use history::{Model, Scope, World};

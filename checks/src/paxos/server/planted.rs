@@ -1,12 +1,12 @@
 //! Known defects, planted around a correct server: in its requests, and in the snapshots that it writes and sends.
 
-use super::core::{Answer, Asked, Chunk, Core, Disk, Message, Write};
+use super::core::{Answer, Asked, Chunk, Core, Disk};
 use quorate::around::Layer;
 use quorate_core::{
     paxos::server::clients::{Sequence, Stamp},
     paxos::{
-        Standing,
-        server::{Config, Request, Response},
+        self, Standing,
+        server::{Config, Part, Request, Response},
     },
 };
 use quorate_flat::Set;
@@ -147,15 +147,15 @@ impl Planted {
 /// The effect, with an empty client table if it contains that part of a snapshot.
 fn without_table(effect: Effect<Core>) -> Effect<Core> {
     let empty = |chunk: Chunk| match chunk {
-        Chunk::Sessions(_) => Chunk::Sessions(Vec::new().into()),
+        Part::Sessions(_) => Part::Sessions(Vec::new().into()),
         chunk => chunk,
     };
     match effect {
-        Effect::Send { to, message: Message::Snapshot { upto, at, of, chunk } } => {
-            Effect::Send { to, message: Message::Snapshot { upto, at, of, chunk: empty(chunk) } }
+        Effect::Send { to, message: paxos::Message::Snapshot { upto, at, of, chunk } } => {
+            Effect::Send { to, message: paxos::Message::Snapshot { upto, at, of, chunk: empty(chunk) } }
         }
-        Effect::Persist(Write::Chunk { upto, at, of, chunk }) => {
-            Effect::Persist(Write::Chunk { upto, at, of, chunk: empty(chunk) })
+        Effect::Persist(paxos::Write::Chunk { upto, at, of, chunk }) => {
+            Effect::Persist(paxos::Write::Chunk { upto, at, of, chunk: empty(chunk) })
         }
         effect => effect,
     }

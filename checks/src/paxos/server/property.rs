@@ -12,10 +12,12 @@ use super::{
     history::{History, Model, State, Step, World},
     limits::{LIMITS, REPLICAS},
     machine::{Event, Observation, Wrapped, operation},
+    workload::Workload,
 };
 use quorate::world::{Calm, Shared};
 use quorate_core::{
     paxos::quorum::Quorums,
+    paxos::server::Part,
     paxos::server::clients::{ClientId, Sequence, Stamp, Table},
     paxos::{Slot, Snapshot, Standing, TimerKind, Value},
 };
@@ -27,7 +29,7 @@ use stateright::Model as _;
 const BUDGET: u64 = 400_000;
 
 /// Adds every safety claim. Those that say most precisely what went wrong come first.
-pub fn claims(claims: &mut Claims<Model>) {
+pub fn claims<A: Workload>(claims: &mut Claims<Model<A>>) {
     claims
         .always("PX-S1", "agreement: no two servers ever announce different values for one slot", agree)
         .when(something_is_chosen)
@@ -65,7 +67,7 @@ pub fn claims(claims: &mut Claims<Model>) {
 }
 
 /// Adds the claim that the servers recover once faults stop.
-pub fn at_last(claims: &mut Claims<Model>) {
+pub fn at_last<A: Workload>(claims: &mut Claims<Model<A>>) {
     claims
         .every_step(
             "PX-L7",
@@ -77,14 +79,14 @@ pub fn at_last(claims: &mut Claims<Model>) {
 
 /// The network is whole again. To save time, only some of these events are examined. A world with a stopped server is not,
 /// because that server does not lead again before a restart.
-fn is_whole_again(step: &Step) -> bool {
+fn is_whole_again<A: Workload>(step: &Step<A>) -> bool {
     let ids = || (0..REPLICAS).map(NodeId);
     let is_stopped =
         ids().any(|id| server(step.after, id).is_some_and(|server| server.replica().is_stopped()));
     matches!(step.event, Event::Heal) && step.after.ghost().counts.told.is_multiple_of(4) && !is_stopped
 }
 
-fn settles(step: &Step) -> bool {
+fn settles<A: Workload>(step: &Step<A>) -> bool {
     let calm = Calm { rounds: ROUNDS, seldom: TimerKind::Election, links_stay_down: false, is_settled };
     if !is_whole_again(step) {
         return true;
@@ -94,7 +96,11 @@ fn settles(step: &Step) -> bool {
 
 /// Whether a settled world executes one more command, or one that is sent again: a server that refuses everything for ever owes
 /// no answer either. In a settled world an election may still be due. A client that loses its answer by that asks again.
-fn answers_a_client(model: &Model, settled: &World, calm: &Calm<Wrapped, History>) -> bool {
+fn answers_a_client<A: Workload>(
+    model: &Model<A>,
+    settled: &World<A>,
+    calm: &Calm<Wrapped<A>, History<A>>,
+) -> bool {
     let mut world = settled.clone();
     for _ in 0..TRIES {
         let Some((node, request)) = next_request(model, &world) else { return false };
@@ -114,7 +120,10 @@ fn answers_a_client(model: &Model, settled: &World, calm: &Calm<Wrapped, History
 }
 
 /// The next request of a client, and the leader, whom it asks.
-fn next_request(model: &Model, world: &World) -> Option<(NodeId, <Wrapped as Machine>::Request)> {
+fn next_request<A: Workload>(
+    model: &Model<A>,
+    world: &World<A>,
+) -> Option<(NodeId, <Wrapped<A> as Machine>::Request)> {
     let leads = |id: &NodeId| {
         server(world, *id).is_some_and(|server| server.replica().standing() == Standing::Leader)
     };
@@ -131,98 +140,95 @@ const TRIES: usize = 3;
 const ROUNDS: usize = 40;
 
 /// All servers are up and follow one leader, all have executed everything that is chosen, and no request waits.
-fn is_settled(model: &Model, world: &World) -> bool {
+fn is_settled<A: Workload>(model: &Model<A>, world: &World<A>) -> bool {
     let all: Option<Vec<_>> = model.ids().map(|id| server(world, id)).collect();
     let Some(all) = all else { return false };
     let leader = all.iter().filter(|server| server.replica().standing() == Standing::Leader);
     let Some(leader) = leader.max_by_key(|server| server.replica().promised()) else { return false };
     let (ballot, chosen) = (leader.replica().promised(), leader.replica().chosen());
-    let follows = |server: &&Core| server.replica().promised() <= ballot && server.applied() == chosen;
+    let follows = |server: &&Core<A>| server.replica().promised() <= ballot && server.applied() == chosen;
     world.ghost().is_quiet() && all.iter().all(follows)
 }
 
-fn something_is_chosen(_: &Model, world: &World) -> bool {
+fn something_is_chosen<A: Workload>(_: &Model<A>, world: &World<A>) -> bool {
     !world.ghost().log.is_empty()
 }
 
-fn agree(_: &Model, world: &World) -> bool {
+fn agree<A: Workload>(_: &Model<A>, world: &World<A>) -> bool {
     !world.ghost().log.disagreed
 }
 
-fn has_a_choice(_: &Model, world: &World) -> bool {
+fn has_a_choice<A: Workload>(_: &Model<A>, world: &World<A>) -> bool {
     world.ghost().log.choices > 0
 }
 
-fn is_fair(_: &Model, world: &World) -> bool {
+fn is_fair<A: Workload>(_: &Model<A>, world: &World<A>) -> bool {
     !world.ghost().log.unfair
 }
 
-fn server(world: &World, id: NodeId) -> Option<&Core> {
+fn server<A: Workload>(world: &World<A>, id: NodeId) -> Option<&Core<A>> {
     world.node(id).driver().map(|driver| driver.machine().inner())
 }
 
 /// Fails as well if a server says anything else that a correct one never says: no other claim looks at that.
-fn takes_effect_once(step: &Step) -> Result<(), String> {
-    if let Some(wrong) = step.after.ghost().wrong {
+fn takes_effect_once<A: Workload>(step: &Step<A>) -> Result<(), String> {
+    if let Some(wrong) = &step.after.ghost().wrong {
         return Err(wrong.to_string());
     }
     if !executes(step) {
         return Ok(());
     }
     let Some(server) = step.event.node().and_then(|id| server(step.after, id)) else { return Ok(()) };
-    let mut entries = server.state().entries.clone();
-    entries.sort_unstable();
-    let twice = entries.windows(2).find(|pair| pair[0] == pair[1]);
-    twice.map_or(Ok(()), |twice| Err(format!("the command that adds {} took effect twice", twice[0])))
+    server.state().executed_twice().map_or(Ok(()), |command| Err(format!("{command} took effect twice")))
 }
 
 /// Whether the server that acts has executed a slot, or has recovered.
-fn executes(step: &Step) -> bool {
+fn executes<A: Workload>(step: &Step<A>) -> bool {
     let Some(id) = step.event.node() else { return false };
     let applied = |world| server(world, id).map(Core::applied);
     applied(step.after).is_some_and(|now| now > Slot(0)) && applied(step.before) != applied(step.after)
 }
 
-fn executes_the_prefix(step: &Step) -> bool {
+fn executes_the_prefix<A: Workload>(step: &Step<A>) -> bool {
     let Some(server) = step.event.node().and_then(|id| server(step.after, id)) else { return true };
     let Some(state) = step.after.ghost().log.state(server.applied()) else { return false };
-    state.ledger == *server.state() && state.clients == *server.clients()
+    state.machine == *server.state() && state.clients == *server.clients()
 }
 
-fn has_another_snapshot(step: &Step) -> bool {
+fn has_another_snapshot<A: Workload>(step: &Step<A>) -> bool {
     let Some(id) = step.event.node() else { return false };
-    let upto = |world: &World| world.node(id).durable().snapshot_upto();
+    let upto = |world: &World<A>| world.node(id).durable().snapshot_upto();
     upto(step.before) != upto(step.after)
 }
 
-fn is_cut_right(step: &Step) -> bool {
+fn is_cut_right<A: Workload>(step: &Step<A>) -> bool {
     let Some(disk) = step.event.node().map(|id| step.after.node(id).durable()) else { return true };
     let Some(snapshot) = &disk.snapshot else { return false };
     restored(snapshot).is_some_and(|state| step.after.ghost().log.state(snapshot.upto) == Some(&state))
 }
 
 /// The state that a snapshot holds.
-fn restored(snapshot: &Snapshot<Chunk>) -> Option<State> {
+fn restored<A: Workload>(snapshot: &Snapshot<Chunk<A>>) -> Option<State<A>> {
     let (mut sessions, mut chunks) = (Vec::new(), Vec::new());
     for chunk in &snapshot.chunks {
         match chunk {
-            Chunk::Sessions(some) => sessions.extend(some.iter()),
-            Chunk::State(chunk) => chunks.push(chunk.clone()),
+            Part::Sessions(some) => sessions.extend(some.iter()),
+            Part::State(chunk) => chunks.push(chunk.clone()),
         }
     }
-    Some(State { ledger: Replicated::restore(&chunks)?, clients: Table::restore(LIMITS, sessions) })
+    Some(State { machine: Replicated::restore(&chunks)?, clients: Table::restore(LIMITS, sessions) })
 }
 
-fn a_client_is_answered(step: &Step) -> bool {
+fn a_client_is_answered<A: Workload>(step: &Step<A>) -> bool {
     step.before.ghost().counts.told != step.after.ghost().counts.told
 }
 
-fn is_durable(step: &Step) -> bool {
+fn is_durable<A: Workload>(step: &Step<A>) -> bool {
     let Some(command) = step.after.ghost().last else { return true };
     let (log, quorum) = (&step.after.ghost().log, usize::from(Quorums::majority(REPLICAS).accept));
     let disks = || (0..REPLICAS).map(|id| step.after.node(NodeId(id)).durable());
-    let is_held = |slot: Slot, value: &Value<Command>| {
-        let has = |disk: &&Shared<Disk>| {
+    let is_held = |slot: Slot, value: &Value<Command<A>>| {
+        let has = |disk: &&Shared<Disk<A>>| {
             disk.snapshot_upto() > slot || disk.entry(slot).is_some_and(|entry| entry.value == *value)
         };
         disks().filter(has).count() >= quorum
@@ -235,23 +241,23 @@ fn is_durable(step: &Step) -> bool {
         let slots = (disk.log.offset()..disk.end().0).map(Slot);
         let held = slots.filter_map(|slot| Some((slot, disk.entry(slot)?.value)));
         held.into_iter().any(|(slot, value)| {
-            is_command(&value, command, step.after.ghost().meaning()) && is_held(slot, &value)
+            is_command::<A>(&value, command, step.after.ghost().meaning()) && is_held(slot, &value)
         })
     })
 }
 
-fn is_command(
-    value: &Value<Command>,
+fn is_command<A: Workload>(
+    value: &Value<Command<A>>,
     (client, sequence): (ClientId, Sequence),
     meaning: fn(&Stamp) -> Stamp,
 ) -> bool {
-    let Value::Command(Command::Execute { stamp, .. }) = value else { return false };
+    let Value::Command(Command::<A>::Execute { stamp, .. }) = value else { return false };
     let stamp = meaning(stamp);
     (stamp.client, stamp.sequence) == (client, sequence)
 }
 
 /// A history that is still undecided when the budget runs out counts as wrong.
-fn is_linearizable(step: &Step) -> Result<(), Reason> {
+fn is_linearizable<A: Workload>(step: &Step<A>) -> Result<(), Reason> {
     step.after.ghost().clients.linearizable(BUDGET).map_err(|why| {
         let answered = step.seen().into_iter().filter_map(|seen| match seen {
             Observation::Replied { id, .. } => Some(id),

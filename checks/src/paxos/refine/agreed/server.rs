@@ -193,7 +193,7 @@ impl Notes {
     /// Notes what a disk has, and says which snapshot it completes.
     fn written(&mut self, at: NodeId, write: &Write) -> Option<Snapshot> {
         match write {
-            Write::Chunk { at: place, chunk, .. } => {
+            paxos::Write::Chunk { at: place, chunk, .. } => {
                 let partial = &mut self.disks.entry(at).or_default().1;
                 if *place == 0 {
                     partial.clear();
@@ -203,20 +203,20 @@ impl Notes {
                 }
                 None
             }
-            Write::Snapshot { upto, .. } => {
+            paxos::Write::Snapshot { upto, .. } => {
                 let upto = self.place(*upto);
                 let (snapshot, partial) = self.disks.entry(at).or_default();
                 *snapshot = Snapshot { upto, amounts: std::mem::take(partial) };
                 Some(snapshot.clone())
             }
-            Write::Promise(_)
-            | Write::Accept { .. }
-            | Write::Incarnation(_)
-            | Write::Epoch(_)
-            | Write::Known { .. }
-            | Write::Admitted(_)
-            | Write::Chosen(_)
-            | Write::Learned { .. } => None,
+            paxos::Write::Promise(_)
+            | paxos::Write::Accept { .. }
+            | paxos::Write::Incarnation(_)
+            | paxos::Write::Epoch(_)
+            | paxos::Write::Known { .. }
+            | paxos::Write::Admitted(_)
+            | paxos::Write::Chosen(_)
+            | paxos::Write::Learned { .. } => None,
         }
     }
 }

@@ -1,7 +1,6 @@
 //! The reference execution of the log: the announced values, and the state that a correct server has after each of them.
 
 use crate::paxos::server::{core::Command, limits::LIMITS};
-use quorate::linear::Ledger;
 use quorate::world::Shared;
 use quorate_core::{
     paxos::server::clients::{ClientId, Opened, Sequence, Stamp, Table},
@@ -13,19 +12,21 @@ use serde::Serialize;
 
 /// The replicated state between two slots.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
-pub struct State {
-    /// The ledger.
-    pub ledger: Ledger,
+#[serde(bound = "")]
+pub struct State<A: Replicated> {
+    /// The state machine.
+    pub machine: A,
     /// The client table.
-    pub clients: Table<u64>,
+    pub clients: Table<A::Output>,
 }
 
 /// The announced log, with the state after each slot.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
-pub struct Reference {
-    chosen: Vec<Value<Command>>,
+#[serde(bound = "")]
+pub struct Reference<A: Replicated> {
+    chosen: Vec<Value<Command<A>>>,
     /// By slot, the state before it. The last entry is the state after the whole log.
-    states: Vec<Shared<State>>,
+    states: Vec<Shared<State<A>>>,
     /// By command, the slot in which it took effect.
     executed: Map<(ClientId, Sequence), Slot>,
     /// Whether two servers announced different values for one slot, or a server announced a slot before the one below it.
@@ -38,9 +39,9 @@ pub struct Reference {
     pub unfair: bool,
 }
 
-impl Default for Reference {
+impl<A: Replicated> Default for Reference<A> {
     fn default() -> Self {
-        let state = State { ledger: Ledger::default(), clients: Table::new(LIMITS) };
+        let state = State { machine: A::default(), clients: Table::new(LIMITS) };
         Reference {
             chosen: Vec::new(),
             states: vec![Shared::new(state)],
@@ -62,9 +63,9 @@ pub struct News {
     pub repeated: u32,
 }
 
-impl Reference {
+impl<A: Replicated> Reference<A> {
     /// Whether all these values were announced before.
-    pub fn knows(&self, first: Slot, values: &[Value<Command>]) -> bool {
+    pub fn knows(&self, first: Slot, values: &[Value<Command<A>>]) -> bool {
         let known =
             usize::try_from(first.0).ok().and_then(|first| self.chosen.get(first..first + values.len()));
         known == Some(values)
@@ -72,7 +73,7 @@ impl Reference {
 
     /// Records that a server announces these values as chosen, and executes the new ones. `meant` gives the stamp of the
     /// client's command for a stamp in the log.
-    pub fn choose(&mut self, first: Slot, values: &[Value<Command>], meant: fn(&Stamp) -> Stamp) -> News {
+    pub fn choose(&mut self, first: Slot, values: &[Value<Command<A>>], meant: fn(&Stamp) -> Stamp) -> News {
         let mut news = News::default();
         for (slot, value) in (first.0..).zip(values) {
             let at = usize::try_from(slot).unwrap_or(usize::MAX);
@@ -85,21 +86,27 @@ impl Reference {
         news
     }
 
-    fn execute(&mut self, slot: Slot, value: &Value<Command>, meant: fn(&Stamp) -> Stamp, news: &mut News) {
+    fn execute(
+        &mut self,
+        slot: Slot,
+        value: &Value<Command<A>>,
+        meant: fn(&Stamp) -> Stamp,
+        news: &mut News,
+    ) {
         self.chosen.push(value.clone());
         let Some(before) = self.states.last().cloned() else { return };
         let Value::Command(command) = value else {
             news.noops += 1;
             return self.states.push(before);
         };
-        let State { mut ledger, mut clients } = State::clone(&before);
+        let State { mut machine, mut clients } = State::clone(&before);
         match command {
-            Command::Open => {
+            Command::<A>::Open => {
                 if let Ok(Opened { evicted: Some(evicted), .. }) = clients.open(slot.0) {
                     self.judge(&before.clients, evicted);
                 }
             }
-            Command::Execute { stamp, command } => {
+            Command::<A>::Execute { stamp, command } => {
                 if clients.clients().any(|client| client == stamp.client) {
                     self.used.insert(stamp.client);
                 }
@@ -107,7 +114,7 @@ impl Reference {
                 // Only the new state matters here, and not the reply or refusal.
                 let _ = clients.execute(slot.0, stamp, || {
                     is_first = true;
-                    ledger.apply(slot.0, command)
+                    machine.apply(slot.0, command)
                 });
                 news.repeated += u32::from(!is_first);
                 if is_first {
@@ -116,11 +123,11 @@ impl Reference {
                 }
             }
         }
-        self.states.push(Shared::new(State { ledger, clients }));
+        self.states.push(Shared::new(State { machine, clients }));
     }
 
     /// PX-S24: judges the eviction of one of these sessions.
-    fn judge(&mut self, sessions: &Table<u64>, evicted: ClientId) {
+    fn judge(&mut self, sessions: &Table<A::Output>, evicted: ClientId) {
         let others = sessions.clients().filter(|client| client.0 >= LIMITS.residents.into());
         let (used, unused): (Vec<_>, Vec<_>) = others.partition(|client| self.used.contains(client));
         let is_choice = !used.is_empty() && !unused.is_empty();
@@ -129,7 +136,7 @@ impl Reference {
     }
 
     /// The state after exactly the slots before `upto`.
-    pub fn state(&self, upto: Slot) -> Option<&State> {
+    pub fn state(&self, upto: Slot) -> Option<&State<A>> {
         self.states.get(usize::try_from(upto.0).ok()?).map(|state| &**state)
     }
 
@@ -139,7 +146,7 @@ impl Reference {
     }
 
     /// The chosen value of a slot.
-    pub fn value(&self, slot: Slot) -> Option<&Value<Command>> {
+    pub fn value(&self, slot: Slot) -> Option<&Value<Command<A>>> {
         self.chosen.get(usize::try_from(slot.0).ok()?)
     }
 

@@ -5,9 +5,9 @@ use quorate_machine::RequestId;
 use serde::Serialize;
 use std::fmt;
 
-/// One wrong thing that a server said. Only the claim PX-S14 looks at it.
+/// One wrong thing that a server said. Only the claim PX-S14 looks at it. `O` is the output of a command.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
-pub enum Wrong {
+pub enum Wrong<O> {
     /// A command has another answer than the first time.
     Answer {
         /// The client.
@@ -15,9 +15,9 @@ pub enum Wrong {
         /// The number of its command.
         sequence: Sequence,
         /// The first answer.
-        first: u64,
+        first: O,
         /// This one.
-        now: u64,
+        now: O,
     },
     /// Nobody waits for this response: it is the second, or to no request.
     Unasked(RequestId),
@@ -33,14 +33,14 @@ pub enum Wrong {
     Notice,
 }
 
-impl fmt::Display for Wrong {
+impl<O: fmt::Debug> fmt::Display for Wrong<O> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Wrong::Answer { client, sequence, first, now } => {
                 let (client, sequence) = (client.0, sequence.0);
                 write!(
                     f,
-                    "command {sequence} of client {client} was first answered with {first}, and now with {now}"
+                    "command {sequence} of client {client} was first answered with {first:?}, and now with {now:?}"
                 )
             }
             Wrong::Unasked(id) => write!(f, "request {} is answered, and nobody waits for that", id.0),
