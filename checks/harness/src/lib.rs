@@ -44,6 +44,7 @@ pub mod foreign;
 mod guard;
 pub mod linear;
 pub mod lockstep;
+mod plural;
 pub mod prelude;
 pub mod refine;
 pub mod registry;

@@ -20,6 +20,7 @@ use crate::engine::{Ended, Limits, Options, Report, search};
 use crate::escape::{file_name, visible};
 use crate::explorer;
 use crate::guard::hush;
+use crate::plural::plural;
 use crate::refine::{OnWorld, Refinement, Refines};
 use crate::registry::{Check, Context, Judgement, Outcome, PropertyResult};
 use crate::steps;
@@ -253,7 +254,11 @@ fn searched(outcome: &Outcome) -> String {
         .iter()
         .map(|result| format!("{} {} ×{}", result.property, result.conclusion.word(), result.triggers))
         .collect();
-    let mut parts = vec![format!("{states} states · {steps} steps · depth {depth} · {seconds:.1} s")];
+    let mut parts = vec![format!(
+        "{} · {} · depth {depth} · {seconds:.1} s",
+        plural(states, "state"),
+        plural(steps, "step")
+    )];
     parts.push(properties.join(", "));
     parts.extend(outcome.lines.iter().cloned());
     parts.join(" · ")

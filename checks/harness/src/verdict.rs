@@ -15,6 +15,7 @@
 //! A planted defect shows the difference: its claim is [`Verdict::Violated`], and its judgement is that the expectation
 //! is met. The result for one history of clients is a [`Linearizability`](crate::linear::Linearizability).
 
+use crate::plural::plural;
 use stateright::Model;
 use std::fmt;
 
@@ -158,14 +159,22 @@ impl<M: Model> fmt::Debug for Verdict<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Verdict::Complete { unique_states, depth, .. } => {
-                write!(f, "complete ({unique_states} states, depth {depth})")
+                write!(f, "complete ({}, depth {depth})", plural(unique_states, "state"))
             }
-            Verdict::Bounded { limit, frontier } => write!(f, "bounded ({limit}, {frontier} states open)"),
+            Verdict::Bounded { limit, frontier } => {
+                write!(f, "bounded ({limit}, {} open)", plural(frontier, "state"))
+            }
             Verdict::Sampled { seeds, steps, faults } => {
-                write!(f, "sampled ({seeds} seeds, {steps} steps, {faults} faults)")
+                write!(
+                    f,
+                    "sampled ({}, {}, {})",
+                    plural(seeds, "seed"),
+                    plural(steps, "step"),
+                    plural(faults, "fault")
+                )
             }
-            Verdict::Violated(run) => write!(f, "violated ({} steps)", run.len()),
-            Verdict::Reached(run) => write!(f, "reached ({} steps)", run.len()),
+            Verdict::Violated(run) => write!(f, "violated ({})", plural(run.len(), "step")),
+            Verdict::Reached(run) => write!(f, "reached ({})", plural(run.len(), "step")),
             Verdict::Unreached | Verdict::Vacuous => f.write_str(self.word()),
             Verdict::Unsound { why } => write!(f, "unsound ({why})"),
         }

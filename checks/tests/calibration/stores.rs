@@ -38,7 +38,12 @@ fn stateright_counts_nine_and_an_audit_names_the_broken_hash() {
     assert_eq!(report.unique_states, 256);
     let audit = report.audit.as_ref().unwrap();
     assert_eq!(audit.hash_broken, 256 - 9);
-    assert!(report.failures().iter().any(|line| line.starts_with("hash broken: 247 states differ")));
+    assert!(
+        report
+            .failures()
+            .iter()
+            .any(|line| line.starts_with("hash broken: 247 states with the hash of a different state"))
+    );
     let (one, other) = audit.alike.as_ref().unwrap();
     assert_ne!(one, other);
     let Verdict::Violated(run) = &report.findings[0].verdict else { panic!("stateright is right after all") };

@@ -90,7 +90,7 @@ fn an_audit_finds_the_hashes_of_our_own_models_sound() {
     assert!(ran.stdout.contains("reached in 7 steps"), "{}", ran.stdout);
     let ran = folder.run(&["check", "calibration", "--audit", "--property", "hash"]).exits(0);
     assert!(ran.stdout.contains("eight-timers-actor-model audit"), "{}", ran.stdout);
-    assert!(ran.stdout.contains("247 states differ and hash like another state"), "{}", ran.stdout);
+    assert!(ran.stdout.contains("247 states with the hash of a different state"), "{}", ran.stdout);
 }
 
 #[test]

@@ -66,10 +66,12 @@ pub(super) fn table(lines: &str) -> io::Result<String> {
 /// violation.
 fn said(outcome: &str, properties: &[String]) -> String {
     let (count, names) = (properties.len(), properties.join(", "));
+    let hold = if count == 1 { "holds" } else { "hold" };
     match outcome {
-        "holds complete" => format!("{names} hold: complete"),
-        "holds bounded" => format!("{names} hold as far as searched: bounded"),
+        "holds complete" => format!("{names} {hold}: complete"),
+        "holds bounded" => format!("{names} {hold} as far as searched: bounded"),
         "holds sampled" => format!("{names} held in every run: sampled"),
+        "violated violated" if names.ends_with(" in 1") => format!("refuted as expected: {names} step"),
         "violated violated" => format!("refuted as expected: {names} steps"),
         "reachable reached" => format!("{count} reached"),
         other => format!("UNEXPECTED, {other}: {names}"),
@@ -92,7 +94,15 @@ fn text(value: &Value) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::table;
+    use super::{said, table};
+
+    #[test]
+    fn one_property_and_one_step_are_singular() {
+        let one = |outcome, property: &str| said(outcome, &[property.to_owned()]);
+        assert_eq!(one("holds complete", "X"), "X holds: complete");
+        assert_eq!(one("violated violated", "X in 1"), "refuted as expected: X in 1 step");
+        assert_eq!(one("violated violated", "X in 11"), "refuted as expected: X in 11 steps");
+    }
 
     #[test]
     fn properties_of_one_scope_make_one_row() {

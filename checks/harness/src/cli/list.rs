@@ -3,6 +3,7 @@
 use super::Failure;
 use super::out::Out;
 use super::paint::Paint;
+use crate::plural::plural;
 use crate::registry::{Check, Expect, Property, Registry};
 
 /// Lists protocols, their checks, and the expected results.
@@ -40,7 +41,8 @@ fn describe(check: &Check, out: &mut Out<'_>, paint: Paint) {
 }
 
 fn expectation(property: &Property) -> String {
-    let in_steps = |steps: Option<u32>| steps.map_or(String::new(), |steps| format!(" in {steps} steps"));
+    let in_steps =
+        |steps: Option<u32>| steps.map_or(String::new(), |steps| format!(" in {}", plural(steps, "step")));
     match property.expect {
         Expect::Holds => String::new(),
         Expect::Violated { steps } => format!(" (to be refuted{})", in_steps(steps)),

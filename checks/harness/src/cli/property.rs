@@ -4,6 +4,7 @@
 use super::Failure;
 use super::out::Out;
 use super::paint::Paint;
+use crate::plural::plural;
 use crate::registry::{Check, Expect, Property, Recorded, Registry};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -297,9 +298,10 @@ fn describe_defects(title: &str, says: &str, mut defects: Vec<&Recorded>, out: &
             true => format!("{property} falls"),
             false => format!("`{property}` falls, since the code does what its model forbids,"),
         };
-        out.line(
-            paint.faint(&format!("          planted defect: {what}; {falls} in {steps} steps of `{scope}`")),
-        );
+        out.line(paint.faint(&format!(
+            "          planted defect: {what}; {falls} in {} of `{scope}`",
+            plural(steps, "step")
+        )));
         let patch = if patch.is_empty() { id } else { patch };
         let again = if again.is_empty() { String::new() } else { format!("see it: {again}  ") };
         out.line(paint.faint(&format!("          {again}({patch})")));

@@ -88,7 +88,7 @@ fn a_missing_or_longer_refutation_exits_1() {
     assert!(text.contains("FAILED: a refutation was expected, and none was found"), "{text}");
     let (code, text) = run_checks(vec![toy().violated("T-S1", 6).into()], &["check"]);
     assert_eq!(code, 1, "{text}");
-    assert!(text.contains("the shortest run takes 7 steps, 6 were expected"), "{text}");
+    assert!(text.contains("the shortest run takes 7 steps, and not the expected 6"), "{text}");
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! The text form of a check's results: one line per property, and a summary that needs no legend.
 
 use super::paint::Paint;
+use crate::plural::plural;
 use crate::registry::{Check, Conclusion, Expect, Judgement, PropertyResult};
 
 /// The widths of the columns, computed before any check runs.
@@ -101,7 +102,7 @@ fn verdict(result: &PropertyResult) -> String {
             format!("bounded: {limit}, {} open", grouped(*frontier))
         }
         (Judgement::Met, Conclusion::Sampled { seeds, .. }) => {
-            format!("holds in {} (sampled)", plural(*seeds as usize, "random run"))
+            format!("holds in {} (sampled)", plural(seeds, "random run"))
         }
         (Judgement::Met, Conclusion::Violated) if result.trace_steps.is_some() => {
             format!("refuted as expected in {}", steps())
@@ -227,15 +228,6 @@ impl Tally {
             }
         }
         lines
-    }
-}
-
-/// `1 step`, `2 steps`, `3 properties`.
-pub(super) fn plural(count: usize, word: &str) -> String {
-    match (count, word.strip_suffix('y')) {
-        (1, _) => format!("1 {word}"),
-        (_, Some(stem)) => format!("{count} {stem}ies"),
-        _ => format!("{count} {word}s"),
     }
 }
 

@@ -2,8 +2,8 @@
 
 use super::out::Out;
 use super::paint::Paint;
-use super::text::plural;
 use super::{Failure, fail};
+use crate::plural::plural;
 use crate::registry::{LiveModel, Registry};
 use crate::trace::{Trace, changes, export, plain_steps};
 use std::path::{Path, PathBuf};
@@ -147,7 +147,7 @@ pub(super) fn minimise(
         .map_err(|divergence| in_file(format!("does not replay: {divergence}")))?;
     short.save(output).map_err(|error| fail(error.to_string()))?;
     let steps = |trace: &Trace| trace.states.len() - 1;
-    out.line(format!("{} of {} steps: {}", steps(&short), steps(&trace), short.description));
+    out.line(format!("{} of {}: {}", steps(&short), plural(steps(&trace), "step"), short.description));
     Ok(0)
 }
 

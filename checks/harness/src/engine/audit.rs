@@ -1,5 +1,6 @@
 //! Disagreements between `Hash` and `Eq` of a state.
 
+use crate::plural::plural;
 use stateright::Model;
 use std::fmt;
 
@@ -40,14 +41,14 @@ impl<M: Model> Audit<M> {
         let mut list = Vec::new();
         if self.hash_broken > 0 {
             list.push(format!(
-                "hash broken: {} states differ and hash like another state: the Hash of {of} leaves something out",
-                self.hash_broken
+                "hash broken: {} with the hash of a different state: the Hash of {of} leaves something out",
+                plural(self.hash_broken, "state")
             ));
         }
         if self.eq_broken > 0 {
             list.push(format!(
-                "hash broken: {} states equal another state and hash differently: Hash and Eq of {of} disagree",
-                self.eq_broken
+                "hash broken: {} with another hash than an equal state: Hash and Eq of {of} disagree",
+                plural(self.eq_broken, "state")
             ));
         }
         list

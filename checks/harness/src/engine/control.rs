@@ -2,6 +2,7 @@
 
 use super::clock::{self, Meter};
 use super::options::Options;
+use crate::plural::plural;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering::*};
 use std::time::Instant;
@@ -109,13 +110,13 @@ impl<'a> Control<'a> {
         self.open.fetch_update(Relaxed, Relaxed, |open| Some(open.saturating_sub(examined))).ok();
         let limits = &self.options.limits;
         if let Some(most) = limits.states.filter(|most| found >= *most) {
-            self.halt(format!("{most} states"));
+            self.halt(plural(most, "state"));
         }
         if self.options.interrupt.as_ref().is_some_and(|flag| flag.load(Relaxed)) {
             self.halt("interrupted".to_owned());
         }
         if let Some(most) = limits.seconds.filter(|most| self.seconds() >= *most) {
-            self.halt(format!("{most} seconds"));
+            self.halt(plural(most, "second"));
         }
         if self.polls.fetch_add(1, Relaxed).is_multiple_of(MEMORY) {
             self.watch(found);

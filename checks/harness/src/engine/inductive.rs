@@ -5,6 +5,7 @@
 
 use super::fingerprint;
 use crate::guard::caught;
+use crate::plural::plural;
 use crate::steps;
 use crate::threads::{Work, at_once};
 use quorate_spec::StateFn;
@@ -63,7 +64,12 @@ where
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Induction::Inductive { states, satisfying, steps } => {
-                write!(f, "inductive ({satisfying} of {states} states satisfy it, {steps} steps keep it)")
+                write!(
+                    f,
+                    "inductive (true in {satisfying} of {}, kept by {})",
+                    plural(states, "state"),
+                    plural(steps, "step")
+                )
             }
             Induction::NotInitially(state) => write!(f, "false at first: {state:?}"),
             Induction::NotPreserved { before, action, after } => {

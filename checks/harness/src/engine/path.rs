@@ -8,6 +8,7 @@ use super::frontier::unlink;
 use super::keep::Keep;
 use super::table::Table;
 use crate::guard::panic_message;
+use crate::plural::plural;
 use crate::verdict::Run;
 use stateright::Model;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -70,7 +71,7 @@ where
         for (index, (id, number)) in steps.iter().enumerate() {
             let before = run.last();
             let mut next = self.successors(before);
-            let what = || format!("action {number} after {index} steps of a run");
+            let what = || format!("action {number} after {} of a run", plural(index, "step"));
             let Some(step) = self.pick(&mut next, *id, *number, odd, what) else { return };
             run.steps.push(step);
         }
@@ -88,7 +89,7 @@ where
             }
             None => {
                 let (after, was) = (run.len(), "was possible, and no longer is");
-                odd.get_or_insert(format!("action {number} after {after} steps of a run {was}"));
+                odd.get_or_insert(format!("action {number} after {} of a run {was}", plural(after, "step")));
             }
         }
     }

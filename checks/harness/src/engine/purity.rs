@@ -8,6 +8,7 @@ use super::keep::Keep;
 use super::sample::lock;
 use super::subject::Subject;
 use crate::guard::panic_message;
+use crate::plural::plural;
 use quorate_spec::{Claim, Kind, Truth};
 use stateright::Model;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -101,7 +102,7 @@ where
         let says = |says| Some(Impurity { says, at: Some(state.clone()), values: None });
         if one.actions.len() != other.actions.len() {
             let (one, other) = (one.actions.len(), other.actions.len());
-            return says(format!("a state offered {one} actions, and then {other}"));
+            return says(format!("a state offered {}, and then {other}", plural(one, "action")));
         }
         let pairs = || one.actions.iter().zip(&other.actions).enumerate();
         if let Some((number, (one, other))) = pairs().find(|(_, (one, other))| one.kind != other.kind) {

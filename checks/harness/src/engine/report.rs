@@ -2,6 +2,7 @@
 
 use super::audit::Audit;
 use super::purity::Impurity;
+use crate::plural::plural;
 use crate::verdict::{Run, Verdict};
 use quorate_spec::{Claim, Kind, Remarks, Shape};
 use stateright::Model;
@@ -165,8 +166,8 @@ impl<M: Model> Report<M> {
         vec![match self.endless {
             Some(0) => "every state can reach an end".to_owned(),
             Some(count) => format!(
-                "from {count} of {} states no end can be reached: claims about ends say nothing of them",
-                self.unique_states
+                "from {count} of {} no end can be reached: claims about ends say nothing of them",
+                plural(self.unique_states, "state")
             ),
             None => "the states from which no end can be reached were not counted".to_owned(),
         }]
@@ -176,7 +177,9 @@ impl<M: Model> Report<M> {
     pub fn summary(&self) -> String {
         let how = match &self.ended {
             Ended::Complete => "complete".to_owned(),
-            Ended::Bounded { limit, frontier } => format!("cut at {limit} with {frontier} states open"),
+            Ended::Bounded { limit, frontier } => {
+                format!("cut at {limit} with {} open", plural(frontier, "state"))
+            }
             Ended::Panicked { .. } => "ended by a panic".to_owned(),
             Ended::Stopped => "stopped on purpose".to_owned(),
             Ended::Empty => "no initial state".to_owned(),
@@ -185,14 +188,14 @@ impl<M: Model> Report<M> {
             self.findings.iter().map(|finding| format!("{} ×{}", finding.claim.id(), finding.triggers));
         let mut parts = vec![
             how,
-            format!("{} states", self.unique_states),
-            format!("{} steps", self.transitions),
+            plural(self.unique_states, "state"),
+            plural(self.transitions, "step"),
             format!("depth {}", self.depth),
             format!("{:.1} s", self.wall_seconds),
             format!("claims {}", claims.collect::<Vec<_>>().join(", ")),
         ];
         if self.outside > 0 {
-            parts.push(format!("{} steps left the boundary", self.outside));
+            parts.push(format!("{} left the boundary", plural(self.outside, "step")));
         }
         parts.extend(self.remarks.reductions.iter().map(|reduction| format!("reduced: {reduction}")));
         parts.extend(self.remarks.lines.iter().cloned());
@@ -219,9 +222,11 @@ impl<M: Model> Report<M> {
     fn ended_badly(&self) -> Vec<String> {
         match &self.ended {
             Ended::Complete | Ended::Stopped => Vec::new(),
-            Ended::Bounded { limit, frontier } => vec![format!("cut at {limit}, {frontier} states open")],
+            Ended::Bounded { limit, frontier } => {
+                vec![format!("cut at {limit}, {} open", plural(frontier, "state"))]
+            }
             Ended::Panicked { message, run, .. } => {
-                vec![format!("the model panicked after {} steps: {message}", run.len())]
+                vec![format!("the model panicked after {}: {message}", plural(run.len(), "step"))]
             }
             Ended::Empty => vec!["the model has no initial state".to_owned()],
         }

@@ -1,6 +1,7 @@
 //! Explores a model interactively: paths, searches from a state, the graph around the start.
 
 use super::site::{Answer, Site};
+use crate::plural::plural;
 use crate::registry::{Found, Goal, Identity, LiveModel};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -96,7 +97,10 @@ pub(super) fn search(live: &dyn LiveModel, body: &str) -> Answer {
             let text = claims.iter().find(|claim| Some(&claim.id) == found.property.as_ref());
             let text = text.map_or("", |claim| &claim.text);
             let does = if reach { "reaches" } else { "breaks" };
-            (format!("found, {} steps from the start: it {does} “{text}”.", tokens.len() - 1), tokens)
+            (
+                format!("found, {} from the start: it {does} “{text}”.", plural(tokens.len() - 1, "step")),
+                tokens,
+            )
         }
         None => (nothing(reach, depth, states, exhausted, ended), Vec::new()),
     };
@@ -110,10 +114,18 @@ pub(super) fn search(live: &dyn LiveModel, body: &str) -> Answer {
 fn nothing(reach: bool, depth: usize, states: u64, exhausted: bool, ended: bool) -> String {
     let what = if reach { "it is not reached" } else { "nothing breaks" };
     match (exhausted, ended) {
-        (_, true) => format!("{what}, however far the run goes on ({states} states, all there are)."),
-        (true, false) => format!("{what} within {depth} steps ({states} states, all of them)."),
+        (_, true) => {
+            format!("{what}, however far the run goes on ({}, all there are).", plural(states, "state"))
+        }
+        (true, false) => {
+            format!("{what} within {} ({}, all of them).", plural(depth, "step"), plural(states, "state"))
+        }
         (false, false) => {
-            format!("nothing found among {states} states; there are more within {depth} steps.")
+            format!(
+                "nothing found among {}; there are more within {}.",
+                plural(states, "state"),
+                plural(depth, "step")
+            )
         }
     }
 }

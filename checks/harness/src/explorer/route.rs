@@ -5,6 +5,7 @@ use super::export::{BOARD, MOST_BYTES, page, with_test};
 use super::library::Library;
 use super::site::{Answer, Ask, Site};
 use crate::guard::caught;
+use crate::plural::plural;
 use crate::registry::LiveModel;
 use crate::trace::Trace;
 use serde_json::json;
@@ -139,8 +140,10 @@ impl Site<'_> {
         };
         match live.verify(&trace) {
             Ok(verified) => {
-                let mut sentence =
-                    format!("all {} steps replay, and the file's contents are correct", verified.steps);
+                let mut sentence = format!(
+                    "the run of {} replays, and the file's contents are correct",
+                    plural(verified.steps, "step")
+                );
                 for notice in verified.notices {
                     sentence.push_str("; ");
                     sentence.push_str(&notice);
@@ -157,7 +160,7 @@ impl Site<'_> {
         self.with_model(id, |live, trace| match make(live, trace) {
             Ok(made) => {
                 let steps = made.states.len() - 1;
-                let sentence = format!("{steps} of {} steps", trace.states.len() - 1);
+                let sentence = format!("{steps} of {}", plural(trace.states.len() - 1, "step"));
                 let id = self.runs().keep(&made);
                 Answer::value(&json!({ "id": id, "sentence": sentence }))
             }

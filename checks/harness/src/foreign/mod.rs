@@ -28,6 +28,7 @@ pub use past::Past;
 pub use rebuilt::{Part, Rebuilt};
 pub use sample::{Difference, ProjectionSample, sample_projection};
 
+use crate::plural::plural;
 use cache::{Cached, Count};
 use consistency::Consistency;
 use past::History;
@@ -106,7 +107,13 @@ pub struct Cost {
 impl fmt::Display for Cost {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Cost { replays, cached, events } = self;
-        write!(f, "{events} events applied in {replays} replays and to {cached} cached systems")
+        write!(
+            f,
+            "{} applied in {} and to {}",
+            plural(events, "event"),
+            plural(replays, "replay"),
+            plural(cached, "cached system")
+        )
     }
 }
 

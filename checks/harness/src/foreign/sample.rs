@@ -3,6 +3,7 @@
 use super::Foreign;
 use super::consistency::differs;
 use crate::guard::caught;
+use crate::plural::plural;
 use crate::simulate::Random;
 use foldhash::quality::FixedState;
 use hashbrown::HashMap;
@@ -54,7 +55,10 @@ impl<E> fmt::Display for ProjectionSample<E> {
         let (states, pairs, successors) = (self.states, self.pairs, self.successors);
         write!(
             f,
-            "{states} projections, {pairs} pairs of ways to one of them, {successors} successors compared"
+            "{}, {} of ways to one of them, {} compared",
+            plural(states, "projection"),
+            plural(pairs, "pair"),
+            plural(successors, "successor")
         )
     }
 }

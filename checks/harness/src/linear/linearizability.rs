@@ -1,6 +1,7 @@
 //! The result of checking a history, as a type and as text.
 
 use super::history::{History, OperationId};
+use crate::plural::plural;
 use crate::trace::{from_debug, show};
 use std::fmt::{Debug, Write};
 
@@ -87,11 +88,11 @@ impl<Key: Debug> Linearizability<Key> {
     pub fn sentence<O: Debug, R: Debug>(&self, history: &History<O, R>) -> String {
         match self {
             Linearizability::Linearizable { order } => {
-                format!("linearizable: {} of {} operations took effect", order.len(), history.len())
+                format!("linearizable: {} of {} took effect", order.len(), plural(history.len(), "operation"))
             }
             Linearizability::NotLinearizable(refutation) => refutation.explain(history),
             Linearizability::Unknown { budget, key } => {
-                format!("unknown{}: cut after {budget} configurations", of(key.as_ref()))
+                format!("unknown{}: cut after {}", of(key.as_ref()), plural(budget, "configuration"))
             }
             Linearizability::Vacuous => "vacuous: no operation was answered".to_owned(),
         }
@@ -153,7 +154,8 @@ impl<Key: Debug> Refutation<Key> {
         }
         let others = history.len() - self.core.len();
         if others > 0 {
-            write!(text, "whatever the other {others} operations did").expect("a string takes any text");
+            write!(text, "whatever the {} did", plural(others, "other operation"))
+                .expect("a string takes any text");
         }
         text.trim_end().to_owned()
     }

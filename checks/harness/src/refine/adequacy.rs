@@ -1,5 +1,6 @@
 //! Adequacy: counts how much of the specification the code performs.
 
+use crate::plural::plural;
 use quorate_spec::Kind;
 use std::{
     cell::Cell,
@@ -48,7 +49,7 @@ impl Adequacy {
 impl fmt::Display for Adequacy {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let hit = self.hits.iter().filter(|(_, hits)| *hits > 0).count();
-        write!(f, "{hit} of {} actions hit", self.hits.len())?;
+        write!(f, "{hit} of {} hit", plural(self.hits.len(), "action"))?;
         let is_hit = |kind| self.hits.iter().any(|(known, hits)| *known == kind && *hits > 0);
         for waiver in self.waived.iter().filter(|waiver| !is_hit(waiver.kind)) {
             write!(f, ", {} waived ({})", waiver.kind, waiver.reason)?;
@@ -56,7 +57,7 @@ impl fmt::Display for Adequacy {
         for kind in self.missed() {
             write!(f, ", {kind} NEVER HIT")?;
         }
-        write!(f, ", image {} states, {:.0} % stutters", self.image, 100.0 * self.stutter_share())
+        write!(f, ", image {}, {:.0} % stutters", plural(self.image, "state"), 100.0 * self.stutter_share())
     }
 }
 

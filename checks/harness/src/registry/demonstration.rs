@@ -7,6 +7,7 @@ use super::identity::Identity;
 use super::live::Live;
 use super::naming::naming_methods;
 use super::result::{Conclusion, Expect, PropertyResult};
+use crate::plural::plural;
 use crate::simulate::{Plan, Random};
 use crate::steps;
 use crate::trace::{CheckInfo, Form, Minimised, minimise};
@@ -205,5 +206,5 @@ where
     let id = result.property.clone();
     let (file, sentence) = live.save(&run, about, context, stem, &id);
     (result.trace, result.sentence) = (file, Some(sentence));
-    (result, vec![format!("seed {seed}: {from} events, shortened to {}", run.len())])
+    (result, vec![format!("seed {seed}: {}, shortened to {}", plural(from, "event"), run.len())])
 }

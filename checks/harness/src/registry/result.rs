@@ -1,6 +1,7 @@
 //! The result of one property in one check, compared with the expected result: [`PropertyResult`].
 
 use super::identity::Identity;
+use crate::plural::plural;
 use crate::verdict::PANIC;
 use serde::Serialize;
 use serde_json::{Map, Value};
@@ -273,7 +274,7 @@ fn judge(expect: Expect, conclusion: &Conclusion, steps: Option<usize>, deep: bo
         (Expect::Violated { steps: want }, Conclusion::Violated)
         | (Expect::Reachable { steps: want }, Conclusion::Reached) => match (want, steps) {
             (Some(want), Some(got)) if want as usize != got => {
-                unmet(format!("the shortest run takes {got} steps, {want} were expected"))
+                unmet(format!("the shortest run takes {}, and not the expected {want}", plural(got, "step")))
             }
             _ => Judgement::Met,
         },

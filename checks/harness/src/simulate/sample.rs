@@ -5,6 +5,7 @@ use super::{
     dice::{Dice, Next, Pick},
 };
 use crate::guard::caught;
+use crate::plural::plural;
 use crate::steps;
 use crate::verdict::Run;
 use quorate_flat::Map;
@@ -151,7 +152,7 @@ where
     if let Some(Panicked { seed, run, message }) = panicked {
         let steps = run.map_or(0, |run| run.len());
         match seed {
-            Some(seed) => panic!("seed {seed}, after {steps} steps: {message}"),
+            Some(seed) => panic!("seed {seed}, after {}: {message}", plural(steps, "step")),
             None => panic!("{message}"),
         }
     }

@@ -9,6 +9,7 @@ use super::format::{Evidence, Trace};
 use super::minimise::minimise;
 use super::record::Recorder;
 use crate::guard::quietly;
+use crate::plural::plural;
 use crate::steps;
 use crate::verdict::Run;
 use quorate_spec::{Again, Reason, Spec};
@@ -234,8 +235,8 @@ pub(super) fn describe(trace: &Trace) -> String {
         ("reached", Some(at)) => format!("{property} ({text}) is reached at {}", step(at)),
         ("panicked", _) => {
             let panic = check.panic.as_deref().unwrap_or("");
-            format!("the model panics after {} steps: {panic}", steps.len() - 1)
+            format!("the model panics after {}: {panic}", plural(steps.len() - 1, "step"))
         }
-        _ => format!("a run of {} steps", steps.len() - 1),
+        _ => format!("a run of {}", plural(steps.len() - 1, "step")),
     }
 }

@@ -4,6 +4,7 @@ use super::diff::changes;
 use super::format::{Fate, Harness, Step, Trace};
 use super::states::WHOLE;
 use crate::escape::visible;
+use crate::plural::plural;
 use std::fmt::Write;
 
 /// The Rust source of a model, from which a generated test builds the same model.
@@ -90,7 +91,12 @@ fn write_test(
 pub fn to_markdown(trace: &Trace) -> String {
     let mut out = String::new();
     let Some(harness) = &trace.harness else {
-        let _ = writeln!(out, "# {}\n\n{} states.\n", one_line(heading(&trace.source)), trace.states.len());
+        let _ = writeln!(
+            out,
+            "# {}\n\n{}.\n",
+            one_line(heading(&trace.source)),
+            plural(trace.states.len(), "state")
+        );
         for (index, (label, changes)) in super::plain_steps(trace).enumerate().skip(1).take(WHOLE) {
             let _ = writeln!(out, "{index}. {}", one_line(&label));
             for change in changes {

@@ -5,6 +5,7 @@ use super::format::{Harness, SCHEMA, Trace};
 use super::json;
 use super::states::{Edit, Frame, States};
 use super::tlc;
+use crate::plural::plural;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 use std::collections::BTreeSet;
@@ -71,9 +72,10 @@ impl Trace {
             return Err(malformed("states", "a trace has at least one state"));
         }
         let inside = |at: String, step: Option<usize>| match step {
-            Some(step) if step >= count => {
-                Err(malformed(at, format!("step {step} does not exist: there are {count} states")))
-            }
+            Some(step) if step >= count => Err(malformed(
+                at,
+                format!("step {step} does not exist: the trace has {}", plural(count, "state")),
+            )),
             _ => Ok(()),
         };
         inside("loop".to_owned(), self.loop_start)?;
@@ -129,7 +131,7 @@ fn same_length(at: &str, length: usize, count: usize) -> Result<(), TraceError> 
     if length == count {
         return Ok(());
     }
-    Err(malformed(at, format!("{length} entries for {count} states")))
+    Err(malformed(at, format!("{} for {}", plural(length, "entry"), plural(count, "state"))))
 }
 
 /// Removes one part from an object and parses it.

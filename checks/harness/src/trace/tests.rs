@@ -186,7 +186,7 @@ fn a_file_of_the_wrong_form_names_the_place() {
         ),
         (
             |f| f["harness"]["messages"][0]["sent"] = json!(4000),
-            "harness.messages[0].sent: step 4000 does not exist: there are 8 states",
+            "harness.messages[0].sent: step 4000 does not exist: the trace has 8 states",
         ),
         (
             |f| f["harness"]["messages"][0]["sent"] = json!(-1),

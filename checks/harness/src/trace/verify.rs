@@ -6,6 +6,7 @@ use super::format::{CheckInfo, Harness, Step, Trace};
 use super::record::Recorder;
 use super::tokens::{init_index, ordinal};
 use crate::guard::quietly;
+use crate::plural::plural;
 use crate::steps::{self, Attempt};
 use crate::verdict::Run;
 use quorate_spec::Spec;
@@ -278,7 +279,8 @@ fn compare_harness(recorded: &Harness, actual: &Harness, last: usize) -> Result<
         same(&format!("harness.properties.{}", row.name), row, truth, last)?;
     }
     if properties.len() != actual.properties.len() {
-        let what = format!("{} properties, the model has {}", properties.len(), actual.properties.len());
+        let what =
+            format!("{}, the model has {}", plural(properties.len(), "property"), actual.properties.len());
         return Err(differs("harness.properties", what, last));
     }
     each("harness.alternatives", alternatives, &actual.alternatives, last)?;

@@ -1,6 +1,7 @@
 //! How an event of a world looks on the board.
 
 use super::{Checkable, Event, Ghost, Observation, Role, Shared, World, WorldModel, network::Envelope};
+use crate::plural::plural;
 use quorate_machine::{Connection, Machine, NodeId};
 use quorate_spec::{Actor, Picture, Said, Spec, short};
 use std::fmt::Debug;
@@ -142,12 +143,16 @@ fn label<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, event: &Event<M>) 
         }
         Event::Sync { node } => format!("{}: the disk has its writes", name(node)),
         Event::Crash { node, keep: 0 } => format!("{} crashes", name(node)),
-        Event::Crash { node, keep } => format!("{} crashes; {keep} unsynced writes survive", name(node)),
+        Event::Crash { node, keep } => {
+            format!("{} crashes; its disk keeps {}", name(node), plural(keep, "unsynced write"))
+        }
         Event::Wipe { node } => format!("{} crashes and loses its disk", name(node)),
         Event::CrashDuring { event, outputs, keep } => {
             format!(
-                "{}, and crashes after {outputs} outputs; {keep} unsynced writes survive",
-                label(model, event)
+                "{}, and crashes after {}; its disk keeps {}",
+                label(model, event),
+                plural(outputs, "output"),
+                plural(keep, "unsynced write")
             )
         }
         Event::Cut { connection } => {

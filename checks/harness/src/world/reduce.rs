@@ -5,6 +5,7 @@ use super::local::{Budgets, Builder, Checked, Fate, Reduction, Surprise};
 use super::node::{Step, Transition};
 use super::reducing::Reducer;
 use super::{Checkable, Envelope, Event, Ghost, Network, NetworkKind, Shared, World, WorldModel};
+use crate::plural::plural;
 use quorate_machine::{NodeId, RequestId};
 use quorate_spec::{Claim, Claims, Remarks, Spec};
 use stateright::Model;
@@ -48,7 +49,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let (dropped, tried) = (self.reducing.dropped.load(Relaxed), self.reducing.tried.load(Relaxed));
         let told = |by: String| {
             format!(
-                "dead messages dropped {dropped} times, {by}; {tried} drops tried against claims and bounds"
+                "dead messages dropped {}, {by}; {} tried against claims and bounds",
+                plural(dropped, "time"),
+                plural(tried, "drop")
             )
         };
         match self.reducing.current().as_deref() {
@@ -67,7 +70,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 }));
                 refuted.extend(checked.refuted());
                 let by = format!(
-                    "by a statement, each tried in all that follows ({pairs} pairs, {places} local states)"
+                    "by a statement, each tried in all that follows ({}, {})",
+                    plural(pairs, "pair"),
+                    plural(places, "local state")
                 );
                 remarks.reductions.push(told(by));
             }

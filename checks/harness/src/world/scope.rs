@@ -1,6 +1,7 @@
 //! A scope: everything that bounds a world, in one place, so that every result can print it.
 
 use super::{Codec, Dead, Role, Streams, World, network::NetworkKind};
+use crate::plural::plural;
 use quorate_flat::Map;
 use quorate_machine::{Machine, NodeId};
 use std::{fmt, sync::Arc};
@@ -268,7 +269,7 @@ impl<M: Machine, G> Scope<M, G> {
 impl<M: Machine, G> fmt::Display for Scope<M, G> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (replicas, requests) = (self.replicas.into(), self.requests.len());
-        write!(f, "{}, {}", count(replicas, "replica", "replicas"), count(requests, "request", "requests"))?;
+        write!(f, "{}, {}", count(replicas, "replica"), count(requests, "request"))?;
         if let Some((words, _)) = self.bound {
             write!(f, ", {words}")?;
         }
@@ -290,7 +291,7 @@ impl<M: Machine, G> fmt::Display for Scope<M, G> {
             Takes::Disk => " that take the disk",
             Takes::Either => " that may take the disk",
         };
-        let crashes = count(self.crashes.into(), "crash", "crashes");
+        let crashes = count(self.crashes.into(), "crash");
         write!(f, ", {crashes}{takes}{foretold}{within}{comeback}")?;
         match self.persistence {
             Persistence::Atomic => write!(f, ", atomic writes")?,
@@ -303,10 +304,11 @@ impl<M: Machine, G> fmt::Display for Scope<M, G> {
             }
         }
         if self.partitions > 0 {
-            write!(f, ", {}", count(self.partitions.into(), "partition", "partitions"))?;
+            write!(f, ", {}", count(self.partitions.into(), "partition"))?;
         }
         if self.links > 0 {
-            write!(f, ", {}", count(self.links.into(), "one-way link fails", "one-way links fail"))?;
+            let fail = if self.links == 1 { "fails" } else { "fail" };
+            write!(f, ", {} {fail}", plural(self.links, "one-way link"))?;
         }
         if self.streams.is_some() {
             write!(f, ", ordered connections, {} cut", self.cuts)?;
@@ -325,12 +327,8 @@ impl<M: Machine, G> fmt::Display for Scope<M, G> {
 }
 
 /// A number of things in words.
-fn count(number: usize, one: &str, many: &str) -> String {
-    match number {
-        0 => format!("no {many}"),
-        1 => format!("1 {one}"),
-        _ => format!("{number} {many}"),
-    }
+fn count(number: usize, noun: &str) -> String {
+    if number == 0 { plural("no", noun) } else { plural(number, noun) }
 }
 
 fn fires(budget: u8) -> String {

@@ -103,7 +103,10 @@ fn a_search_that_is_resumed_remembers_its_flaws() {
 fn an_audit_counts_the_states_that_differ_by_eq() {
     let report = search(&holed(), &Options { store: Store::Audit, ..Options::single() });
     assert_eq!(report.unique_states, 24);
-    assert!(says(&report.failures(), &["hash broken: 20 states differ", "Holed"]));
+    assert!(says(
+        &report.failures(),
+        &["hash broken: 20 states with the hash of a different state", "Holed"]
+    ));
     assert!(matches!(report.findings[0].verdict, Verdict::Complete { .. }));
 }
 
@@ -142,7 +145,7 @@ fn equal_states_that_hash_differently_are_found_without_an_audit() {
     }
     let next = |state: &Loose, action: u8| Some(Loose((state.0 + 1) % 4, action));
     let report = search(&Toy::new(|| vec![Loose(0, 0)], |_| vec![0, 1], next), &Options::single());
-    assert!(says(&report.failures(), &["hash broken", "equal another state", "Loose"]));
+    assert!(says(&report.failures(), &["hash broken", "another hash than an equal state", "Loose"]));
     let (one, other) = report.sample.apart.as_ref().unwrap();
     assert_eq!(one, other);
 }

@@ -145,7 +145,7 @@ fn memory_held_before_a_search_counts_for_the_process_limit() {
 fn the_summary_says_what_was_searched() {
     let toy = Toy { within: |n| *n <= 3, ..Toy::new(|| vec![0_u64], |_| vec![0], |n, _| Some(n + 1)) };
     let summary = search(&toy, &Options::single()).summary();
-    for part in ["complete", "4 states", "3 steps", "depth 4", "state ×4", "1 steps left the boundary"] {
+    for part in ["complete", "4 states", "3 steps", "depth 4", "state ×4", "1 step left the boundary"] {
         assert!(summary.contains(part), "{part} in {summary}");
     }
     assert!(!summary.contains('\n'));

@@ -51,7 +51,7 @@ fn a_stale_read_is_explained_by_three_operations() {
          client 1: Write(1) -> Done, from 0 to 2\n  \
          client 2: Write(2) -> Done, from 3 to 4\n  \
          client 3: Read -> Value(1), from 5 to 6\n\
-         whatever the other 9 operations did";
+         whatever the 9 other operations did";
     assert_eq!(conclusion.sentence(&history), sentence);
     let Linearizability::NotLinearizable(refutation) = conclusion else { panic!("not refuted") };
     assert_eq!(refutation.unplaced.first().map(|id| &history[*id].asked), Some(&Read));

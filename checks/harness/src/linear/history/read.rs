@@ -1,6 +1,7 @@
 //! Reads a history, and refuses an impossible one.
 
 use super::{History, Operation};
+use crate::plural::plural;
 use serde::de::value::{MapAccessDeserializer, SeqAccessDeserializer};
 use serde::de::{Deserialize, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 use std::collections::BTreeMap;
@@ -76,7 +77,8 @@ impl<O, R> Written<O, R> {
         let Written { operations: Operations { list: mut operations, moments }, events } = self;
         if let Some((moment, index)) = moments.0.last_key_value().filter(|(moment, _)| **moment >= events) {
             return Err(format!(
-                "the history counts {events} events, yet operation {index} has one at moment {moment}"
+                "the history counts {}, yet operation {index} has one at moment {moment}",
+                plural(events, "event")
             ));
         }
         operations.sort_by_key(|operation| operation.invoked);

@@ -2,6 +2,7 @@
 
 use crate::engine::{Limits, full, resident_bytes};
 use crate::guard::{caught, quietly};
+use crate::plural::plural;
 use crate::registry::check::{Outcome, Property};
 use crate::registry::context::Context;
 use crate::registry::live::Live;
@@ -198,7 +199,7 @@ where
         let counts =
             triggered.clone().map(|id| format!("{id} {} in {}", tested(sample, id), runs(sample, id)));
         let counts: Vec<String> = counts.collect();
-        let head = format!("times triggered, and in how many of {} runs", sample.runs);
+        let head = format!("times triggered, and in how many of {}", plural(sample.runs, "run"));
         let counts = (!counts.is_empty()).then(|| format!("{head}: {}", counts.join(", ")));
         let edge: Vec<String> = triggered
             .filter(|id| runs(sample, id) < EDGE)
@@ -273,7 +274,8 @@ where
     fn save(&self, result: &mut PropertyResult, seed: u64, run: &Run<M>, about: CheckInfo, name: &str) {
         let (steps, file, sentence) = self.live.save_shortened(run, about, self.context, self.stem, name);
         (result.trace_steps, result.trace) = (Some(steps), file);
-        result.sentence = Some(format!("seed {seed}, {} steps shortened to {steps}: {sentence}", run.len()));
+        result.sentence =
+            Some(format!("seed {seed}, {} shortened to {steps}: {sentence}", plural(run.len(), "step")));
     }
 }
 

@@ -32,6 +32,7 @@ pub(super) use label::Budgets;
 pub(super) use parts::Surprise;
 
 use super::{Checkable, Envelope, Node, Shared};
+use crate::plural::plural;
 use foldhash::fast::FixedState;
 use quorate_machine::{Machine, NodeId};
 use std::collections::HashMap;
@@ -140,6 +141,10 @@ impl<M: Checkable> Reduction<M> {
         } else {
             String::new()
         };
-        format!("by a local graph of {} states{cut} and {} steps", self.places.len(), self.steps)
+        format!(
+            "by a local graph of {}{cut} and {}",
+            plural(self.places.len(), "state"),
+            plural(self.steps, "step")
+        )
     }
 }
