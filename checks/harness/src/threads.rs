@@ -49,7 +49,7 @@ pub(crate) struct Lent<'a> {
 const LOOK: Duration = Duration::from_millis(20);
 
 impl Crew {
-    /// So many threads, all of them free.
+    /// A crew of `threads` threads, all of them free.
     pub(crate) fn new(threads: usize) -> Crew {
         Crew { free: Mutex::new(threads), returned: Condvar::new() }
     }

@@ -38,7 +38,7 @@ fn a_mechanism_that_never_acted_is_not_green() {
 }
 
 #[test]
-fn a_claim_that_few_runs_put_to_the_test_is_said_to_be_near_the_edge() {
+fn a_claim_that_few_runs_trigger_is_said_to_be_near_the_edge() {
     let plan = Plan { seeds: 0..2, steps: 5 };
     let runs = Check::from(random::mechanisms(scopes::wild_mechanisms(1), plan));
     let lines = runs.run(&Context { traces: None, ..Context::default() }, "random").lines;

@@ -1,7 +1,7 @@
-//! What many threads hold of a replica, in every interleaving.
+//! The parts of a replica that threads share, in every interleaving.
 //!
 //! loom runs each scenario once for every order in which its threads can meet at a lock or an atomic, and for every
-//! value that a load may return under the memory model. Each test states its bound, and asserts that at least so many
+//! value that a load may return under the memory model. Each test states its bound, and asserts that a minimum number of
 //! interleavings were looked at, so that a scenario that has become trivial fails. The known-wrong disciplines at the
 //! end must be noticed by the same scenarios that the right one passes.
 
@@ -27,7 +27,7 @@ fn interleavings(preemptions: Option<usize>, scenario: impl Fn() + Send + Sync +
     count.load(Ordering::Relaxed)
 }
 
-/// What loom says of a scenario that goes wrong.
+/// The message with which loom fails a scenario.
 fn complaint(scenario: impl Fn() + Send + Sync + 'static) -> String {
     let failed = catch_unwind(AssertUnwindSafe(|| interleavings(None, scenario)));
     let panic = failed.expect_err("some interleaving goes wrong");
@@ -42,7 +42,7 @@ fn numbered(number: u16) -> Status {
     Status { chosen: Slot(number.into()), leader, standing: Standing::Leader, promised }
 }
 
-/// One thread publishes so many statuses, another reads twice: each is whole, and the second is not older.
+/// One thread publishes the statuses up to `last`, another reads twice: each is whole, and the second is not older.
 fn publish_and_read<D: Discipline>(last: u16, reads: usize) {
     let (mut publisher, reader) = board::<Status, D>(numbered(0));
     let publisher = thread::spawn(move || (1..=last).for_each(|number| publisher.publish(numbered(number))));

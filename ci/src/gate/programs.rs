@@ -27,7 +27,7 @@ struct Program {
     again: String,
 }
 
-/// What a program has printed, and whether it passed.
+/// The output of a program, and whether it passed.
 struct Ran {
     is_ok: bool,
     text: String,

@@ -71,7 +71,7 @@
 //! type Counters = Server<Counter>;
 //! type Front = Desk<Status, Request<u64, ()>, Response<u64, u64>>;
 //!
-//! /// What a program does around a server, until nothing is left to do.
+//! /// The loop around a server. It runs until nothing is left to do.
 //! fn work(driver: &mut Driver<Counters>, desk: &mut Front, out: &mut Vec<Output<Counters>>) {
 //!     while !out.is_empty() {
 //!         desk.publish(Status::of(driver.machine().replica())); // before anybody is answered
@@ -119,7 +119,7 @@
 //! # }
 //! ```
 //!
-//! What happens to a command between `submit` and `wait` is told step by step in the documentation of [`paxos`].
+//! The documentation of [`paxos`] follows a command from `submit` to `wait`, step by step.
 
 pub mod balance;
 pub mod batch;

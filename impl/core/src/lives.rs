@@ -26,6 +26,6 @@ pub struct Disk<D> {
 pub enum Write<W> {
     /// Of the log.
     Log(W),
-    /// The server has started so many times.
+    /// The number of times that the server has started.
     Life(u32),
 }

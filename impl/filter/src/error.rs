@@ -16,7 +16,7 @@ pub struct Error {
     pub reason: Reason,
 }
 
-/// What is wrong in one place of a text.
+/// The error at one place of a text.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Reason {
     /// Something else should stand here.
@@ -33,7 +33,7 @@ pub enum Reason {
     Deep,
 }
 
-/// What a parser expected that has no name. Whoever calls it knows.
+/// The placeholder for an expectation without a name. The parser's caller knows the name.
 const NAMELESS: &str = "";
 
 impl<'t> ParserError<&'t str> for Reason {

@@ -80,7 +80,7 @@ fn one(input: &mut &str, room: &mut Room) -> Parsed<Vec<Part>> {
     Ok(parts)
 }
 
-/// What stands in a comparison before or behind its verb.
+/// One side of a comparison.
 enum Operand {
     /// A word with dots and keys: a selector, or a value.
     Path(Vec<String>),
@@ -248,7 +248,7 @@ fn text(input: &mut &str) -> Parsed<String> {
     .parse_next(input)
 }
 
-/// What stands behind a backslash.
+/// The escape sequence after a backslash.
 fn escape(input: &mut &str) -> Parsed<char> {
     let letter = token::any.verify_map(|letter| {
         Some(match letter {
@@ -267,7 +267,7 @@ fn escape(input: &mut &str) -> Parsed<char> {
     alt((letter, byte, preceded('u', code(4)), preceded('U', code(8)))).parse_next(input)
 }
 
-/// A character by its code, in so many hexadecimal digits.
+/// A character by its code, in the given number of hexadecimal digits.
 fn code<'t>(digits: usize) -> impl Parser<&'t str, char, ErrMode<Reason>> {
     take_while(digits, |digit: char| digit.is_ascii_hexdigit())
         .verify_map(|code| u32::from_str_radix(code, 16).ok().and_then(char::from_u32))

@@ -301,7 +301,7 @@ fn a_filtered_list_has_the_index_of_the_whole_list() {
     assert!(registry.index(&none) > before.index);
 }
 
-/// What `go-bexpr` refuses in its tests is refused here, and the error says where.
+/// The expressions that `go-bexpr` refuses in its tests are refused here, and the error says where.
 #[test]
 fn an_error_says_where_and_what_was_expected() {
     for (filter, message) in [

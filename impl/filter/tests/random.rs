@@ -151,7 +151,7 @@ fn no_depth_and_no_length_does_harm() {
     let class = format!("{}^a]{}", "[".repeat(100), "b]".repeat(99));
     let slow = vec![format!("Service.ID matches `(?i){class}`"); 64].join(" or ");
     assert!(matches!(reason(&slow), Err(Reason::Pattern(_))));
-    let all = parse(&vec![test; 64].join(" or ")).expect("so many may be there");
+    let all = parse(&vec![test; 64].join(" or ")).expect("64 tests are allowed");
     assert!(all.holds(|_| true) && !all.holds(|_| false));
 }
 

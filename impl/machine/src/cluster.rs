@@ -104,7 +104,7 @@ pub struct Cluster<M: Machine, H: History<M> = ()> {
 }
 
 impl<M: Machine, H: History<M>> Cluster<M, H> {
-    /// Starts so many machines, on empty disks.
+    /// Starts `nodes` machines, on empty disks.
     pub fn new(config: M::Config, nodes: u16) -> Self {
         Self::on(config, vec![M::Durable::default(); nodes.into()])
     }

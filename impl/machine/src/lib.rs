@@ -47,11 +47,11 @@ pub use shell::{Output, Shell};
 use serde::{Serialize, de::DeserializeOwned};
 use std::{fmt::Debug, hash::Hash};
 
-/// What every value that crosses a machine's border can do: be copied, compared, hashed, shown and stored.
+/// A value that can cross a machine's border: it can be copied, compared, hashed, shown and stored.
 pub trait Plain: Clone + Eq + Hash + Debug + Serialize + DeserializeOwned + Send + Sync + 'static {}
 impl<T: Clone + Eq + Hash + Debug + Serialize + DeserializeOwned + Send + Sync + 'static> Plain for T {}
 
-/// What a command weighs, so that batches and queues can be bounded by more than a count.
+/// The weight of a command, so that batches and queues can be bounded by more than a count.
 pub trait Weigh {
     /// Bytes, roughly; 1 where nobody minds. Cheap, and always the same for the same value.
     fn weight(&self) -> u64 {
@@ -119,9 +119,9 @@ pub enum Input<M: Machine> {
     Start,
     /// A message from another replica, or from this one.
     Message {
-        /// Who sent it.
+        /// The sender.
         from: NodeId,
-        /// What it says.
+        /// The message.
         message: M::Message,
     },
     /// An armed timer fired. It is no longer armed.
@@ -130,26 +130,26 @@ pub enum Input<M: Machine> {
     Request {
         /// Names the reply.
         id: RequestId,
-        /// What is asked.
+        /// The request.
         request: M::Request,
     },
 }
 
 /// A sans-IO protocol core. See the [crate documentation](crate) for the contract.
 pub trait Machine: Sized {
-    /// What is fixed for the life of a cluster: members, limits, switches. The same for every replica.
+    /// The settings that are fixed for the life of a cluster: members, limits, switches. The same for every replica.
     type Config: Clone + Debug + Send + Sync + 'static;
-    /// What replicas say to each other. `Ord` so that a set of messages has one canonical form.
+    /// A message between replicas. `Ord` so that a set of messages has one canonical form.
     type Message: Plain + Ord;
     /// One record of the write-ahead log.
     type Write: Plain;
-    /// What the records fold into: all that a crash leaves behind.
+    /// The state that the records fold into. Nothing else survives a crash.
     type Durable: Plain + Default;
-    /// What a client asks.
+    /// A request of a client.
     type Request: Plain;
-    /// What a client is told.
+    /// A response to a client.
     type Response: Plain;
-    /// What the replica announces to its own process: decided entries, its role.
+    /// An announcement of the replica to its own process: decided entries, its role.
     type Notice: Plain;
     /// Names a timer. Arming a kind that is armed starts it anew.
     type TimerKind: Plain + Copy + Ord;
@@ -163,7 +163,7 @@ pub trait Machine: Sized {
     /// Only on a broken invariant of the core itself. No input from outside, however wrong, may panic.
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>);
 
-    /// What one write does to the durable state.
+    /// Applies one write to the durable state.
     fn persist(durable: &mut Self::Durable, write: &Self::Write);
 
     /// Asserts what must hold between any two inputs.

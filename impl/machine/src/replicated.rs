@@ -1,4 +1,4 @@
-//! What runs *on* a replicated log.
+//! A state machine that runs *on* a replicated log.
 
 use crate::{Plain, Weigh};
 
@@ -14,14 +14,14 @@ use crate::{Plain, Weigh};
 /// [`View`]: Replicated::View
 /// [`view`]: Replicated::view
 pub trait Replicated: Plain + Default {
-    /// What is agreed upon.
+    /// A command, as the log holds it.
     type Command: Plain + Ord + Weigh;
-    /// What the submitter is told. Computed on every replica, sent by one, and kept in the client table for as long
+    /// The reply to the submitter. Computed on every replica, sent by one, and kept in the client table for as long
     /// as the client may ask again.
     type Output: Plain + Ord;
-    /// What can be asked without changing anything.
+    /// A question that changes nothing.
     type Query: Plain;
-    /// What is answered to it.
+    /// The answer to a query.
     type Answer: Plain;
     /// The whole state at some index, as a value that later commands do not change.
     type View: Plain;

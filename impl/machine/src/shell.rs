@@ -2,14 +2,14 @@
 
 use crate::{Machine, NodeId, RequestId};
 
-/// What the driver asks of the shell around it, in this order.
+/// An instruction from the driver to the shell around it. The shell performs them in order.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Output<M: Machine> {
     /// Hand `message` to the network. Never addressed to this replica.
     Send {
         /// The receiver.
         to: NodeId,
-        /// What is said.
+        /// The message.
         message: M::Message,
     },
     /// Append a record to the log; sync when it suits, and then call [`Driver::persisted`](crate::Driver::persisted).

@@ -1,4 +1,4 @@
-//! What waits for the disk: found by the crash scope, whose states had no end.
+//! Effects that wait for the disk: found by the crash scope, whose states had no end.
 
 use quorate_machine::{Driver, Effects, Input, Machine, NodeId, Output};
 

@@ -79,7 +79,7 @@ impl Results {
     }
 }
 
-/// Does `work` for each of the `list`, at most so many at a time, and gives the outcomes to `take` as they come.
+/// Does `work` for each item of `list`, a limited number at a time, and gives the outcomes to `take` as they come.
 fn side_by_side(
     list: &[usize],
     most: usize,

@@ -110,7 +110,7 @@ pub(super) fn search(live: &dyn LiveModel, body: &str) -> Answer {
     }))
 }
 
-/// What a search says that found nothing.
+/// The message of a search that found nothing.
 fn nothing(reach: bool, depth: usize, states: u64, exhausted: bool, ended: bool) -> String {
     let what = if reach { "it is not reached" } else { "nothing breaks" };
     match (exhausted, ended) {

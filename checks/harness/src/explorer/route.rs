@@ -61,7 +61,7 @@ impl Site<'_> {
             (true, ["api", "t", id, "nearest"]) => self.remake(id, |live, trace| {
                 let nearest = live.nearest(trace).map_err(|divergence| divergence.to_string())?;
                 nearest.ok_or_else(|| {
-                    "No run was found nearby that puts the property to the test and passes.".to_owned()
+                    "No run was found nearby that triggers the property and passes.".to_owned()
                 })
             }),
             (post, ["api", "m", name, what]) => self.drive(name, what, post, query, &ask.body),

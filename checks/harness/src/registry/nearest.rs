@@ -10,10 +10,10 @@ use std::collections::VecDeque;
 /// A search for a similar run takes at most this many steps.
 const STEPS: usize = 30_000;
 
-/// A continuation that puts the property to the test is looked for over this many steps in all.
+/// The most steps examined in search of a continuation that triggers the property.
 const FURTHER: usize = 10_000;
 
-/// Over so many steps from each state of the failing run.
+/// The same limit for each single state of the failing run.
 const FROM_EACH: usize = 2_000;
 
 /// A search for a run in which `property` holds.
@@ -67,7 +67,7 @@ impl Search<'_> {
     }
 
     /// The run that takes `other` after `shared`, and then the rest of the failing run, as far as that is possible and breaks
-    /// nothing; and whether it ends with the same action. `None` if the property is not put to the test on the way, or if
+    /// nothing; and whether it ends with the same action. `None` if the property is not triggered on the way, or if
     /// `other` is impossible or breaks it.
     fn passing(
         &mut self,
@@ -103,7 +103,7 @@ impl Search<'_> {
         run.actions().zip(&self.actions).take_while(|(own, failing)| text(own) == text(failing)).count()
     }
 
-    /// The shortest continuation of `from` in which the property is put to the test, and holds.
+    /// The shortest continuation of `from` in which the property is triggered, and holds.
     fn tested_later(&mut self, from: &Run<Untyped>) -> Option<Run<Untyped>> {
         let mut open = VecDeque::from([from.clone()]);
         let mut further = 0;

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU16, Ordering::Relaxed};
 pub(super) struct Asked(AtomicU16);
 
 impl Asked {
-    /// Some run has asked so many.
+    /// Records that some run has asked `count` requests.
     pub(super) fn note(&self, count: u16) {
         if self.0.load(Relaxed) < count {
             self.0.fetch_max(count, Relaxed);

@@ -15,13 +15,13 @@ impl<M: Machine, G> Scope<M, G> {
         self
     }
 
-    /// Once the script is over, clients ask so many requests in all. `ask` adds those that may come next.
+    /// Once the script is over, clients ask `times` requests in all. `ask` adds those that may come next.
     pub fn clients(mut self, times: u16, ask: Ask<M, G>) -> Self {
         self.clients = Some((times, ask));
         self
     }
 
-    /// Timers of this kind fire so many times, over all replicas together. A kind that no call names never fires, and the
+    /// Timers of this kind fire `times` times, over all replicas together. A kind that no call names never fires, and the
     /// result says so if a replica sets it.
     pub fn timer(mut self, kind: M::TimerKind, times: u8) -> Self {
         self.timers.insert(kind, times);
@@ -117,7 +117,7 @@ impl<M: Machine, G> Scope<M, G> {
         self
     }
 
-    /// Replicas crash so many times in all. Each loses its memory and comes back at once.
+    /// Replicas crash `times` times in all. Each loses its memory and comes back at once.
     pub fn crashes(mut self, times: u8) -> Self {
         self.crashes = times;
         self
@@ -141,14 +141,14 @@ impl<M: Machine, G> Scope<M, G> {
         self
     }
 
-    /// The network delivers each message once, except for so many that it loses and so many that it delivers again. Without
+    /// The network delivers each message once, except that it may lose `drops` messages and repeat `duplicates`. Without
     /// this, any message may come late, again and again, or never, which is more, and often a smaller search.
     pub fn lossy(mut self, lost: u8, repeated: u8) -> Self {
         self.network = NetworkKind::Lossy { drops: lost, duplicates: repeated };
         self
     }
 
-    /// The network falls apart in two so many times, and may become whole again. Only a lossy network can, so one that is not
+    /// The network splits in two up to `times` times, and may become whole again. Only a lossy network can, so one that is not
     /// becomes [`Scope::lossy`], without other losses.
     pub fn partitions(mut self, times: u8) -> Self {
         if self.network == NetworkKind::Monotone {
@@ -158,14 +158,14 @@ impl<M: Machine, G> Scope<M, G> {
         self
     }
 
-    /// So many links fail, each in one direction.
+    /// Up to `times` links fail, each in one direction.
     pub fn links(mut self, times: u8) -> Self {
         self.links = times;
         self
     }
 
     /// Messages that name a [`Connection`](quorate_machine::Connection) travel over it, in order, until it is cut, which
-    /// happens so many times.
+    /// happens up to `cuts` times.
     pub fn connections(mut self, cuts: u8) -> Self
     where
         M: Connected,

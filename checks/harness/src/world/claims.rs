@@ -80,7 +80,7 @@ const BUDGET: u64 = 100_000;
 ///     fn persist((): &mut (), (): &()) {}
 /// }
 ///
-/// /// What clients expect: one value.
+/// /// The object that clients expect: one value.
 /// #[derive(Default)]
 /// struct Register;
 ///

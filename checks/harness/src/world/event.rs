@@ -1,4 +1,4 @@
-//! What can happen in a world, and what an event shows of itself.
+//! The events of a world, and the observations of an event.
 
 use super::{Shared, Split, network::Envelope};
 use quorate_machine::{Connection, Machine, NodeId, RequestId};
@@ -18,7 +18,7 @@ pub enum Event<M: Machine> {
     Partition(Split),
     /// A link fails, in one direction. On a monotone network for ever: there a link that fails for a while only delays.
     LinkDown {
-        /// Whose messages do not arrive any more.
+        /// The sender whose messages no longer arrive.
         from: NodeId,
         /// Where.
         to: NodeId,
@@ -27,7 +27,7 @@ pub enum Event<M: Machine> {
     Heal,
     /// An armed timer of a replica runs out.
     Timer {
-        /// Whose timer.
+        /// The owner of the timer.
         node: NodeId,
         /// Which one.
         kind: M::TimerKind,
@@ -38,29 +38,29 @@ pub enum Event<M: Machine> {
         node: NodeId,
         /// Its place in the script; also names the reply.
         id: RequestId,
-        /// What is asked.
+        /// The request.
         request: M::Request,
     },
     /// A replica's disk completes the writes that something waits for.
     Sync {
-        /// Whose disk.
+        /// The owner of the disk.
         node: NodeId,
     },
     /// A replica loses its memory. Of its unsynced writes the oldest `keep` happen to be on disk.
     Crash {
-        /// Who crashes.
+        /// The replica that crashes.
         node: NodeId,
         /// How many unsynced writes survive.
         keep: usize,
     },
     /// A replica loses its memory and its disk, and goes on with an empty one.
     Wipe {
-        /// Who loses its disk.
+        /// The replica that loses its disk.
         node: NodeId,
     },
     /// A replica crashes while it performs the outputs of `event`, after the first `outputs` of them.
     CrashDuring {
-        /// What it was doing.
+        /// The interrupted event.
         event: Box<Event<M>>,
         /// How many outputs were performed.
         outputs: usize,
@@ -69,7 +69,7 @@ pub enum Event<M: Machine> {
     },
     /// A crashed replica recovers from its disk and starts.
     Restart {
-        /// Who restarts.
+        /// The replica that restarts.
         node: NodeId,
     },
     /// A connection breaks. Nothing that is sent on it from now on arrives. Each end may still read what was under way,
@@ -110,7 +110,7 @@ impl<M: Machine> Event<M> {
     }
 }
 
-/// What an event showed to the outside, in order: all that ghosts and mappings may build on.
+/// One externally visible effect of an event. Ghosts and mappings may build on these alone.
 ///
 /// A replica's opinion of itself is not among them.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -119,14 +119,14 @@ pub enum Observation<M: Machine> {
     Requested {
         /// Names the reply.
         id: RequestId,
-        /// What was asked.
+        /// The request.
         request: M::Request,
     },
     /// A message entered the network. What a replica says to itself stays inside its driver.
     Sent {
         /// The receiver.
         to: NodeId,
-        /// What was said.
+        /// The message.
         message: M::Message,
     },
     /// A write became durable.

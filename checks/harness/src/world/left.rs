@@ -12,9 +12,9 @@ pub const FORETOLD: usize = 8;
 /// The crashes that may still happen.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, serde::Serialize)]
 pub enum Crashes {
-    /// So many, of any replicas.
+    /// One budget for all replicas.
     Any(u8),
-    /// So many of each replica, by id.
+    /// A budget for each replica, by id.
     Foretold([u8; FORETOLD]),
 }
 
@@ -38,7 +38,7 @@ impl Crashes {
     }
 }
 
-/// What is left of a scope's budgets.
+/// The remaining budgets of a scope.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, serde::Serialize)]
 pub struct Left {
     /// For each entry of the scope's `timers`, then of its `role_timers`, in order.

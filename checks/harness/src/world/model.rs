@@ -29,7 +29,7 @@ const MIX: u128 = 0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835;
 pub struct WorldModel<M: Checkable, G: Ghost<M> = ()> {
     scope: Scope<M, G>,
     pub(super) claims: Vec<fn(&mut Claims<Self>)>,
-    /// What each step does to a replica; nothing is remembered where no state comes twice.
+    /// The cached result of each step of a replica; `None` where no state comes twice.
     pub(super) steps: Option<Memo<Transition<M>>>,
     pub(super) reducing: Reducing<M>,
     pub(super) asked: Asked,
@@ -75,7 +75,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         self
     }
 
-    /// What bounds it.
+    /// The bounds of the world.
     pub fn scope(&self) -> &Scope<M, G> {
         &self.scope
     }
@@ -85,7 +85,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         self.steps.iter().for_each(Memo::clear);
     }
 
-    /// What `event` shows when it happens in `world`, in order; nothing if it is not possible.
+    /// The observations of `event` in `world`, in order; empty if the event is not possible.
     pub fn observations(&self, world: &World<M, G>, event: &Event<M>) -> Vec<Observation<M>> {
         match self.transition(world, event) {
             Some(transition) => transition.seen.clone(),
@@ -122,7 +122,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         Some(self.local(id, node, &step, self.writes(world.left.crashes.of(id)), cut))
     }
 
-    /// When writes reach the disk of a replica with so many crashes left: at once, if no crash could take them away.
+    /// The persistence of a replica that may crash `crashes` more times. Writes are atomic if no crash could lose them.
     pub(super) fn writes(&self, crashes: u8) -> Writes {
         let persistence = |crashes: u8| {
             if self.scope.foretold && crashes == 0 { Persistence::Atomic } else { self.scope.persistence }
@@ -196,7 +196,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
     }
 
-    /// What comes of `event`, wherever it leads. With a reduction, what is sent and dead at once is left out.
+    /// The outcome of `event`, even outside the bound. A reduction leaves out messages that are dead as soon as they are sent.
     pub(super) fn outcome(
         &self,
         world: &World<M, G>,
@@ -301,12 +301,12 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     }
 }
 
-/// What an event leads to.
+/// The result of an event.
 pub(super) struct Outcome<M: Checkable, G: Ghost<M>> {
     pub(super) next: World<M, G>,
     /// Which replica acted, and how.
     transition: Option<(NodeId, Arc<Transition<M>>)>,
-    /// What it sent, and nobody will react to.
+    /// The messages that it sent and that no receiver will react to.
     dropped: Vec<Shared<Envelope<M::Message>>>,
 }
 

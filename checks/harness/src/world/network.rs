@@ -14,14 +14,14 @@ pub struct Envelope<T> {
     pub to: NodeId,
     /// The sender.
     pub from: NodeId,
-    /// What is said.
+    /// The message.
     pub message: T,
 }
 
 /// How messages travel. Both kinds reorder freely.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum NetworkKind {
-    /// What was sent stays for ever and may be delivered at any time, any number of times, or never. This covers
+    /// A sent message stays for ever and may be delivered at any time, any number of times, or never. This covers
     /// reordering, duplication and delay without bounds, and loss as "never delivered"; it cannot say "lost for
     /// ever", which liveness needs.
     Monotone,
@@ -44,14 +44,14 @@ impl Split {
     /// The network is whole.
     pub const NONE: Split = Split(0);
 
-    /// Every way in which a network of so many replicas can fall apart in two.
+    /// Every way to split a network of `replicas` nodes in two.
     pub fn all(replicas: u16) -> impl Iterator<Item = Split> {
         // Replica 0 stands with the others, so that no split has two names.
         let others = u32::from(replicas.clamp(1, 64)) - 1;
         (1..1u64 << others).map(|side| Split(side << 1))
     }
 
-    /// Is it one of a network of so many replicas?
+    /// Whether it splits a network of `replicas` nodes.
     pub(crate) fn is_of(self, replicas: u16) -> bool {
         !self.is_none() && self.0 & 1 == 0 && self.0.checked_shr(replicas.into()).unwrap_or(0) == 0
     }
@@ -82,7 +82,7 @@ impl Links {
     /// Replicas whose links can fail.
     pub const REPLICAS: u16 = 8;
 
-    /// Every link of a network of so many replicas.
+    /// Every link of a network of `replicas` nodes.
     pub fn all(replicas: u16) -> impl Iterator<Item = (NodeId, NodeId)> {
         let ids = move || (0..replicas).map(NodeId);
         ids().flat_map(move |from| ids().map(move |to| (from, to))).filter(|(from, to)| from != to)

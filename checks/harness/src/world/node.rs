@@ -5,7 +5,7 @@ use quorate_machine::{Driver, Machine, NodeId, Output, RequestId};
 use serde::{Serialize, Serializer, ser::SerializeStruct};
 use std::{collections::VecDeque, fmt::Debug, hash::Hash, sync::atomic::AtomicBool};
 
-/// What a world asks of a machine beyond [`Machine`]: to be a value that can be kept and compared.
+/// A [`Machine`] that a world can store and compare.
 pub trait Checkable: Machine + Clone + Eq + Hash + Debug + Send + Sync + 'static {}
 impl<M: Machine + Clone + Eq + Hash + Debug + Send + Sync + 'static> Checkable for M {}
 
@@ -14,9 +14,9 @@ impl<M: Machine + Clone + Eq + Hash + Debug + Send + Sync + 'static> Checkable f
 pub struct Node<M: Machine> {
     /// `None` while it is down.
     driver: Option<Driver<M>>,
-    /// What is on its disk.
+    /// The contents of its disk.
     durable: Shared<M::Durable>,
-    /// What was written and not synced, oldest first.
+    /// The unsynced writes, oldest first.
     unsynced: VecDeque<M::Write>,
     /// The synced bytes of the log, where the scope has a codec.
     log: Vec<u8>,
@@ -30,7 +30,7 @@ impl<M: Machine> Node<M> {
         self.driver.as_ref()
     }
 
-    /// What is on its disk: all that a mapping may read of a replica.
+    /// The contents of its disk. A mapping may read nothing else of a replica.
     pub fn durable(&self) -> &Shared<M::Durable> {
         &self.durable
     }
@@ -40,7 +40,7 @@ impl<M: Machine> Node<M> {
         self.lost
     }
 
-    /// What was written and not synced, oldest first.
+    /// The unsynced writes, oldest first.
     pub fn unsynced(&self) -> &VecDeque<M::Write> {
         &self.unsynced
     }
@@ -67,7 +67,7 @@ impl<M: Machine + Serialize> Serialize for Node<M> {
     }
 }
 
-/// What an event asks of one replica.
+/// The part of an event that one replica performs.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(crate) enum Step<M: Machine> {
     Message(Shared<Envelope<M::Message>>),
@@ -86,14 +86,14 @@ pub(crate) struct Writes {
     pub(crate) after_crash: Persistence,
 }
 
-/// Where a crash cuts a step: after so many outputs, with so many unsynced writes surviving.
+/// The point where a crash cuts a step: the number of outputs performed, and of unsynced writes that survive.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) struct Cut {
     pub(crate) outputs: usize,
     pub(crate) keep: usize,
 }
 
-/// What a step does: the replica after it, and what it showed.
+/// The result of a step: the replica after it, and its observations.
 #[derive(Debug)]
 pub(crate) struct Transition<M: Machine> {
     pub(crate) node: Shared<Node<M>>,
@@ -126,7 +126,7 @@ pub(crate) fn boot<M: Checkable, G>(scope: &Scope<M, G>, id: NodeId) -> Transiti
     stage.finish(&Shared::new(down))
 }
 
-/// What `step` does to `node`, cut by a crash if `cut` says so.
+/// Performs `step` on `node`. A crash interrupts it if `cut` says so.
 pub(crate) fn perform<M: Checkable, G>(
     scope: &Scope<M, G>,
     id: NodeId,

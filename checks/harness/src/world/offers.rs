@@ -1,4 +1,4 @@
-//! What can happen in a world: every event that is on offer, and what an event of another run is here.
+//! The events on offer in a world, and the counterpart of an event of another run.
 
 use super::{
     Checkable, Event, Ghost, Links, NetworkKind, Shared, Split, World, WorldModel,
@@ -9,7 +9,7 @@ use quorate_machine::{NodeId, RequestId};
 use quorate_spec::Again;
 
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
-    /// What clients may ask now: the next request of the script, or what [`super::Scope::clients`] says. And the name
+    /// The possible next request: that of the script, or any that [`super::Scope::clients`] offers. Also returns the id
     /// of that request.
     pub fn asks(&self, world: &World<M, G>) -> (RequestId, Vec<M::Request>) {
         let (scope, next) = (self.scope(), world.left.next_request);
@@ -24,7 +24,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         (RequestId(next.into()), requests)
     }
 
-    /// For each of the outputs of `event`, how many writes are unsynced once so many of them were performed: what a
+    /// The number of unsynced writes at each point between the outputs of `event`. These are the writes that a
     /// crash in between can leave. Empty if the event is not possible.
     pub fn outputs(&self, world: &World<M, G>, event: &Event<M>) -> Vec<usize> {
         self.transition(world, event).map_or_else(Vec::new, |transition| transition.unsynced_at.clone())
@@ -52,7 +52,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
     }
 
-    /// What `event`, taken in another run, is in `world`: a request is named by how many came before it.
+    /// The counterpart in `world` of an event of another run. The id of a request is the number of requests before it.
     pub(super) fn event_again(&self, world: &World<M, G>, event: &Event<M>) -> Again<Event<M>> {
         // Where deliveries that change nothing are not on offer, it takes a look.
         if self.scope().network == NetworkKind::Monotone {

@@ -1,4 +1,4 @@
-//! What machines do for which their scope has no place: messages to nodes that it lacks, replies to requests that nobody
+//! Effects of machines that fall outside their scope: messages to nodes that it lacks, replies to requests that nobody
 //! asked, and timers that it never fires. Nothing comes of any of it, so a search alone would not show it.
 
 use super::{Checkable, Scope, event::Observation, node::Transition};
@@ -34,7 +34,7 @@ impl<M: Checkable> OutOfScope<M> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Looks at a step of node `id`, after which clients have asked so many requests.
+    /// Examines a step of node `id`. `asked` is the number of requests after it.
     pub(super) fn note<G>(&self, scope: &Scope<M, G>, id: NodeId, step: &Transition<M>, asked: u16) {
         for seen in &step.seen {
             if let Observation::Replied { id: request, .. } = seen

@@ -120,7 +120,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         Some(builder.close())
     }
 
-    /// What clients may ask: the script, and what they asked in an earlier search.
+    /// The possible requests: the script, and those that clients sent in an earlier search.
     fn requests(&self, learned: &[Surprise<M>]) -> Vec<(RequestId, M::Request)> {
         let script = self.scope().requests.iter().cloned().enumerate();
         let mut requests: Vec<_> = script.map(|(at, request)| (RequestId(at as u64), request)).collect();
@@ -184,7 +184,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
     }
 
-    /// What becomes of the message in this world.
+    /// The fate of the message in this world.
     pub(super) fn fate(
         &self,
         reducer: &Reducer<M>,

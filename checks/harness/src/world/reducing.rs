@@ -37,7 +37,7 @@ impl<M: Checkable> Reducer<M> {
     }
 }
 
-/// What a world knows of the search that is running.
+/// The state of the reduction in the running search.
 pub(crate) struct Reducing<M: Machine> {
     now: RwLock<Option<Arc<Reducer<M>>>>,
     /// For which variants of messages earlier searches refuted the scope's own statement.

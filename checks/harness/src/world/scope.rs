@@ -26,7 +26,7 @@ pub enum Comeback {
     Later,
 }
 
-/// What a crash takes away.
+/// The data that a crash destroys.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Takes {
     /// A replica's memory, and what was not synced.
@@ -37,7 +37,7 @@ pub enum Takes {
     Either,
 }
 
-/// What is on the disk of a replica that has lost so many of them.
+/// The initial contents of a disk, given its replica and the number of disks that the replica has lost.
 pub type Disk<M> = fn(NodeId, u8) -> <M as Machine>::Durable;
 
 /// Adds what clients may ask now, by what the history says that they were told: a new command, one again, a read. Each
@@ -47,7 +47,7 @@ pub type Ask<M, G> = fn(&World<M, G>, &mut Vec<<M as Machine>::Request>);
 /// A bound that a scope sets by looking: does this world lie within it? Events that lead outside do not happen.
 pub type Within<M, G> = fn(&World<M, G>) -> bool;
 
-/// What bounds a world. [`Scope::new`] has no requests, no timers and no faults; each method adds some, and [`Scope::world`]
+/// The bounds of a world. [`Scope::new`] has no requests, no timers and no faults; each method adds some, and [`Scope::world`]
 /// makes the model.
 ///
 /// ```
@@ -109,8 +109,8 @@ pub struct Scope<M: Machine, G = ()> {
     pub replicas: u16,
     /// The machines' configuration.
     pub config: M::Config,
-    /// What clients ask, in this order, each once, of any replica. One that is never asked, because the bound forbids it
-    /// for one, fails a complete search and random runs.
+    /// The script: each request is sent once, in this order, to any replica. A request that is never sent, because of the bound
+    /// for example, fails a complete search and random runs.
     pub requests: Vec<M::Request>,
     /// How often timers of a kind may fire, over all replicas together. A kind that is absent never fires, and the result
     /// names it if a replica sets it.
@@ -130,10 +130,10 @@ pub struct Scope<M: Machine, G = ()> {
     pub foretold: bool,
     /// May a crash also fall between two outputs of one input?
     pub crash_within: bool,
-    /// What a crash takes away. One that falls between two outputs takes the memory alone.
+    /// The data that a crash destroys. A crash between two outputs takes only the memory.
     pub crash_takes: Takes,
-    /// What is on the disk of a replica that has lost so many: at its first start, where it has lost none, and when it
-    /// comes back from one that took its disk.
+    /// The initial contents of a disk. A replica gets a new disk at its first start, and whenever it
+    /// comes back from a crash that took its disk.
     pub disk: Disk<M>,
     /// The effect of a write on a disk: [`Machine::persist`], unless a defect of the disk is planted.
     pub persist: fn(&mut M::Durable, &M::Write),
@@ -158,7 +158,7 @@ pub struct Scope<M: Machine, G = ()> {
     pub cuts: u8,
     /// The role of each node: who may be asked, who may crash and come back. [`Role::REPLICA`] unless said otherwise.
     pub role: fn(&M::Config, NodeId) -> Role,
-    /// What clients may ask once the script is over, and how often in all.
+    /// The number of requests after the script, and the function that offers them.
     pub clients: Option<(u16, Ask<M, G>)>,
     /// Passes every message and every log record through bytes.
     pub codec: Option<Arc<dyn Codec<M>>>,
@@ -196,7 +196,7 @@ impl<M: Machine, G> Clone for Scope<M, G> {
 }
 
 impl<M: Machine, G: Default> Scope<M, G> {
-    /// A scope with no faults, no requests and no timers: `name`, so many replicas, this configuration.
+    /// A scope of `replicas` nodes with no faults, no requests and no timers.
     pub fn new(name: &'static str, replicas: u16, config: M::Config) -> Self {
         Scope {
             name,

@@ -17,7 +17,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
             NetworkKind::Monotone => false,
             NetworkKind::Lossy { drops, duplicates } => pick(drops, duplicates) > 0,
         };
-        // What waits at a cut may be lost.
+        // A message that waits at a cut may be lost.
         let falls_apart = scope.partitions.max(scope.links) > 0 && scope.network != NetworkKind::Monotone;
         let possible = [
             (scope.replicas > 1, "deliver"),

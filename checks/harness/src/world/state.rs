@@ -77,7 +77,7 @@ impl<M: Machine, G> World<M, G> {
         self.clocks.as_ref().is_some_and(|clocks| clocks.holds(id, kind))
     }
 
-    /// What is left of the budgets.
+    /// The remaining budgets.
     pub fn left(&self) -> &Left {
         &self.left
     }

@@ -126,10 +126,7 @@ fn a_run_is_marked_shortened_compared_and_written_as_a_page() {
     let failing = get(&site, &format!("/api/t/{id}"));
     let shared = (0..7).take_while(|step| token(&near, *step) == token(&failing, *step)).count();
     let own = rows.iter().find(|row| row["name"] == "L1").unwrap();
-    assert!(
-        own["values"].as_str().unwrap()[shared..].contains('T'),
-        "the property is put to the test: {own}"
-    );
+    assert!(own["values"].as_str().unwrap()[shared..].contains('T'), "the property is triggered: {own}");
     let last =
         |trace: &Value| trace["harness"]["steps"].as_array().unwrap().last().unwrap()["action"].clone();
     assert_eq!(last(&near), last(&failing), "it ends with the same action");

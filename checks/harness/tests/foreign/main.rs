@@ -236,7 +236,7 @@ enum Habit {
     Turns,
     /// One event is left out in every seventh answer.
     Drops,
-    /// Begins to drop events only after so many calls that not every answer is compared.
+    /// Begins to drop events late, when only a sample of the answers is compared.
     DropsLate,
     /// One event is left out, in this answer only.
     DropsOnce(usize),

@@ -33,7 +33,7 @@ const NEVER: &str = "request 1 of the script, 2, is never asked within the bound
 #[test]
 fn a_request_that_the_bound_forbids_is_named_and_the_search_is_not_green() {
     let bound = world(true);
-    // What an earlier search of the same model asked does not count.
+    // The requests of an earlier search of the same model do not count.
     for _ in 0..2 {
         let report = search(&bound, &Options::single());
         assert!(report.ended.is_complete());

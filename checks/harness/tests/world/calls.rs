@@ -61,7 +61,7 @@ fn a_request_without_a_definite_reply_stays_open() {
     assert_eq!(outcomes, [Outcome::Unknown, Outcome::Pending]);
 }
 
-/// What clients expect of the clerks: one value, which is 1 until somebody changes it to 2.
+/// The specification of the clerks: one value, which is 1 until somebody changes it to 2.
 #[derive(Default)]
 struct Value;
 

@@ -11,7 +11,7 @@ use quorate_machine::{Effects, Input, Machine, NodeId};
 use quorate_spec::Claims;
 use serde::{Deserialize, Serialize};
 
-/// What a search says of one claim: its word, and the steps of the run where there is one.
+/// The result of a search for one claim: its word, and the length of its run if it has one.
 fn said<M: Checkable, G: Ghost<M>>(report: &Report<WorldModel<M, G>>) -> Vec<(&'static str, Option<usize>)> {
     assert!(report.ended.is_complete() && report.remarks.failures.is_empty(), "{:?}", report.remarks);
     report

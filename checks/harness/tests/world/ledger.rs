@@ -68,7 +68,7 @@ impl<const EARLY: bool> Ledger<EARLY> {
     }
 }
 
-/// What was asked of whom, and what was acknowledged.
+/// The requests with their receivers, and the acknowledged ones among them.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub(crate) struct Receipts {
     pub(crate) asked: Vec<(NodeId, u8)>,

@@ -1,4 +1,4 @@
-//! What a machine does for which its scope has no place: nothing comes of it, and the result says so.
+//! Effects that fall outside the scope lead nowhere, and the result says so.
 
 use quorate::{
     engine::{Options, search},
@@ -112,6 +112,6 @@ fn a_timer_that_is_set_and_that_the_scope_does_not_name_is_told_and_no_failure()
     let (told, summary) = lines(both().timer(Timer::Short, 1));
     assert_eq!(told, ["set, and never fired in this scope: Long"]);
     assert!(summary.contains(&told[0]), "{summary}");
-    // Whoever gives a timer no time has thought of it.
+    // A budget of 0 is deliberate, so it gets no remark.
     assert_eq!(lines(both().timer(Timer::Short, 1).timer(Timer::Long, 0)).0, Vec::<String>::new());
 }

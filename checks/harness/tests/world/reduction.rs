@@ -189,7 +189,7 @@ fn to_set_a_timer_that_is_armed_is_no_act() {
     }
 }
 
-/// What was heard was sent, and is in the network for ever: true, and the reduction does not keep it so.
+/// Every received message stays in the network for ever. This is true only without the reduction.
 fn what_was_heard_is_there(world: &World<Pupil, ()>) -> bool {
     let heard = world.node(NodeId(1)).driver().map_or(0, |driver| driver.machine().heard);
     let is_there = |news| world.network().messages().iter().any(|sent| sent.message == Said::News(news));

@@ -139,7 +139,7 @@ fn a_delivery_that_only_replies_is_not_idle_and_stays_on_offer() {
         let seen = model.observations(&world, &deliver);
         assert_eq!(seen, [Observation::Replied { id: RequestId(0), response: Some(1) }]);
         let next = model.next_state(&world, deliver.clone());
-        // What the history does not note leaves all as it was, but for the message of a lossy network.
+        // A reply that the history ignores changes nothing, except that a lossy network uses up the message.
         assert!(next.is_some_and(|next| next.nodes() == world.nodes()), "{network:?}");
     }
 }

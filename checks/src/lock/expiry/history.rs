@@ -16,7 +16,7 @@ pub enum Entry {
     Write,
     /// This server began to reign.
     Lead(NodeId),
-    /// A leader of this reign, which knew so many writes, wanted the session to end.
+    /// A leader wanted the session to end: its reign, and the number of writes that it knew.
     Expire(u64, u64),
 }
 

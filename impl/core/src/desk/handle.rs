@@ -181,7 +181,7 @@ impl<S: Status, Q, R, D: Discipline> Desk<S, Q, R, D> {
         self.publisher.publish(status);
     }
 
-    /// What was submitted since, oldest first.
+    /// The requests submitted since the last call, oldest first.
     pub fn take(&mut self) -> VecDeque<(RequestId, Q)> {
         std::mem::take(&mut lock(&self.office.counter).submitted)
     }

@@ -1,4 +1,4 @@
-//! Permits: so many requests may be under way at a time.
+//! Permits, which limit the number of requests under way.
 
 use super::{Discipline, Sound, SubmitError, UNPOISONED, lock};
 use crate::sync::{Arc, Condvar, Mutex};

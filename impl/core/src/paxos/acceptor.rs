@@ -40,8 +40,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         effects.send(ballot.node, Message::Promise { ballot, chosen, first: from, accepted, more });
     }
 
-    /// What was accepted from a slot on, as far as it fits into a message, and whether there is more. Something is in
-    /// it, if there is anything, and the last item is never `None`.
+    /// The accepted entries from a slot on, as many as fit into a message, and whether there are more. The list has
+    /// at least one entry if any exists, and the last item is never `None`.
     fn report(&self, from: Slot) -> (Vec<Option<Entry<C>>>, bool) {
         let (count, bytes) = (self.config.chunk.max(1) as usize, u64::from(self.config.message_bytes));
         let (mut accepted, mut weight, mut has_any) = (Vec::new(), 0, false);

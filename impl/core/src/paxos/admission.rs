@@ -3,13 +3,13 @@
 //! Agreement rests on disks: a vote that was counted must still be there when the next leader asks. A replica that comes
 //! back with an empty disk under its old id has forgotten its votes, and a quorum with it in it need not know what an
 //! earlier quorum chose. So each disk has an *epoch*, a number that no other has, and its replica does not vote before enough
-//! of the *other* replicas have on disk that this is the first epoch that they heard of it: so many that any two such groups
-//! share more members than may have lost their disks, too. Who is in both and has its disk knows one first epoch: of all disks
+//! of the *other* replicas have on disk that this is the first epoch that they heard of it. Any two such groups must
+//! share more members than may have lost their disks, too. A member of both that has its disk knows one first epoch: of all disks
 //! that a replica has in its life, one at most is admitted. With up to five replicas, a majority of the others is enough.
 //! It is not enough that somebody knows, nor that a majority does which counts the replica itself: the next quorum may
 //! consist of the newcomer and of one who never heard of the disk that is gone.
 //!
-//! What votes and everything that stands for a vote are held back: promises, votes, grants, answers to probes, campaigns.
+//! Until then, everything that counts as a vote is held back: promises, votes, grants, answers to probes, campaigns.
 //! A replica that is not admitted learns and teaches what is chosen, and knows the disks of others: all may be new at
 //! once. Its messages of before may still arrive, and may count: whom they made part of a quorum votes no more, and any
 //! two quorums still meet in a replica that kept its disk.

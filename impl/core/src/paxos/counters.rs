@@ -1,5 +1,5 @@
-//! What a server wants to show: counts of what a replica was told and what it did. Not part of the replica, whose
-//! state must not differ because of them: whoever drives it feeds them.
+//! Metrics for a server: counts of a replica's inputs and outputs. They are not part of the replica, whose
+//! state must not differ because of them: its shell feeds them.
 
 use super::message::{Chunk, Message, Notice, Payload, Request, Response, Standing, TimerKind};
 use super::state::{Replica, Write};
@@ -202,7 +202,7 @@ impl Counters {
         }
     }
 
-    /// So many writes became durable, and `released` outputs had waited for them.
+    /// Counts `writes` records that became durable, and the `released` outputs that had waited for them.
     pub fn persisted(&mut self, writes: usize, released: usize) {
         self.synced += writes as u64;
         self.waited += u64::from(released > 0);

@@ -10,7 +10,7 @@ use crate::batch::Batch;
 use quorate_machine::{Effects, NodeId};
 
 impl<C: Payload, S: Chunk> Replica<C, S> {
-    /// What a new leader knows of the members: nothing. Empty without windows per peer.
+    /// The initial progress of each member under a new leader. Empty without windows per peer.
     pub(super) fn first_progress(&self, floor: Slot) -> Vec<Progress> {
         let members = self.config.replicas.saturating_add(self.config.observers);
         let count = if self.config.peer_window > 0 { usize::from(members) } else { 0 };
@@ -61,7 +61,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     }
 
     /// A member has every slot before `upto`, counted from this ballot's floor: it said so, or was just taught them.
-    /// What follows is sent to it, as far as its window allows. Nothing if this replica does not lead.
+    /// The later slots are sent to it, as far as its window allows. Does nothing unless this replica leads.
     pub(super) fn note_progress(&mut self, member: NodeId, upto: Slot, effects: &mut Effects<Self>) {
         let Role::Leader(leader) = &mut self.role else { return };
         let next = leader.next;

@@ -24,7 +24,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// The slot that a command of this weight would be proposed for.
     ///
     /// # Errors
-    /// What its client is told instead.
+    /// The response that refuses the command.
     #[inline(always)]
     pub(super) fn admit(&self, weight: u64) -> Result<Slot, Response> {
         let Role::Leader(leader) = &self.role else {
@@ -169,7 +169,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// What was chosen has made room, and the others should hear of it: with the next proposal if there is one.
+    /// The chosen slots have made room. The others hear of them with the next proposal, if there is one.
     fn after_choosing(&mut self, first: Slot, effects: &mut Effects<Self>) {
         let waiting = self.leading().is_some_and(|leader| !leader.queue.is_empty());
         if waiting {
@@ -196,7 +196,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     }
 
     /// The resend timer fired: repeat to each replica what it has not acknowledged and is not known to be chosen.
-    /// What is chosen it asks for itself.
+    /// A replica asks for chosen slots by itself.
     pub(super) fn resend(&mut self, effects: &mut Effects<Self>) {
         let (ballot, chosen) = (self.promised(), self.chosen());
         let Some(leader) = self.leading() else { return };

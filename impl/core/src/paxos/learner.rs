@@ -100,7 +100,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.ask_for_more(from, chosen, effects);
         let has_all = self.standing() == Standing::Follower && self.chosen() >= chosen;
         if has_all && (self.config.peer_window > 0 || self.config.pin_bytes > 0) {
-            // What is learned is not voted for: by asking for what comes next a member says what it has.
+            // A member casts no votes for learned slots, so it reports its progress by asking for the next one.
             effects.barrier();
             effects.send(from, Message::CatchUp { from: self.chosen() });
         }

@@ -1,4 +1,4 @@
-//! What replicas say to each other, to clients and to their own process, and the words they say it in.
+//! The messages, responses and notices of replicas, and the types within them.
 
 mod above;
 mod plausible;
@@ -43,7 +43,7 @@ impl fmt::Display for Slot {
 pub struct Ballot {
     /// Grows with every campaign. 0 only in [`Ballot::ZERO`].
     pub round: u64,
-    /// Whose ballot it is.
+    /// The owner of the ballot.
     pub node: NodeId,
     /// Which life of that replica made it.
     pub incarnation: u32,
@@ -63,15 +63,15 @@ impl fmt::Display for Ballot {
     }
 }
 
-/// What can be a client's command.
+/// A type that can be a client's command.
 pub trait Payload: Plain + Ord + Weigh {}
 impl<C: Plain + Ord + Weigh> Payload for C {}
 
-/// What can be a chunk of a snapshot: opaque here, and cheap to clone.
+/// A type that can be a chunk of a snapshot: opaque here, and cheap to clone.
 pub trait Chunk: Plain + Ord {}
 impl<S: Plain + Ord> Chunk for S {}
 
-/// What a slot can hold.
+/// The contents of a slot.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Value<C> {
     /// Nothing happens: a new leader fills holes with it.
@@ -100,7 +100,7 @@ pub struct Entry<C> {
     pub value: Value<C>,
 }
 
-/// What replicas say to each other. `S` is one chunk of a snapshot.
+/// A message between replicas. `S` is one chunk of a snapshot.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Message<C, S = ()> {
     /// Phase 1a, for all slots at once from the sender's first unchosen one.
@@ -118,14 +118,14 @@ pub enum Message<C, S = ()> {
         chosen: Slot,
         /// `Prepare::from`: the slot of the first item of `accepted`.
         first: Slot,
-        /// What the sender has accepted from `first` on. The last item is never `None`.
+        /// The entries that the sender has accepted from `first` on. The last item is never `None`.
         accepted: Vec<Option<Entry<C>>>,
         /// The sender has accepted more, past the last item, than fits into a message: the receiver asks from there.
         more: bool,
     },
     /// The answer to a message of a lower ballot than the sender has promised.
     Reject {
-        /// What the sender has promised.
+        /// The ballot that the sender has promised.
         promised: Ballot,
     },
     /// Phase 2a, for a run of slots.

@@ -96,7 +96,7 @@
 //!    (A `Request::Open` goes the same way, without the table. `TimerKind::Capture` stays in the server. While that lacks the
 //!    state to execute anything, `TimerKind::Election` goes to `prevote.rs`, `Replica::abstain`, and messages that could
 //!    make it lead are dropped. Every other input goes by `step.rs`, `Replica::handle`, which finds who deals with it.)
-//!    What the replica wants done goes into a list of its own, which `server.rs`, `Server::perform` goes through afterwards:
+//!    The replica's effects go into a list of their own, which `server.rs`, `Server::perform` goes through afterwards:
 //!    replies go to `Server::respond`, notices to `Server::announce`, and everything else passes unchanged.
 //!    *Refused:* `Refusal::Stale` by `server.rs`, `Server::known` if the client has said that it needs the answer no
 //!    more; `Response::NotLeader` by `Server::request` if this server lacks the state to execute anything
@@ -176,7 +176,7 @@
 //! write is used. *Refused:* `Response::NotLeader`, also by a leader that steps down meanwhile (`acceptor.rs`,
 //! `Replica::step_down`), and `Response::Full` if too many reads wait.
 //!
-//! **Snapshots** branch off in step 9. After every so many slots `snapshots.rs`, `Server::begin_capture` takes a view of
+//! **Snapshots** branch off in step 9. At a fixed interval of slots `snapshots.rs`, `Server::begin_capture` takes a view of
 //! the state and the client table, which copies nothing. Each time that `TimerKind::Capture` fires, `server.rs`, `Server::capture`
 //! hands one chunk to `snapshot.rs`, `Replica::capture`, which writes it; after the last one `Replica::finish_snapshot`
 //! writes that it is whole and cuts off the log before it, except for the last slots that the configuration retains. A

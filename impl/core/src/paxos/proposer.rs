@@ -61,7 +61,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             }
         }
         if pledge.more && !candidate.promises.contains(from) {
-            // What it says next does not change: it accepts nothing below this ballot any more.
+            // The rest of its report cannot change: it accepts nothing below this ballot any more.
             let upto = upto.max(reported).max(open);
             candidate.reported.insert(from, upto);
             self.await_leader(effects);

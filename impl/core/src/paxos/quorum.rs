@@ -33,7 +33,7 @@ impl Quorums {
     }
 }
 
-/// Who belongs to a cluster. Ids are given out in order: the replicas that vote, then the observers.
+/// The members of a cluster. Ids are given out in order: the replicas that vote, then the observers.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Members {
     /// How many replicas vote. Their ids are `0..replicas`.
@@ -64,7 +64,7 @@ impl Members {
     }
 }
 
-/// Who has answered: a set, so that an answer that arrives twice counts once.
+/// The replicas that have answered. An answer that arrives twice counts once.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Tally(Set<NodeId>);
 
@@ -94,7 +94,7 @@ impl Tally {
         self.0.is_empty()
     }
 
-    /// Who has answered, in order.
+    /// The replicas that have answered, in order.
     pub fn members(&self) -> impl Iterator<Item = NodeId> {
         self.0.iter().copied()
     }

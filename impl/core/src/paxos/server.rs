@@ -64,7 +64,7 @@ pub struct Server<A: Replicated> {
     capture: Option<Capture<A>>,
     /// Of what was executed since the last snapshot, if the log has a greatest weight.
     weight: u64,
-    /// What the replica wants done in one step. Empty between steps, and kept for its memory.
+    /// The replica's effects in one step. Empty between steps, and kept for its memory.
     #[serde(skip)]
     effects: Effects<LogOf<A>>,
 }
@@ -173,7 +173,7 @@ impl<A: Replicated> Server<A> {
     }
 }
 
-// What comes in.
+// The inputs.
 impl<A: Replicated> Server<A> {
     /// The snapshot on the disk may be none of this state machine.
     fn note_unreadable(&mut self, effects: &mut Effects<Self>) {
@@ -221,7 +221,7 @@ impl<A: Replicated> Server<A> {
         }
     }
 
-    /// What a command that is sent again is told at once, by any replica. It is for the client's comfort alone: a
+    /// The immediate response of any replica to a command that is sent again. It is only a shortcut: a
     /// command that passes here may have been chosen already, and is recognised when it is executed.
     #[inline(always)]
     fn known(&self, stamp: &Stamp) -> Option<ResponseOf<A>> {
@@ -245,7 +245,7 @@ impl<A: Replicated> Server<A> {
     }
 }
 
-// What goes out.
+// The effects.
 impl<A: Replicated> Server<A> {
     /// Does what the replica wants done, in its order.
     #[inline]
@@ -343,7 +343,7 @@ impl<A: Replicated> Server<A> {
     }
 }
 
-/// Whoever waits for a slot, and the way to them.
+/// The requests that wait for a slot, and the means to answer them.
 struct Answers<'a, A: Replicated> {
     waiters: &'a mut Waiters,
     effects: &'a mut Effects<Server<A>>,

@@ -58,7 +58,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         let upto = partial.upto;
         let is_ahead = upto > self.chosen();
         let cut = if is_ahead {
-            // What the log holds before it is not known to be chosen, so there is nothing to keep for anybody.
+            // The log entries before it are not known to be chosen, so no receiver needs them.
             self.pins.clear();
             upto
         } else {
@@ -98,7 +98,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
         let next = self.next_chunk(from, &piece);
         if next != Some(piece.at) {
-            // What was offered from its beginning is here in part, perhaps from before a restart.
+            // A part of the offered snapshot is here already, perhaps from before a restart.
             if piece.at == 0 && next.is_some() {
                 self.ask_for_chunks(from, effects);
             }

@@ -1,4 +1,4 @@
-//! What a replica remembers until it crashes.
+//! The volatile state of a replica, which a crash erases.
 
 mod config;
 mod durable;
@@ -30,7 +30,7 @@ pub struct Replica<C, S = ()> {
     pub(super) is_outlived: bool,
     /// One past the slots that are acknowledged at the promised ballot; `None` before its first `Accept`.
     pub(super) acknowledged: Option<Slot>,
-    /// Who knows its disk as the first one. Empty once it is admitted.
+    /// The replicas that know its disk as the first one. Empty once it is admitted.
     pub(super) known_by: Tally,
     /// Whether somebody knows an earlier disk.
     pub(super) refused: bool,
@@ -45,7 +45,7 @@ pub struct Replica<C, S = ()> {
     pub(super) role: Role<C>,
 }
 
-/// What is kept for a member that receives a snapshot from here.
+/// The data that is kept for a member that receives a snapshot from here.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Pin<S> {
     /// The snapshot that it receives; none once it has that one.
@@ -61,7 +61,7 @@ pub(super) struct Poll {
     pub(super) grants: Tally,
 }
 
-/// What a replica knows because of the part it plays. Its ballot is the promised one.
+/// The state that belongs to a replica's role. Its ballot is the promised one.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) enum Role<C> {
     Follower,
@@ -69,11 +69,11 @@ pub(super) enum Role<C> {
     Leader(Leader<C>),
 }
 
-/// What a candidate has been promised.
+/// The promises that a candidate has received.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Candidate<C> {
     pub(super) promises: Tally,
-    /// Who has promised and has more to report, and one past the slots that it has reported.
+    /// The replicas that have promised and have more to report, each with the end of its reported slots.
     pub(super) reported: Map<NodeId, Slot>,
     /// For each open slot, the entry of the highest ballot among the promises.
     pub(super) best: Map<Slot, Entry<C>>,
@@ -85,7 +85,7 @@ impl<C> Default for Candidate<C> {
     }
 }
 
-/// What a leader has proposed.
+/// The state of a leader and its proposals.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Leader<C> {
     /// The first slot of this ballot.
@@ -96,7 +96,7 @@ pub(super) struct Leader<C> {
     pub(super) acked: Vec<Slot>,
     /// Commands that wait for their `Accept`.
     pub(super) queue: Vec<Value<C>>,
-    /// What the queue weighs.
+    /// The weight of the queue.
     pub(super) weight: u64,
     /// With windows per peer: what each member has and was sent, observers included. Empty without.
     pub(super) peers: Vec<Progress>,
@@ -132,7 +132,7 @@ pub(super) struct Reads {
     pub(super) floor: Slot,
     /// The last round of probes.
     pub(super) round: u64,
-    /// Who has answered it. Empty when it is over.
+    /// The replicas that have answered it. Empty when it is over.
     pub(super) alive: Tally,
     /// In the order of their rounds: first those that need none any more, which wait for their slots to be chosen;
     /// then those that the last round is for; then those that came too late for it.
@@ -145,16 +145,16 @@ pub(super) struct Waiting {
     pub(super) id: RequestId,
     /// The round that it needs; 0 if none any more.
     pub(super) round: u64,
-    /// What it must have seen.
+    /// The read index: the answer must reflect every slot before it.
     pub(super) index: Slot,
 }
 
 /// The leader wants another replica to lead.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Transfer {
-    /// Who. `None` until a leader that stops has finished what is under way.
+    /// The successor. `None` until a leader that stops has finished what is under way.
     pub(super) to: Option<NodeId>,
-    /// Who asked, unless the leader stops.
+    /// The request for the transfer; `None` if the leader stops.
     pub(super) id: Option<RequestId>,
     /// Whether the other one was told to take over.
     pub(super) told: bool,

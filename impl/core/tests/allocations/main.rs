@@ -135,7 +135,7 @@ impl Trio {
     }
 }
 
-/// Allocations for each command, with so many clients, after the buffers have grown.
+/// Allocations for each command, with the given number of clients, after the buffers have grown.
 fn per_command(clients: u32) -> f64 {
     let mut trio = Trio::new(clients);
     trio.run(20_000);
@@ -149,7 +149,7 @@ fn per_command(clients: u32) -> f64 {
     count
 }
 
-/// What the growth of three logs and of the buffers may add: they double, a few times in a run.
+/// The allocations that the growth of three logs and of the buffers may add: they double, a few times in a run.
 const GROWTH: f64 = 0.0002;
 
 /// The batch in which it is proposed is the one thing that is made for it: messages, records of the log, the logs of all

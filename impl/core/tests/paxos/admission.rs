@@ -31,7 +31,7 @@ fn wipe(cluster: &mut Cluster, disk: Durable<u32>) {
     cluster.restart(1);
 }
 
-/// What one replica says to another.
+/// The messages from one replica to another.
 fn said(cluster: &Cluster, from: u16, wanted: impl Fn(&Message<u32>) -> bool) -> usize {
     cluster.sent.iter().filter(|(by, _, message)| by.0 == from && wanted(message)).count()
 }
@@ -169,7 +169,7 @@ fn who_is_not_admitted_learns_and_teaches_and_does_nothing_else() {
     assert_eq!(said(&cluster, 1, |message| matches!(message, Message::Learn { .. })), 1, "it teaches");
 }
 
-/// What was heard of a disk is on disk before anybody hears of it, survives a crash, and is never replaced.
+/// The first epoch heard of a disk is durable before it is announced, survives a crash, and is never replaced.
 #[test]
 fn the_first_epoch_is_on_disk_before_it_is_answered() {
     let mut cluster = fresh(of(3));

@@ -80,7 +80,7 @@ fn a_leader_that_can_only_send_steps_down_and_tells_who_waits() {
     assert_eq!(cluster.replica(0).standing(), Standing::Follower);
     assert_eq!(cluster.replies.get(&read), Some(&Response::NotLeader { leader: None }));
     assert_eq!(cluster.submit(0, 1), Response::NotLeader { leader: None });
-    // What it says now keeps nobody from electing another.
+    // The old leader's messages no longer prevent an election.
     cluster.timer(2, TimerKind::Election);
     cluster.lose_all();
     [0, 1].into_iter().for_each(|node| cluster.timer(node, TimerKind::Election));

@@ -1,4 +1,4 @@
-//! What a server shows of a replica.
+//! The metrics of a replica.
 
 use crate::cluster::telling;
 use quorate_core::paxos::{Config, Counters, Durable, Message, Replica, Request, Slot, TimerKind};

@@ -1,4 +1,4 @@
-//! Who campaigns, and who had better not.
+//! The conditions under which a replica campaigns.
 
 use crate::cluster::{Cluster, ballot, bare, commands, telling};
 use quorate_core::paxos::{Config, Message, Slot, Standing, TimerKind};

@@ -1,4 +1,4 @@
-//! What a slow or absent member costs, and how much waits.
+//! The cost of a slow or absent member, and the length of the queue.
 
 use crate::cluster::{Cluster, Letter, ballot, bare, command, commands, telling};
 use crate::host::Hosts;

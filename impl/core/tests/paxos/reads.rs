@@ -99,7 +99,7 @@ fn reads_share_a_round_and_wait_for_the_next_one_together() {
     assert!(reads.iter().all(|read| answer(&cluster, *read) == confirmed(0)));
 }
 
-/// What the new leader proposed again may have been acknowledged by the old one.
+/// A value that the new leader proposed again may have been acknowledged by the old one.
 #[test]
 fn a_new_leader_confirms_only_when_what_it_proposed_again_is_chosen() {
     let mut cluster = Cluster::new(Config { reads: 3, ..bare() });

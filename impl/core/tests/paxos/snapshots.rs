@@ -218,7 +218,7 @@ fn what_was_learned_meanwhile_makes_an_install_needless() {
     assert_eq!(cluster.replica(2).compacted(), Slot(9), "what is left of it is in nobody's way");
 }
 
-/// Whoever compacted must not answer a candidate from below as if it had accepted nothing (P21).
+/// An acceptor that compacted must not answer a candidate from below as if it had accepted nothing (P21).
 #[test]
 fn a_compacted_acceptor_teaches_and_does_not_promise() {
     let mut cluster = lagging(telling(), 4);

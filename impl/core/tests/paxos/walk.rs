@@ -1,4 +1,4 @@
-//! What documents name is there: the files and functions on the way of a command, in the documentation of `paxos`, and
+//! The names in documents exist: the files and functions on the way of a command, in the documentation of `paxos`, and
 //! the tests of each behaviour, in that of these tests.
 
 use std::collections::BTreeMap;
@@ -36,7 +36,7 @@ fn files() -> BTreeMap<String, String> {
     files
 }
 
-/// What stands in backquotes in the walk, in order.
+/// The names in backquotes in the walk, in order.
 fn names(documentation: &str) -> Vec<String> {
     let walk: Vec<&str> = documentation
         .lines()
@@ -47,8 +47,8 @@ fn names(documentation: &str) -> Vec<String> {
     walk.join("\n").split('`').skip(1).step_by(2).map(String::from).collect()
 }
 
-/// What the walk says that is not so. A name that ends in `.rs` is a file; what follows it is in that file: `Type::name`
-/// a function of that type, a lone name a function, and what is written large a type or a variant, of any file.
+/// The wrong names in the walk. A name that ends in `.rs` is a file, and the next names are in that file: `Type::name` is
+/// a function of that type, a lone name a function, and a capitalised name a type or a variant, of any file.
 fn errors(documentation: &str, files: &BTreeMap<String, String>) -> Vec<String> {
     let all: String = files.values().map(String::as_str).collect();
     let (mut errors, mut here) = (Vec::new(), "no file");

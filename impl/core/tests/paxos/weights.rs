@@ -1,4 +1,4 @@
-//! What a message weighs at most, whatever is in it.
+//! The bound on the weight of a message, whatever it contains.
 
 use crate::cluster::{Cluster, ballot, command, commands, telling};
 use crate::host::Hosts;

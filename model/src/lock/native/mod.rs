@@ -66,7 +66,7 @@ pub struct Native {
 }
 
 impl Native {
-    /// Three clients and a lock that two may share, in runs of up to so many requests.
+    /// Three clients and a lock that two may share, in runs of up to `longest` requests.
     pub fn new(longest: u64) -> Self {
         Native { capacity: 2, clients: 3, longest, planted: None }
     }

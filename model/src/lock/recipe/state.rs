@@ -93,12 +93,12 @@ impl State {
         self.log.len() as u8
     }
 
-    /// Has the session of `client` ended after so many entries?
+    /// Has the session of `client` ended after `upto` entries?
     pub fn has_ended(&self, client: Client, upto: u8) -> bool {
         self.log[..usize::from(upto)].contains(&Entry::End(client))
     }
 
-    /// The queue after so many entries: the nodes that exist, with their owners, the first first.
+    /// The queue after `upto` entries: the nodes that exist, with their owners, the first first.
     pub fn queue(&self, upto: u8) -> impl Iterator<Item = (Token, Client)> {
         let log = &self.log[..usize::from(upto)];
         (0..).zip(log).filter_map(move |(at, entry)| {
@@ -109,7 +109,7 @@ impl State {
         })
     }
 
-    /// Does the node exist after so many entries?
+    /// Does the node exist after `upto` entries?
     pub fn exists(&self, token: Token, upto: u8) -> bool {
         self.queue(upto).any(|(other, _)| other == token)
     }

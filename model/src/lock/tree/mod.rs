@@ -67,7 +67,7 @@ pub struct Tree {
 }
 
 impl Tree {
-    /// Runs of up to so many writes.
+    /// Runs of up to `longest` writes.
     pub fn new(longest: u64) -> Self {
         Tree { longest, planted: None }
     }

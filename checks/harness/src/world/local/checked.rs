@@ -41,7 +41,7 @@ pub(crate) struct Checked<M: Machine> {
     pairs: AtomicU64,
 }
 
-/// What was dropped in each local state, and which local states follow it.
+/// The messages dropped in each local state, and the successors of that state.
 struct Record<M: Machine> {
     index: HashMap<Place, u32, FixedState>,
     places: Vec<Dropped<M>>,
@@ -78,7 +78,7 @@ impl<M: Checkable> Checked<M> {
         }
     }
 
-    /// Is the message dead in the local state `node`, with so many crashes left, as far as the predicate knows?
+    /// Is the message dead in the local state `node`, with its remaining crashes, as far as the predicate knows?
     pub(crate) fn is_dead(
         &self,
         node: &Shared<Node<M>>,

@@ -17,7 +17,7 @@ use std::sync::atomic::Ordering::Relaxed;
 /// Local steps after which a graph is cut; what is open then keeps all its messages.
 pub(in super::super) const MOST_STEPS: usize = 2_000_000;
 
-/// Performs a step on a node with so many crashes left; `None` if it panicked.
+/// Performs a step on a node with the given number of crashes left; `None` if it panicked.
 pub(in super::super) type Perform<'a, M> =
     &'a dyn Fn(NodeId, &Shared<Node<M>>, &Step<M>, u8, Option<Cut>) -> Option<Arc<Transition<M>>>;
 
@@ -29,11 +29,11 @@ pub(crate) struct Builder<'a, M: Machine> {
     pub(in super::super) perform: Perform<'a, M>,
     pub(in super::super) within: Within<'a, M>,
     pub(in super::super) timers: Vec<M::TimerKind>,
-    /// What clients may ask.
+    /// The requests that clients may send.
     pub(in super::super) requests: Vec<(RequestId, M::Request)>,
     /// May a crash fall between two outputs?
     pub(in super::super) crash_within: bool,
-    /// What a crash takes away.
+    /// The data that a crash destroys.
     pub(in super::super) crash_takes: Takes,
     /// Does a crash of one replica take a crash from all?
     pub(in super::super) shares_crashes: bool,

@@ -1,4 +1,4 @@
-//! What must have happened before a local state or a message can exist.
+//! The events that must have happened before a local state or a message can exist.
 //!
 //! A label counts, for each replica, the timers that fired and the crashes that were suffered in the causal past, and
 //! says who was asked what. Two pasts that meet are joined; a past that spends more than the scope's budgets
@@ -54,7 +54,7 @@ impl Budgets {
         Label([0; FIELDS])
     }
 
-    /// Both pasts together, of a replica with so many crashes left; `None` if they exclude each other.
+    /// Joins two pasts of a replica that may crash `crashes_left` more times; `None` if they exclude each other.
     pub(super) fn join(&self, one: &Label, other: &Label, crashes_left: u8) -> Option<Label> {
         let mut both = *one;
         let fixed = self.fixed();
@@ -104,7 +104,7 @@ impl Budgets {
         crashes + left <= u32::from(self.crashes)
     }
 
-    /// What two pasts have in common: it allows what either of them allows.
+    /// The common part of two pasts. It allows every step that either of them allows.
     fn common(&self, one: &Label, other: &Label) -> Label {
         let (mut common, fixed) = (*one, self.fixed());
         for (at, (mine, theirs)) in common.0.iter_mut().zip(&other.0).enumerate() {
@@ -137,7 +137,7 @@ impl Budgets {
     }
 }
 
-/// What one local step takes from the budgets.
+/// The budgets that one local step uses.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(super) struct Used {
     pub(super) timer: Option<usize>,

@@ -39,7 +39,7 @@ use std::collections::HashMap;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
-/// Says of a message that nothing will come of its delivery any more: to this node, which may suffer so many crashes.
+/// Says whether delivering a message to this node can never have an effect again. The number counts the node's remaining crashes.
 pub type Dead<M> = fn(&Node<M>, u8, &Envelope<<M as Machine>::Message>) -> bool;
 
 /// A local state: replica, digest of its node, crashes that it may still suffer.
@@ -63,7 +63,7 @@ pub(crate) struct Reduction<M: Machine> {
     since_surprise: AtomicU64,
 }
 
-/// What the graph says of a message in a local state.
+/// The status of a message in a local state, according to the graph.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Fate {
     /// Nothing will ever come of its delivery.
@@ -79,7 +79,7 @@ fn bit(bits: &[u64], at: u32) -> bool {
 }
 
 impl<M: Checkable> Reduction<M> {
-    /// What becomes of `envelope` while its receiver is in the local state `node` with so many crashes left.
+    /// The fate of `envelope` while its receiver is in the local state `node` and may crash `crashes` more times.
     pub(crate) fn fate(
         &self,
         node: &Shared<Node<M>>,

@@ -1,4 +1,4 @@
-//! What a local graph is made of.
+//! The parts of a local graph.
 
 use super::super::{
     Checkable, Envelope, Node, Shared,

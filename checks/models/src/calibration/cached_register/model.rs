@@ -29,7 +29,7 @@ pub enum Action {
     Write(Write),
     /// A client is told that its write took effect.
     Confirm(Write),
-    /// A client reads the value that the register had after so many writes.
+    /// A client reads the value that the register had after a given number of writes.
     Read {
         /// The client.
         client: u16,
@@ -38,7 +38,7 @@ pub enum Action {
     },
 }
 
-/// The register, with so many clients that write so often.
+/// The register, with bounds on its clients and their writes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct CachedRegister {
     /// How many clients there are.

@@ -53,7 +53,7 @@ pub enum Fact {
     Restarted(Snapshot),
     /// A command is answered with the sum before it.
     Answered(RequestId, u64),
-    /// A read is answered from the state after so many entries; with the sum there, if the log says it.
+    /// A read is answered from the state after this number of entries; with the sum there, if the log says it.
     Read(RequestId, u64, Option<u64>),
     /// A client is told that it was evicted.
     Refused(RequestId),
@@ -202,7 +202,7 @@ impl Past {
         amounts(self.order.iter().take(upto as usize)).map(u64::from).sum()
     }
 
-    /// The entries of a snapshot. Where the ledger is not the one after so many entries, it holds what it says.
+    /// The entries of a snapshot. If its ledger differs from the one after `upto` entries, the ledger counts.
     fn held(&self, Snapshot { upto, amounts: held }: &Snapshot) -> Vec<Entry> {
         let claimed = self.order.get(..*upto as usize).unwrap_or_default();
         if amounts(claimed.iter()).eq(held.iter().copied()) {

@@ -34,7 +34,7 @@ pub struct RefinesAgreed<R> {
 }
 
 impl<R> RefinesAgreed<R> {
-    /// The mapping of so many servers, in a scope that cannot reach what is `waived`.
+    /// The mapping of `servers` servers, in a scope that cannot reach the `waived` actions.
     pub fn new(servers: u8, waived: &[Waiver]) -> Self {
         // All but the number of servers bounds walks that the specification leads; refinement asks for single steps.
         let agreed = Agreed { servers, evictions: 1, reads: 1, restarts: 1, ..Agreed::new() };

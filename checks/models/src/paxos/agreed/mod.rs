@@ -39,7 +39,7 @@ pub struct Named<R: LogReader> {
     pub says: &'static str,
     /// The model's actions that it cannot reach.
     pub waived: Vec<Waiver>,
-    /// The properties that it puts to the test.
+    /// The properties that it triggers.
     pub properties: &'static [&'static str],
 }
 

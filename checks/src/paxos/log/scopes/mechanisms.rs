@@ -249,7 +249,7 @@ pub fn wild_mechanisms(length: u8) -> Scope {
     scope
 }
 
-/// The requests of one part of a run: mostly commands. Each is sent once, to any replica, so many are refused.
+/// The requests of one part of a run: mostly commands. Each is sent once, to any replica, and many are refused.
 fn script(part: u8) -> Vec<Request<u8>> {
     let commands = (1..=30).map(|command| Request::Submit(30 * part + command));
     let beside = |at: u8| match at {

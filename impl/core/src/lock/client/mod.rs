@@ -15,7 +15,7 @@
 //! | what it is for | how |
 //! |---|---|
 //! | one at a time | [`Lock::exclusive`] |
-//! | so many at a time | [`Lock::permit`] |
+//! | a limited number at a time | [`Lock::permit`] |
 //! | many who read, or one who writes | [`Lock::reader`], [`Lock::writer`] |
 //! | an election, also with clients of ZooKeeper | [`Lock::Queue`], with the address as data |
 //! | a barrier | whoever keeps it closed holds [`Lock::writer`]; whoever waits takes [`Lock::reader`], and passes once it has it |

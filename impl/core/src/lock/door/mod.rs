@@ -8,7 +8,7 @@
 //!
 //! * Its requests take effect, and are answered, in the order in which it sent them. A read waits for the writes before it.
 //! * It hears of a change that it watches before it gets any answer that shows that change.
-//! * What it reads never goes back, not even when it moves to another server: its session is taken over through the log, so the
+//! * Its reads never go back, not even when it moves to another server: its session is taken over through the log, so the
 //!   new server has by then applied everything that the client can have seen.
 //! * Once a connection has taken a session over, no request of an earlier connection takes effect, however late it arrives. (A
 //!   greeting that a client has given up can still take the session over, if it was under way for long. The client is then told

@@ -21,12 +21,12 @@ pub enum Request<C> {
     Stop,
 }
 
-/// What a client is told.
+/// A response to a client.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Response {
     /// This replica does not lead, or is about to hand over.
     NotLeader {
-        /// Who does or will, as far as it knows.
+        /// The current or next leader, as far as this replica knows.
         leader: Option<NodeId>,
     },
     /// The command will be proposed for this slot, as long as this replica leads.
@@ -44,7 +44,7 @@ pub enum Response {
     },
     /// The transfer is over: this replica no longer leads.
     Transferred {
-        /// Who does, as far as it knows.
+        /// The new leader, as far as this replica knows.
         leader: Option<NodeId>,
     },
     /// There was no transfer: the receiver is no other replica, another transfer is under way, this replica does not
@@ -55,7 +55,7 @@ pub enum Response {
     Stopping,
 }
 
-/// What a replica announces to its own process.
+/// An announcement of a replica to its own process.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Notice<C> {
     /// These slots are chosen. Every slot is announced once in each life of the replica, in order, from 0 or from
@@ -88,7 +88,7 @@ pub enum Notice<C> {
     /// Another replica knows an earlier disk of this one, which is lost. Unless a majority of the others knows none, the
     /// replica never votes again under its id: it learns and teaches. Told once in each life.
     Refused {
-        /// Who knows it.
+        /// The replica that knows the earlier disk.
         by: NodeId,
         /// The epoch of that disk.
         epoch: u64,

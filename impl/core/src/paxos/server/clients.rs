@@ -54,7 +54,7 @@ impl Default for Limits {
 pub struct Opened {
     /// Its name.
     pub client: ClientId,
-    /// Whose session had to go.
+    /// The client whose session was evicted.
     pub evicted: Option<ClientId>,
 }
 
@@ -71,7 +71,7 @@ pub struct Table<O: Plain> {
 }
 
 /// Clients in one shard of residents; of others when the table is full, on average. The first change of a shard after a
-/// view copies so many.
+/// view copies that number of clients.
 const CLIENTS_PER_SHARD: u64 = 64;
 /// Shards in one chunk of a snapshot.
 const SHARDS_PER_CHUNK: usize = 16;
@@ -116,7 +116,7 @@ impl<O: Plain> Table<O> {
         Ok(Opened { client, evicted })
     }
 
-    /// What is known of a command without executing it: enough to answer one that is sent again.
+    /// The status of a command, without executing it. This is enough to answer a command that is sent again.
     #[inline(always)]
     pub fn known(&self, stamp: &Stamp) -> Known<'_, O> {
         let shard = &self.shards[self.shard_of(stamp.client)];

@@ -1,4 +1,4 @@
-//! What a server puts into the log and into snapshots, and what it says to clients and to its own process.
+//! The log entries and snapshot parts of a server, and its requests, responses and notices.
 
 use super::clients::{Client, ClientId, Limits, Refusal, Stamp};
 use crate::batch::Batch;
@@ -8,14 +8,14 @@ use crate::paxos::state;
 use quorate_machine::{NodeId, Weigh};
 use serde::{Deserialize, Serialize};
 
-/// What is fixed for the life of a cluster. The same for every replica.
+/// The settings that are fixed for the life of a cluster. The same for every replica.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Config {
     /// The log's.
     pub log: state::Config,
     /// How many clients, and how much is remembered of each.
     pub clients: Limits,
-    /// A snapshot is taken of the state after every so many slots, and the log cut off behind it; 0 if never.
+    /// The number of slots between two snapshots; 0 for no snapshots. The log is cut off behind each.
     pub compact_every: u32,
 }
 
@@ -37,16 +37,16 @@ impl Config {
     }
 }
 
-/// What the log holds.
+/// An entry of the log.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Command<C> {
     /// Open a session, named by the slot at which this is chosen, counted on from the residents' names.
     Open,
     /// Execute a client's command, unless it was executed before.
     Execute {
-        /// Whose it is, and which.
+        /// The client, and the number of its command.
         stamp: Stamp,
-        /// What is to be done.
+        /// The command to execute.
         command: C,
     },
 }
@@ -70,7 +70,7 @@ pub enum Part<O, K> {
     State(K),
 }
 
-/// What a client asks. `C` is a command, `Q` a query.
+/// A request of a client. `C` is a command, `Q` a query.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Request<C, Q> {
     /// Open a session.
@@ -78,14 +78,14 @@ pub enum Request<C, Q> {
     /// Execute a command once. To be sent again, with the same stamp and to any replica, until it is answered by
     /// anything but [`Response::NotLeader`] and [`Response::Full`].
     Execute {
-        /// Whose it is, and which.
+        /// The client, and the number of its command.
         stamp: Stamp,
-        /// What is to be done.
+        /// The command to execute.
         command: C,
     },
     /// Answer from a state that has seen every command that was answered before this was asked.
     Read {
-        /// What is to be known.
+        /// The query to answer.
         query: Q,
     },
     /// Let another replica lead instead of the one that is asked.
@@ -97,7 +97,7 @@ pub enum Request<C, Q> {
     Stop,
 }
 
-/// What a client is told. `O` is the output of a command, `R` the answer to a query.
+/// A response to a client. `O` is the output of a command, `R` the answer to a query.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Response<O, R> {
     /// The session is open.
@@ -107,7 +107,7 @@ pub enum Response<O, R> {
     },
     /// The command was executed, now or earlier.
     Done {
-        /// What it answered, when it was executed.
+        /// The output of its execution.
         output: O,
     },
     /// The answer to a query.
@@ -119,7 +119,7 @@ pub enum Response<O, R> {
     },
     /// This replica does not lead, or no longer. A command may still come to be executed.
     NotLeader {
-        /// Whom to ask, as far as it knows.
+        /// The replica to ask instead, as far as this one knows.
         leader: Option<NodeId>,
     },
     /// There is no room. The command is not executed because of this request.
@@ -128,7 +128,7 @@ pub enum Response<O, R> {
     Refused(Refusal),
     /// The transfer is over: this replica no longer leads.
     Transferred {
-        /// Who does, as far as it knows.
+        /// The new leader, as far as this replica knows.
         leader: Option<NodeId>,
     },
     /// There was no transfer; this replica still leads.
@@ -140,7 +140,7 @@ pub enum Response<O, R> {
 /// The announcements of a server to its own process. `D` is a change of the state machine.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Notice<C, D = ()> {
-    /// What its log announces. Chosen values are executed by then, and an installed snapshot is restored.
+    /// A notice of its log. Chosen values are executed by then, and an installed snapshot is restored.
     Log(message::Notice<Command<C>>),
     /// The entry at this slot changed something that others may watch. It is announced before whoever asked is answered, and
     /// before the log's own notice.

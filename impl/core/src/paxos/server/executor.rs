@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 /// A part of a snapshot of `A` and of its clients.
 pub(super) type PartOf<A> = Part<<A as Replicated>::Output, <A as Replicated>::Chunk>;
 
-/// What was executed, and what came of it.
+/// The executed state and its replies.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub(super) struct Executor<A: Replicated> {
@@ -87,7 +87,7 @@ impl<A: Replicated> Executor<A> {
         }
     }
 
-    /// What is known of a command without executing it.
+    /// The status of a command, without executing it.
     #[inline(always)]
     pub(super) fn known(&self, stamp: &Stamp) -> Known<'_, A::Output> {
         self.clients.known(stamp)

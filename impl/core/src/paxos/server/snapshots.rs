@@ -1,4 +1,4 @@
-//! When a snapshot is taken: after every so many slots, and sooner if their commands are heavy.
+//! The schedule of snapshots: at a fixed interval of slots, and sooner if their commands are heavy.
 
 use super::{Capture, Notice, Server, TimerKind, ValueOf};
 use crate::paxos::{self, Slot};

@@ -17,13 +17,13 @@ impl Waiters {
         self.0.push_back((slot, id));
     }
 
-    /// Who waits for `slot`. Asked for one slot after the other.
+    /// Takes the request that waits for `slot`. Callers ask for the slots in order.
     #[inline]
     pub(super) fn take(&mut self, slot: Slot) -> Option<RequestId> {
         self.0.pop_front_if(|(first, _)| *first == slot).map(|(_, id)| id)
     }
 
-    /// Whoever waits for a slot before this one.
+    /// Takes the requests that wait for a slot before this one.
     pub(super) fn take_before(&mut self, slot: Slot) -> impl Iterator<Item = RequestId> {
         let count = self.0.partition_point(|(waited, _)| *waited < slot);
         self.0.drain(..count).map(|(_, id)| id)

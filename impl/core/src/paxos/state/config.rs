@@ -1,12 +1,12 @@
-//! What is fixed for the life of a cluster.
+//! The settings that are fixed for the life of a cluster.
 
 use crate::paxos::error::ConfigError;
 use crate::paxos::quorum::{Members, Quorums};
 use serde::{Deserialize, Serialize};
 
-/// What is fixed for the life of a cluster. The same for every replica.
+/// The settings that are fixed for the life of a cluster. The same for every replica.
 ///
-/// What is optional is a value here, so that a search can leave it out without running other code.
+/// Each optional mechanism is a value here, so that a search can leave it out without running other code.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Config {
     /// How many replicas there are. Their ids are `0..replicas`.
@@ -67,7 +67,7 @@ pub struct Config {
 }
 
 impl Config {
-    /// What a slot is taken to weigh, besides its command, where the weight of the log is limited.
+    /// The weight that each slot adds to that of its command, where the weight of the log is limited.
     pub const SLOT: u64 = 64;
 
     /// How many of the others must know the disk of a replica as its first one before it votes. Two groups of this size have more
@@ -137,7 +137,7 @@ impl Config {
         }
     }
 
-    /// Who belongs to the cluster.
+    /// The members of the cluster.
     pub fn members(&self) -> Members {
         Members { replicas: self.replicas, observers: self.observers }
     }

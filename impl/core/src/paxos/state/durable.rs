@@ -1,4 +1,4 @@
-//! What is on disk, and what each record of the write-ahead log does to it.
+//! The contents of a disk, and the effect of each record of the write-ahead log.
 
 use crate::batch::Batch;
 use crate::paxos::log::Log;
@@ -17,7 +17,7 @@ pub enum Write<C, S = ()> {
     Epoch(u64),
     /// The first epoch that this replica heard of from another one.
     Known {
-        /// Whose it is.
+        /// The owner of the disk.
         node: NodeId,
         /// The epoch.
         epoch: u64,
@@ -100,7 +100,7 @@ pub struct Durable<C, S = ()> {
     pub incarnation: u32,
     /// The highest ballot promised.
     pub promised: Ballot,
-    /// What was accepted, or learned, by slot.
+    /// The accepted or learned values, by slot.
     pub log: Log<Ballot, Value<C>>,
     /// Every slot before this one is known to be chosen, as what the log holds.
     pub chosen: Slot,
@@ -127,8 +127,8 @@ impl<C, S> Default for Durable<C, S> {
 }
 
 impl<C: Plain, S: Plain> Durable<C, S> {
-    /// What is on a new disk once [`Write::Epoch`] is: the shell writes that to each disk that it finds empty, with a
-    /// number drawn at random, and starts the replica then. What an empty disk means, and who admits it, is told in
+    /// A new disk after [`Write::Epoch`]. The shell writes that record to each disk that it finds empty, with a
+    /// number drawn at random, and starts the replica then. The admission of an empty disk is explained in
     /// `admission.rs`.
     ///
     /// ```
@@ -153,7 +153,7 @@ impl<C: Plain, S: Plain> Durable<C, S> {
         self.epoch == 0 || self.admitted
     }
 
-    /// What is held at `slot`.
+    /// The entry at `slot`.
     pub fn entry(&self, slot: Slot) -> Option<Entry<C>> {
         self.log.get(slot.0).map(|(ballot, value)| Entry { ballot, value: value.clone() })
     }
@@ -178,7 +178,7 @@ impl<C: Plain, S: Plain> Durable<C, S> {
         self.snapshot.as_ref().map_or(Slot(0), |snapshot| snapshot.upto)
     }
 
-    /// What one write does. Memory and recovery both go through here, so that they cannot differ.
+    /// Applies one write. Memory and recovery both go through here, so that they cannot differ.
     #[inline(always)]
     pub fn apply(&mut self, write: &Write<C, S>) {
         match write {

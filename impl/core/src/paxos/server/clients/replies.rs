@@ -23,7 +23,7 @@ impl fmt::Display for ClientId {
 /// Names one command of one client.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Stamp {
-    /// Whose it is.
+    /// The client that sent the command.
     pub client: ClientId,
     /// Its number. The same in every attempt.
     pub sequence: Sequence,
