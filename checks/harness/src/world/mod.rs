@@ -13,6 +13,7 @@
 mod acting;
 mod asked;
 mod bounds;
+mod budgets;
 mod calls;
 mod calm;
 mod claims;
@@ -34,12 +35,14 @@ mod out_of_scope;
 mod picture;
 mod possible;
 mod reduce;
+mod reducing;
 mod role;
 mod scope;
 pub mod sequencer;
 mod shared;
 mod spec;
 mod state;
+mod step;
 
 pub use calls::Calls;
 pub use calm::Calm;
@@ -59,6 +62,7 @@ pub use scope::{Ask, Comeback, Disk, Persistence, Scope, Takes, Within};
 pub use sequencer::Sequencer;
 pub use shared::Shared;
 pub use state::World;
+pub use step::Step;
 
 pub(crate) use clocks::Clocks;
 pub(crate) use memo::Memo;

@@ -1,4 +1,4 @@
-//! What machines do for which their scope has no place: messages to nodes that it lacks, replies to requests that nobody
+//! Effects of machines that fall outside their scope: messages to nodes that it lacks, replies to requests that nobody
 //! asked, and timers that it never fires. Nothing comes of any of it, so a search alone would not show it.
 
 use super::{Checkable, Scope, event::Observation, node::Transition};
@@ -18,7 +18,8 @@ struct Found<M: Machine> {
     /// By replica: the least request that it replied to before anybody asked it.
     replies: BTreeMap<NodeId, RequestId>,
     /// Timers that are set, and that the scope does not name.
-    timers: BTreeSet<M::TimerKind>,
+    /// Each with the role of its node, if the same kind has a budget for another role.
+    timers: BTreeSet<(M::TimerKind, Option<&'static str>)>,
 }
 
 impl<M: Machine> Default for OutOfScope<M> {
@@ -33,7 +34,7 @@ impl<M: Checkable> OutOfScope<M> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Looks at a step of node `id`, after which clients have asked so many requests.
+    /// Examines a step of node `id`. `asked` is the number of requests after it.
     pub(super) fn note<G>(&self, scope: &Scope<M, G>, id: NodeId, step: &Transition<M>, asked: u16) {
         for seen in &step.seen {
             if let Observation::Replied { id: request, .. } = seen
@@ -58,7 +59,10 @@ impl<M: Checkable> OutOfScope<M> {
             }
         }
         let armed = step.node.driver().into_iter().flat_map(|driver| driver.armed());
-        found.timers.extend(armed.filter(|kind| !scope.timers.contains_key(kind)));
+        for kind in armed.filter(|kind| scope.timer_budget(id, **kind).is_none()) {
+            let fires_elsewhere = scope.role_timers.keys().any(|(of, _)| of == kind);
+            found.timers.insert((*kind, fires_elsewhere.then(|| scope.role_of(id).name)));
+        }
     }
 
     /// Messages that cannot arrive, and replies that nobody waits for: one sentence each.
@@ -78,7 +82,11 @@ impl<M: Checkable> OutOfScope<M> {
     /// The timers that are set and never fire, in one line.
     pub(super) fn timers(&self) -> Option<String> {
         let found = self.found();
-        let timers: Vec<String> = found.timers.iter().map(short).collect();
+        let name = |(kind, role): &(M::TimerKind, Option<&str>)| match role {
+            Some(role) => format!("{role} {}", short(kind)),
+            None => short(kind),
+        };
+        let timers: Vec<String> = found.timers.iter().map(name).collect();
         (!timers.is_empty()).then(|| format!("set, and never fired in this scope: {}", timers.join(", ")))
     }
 }

@@ -1,7 +1,7 @@
 //! A scope: everything that bounds a world, in one place, so that every result can print it.
 
-use super::left::{Crashes, FORETOLD, Left, TIMER_KINDS};
-use super::{Codec, Dead, Links, Role, Streams, World, network::NetworkKind};
+use super::{Codec, Dead, Role, Streams, World, network::NetworkKind};
+use crate::plural::plural;
 use quorate_flat::Map;
 use quorate_machine::{Machine, NodeId};
 use std::{fmt, sync::Arc};
@@ -26,7 +26,7 @@ pub enum Comeback {
     Later,
 }
 
-/// What a crash takes away.
+/// The data that a crash destroys.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Takes {
     /// A replica's memory, and what was not synced.
@@ -37,7 +37,7 @@ pub enum Takes {
     Either,
 }
 
-/// What is on the disk of a replica that has lost so many of them.
+/// The initial contents of a disk, given its replica and the number of disks that the replica has lost.
 pub type Disk<M> = fn(NodeId, u8) -> <M as Machine>::Durable;
 
 /// Adds what clients may ask now, by what the history says that they were told: a new command, one again, a read. Each
@@ -47,7 +47,7 @@ pub type Ask<M, G> = fn(&World<M, G>, &mut Vec<<M as Machine>::Request>);
 /// A bound that a scope sets by looking: does this world lie within it? Events that lead outside do not happen.
 pub type Within<M, G> = fn(&World<M, G>) -> bool;
 
-/// What bounds a world. [`Scope::new`] has no requests, no timers and no faults; each method adds some, and [`Scope::world`]
+/// The bounds of a world. [`Scope::new`] has no requests, no timers and no faults; each method adds some, and [`Scope::world`]
 /// makes the model.
 ///
 /// ```
@@ -109,12 +109,14 @@ pub struct Scope<M: Machine, G = ()> {
     pub replicas: u16,
     /// The machines' configuration.
     pub config: M::Config,
-    /// What clients ask, in this order, each once, of any replica. One that is never asked, because the bound forbids it
-    /// for one, fails a complete search and random runs.
+    /// The script: each request is sent once, in this order, to any replica. A request that is never sent, because of the bound
+    /// for example, fails a complete search and random runs.
     pub requests: Vec<M::Request>,
     /// How often timers of a kind may fire, over all replicas together. A kind that is absent never fires, and the result
     /// names it if a replica sets it.
     pub timers: Map<M::TimerKind, u8>,
+    /// The same for the nodes of one role, by its name: see [`Scope::timer_of`].
+    pub role_timers: Map<(M::TimerKind, &'static str), u8>,
     /// Kinds of timers, each with one that takes no longer: see [`Scope::outlasts`](Scope#method.outlasts), which also sets
     /// [`Comeback::Later`].
     pub outlasts: Vec<(M::TimerKind, M::TimerKind)>,
@@ -128,10 +130,10 @@ pub struct Scope<M: Machine, G = ()> {
     pub foretold: bool,
     /// May a crash also fall between two outputs of one input?
     pub crash_within: bool,
-    /// What a crash takes away. One that falls between two outputs takes the memory alone.
+    /// The data that a crash destroys. A crash between two outputs takes only the memory.
     pub crash_takes: Takes,
-    /// What is on the disk of a replica that has lost so many: at its first start, where it has lost none, and when it
-    /// comes back from one that took its disk.
+    /// The initial contents of a disk. A replica gets a new disk at its first start, and whenever it
+    /// comes back from a crash that took its disk.
     pub disk: Disk<M>,
     /// The effect of a write on a disk: [`Machine::persist`], unless a defect of the disk is planted.
     pub persist: fn(&mut M::Durable, &M::Write),
@@ -146,7 +148,7 @@ pub struct Scope<M: Machine, G = ()> {
     /// How often the network may fall apart, if it is a lossy one: on a monotone one, where any message may never
     /// arrive, that is nothing new.
     pub partitions: u8,
-    /// How many one-way links may fail, of at most [`Links::REPLICAS`] replicas.
+    /// How many one-way links may fail, of at most [`Links::REPLICAS`](super::Links::REPLICAS) replicas.
     pub links: u8,
     /// Which messages travel over connections between clients and servers: ordered, and reliable until the connection is
     /// cut. `None`: every message is a datagram. A client that finds a server down is refused at once; let it wait for a
@@ -156,7 +158,7 @@ pub struct Scope<M: Machine, G = ()> {
     pub cuts: u8,
     /// The role of each node: who may be asked, who may crash and come back. [`Role::REPLICA`] unless said otherwise.
     pub role: fn(&M::Config, NodeId) -> Role,
-    /// What clients may ask once the script is over, and how often in all.
+    /// The number of requests after the script, and the function that offers them.
     pub clients: Option<(u16, Ask<M, G>)>,
     /// Passes every message and every log record through bytes.
     pub codec: Option<Arc<dyn Codec<M>>>,
@@ -185,6 +187,7 @@ impl<M: Machine, G> Clone for Scope<M, G> {
             config: self.config.clone(),
             requests: self.requests.clone(),
             timers: self.timers.clone(),
+            role_timers: self.role_timers.clone(),
             outlasts: self.outlasts.clone(),
             codec: self.codec.clone(),
             ..*self
@@ -193,7 +196,7 @@ impl<M: Machine, G> Clone for Scope<M, G> {
 }
 
 impl<M: Machine, G: Default> Scope<M, G> {
-    /// A scope with no faults, no requests and no timers: `name`, so many replicas, this configuration.
+    /// A scope of `replicas` nodes with no faults, no requests and no timers.
     pub fn new(name: &'static str, replicas: u16, config: M::Config) -> Self {
         Scope {
             name,
@@ -201,6 +204,7 @@ impl<M: Machine, G: Default> Scope<M, G> {
             config,
             requests: Vec::new(),
             timers: Map::new(),
+            role_timers: Map::new(),
             outlasts: Vec::new(),
             crashes: 0,
             foretold: false,
@@ -265,15 +269,16 @@ impl<M: Machine, G> Scope<M, G> {
 impl<M: Machine, G> fmt::Display for Scope<M, G> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (replicas, requests) = (self.replicas.into(), self.requests.len());
-        write!(f, "{}, {}", count(replicas, "replica", "replicas"), count(requests, "request", "requests"))?;
+        write!(f, "{}, {}", count(replicas, "replica"), count(requests, "request"))?;
         if let Some((words, _)) = self.bound {
             write!(f, ", {words}")?;
         }
+        for ((kind, role), budget) in &self.role_timers {
+            write!(f, ", {role} {kind:?} {}", fires(*budget))?;
+        }
         for (kind, budget) in &self.timers {
-            match budget {
-                0 => write!(f, ", {kind:?} never fires")?,
-                _ => write!(f, ", {kind:?} fires {}", times((*budget).into()))?,
-            }
+            let other = if self.role_timers.keys().any(|(of, _)| of == kind) { "any other " } else { "" };
+            write!(f, ", {other}{kind:?} {}", fires(*budget))?;
         }
         for (longer, shorter) in &self.outlasts {
             write!(f, ", {longer:?} outlasts {shorter:?}")?;
@@ -286,7 +291,7 @@ impl<M: Machine, G> fmt::Display for Scope<M, G> {
             Takes::Disk => " that take the disk",
             Takes::Either => " that may take the disk",
         };
-        let crashes = count(self.crashes.into(), "crash", "crashes");
+        let crashes = count(self.crashes.into(), "crash");
         write!(f, ", {crashes}{takes}{foretold}{within}{comeback}")?;
         match self.persistence {
             Persistence::Atomic => write!(f, ", atomic writes")?,
@@ -299,10 +304,11 @@ impl<M: Machine, G> fmt::Display for Scope<M, G> {
             }
         }
         if self.partitions > 0 {
-            write!(f, ", {}", count(self.partitions.into(), "partition", "partitions"))?;
+            write!(f, ", {}", count(self.partitions.into(), "partition"))?;
         }
         if self.links > 0 {
-            write!(f, ", {}", count(self.links.into(), "one-way link fails", "one-way links fail"))?;
+            let fail = if self.links == 1 { "fails" } else { "fail" };
+            write!(f, ", {} {fail}", plural(self.links, "one-way link"))?;
         }
         if self.streams.is_some() {
             write!(f, ", ordered connections, {} cut", self.cuts)?;
@@ -321,12 +327,12 @@ impl<M: Machine, G> fmt::Display for Scope<M, G> {
 }
 
 /// A number of things in words.
-fn count(number: usize, one: &str, many: &str) -> String {
-    match number {
-        0 => format!("no {many}"),
-        1 => format!("1 {one}"),
-        _ => format!("{number} {many}"),
-    }
+fn count(number: usize, noun: &str) -> String {
+    if number == 0 { plural("no", noun) } else { plural(number, noun) }
+}
+
+fn fires(budget: u8) -> String {
+    if budget == 0 { "never fires".to_owned() } else { format!("fires {}", times(budget.into())) }
 }
 
 fn times(number: u16) -> String {
@@ -335,49 +341,4 @@ fn times(number: u16) -> String {
         2 => "twice".to_owned(),
         _ => format!("{number} times"),
     }
-}
-
-impl Left {
-    /// The full budgets of `scope`: one value, or one for each way to foretell its crashes.
-    ///
-    /// # Panics
-    /// If the scope has more timer kinds than [`TIMER_KINDS`], more than 255 requests, foretold crashes of more than
-    /// [`FORETOLD`] replicas, or failing links of more than [`Links::REPLICAS`].
-    pub fn of<M: Machine, G>(scope: &Scope<M, G>) -> Vec<Left> {
-        assert!(scope.timers.len() <= TIMER_KINDS, "{}: over {TIMER_KINDS} timer kinds", scope.name);
-        assert!(scope.requests.len() <= 255, "{}: over 255 requests", scope.name);
-        let mut timers = [0; TIMER_KINDS];
-        for (slot, budget) in timers.iter_mut().zip(scope.timers.values()) {
-            *slot = *budget;
-        }
-        let (drops, duplicates) = match scope.network {
-            NetworkKind::Monotone => (0, 0),
-            NetworkKind::Lossy { drops, duplicates } => (drops, duplicates),
-        };
-        let many = Links::REPLICAS;
-        assert!(scope.links == 0 || scope.replicas <= many, "{}: links of over {many} replicas", scope.name);
-        let (partitions, links) = (scope.partitions, scope.links);
-        let cuts = scope.cuts;
-        let left =
-            |crashes| Left { timers, crashes, drops, duplicates, partitions, links, cuts, next_request: 0 };
-        if !scope.foretold {
-            return vec![left(Crashes::Any(scope.crashes))];
-        }
-        let replicas = usize::from(scope.replicas);
-        assert!(replicas <= FORETOLD, "{}: over {FORETOLD} replicas with foretold crashes", scope.name);
-        let ids: Vec<_> =
-            (0..scope.replicas).filter(|id| scope.may_crash(NodeId(*id))).map(usize::from).collect();
-        let mut ways = vec![[0; FORETOLD]];
-        for _ in 0..scope.crashes {
-            ways = ways.into_iter().flat_map(|way| ids.iter().map(move |id| one_more(way, *id))).collect();
-        }
-        ways.sort_unstable();
-        ways.dedup();
-        ways.into_iter().map(|way| left(Crashes::Foretold(way))).collect()
-    }
-}
-
-fn one_more(mut way: [u8; FORETOLD], id: usize) -> [u8; FORETOLD] {
-    way[id] += 1;
-    way
 }

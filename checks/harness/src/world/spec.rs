@@ -17,7 +17,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
             NetworkKind::Monotone => false,
             NetworkKind::Lossy { drops, duplicates } => pick(drops, duplicates) > 0,
         };
-        // What waits at a cut may be lost.
+        // A message that waits at a cut may be lost.
         let falls_apart = scope.partitions.max(scope.links) > 0 && scope.network != NetworkKind::Monotone;
         let possible = [
             (scope.replicas > 1, "deliver"),
@@ -26,7 +26,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
             (scope.partitions > 0 && scope.network != NetworkKind::Monotone, "partition"),
             (scope.links > 0, "link-down"),
             (falls_apart, "heal"),
-            (!scope.timers.is_empty(), "timer"),
+            (!scope.timers.is_empty() || !scope.role_timers.is_empty(), "timer"),
             (!scope.requests.is_empty() || scope.clients.is_some(), "request"),
             (scope.persistence == Persistence::Asynchronous, "sync"),
             (scope.crashes > 0 && scope.crash_takes != Takes::Disk, "crash"),

@@ -1,17 +1,16 @@
 //! Requests of the script that no run ever asks: they are named, and the check is not green.
 
-use crate::ledger::{Ledger, Told};
+use crate::ledger::{Ledger, Receipts};
 use quorate::{
     engine::{Limits, Options, search},
-    registry::{Check, Context, Expect, Identity, Judgement, Sampling},
-    simulate::Plan,
+    registry::{Check, Context, Judgement, Sampling},
     trace::Form,
     world::{Persistence, Scope, World, WorldModel},
 };
 use quorate_spec::Claims;
 
-type Ledgers = WorldModel<Ledger<false>, Told>;
-type In = World<Ledger<false>, Told>;
+type Ledgers = WorldModel<Ledger<false>, Receipts>;
+type In = World<Ledger<false>, Receipts>;
 
 fn one_is_asked(world: &In) -> bool {
     world.ghost().asked.len() <= 1
@@ -34,7 +33,7 @@ const NEVER: &str = "request 1 of the script, 2, is never asked within the bound
 #[test]
 fn a_request_that_the_bound_forbids_is_named_and_the_search_is_not_green() {
     let bound = world(true);
-    // What an earlier search of the same model asked does not count.
+    // The requests of an earlier search of the same model do not count.
     for _ in 0..2 {
         let report = search(&bound, &Options::single());
         assert!(report.ended.is_complete());
@@ -63,18 +62,11 @@ fn of_a_search_that_was_cut_nobody_knows_what_the_rest_would_have_asked() {
 #[test]
 fn random_runs_that_never_ask_a_request_are_not_green_and_name_it() {
     for is_bound in [true, false] {
-        let sampling = Sampling {
-            model: world(is_bound),
-            form: Form::debug(),
-            plan: Plan { seeds: 0..20, steps: 20 },
-            property: "few",
-            faults: &[],
-            exercised: &[],
-            triggered: &[],
-            after: None,
-            expect: Expect::Holds,
-        };
-        let check: Check = sampling.check(Identity::default());
+        let sampling = Sampling::new("toy", "asked", world(is_bound), Form::debug())
+            .seeds(0..20)
+            .steps(20)
+            .property("few");
+        let check = Check::from(sampling);
         let outcome = check.run(&Context { traces: None, threads: 1, ..Context::default() }, "asked");
         let [result] = outcome.results.as_slice() else { panic!("{:?}", outcome.results) };
         assert_eq!(result.judgement == Judgement::Met, !is_bound, "{result:?}");

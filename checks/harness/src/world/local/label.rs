@@ -1,4 +1,4 @@
-//! What must have happened before a local state or a message can exist.
+//! The events that must have happened before a local state or a message can exist.
 //!
 //! A label counts, for each replica, the timers that fired and the crashes that were suffered in the causal past, and
 //! says who was asked what. Two pasts that meet are joined; a past that spends more than the scope's budgets
@@ -21,7 +21,7 @@ pub(super) struct Label([u8; FIELDS]);
 #[derive(Debug)]
 pub(in super::super) struct Budgets {
     replicas: usize,
-    timers: Vec<u8>,
+    timers: Vec<u32>,
     crashes: u8,
     foretold: bool,
 }
@@ -29,7 +29,7 @@ pub(in super::super) struct Budgets {
 impl Budgets {
     /// The budgets of `scope`, in which clients ask `requests` times in all; `None` if no label can count them.
     pub(in super::super) fn of<M: Machine, G>(scope: &Scope<M, G>, requests: usize) -> Option<Budgets> {
-        let timers: Vec<u8> = scope.timers.values().copied().collect();
+        let timers: Vec<u32> = scope.timer_totals().values().copied().collect();
         let replicas = usize::from(scope.replicas);
         let budgets = Budgets { replicas, timers, crashes: scope.crashes, foretold: scope.foretold };
         (budgets.fixed() + replicas + requests <= FIELDS && replicas < 255).then_some(budgets)
@@ -54,7 +54,7 @@ impl Budgets {
         Label([0; FIELDS])
     }
 
-    /// Both pasts together, of a replica with so many crashes left; `None` if they exclude each other.
+    /// Joins two pasts of a replica that may crash `crashes_left` more times; `None` if they exclude each other.
     pub(super) fn join(&self, one: &Label, other: &Label, crashes_left: u8) -> Option<Label> {
         let mut both = *one;
         let fixed = self.fixed();
@@ -94,7 +94,7 @@ impl Budgets {
         assert!(kinds <= TIMER_KINDS);
         let fired =
             |kind: usize| -> u32 { (0..self.replicas).map(|id| u32::from(label.0[id * kinds + kind])).sum() };
-        if self.timers.iter().enumerate().any(|(kind, budget)| fired(kind) > u32::from(*budget)) {
+        if self.timers.iter().enumerate().any(|(kind, budget)| fired(kind) > *budget) {
             return false;
         }
         let suffered = |id: usize| u32::from(label.0[self.replicas * kinds + id]);
@@ -104,7 +104,7 @@ impl Budgets {
         crashes + left <= u32::from(self.crashes)
     }
 
-    /// What two pasts have in common: it allows what either of them allows.
+    /// The common part of two pasts. It allows every step that either of them allows.
     fn common(&self, one: &Label, other: &Label) -> Label {
         let (mut common, fixed) = (*one, self.fixed());
         for (at, (mine, theirs)) in common.0.iter_mut().zip(&other.0).enumerate() {
@@ -137,7 +137,7 @@ impl Budgets {
     }
 }
 
-/// What one local step takes from the budgets.
+/// The budgets that one local step uses.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(super) struct Used {
     pub(super) timer: Option<usize>,

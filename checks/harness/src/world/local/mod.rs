@@ -32,13 +32,14 @@ pub(super) use label::Budgets;
 pub(super) use parts::Surprise;
 
 use super::{Checkable, Envelope, Node, Shared};
+use crate::plural::plural;
 use foldhash::fast::FixedState;
 use quorate_machine::{Machine, NodeId};
 use std::collections::HashMap;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
-/// Says of a message that nothing will come of its delivery any more: to this node, which may suffer so many crashes.
+/// Says whether delivering a message to this node can never have an effect again. The number counts the node's remaining crashes.
 pub type Dead<M> = fn(&Node<M>, u8, &Envelope<<M as Machine>::Message>) -> bool;
 
 /// A local state: replica, digest of its node, crashes that it may still suffer.
@@ -62,7 +63,7 @@ pub(crate) struct Reduction<M: Machine> {
     since_surprise: AtomicU64,
 }
 
-/// What the graph says of a message in a local state.
+/// The status of a message in a local state, according to the graph.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Fate {
     /// Nothing will ever come of its delivery.
@@ -78,7 +79,7 @@ fn bit(bits: &[u64], at: u32) -> bool {
 }
 
 impl<M: Checkable> Reduction<M> {
-    /// What becomes of `envelope` while its receiver is in the local state `node` with so many crashes left.
+    /// The fate of `envelope` while its receiver is in the local state `node` and may crash `crashes` more times.
     pub(crate) fn fate(
         &self,
         node: &Shared<Node<M>>,
@@ -140,6 +141,10 @@ impl<M: Checkable> Reduction<M> {
         } else {
             String::new()
         };
-        format!("by a local graph of {} states{cut} and {} steps", self.places.len(), self.steps)
+        format!(
+            "by a local graph of {}{cut} and {}",
+            plural(self.places.len(), "state"),
+            plural(self.steps, "step")
+        )
     }
 }

@@ -1,13 +1,14 @@
 //! The result of checking a history, as a type and as text.
 
 use super::history::{History, OperationId};
+use crate::plural::plural;
 use crate::trace::{from_debug, show};
 use std::fmt::{Debug, Write};
 
 /// Whether a history is linearizable.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[must_use]
-pub enum Conclusion<Key> {
+pub enum Linearizability<Key> {
     /// It is linearizable: this order explains every response.
     Linearizable {
         /// The operations in the order in which they took effect. Operations of unknown outcome are missing here if
@@ -48,20 +49,20 @@ pub struct Refutation<Key> {
     pub minimal: bool,
 }
 
-impl<Key: Debug> Conclusion<Key> {
+impl<Key: Debug> Linearizability<Key> {
     /// One word, as in reports: `linearizable`, `not linearizable`, `unknown`, `vacuous`.
     pub fn word(&self) -> &'static str {
         match self {
-            Conclusion::Linearizable { .. } => "linearizable",
-            Conclusion::NotLinearizable(_) => "not linearizable",
-            Conclusion::Unknown { .. } => "unknown",
-            Conclusion::Vacuous => "vacuous",
+            Linearizability::Linearizable { .. } => "linearizable",
+            Linearizability::NotLinearizable(_) => "not linearizable",
+            Linearizability::Unknown { .. } => "unknown",
+            Linearizability::Vacuous => "vacuous",
         }
     }
 
     /// Whether the history is linearizable.
     pub fn is_green(&self) -> bool {
-        matches!(self, Conclusion::Linearizable { .. })
+        matches!(self, Linearizability::Linearizable { .. })
     }
 
     /// The result as the answer of a claim: an error with the reason in one sentence, unless the history is linearizable or
@@ -74,9 +75,9 @@ impl<Key: Debug> Conclusion<Key> {
     /// If the conclusion belongs to another history, with more operations.
     pub fn explained<O: Debug, R: Debug>(&self, history: &History<O, R>) -> Result<(), String> {
         match self {
-            Conclusion::Linearizable { .. } | Conclusion::Vacuous => Ok(()),
-            Conclusion::NotLinearizable(refutation) => Err(refutation.in_one_sentence(history)),
-            Conclusion::Unknown { .. } => Err(self.sentence(history)),
+            Linearizability::Linearizable { .. } | Linearizability::Vacuous => Ok(()),
+            Linearizability::NotLinearizable(refutation) => Err(refutation.in_one_sentence(history)),
+            Linearizability::Unknown { .. } => Err(self.sentence(history)),
         }
     }
 
@@ -86,14 +87,14 @@ impl<Key: Debug> Conclusion<Key> {
     /// If the conclusion belongs to another history, with more operations.
     pub fn sentence<O: Debug, R: Debug>(&self, history: &History<O, R>) -> String {
         match self {
-            Conclusion::Linearizable { order } => {
-                format!("linearizable: {} of {} operations took effect", order.len(), history.len())
+            Linearizability::Linearizable { order } => {
+                format!("linearizable: {} of {} took effect", order.len(), plural(history.len(), "operation"))
             }
-            Conclusion::NotLinearizable(refutation) => refutation.explain(history),
-            Conclusion::Unknown { budget, key } => {
-                format!("unknown{}: cut after {budget} configurations", of(key.as_ref()))
+            Linearizability::NotLinearizable(refutation) => refutation.explain(history),
+            Linearizability::Unknown { budget, key } => {
+                format!("unknown{}: cut after {}", of(key.as_ref()), plural(budget, "configuration"))
             }
-            Conclusion::Vacuous => "vacuous: no operation was answered".to_owned(),
+            Linearizability::Vacuous => "vacuous: no operation was answered".to_owned(),
         }
     }
 }
@@ -153,7 +154,8 @@ impl<Key: Debug> Refutation<Key> {
         }
         let others = history.len() - self.core.len();
         if others > 0 {
-            write!(text, "whatever the other {others} operations did").expect("a string takes any text");
+            write!(text, "whatever the {} did", plural(others, "other operation"))
+                .expect("a string takes any text");
         }
         text.trim_end().to_owned()
     }
