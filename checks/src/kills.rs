@@ -16,6 +16,7 @@ pub mod balance {
         /// The choice of a host.
         pub mod choose {
             pub mod claim;
+            pub mod handles;
             pub mod planted;
             pub mod system;
         }
@@ -28,6 +29,7 @@ pub mod balance {
         pub mod picture;
         pub mod planted;
         pub mod property;
+        pub mod registered;
         pub mod scopes;
     }
 

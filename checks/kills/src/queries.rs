@@ -14,6 +14,7 @@ fn main() -> ExitCode {
         ("consistent", || checked(scopes::consistent())),
         ("aged", || checked(scopes::aged())),
         ("routing", || checked(scopes::routing())),
+        ("rerouting", || checked(scopes::rerouting())),
     ])
 }
 

@@ -2,8 +2,8 @@
 //!
 //! | subject | kind | what it is |
 //! |---|---|---|
-//! | `choose` | shared value | `picks` and `schedule` in results: the published snapshot, the policies, and the counters of requests; loom checks what threads share, in `checks/tests/balance/threads.rs` |
-//! | `health` | machine | the health check of one instance (`health-check` in results); refines the model `health` |
+//! | `choose` | shared value | `picks`, `handles` and `schedule` in results: the published snapshot, the policies, and the counters of requests; loom checks what threads share, in `checks/tests/balance/threads.rs` |
+//! | `health` | machine | the health check of one instance (`health-check` in results, and `registered` together with the registry); refines the model `health` |
 //! | `keys` | replicated | keys that sessions can hold (`held keys` in results); refines the model `keys` |
 //! | `queries` | machine | a server of the registry and the keys, with the clients that wait for changes, among them the production client `watch` |
 //! | `registry` | replicated | the instances of all services (`instances` in results), with their health; refines the model `registry` |

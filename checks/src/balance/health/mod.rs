@@ -5,6 +5,7 @@
 //! | `machine.rs` | the check and its instance |
 //! | `history.rs` | the history of a run, and what the registry has |
 //! | `property.rs` | the claims on timers, beside those of the specification |
+//! | `registered.rs` | the check and the registry together: an instance is admitted again, or removed |
 //! | `scopes.rs` | the bounds |
 //! | `planted.rs` | known defects |
 //! | `picture.rs` | the status of the instance, for the board |
@@ -14,6 +15,7 @@ pub mod machine;
 pub mod picture;
 pub mod planted;
 pub mod property;
+pub mod registered;
 pub mod scopes;
 
 use super::{
@@ -29,6 +31,9 @@ use quorate::{
     trace::{Form, Mark},
     world::{Event, Scope, World, WorldModel},
 };
+use quorate_core::balance::health::Source;
+use quorate_spec::Spec;
+use registered::Registered;
 
 /// Adds the complete searches, the random runs and the planted defects.
 pub fn register(registry: &mut Registry) {
@@ -37,6 +42,13 @@ pub fn register(registry: &mut Registry) {
     let reports = search(scopes::reports(), "an instance that reports by itself").kind("refinement");
     registry.add(reports.waive("deliver", "an instance that reports is not probed"));
     registry.add(random(RANDOM));
+    for (source, name, says) in [
+        (Source::Probes, "probes", "a check and the registry, until the instance stays well or stays down"),
+        (Source::Reports, "reports", "as probes, for an instance that reports by itself"),
+    ] {
+        let search = Search::new(PROTOCOL, "registered", Registered(source), Form::serde());
+        registry.add(search.scope(name, says).bound("scope", Registered(source).bounds()));
+    }
     for (defect, name, says, (property, steps)) in planted::ALL {
         let (scope, expect) = (scopes::planted(name, defect), Expect::Violated { steps: Some(steps) });
         if property == "refines" {

@@ -39,9 +39,21 @@ pub fn claims<S: Serving>(claims: &mut Claims<Model<S>>) {
         .always_step(
             "RB-S13-registry",
             "a balancer that follows the registry sends requests only to instances that are registered and well",
-            |_, _, event, after| balanced(event, after).is_none_or(|balanced| balanced.new <= balanced.well),
+            |_, _, event, after| balanced(event, after).is_none_or(|balanced| balanced.uses_only_the_well()),
         )
         .when_step(|_, _, event, after| balanced(event, after).is_some_and(|balanced| !balanced.new.is_empty()))
+        .always_step(
+            "RB-S2-registry",
+            "a balancer that follows the registry stops using an instance that has failed or was removed",
+            |_, _, event, after| balanced(event, after).is_none_or(|balanced| balanced.avoids_the_fallen()),
+        )
+        .when_step(|_, _, event, after| balanced(event, after).is_some_and(|balanced| !balanced.fallen.is_empty()))
+        .always_step(
+            "RB-S18-registry",
+            "a balancer that follows the registry has the members, health and weights of one answer",
+            |_, _, event, after| balanced(event, after).is_none_or(|balanced| balanced.shown == balanced.listed),
+        )
+        .when_step(|_, _, event, after| balanced(event, after).is_some())
         .at_end(
             "RB-L2-registry",
             "in the end a balancer that follows the registry uses every instance that is well",
@@ -60,6 +72,24 @@ struct Balanced {
     old: Set<u64>,
     /// The choices of a new picker.
     new: Set<u64>,
+    /// The hosts that were well in an earlier answer, and are down or gone in the last.
+    fallen: Set<u64>,
+    /// The members in the last answer, each with its weight if it is well.
+    listed: Set<(u64, Option<u64>)>,
+    /// The same, by the snapshot of the older picker.
+    shown: Set<(u64, Option<u64>)>,
+}
+
+impl Balanced {
+    /// RB-S2. grpc-go#5274.
+    fn avoids_the_fallen(&self) -> bool {
+        !self.fallen.iter().any(|host| self.old.contains(host) || self.new.contains(host))
+    }
+
+    /// RB-S13.
+    fn uses_only_the_well(&self) -> bool {
+        self.new.iter().all(|host| self.well.contains(host))
+    }
 }
 
 fn clients<S: Serving>(world: &Here<S>) -> impl Iterator<Item = NodeId> {
@@ -86,8 +116,16 @@ fn used<S: Serving>(world: &Here<S>, client: NodeId) -> Option<Balanced> {
         choices(&mut old);
         publisher.publish(&watch::changes(publisher.members(), list));
     }
+    let snapshot = old.snapshot();
+    let taking = snapshot.hosts.iter().map(|host| (host.id.0, Some(host.weight)));
+    let shown = taking.chain(snapshot.passed.iter().map(|(host, _)| (host.0, None))).collect();
+    let weight =
+        |record: &Record| (record.status() != Status::Critical).then_some(record.instance.weight.into());
+    let listed = last.iter().map(|record| (record.incarnation.0, weight(record))).collect();
+    let now = well(last);
+    let fallen = lists.iter().flat_map(|list| well(list)).filter(|host| !now.contains(host)).collect();
     let (old, new) = (choices(&mut old), choices(&mut publisher.picker()));
-    Some(Balanced { well: well(last), old, new })
+    Some(Balanced { well: now, old, new, fallen, listed, shown })
 }
 
 fn choices(picker: &mut Picker) -> Set<u64> {

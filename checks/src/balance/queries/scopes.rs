@@ -7,8 +7,9 @@ use super::{
     planted::Setup,
     property, routing,
 };
-use quorate::world::{Member, Members, Role, Scope, Streams, WorldModel, sequencer};
+use quorate::world::{Member, Members, Role, Scope, Streams, World, WorldModel, sequencer};
 use quorate_core::balance::{
+    health::Status,
     keys,
     queries::Order,
     registry::{self, Instance, Name},
@@ -43,7 +44,10 @@ fn role(setup: &Members<Setup, Task>, id: NodeId) -> Role {
 }
 
 fn register(service: &str) -> Command {
-    let instance = Instance::new(Name::new(service, "1"), "host", 80);
+    describe(Instance::new(Name::new(service, "1"), "host", 80))
+}
+
+fn describe(instance: Instance) -> Command {
     registry::Command::Register { instance: Arc::new(instance), seen: u64::MAX }.into()
 }
 
@@ -126,18 +130,49 @@ pub fn aged() -> InScope {
 /// One client with a balancer, at a server that lags. One instance has a check that never passes, and another is taken out of service.
 pub fn routing() -> InScope {
     let name = |id| Name::new("web", id);
-    let register =
-        |instance| registry::Command::Register { instance: Arc::new(instance), seen: u64::MAX }.into();
     let instance = |id| Instance::new(name(id), "host", 80);
     let commands = vec![
-        register(instance("1")),
-        register(instance("2")),
-        register(instance("3").check("http")),
+        describe(instance("1")),
+        describe(instance("2")),
+        describe(instance("3").check("http")),
         registry::Command::Maintain { name: name("1"), is_on: true }.into(),
     ];
     let mut scope = scope("routing", 1, &[1], commands);
     (scope.config.client.asks, scope.past) = (|_| all(), Past::balanced);
     scope
+}
+
+/// One client with a balancer, which is cut off once and comes back to a server that lags. One instance passes and fails its check.
+/// Another gets a new weight, or is removed.
+pub fn rerouting() -> InScope {
+    let mut scope = scope("rerouting", 1, &[0, 1], vec![register("web"), describe(checked())]);
+    (scope.config.client.asks, scope.past) = (|_| all(), Past::balanced);
+    scope.cuts = 1;
+    scope.clients = Some((3, change));
+    scope.timers.insert(Member::Client(watch::Timer::Connect), u8::MAX);
+    scope
+}
+
+fn checked() -> Instance {
+    Instance::new(Name::new("web", "2"), "host", 80).check("http")
+}
+
+/// Offers the commands of [`rerouting`] that change something.
+fn change(world: &World<Party, Past>, asks: &mut Vec<Member<Order, ()>>) {
+    let registry = &world.ghost().store.registry;
+    let mut offer = |command| asks.push(Member::Server(Order::Execute(command)));
+    if let Some(record) = registry.instance(&Name::new("web", "1")) {
+        offer(remove("web"));
+        if record.instance.weight == 1 {
+            offer(describe(Instance { weight: 2, ..Instance::clone(&record.instance) }));
+        }
+    }
+    let name = checked().name;
+    if let Some(record) = registry.instance(&name) {
+        let status = if record.status() == Status::Passing { Status::Critical } else { Status::Passing };
+        let (incarnation, number) = (record.incarnation, record.checks[0].number + 1);
+        offer(registry::Command::Report { name, incarnation, check: "http".into(), status, number }.into());
+    }
 }
 
 /// Every scope that is searched completely.
@@ -150,6 +185,7 @@ pub fn complete() -> Vec<(InScope, &'static str)> {
         (consistent(), "two clients accept no old state, at a server that lags"),
         (aged(), "one client accepts a state of the last millisecond, at a server that lags"),
         (routing(), "one client has a balancer, and an instance is taken out of service"),
+        (rerouting(), "one client has a balancer and is cut off, while health, weights and members change"),
         (patience(), "one client watches a service, and its time may be over before there is a change"),
     ]
 }

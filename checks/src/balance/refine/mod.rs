@@ -5,6 +5,7 @@
 //! | `choose/system.rs` | snapshots, policies and counters of the production code, with some requests |
 //! | `choose/planted.rs` | known defects, planted around them |
 //! | `choose/claim.rs` | they refine the model `choose` |
+//! | `choose/handles.rs` | the publisher and a picker in every short sequence of calls, with claims of their own |
 //! | `health.rs` | the health check refines the model `health` |
 //! | `registry.rs` | the registry refines the model `registry` |
 //! | `requests.rs` | the tries of requests refine the model `requests` |

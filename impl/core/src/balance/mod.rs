@@ -57,6 +57,7 @@
 //! | `health/` | the health check of one instance |
 //! | `requests/` | the tries of one request |
 //! | `registry/` | the instances of all services, kept by a replicated log |
+//! | `reporter.rs` | connects a health check to the registry |
 //! | `filter/` | which of these instances a client wants |
 //! | `keys/` | keys with values, which sessions can hold |
 //! | `graves.rs` | when something of either was removed |
@@ -83,6 +84,7 @@ mod message;
 mod policy;
 pub mod queries;
 pub mod registry;
+mod reporter;
 pub mod requests;
 mod ring;
 mod snapshot;
@@ -97,6 +99,7 @@ pub use error::{Invalid, Passed, Refused};
 pub use latency::{Decay, Latency};
 pub use message::{Change, Config, Ejection, Host, HostId, Near, Outcome, Panic, Policy, Retries};
 pub use policy::{Decision, Draw, Why, below, decide, decide_again};
+pub use reporter::Reporter;
 pub use ring::Ring;
 pub use snapshot::{Candidate, Method, Snapshot};
 pub use state::{Member, Members};

@@ -51,6 +51,7 @@
 //! | RB-S8 the least loaded of those considered | [`property::least_loaded`] | Mitzenmacher |
 //! | RB-S9 requests in flight are conserved | [`property::in_flight_is_conserved`] | linkerd2-proxy#4537 |
 //! | RB-S11 slow start | [`property::starts_slowly`] | Envoy, *Slow start mode* |
+//! | RB-S18 a snapshot is of one version | [`property::is_of_one_version`] | triple-buffer#14 |
 //! | RB-L2 everybody's turn comes again | [`property::ejected_hosts_return`] | haproxy#1234 |
 //! | RB-R1, RB-R3, RB-R4 | [`property`] | |
 

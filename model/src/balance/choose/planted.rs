@@ -24,6 +24,8 @@ pub enum Defect {
     B25,
     /// The end of a request is counted twice.
     C05,
+    /// A pick has the hosts of one snapshot and the weights of the one before.
+    Torn,
     /// Hosts are used whether they are up or not.
     Blind,
     /// Two choices need two hosts, and one alone is not used.
@@ -61,11 +63,13 @@ fn snapshots() -> Vec<Planted> {
     let replaced = "a pick takes a snapshot that was replaced before it began";
     let disabled = "hosts that are down are used although panics are disabled";
     let at_once = "a host that has recovered has its whole weight at once";
+    let torn = "a pick has the hosts of one snapshot and the weights of another";
     let blind = "a host is used although it has been down for a while";
     vec![
         plant("B03", Defect::B03, replaced, ("RB-S1", 3), changing(&[1, 1])),
         plant("B05-panic", Defect::B05, "weight zero is used in a panic", ("RB-S6", 2), panicking),
         plant("B09", Defect::B09, disabled, ("RB-S4", 2), changing(&[1])),
+        plant("torn", Defect::Torn, torn, ("RB-S18", 2), Choose { threshold: 60, ..warming.clone() }),
         plant("B25", Defect::B25, at_once, ("RB-S11", 3), warming),
         plant("down-and-used", Defect::Blind, blind, ("RB-S2", 4), changing(&[1, 1, 1])),
     ]

@@ -36,6 +36,8 @@ pub(super) fn claims(model: &Choose, claims: &mut Claims<Choose>) {
             .when_step(somebody_is_down)
             .always_step("RB-S4", "a panic by the threshold: only then are hosts used that are down, or requests refused while some are up", panics_by_the_threshold)
             .when_step(somebody_is_down)
+            .always_step("RB-S18", "a snapshot is of one version: a pick has the members, health and weights of the version that it took", is_of_one_version)
+            .when_step(somebody_looks)
             .sometimes("RB-R3", "a host is admitted again", admitted_again);
     }
     if model.slow_start > 0 {
@@ -136,6 +138,20 @@ pub fn starts_slowly(_: &Choose, before: &State, _: &Action, after: &State) -> b
         (true, true) => after.warmth <= before.warmth + 1,
         (false, true) => after.warmth == 0,
         (_, false) => true,
+    })
+}
+
+/// RB-S18. triple-buffer#14: a reader saw the new version with old contents.
+pub fn is_of_one_version(model: &Choose, before: &State, action: &Action, after: &State) -> bool {
+    let (Action::Look { request, .. }, Some((snapshot, _))) = (action, look(before, action)) else {
+        return true;
+    };
+    let Request::Comparing(candidates) = &after.requests[usize::from(*request)] else { return true };
+    let is_panic = is_panic(model, snapshot);
+    candidates.iter().all(|Candidate { host, weight, .. }| {
+        let (standing, whole) = (snapshot[usize::from(host.0)], model.weights[usize::from(host.0)]);
+        let steps = if is_panic { 1 } else { standing.warmth + 1 };
+        !standing.is_draining && (is_panic || standing.is_up()) && *weight == whole * steps
     })
 }
 

@@ -56,6 +56,7 @@ impl Choose {
                 if *request != Request::Waiting || !is_drawn {
                     return None;
                 }
+                let snapshot = if self.planted == Some(Defect::Torn) { &state.previous } else { snapshot };
                 let candidate =
                     |host: &Host| Candidate { host: *host, weight: self.share(snapshot, *host), load: None };
                 *request = match hosts.is_empty() {

@@ -32,7 +32,10 @@
 //! | RB-S15 removal after the whole time | [`property::reaped_in_time`] | Consul's documentation |
 //! | RB-S16 no resurrection | [`property::no_resurrection`] | consul#3703 |
 //! | RB-L1 admitted again | [`property::admitted_in_time`] | haproxy#1234 |
+//! | RB-L4 reaped | [`property::is_reaped`] | Consul's documentation |
 //! | RB-R2, RB-R3, RB-R5 | [`property`] | |
+//!
+//! `checks/src/balance/health/registered.rs` decides RB-L1 and RB-L4 at the ends of fair runs of the production check and registry.
 
 pub mod action;
 mod picture;
@@ -133,6 +136,15 @@ impl Model for Check {
 impl Spec for Check {
     fn is_guarded(&self) -> bool {
         true
+    }
+
+    /// The registry may stay silent, and the server may never restart.
+    fn is_fault(&self, action: &Action) -> bool {
+        matches!(action, Action::Register { .. } | Action::Remove { .. } | Action::Restart)
+    }
+
+    fn is_stutter(&self, before: &State, after: &State) -> bool {
+        before == after
     }
 
     fn kinds(&self) -> Vec<Kind> {

@@ -18,6 +18,8 @@ pub enum Defect {
     Resurrected,
     /// The time in critical goes on although the instance was well in between.
     Unforgotten,
+    /// The time until removal does not run for an instance that is critical from the start.
+    Untimed,
 }
 
 /// One defect in the smallest scope in which it shows.
@@ -44,6 +46,12 @@ pub fn all() -> Vec<Planted> {
             "the time in critical is summed up",
             ("RB-S15", 10),
         ),
+        plant(
+            "never-reaped",
+            Defect::Untimed,
+            "an instance that never passed is never removed",
+            ("RB-L4", 13),
+        ),
     ]
 }
 
@@ -51,5 +59,7 @@ fn plant(id: &'static str, defect: Defect, says: &'static str, caught: (&'static
     let (property, steps) = caught;
     let model = Check { planted: Some(defect), ..Check::probing() };
     let expect = vec![(property, Expectation::Violated { steps })];
-    Planted { id, property, scope: Scope { name: id, says, model, depth: Some(steps), expect } }
+    // To know that a state is an end, a search has to look one step further.
+    let depth = Some(steps + u32::from(property == "RB-L4"));
+    Planted { id, property, scope: Scope { name: id, says, model, depth, expect } }
 }

@@ -28,6 +28,8 @@ pub(super) fn claims(model: &Check, claims: &mut Claims<Check>) {
             admitted_in_time,
         )
         .when_step(a_good_result_counts)
+        .at_end("RB-L4", "reaped: in the end the removal of an instance that stays critical was asked for", is_reaped)
+        .when(is_critical)
         .sometimes("RB-R3", "a host is admitted again", admitted_again)
         .sometimes("RB-R5", "the removal of a host is asked for", is_reaped);
     if model.falls > 0 {
@@ -100,6 +102,10 @@ fn is_registered_late(_: &Check, before: &State, action: &Action, _: &State) -> 
     matches!(action, Action::Register { incarnation, .. } if late(*incarnation))
 }
 
+fn is_critical(_: &Check, state: &State) -> bool {
+    state.status == Some(Status::Critical)
+}
+
 fn is_reap(_: &Check, _: &State, action: &Action, _: &State) -> bool {
     matches!(action, Action::Reap)
 }
@@ -110,7 +116,7 @@ pub fn admitted_again(_: &Check, state: &State) -> bool {
     (1..state.results.len()).any(|at| is_critical(at - 1) && !is_critical(at))
 }
 
-/// RB-R5.
+/// RB-R5, and RB-L4 at the ends.
 pub fn is_reaped(_: &Check, state: &State) -> bool {
     state.is_reaped
 }

@@ -17,7 +17,8 @@ impl Check {
                     _ => incarnation <= state.incarnation,
                 };
                 if !is_old {
-                    let critical_since = (status == Status::Critical).then_some(0);
+                    let is_timed = status == Status::Critical && self.planted != Some(Defect::Untimed);
+                    let critical_since = is_timed.then_some(0);
                     let (sent, status) = (state.sent, Some(status));
                     next = State { incarnation, status, sent, critical_since, ..State::default() };
                 }

@@ -1,7 +1,8 @@
 //! One health check: it probes an instance, or waits for its reports, and says when the instance is up.
 //!
 //! A registry keeps the status of every instance, so that all servers agree on it. One server has the check. It is told what
-//! the registry knows ([`Order::Registered`]), and says what the registry should know ([`Notice::Became`]).
+//! the registry knows ([`Order::Registered`]), and says what the registry should know ([`Notice::Became`]). A
+//! [`Reporter`](super::Reporter) translates in both directions.
 //!
 //! * **Thresholds.** An instance is critical after some failures in a row, and leaves that after some good results in a row.
 //!   This holds from the first result on: a new instance is critical until it has passed.

@@ -1,0 +1,338 @@
+//! The production check, its reporter and the production registry together.
+//!
+//! A run has two parts. In the first, anything may happen a bounded number of times: results of both kinds, timers, restarts, lost
+//! commands, a new registration. Commands arrive in any order. In the second part the instance stays well or stays down, and time
+//! passes in rounds. A round has one result, and each timer that runs through the whole round fires in it. Commands arrive before the
+//! next round. These rounds are the fairness under which RB-L1 and RB-L4 are decided at the ends.
+//!
+//! A probe and its answer are one step here. The world of `machine.rs` has the answers that come late.
+
+use super::scopes::config;
+use quorate_core::balance::{
+    Reporter,
+    health::{Health, INSTANCE, Incarnation, Order, Source, Status, Timer, Word},
+    registry::{Command, Instance, Name, Record, Registry},
+};
+use quorate_flat::Set;
+use quorate_machine::{Effect, Effects, Input, Machine, NodeId, Replicated, RequestId};
+use quorate_spec::{Claims, Kind, Spec};
+use serde::Serialize;
+use stateright::Model;
+
+/// The rounds of the second part: two results reach a threshold, and one more round follows the calm or ends in the removal.
+const ROUNDS: u8 = 3;
+
+/// One instance with a check of this kind.
+#[derive(Clone, Debug)]
+pub struct Registered(pub Source);
+
+impl Registered {
+    /// The events of the first part, not counting the arrival of commands and orders. Reports have no thresholds, and need fewer.
+    fn events(&self) -> u8 {
+        if self.0 == Source::Probes { 5 } else { 4 }
+    }
+}
+
+/// The state of all three.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
+pub struct State {
+    health: Health,
+    armed: Set<Timer>,
+    reporter: Reporter,
+    registry: Registry,
+    /// The next place in the log.
+    index: u64,
+    /// The commands under way, in their own order.
+    sent: Vec<Sent>,
+    /// The registration that the check was told of last.
+    told: Incarnation,
+    /// The check is owed an order, by the rule of [`Reporter::order`].
+    is_owed: bool,
+    /// The instance has reported since the deadline was set.
+    is_renewed: bool,
+    /// The health of the instance in the second part; `None` in the first.
+    stays: Option<Status>,
+    /// The events left in the first part, or the rounds in the second.
+    left: u8,
+    /// The events left in this round.
+    due: Set<Event>,
+}
+
+/// A command under way.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize)]
+struct Sent {
+    command: Command,
+    /// The registration that was being checked.
+    about: Incarnation,
+    /// Its sender has not restarted, and so learns of its end.
+    is_awaited: bool,
+}
+
+/// One step.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize)]
+pub enum Event {
+    /// The instance answers a probe, or reports.
+    Pass,
+    /// The instance is silent until the deadline.
+    Fail,
+    /// The time of calm, or the time until removal, is over.
+    Fire(Timer),
+    /// The server of the check restarts.
+    Restart,
+    /// The owner removes the instance and registers it again.
+    Replace,
+    /// The command at this place among those under way is lost.
+    Lose(usize),
+    /// It enters the log.
+    Apply(usize),
+    /// The check is told what the registry has.
+    Tell,
+    /// From now on the instance has this health.
+    Settle(Status),
+    /// The next round begins.
+    Round,
+}
+
+fn name() -> Name {
+    Name::new("web", "1")
+}
+
+impl State {
+    fn record(&self) -> Option<&Record> {
+        self.registry.instance(&name())
+    }
+
+    /// The part of the record whose change wakes a watcher.
+    fn shown(&self) -> Option<(Incarnation, Status)> {
+        self.record().map(|record| (record.incarnation, record.status()))
+    }
+
+    fn apply(&mut self, command: &Command) {
+        let before = self.shown();
+        self.registry.apply(self.index, command);
+        self.index += 1;
+        self.is_owed |= self.shown() != before;
+    }
+
+    fn register(&mut self) {
+        let instance = Instance::new(name(), "host", 80).check("http").into();
+        self.apply(&Command::Register { instance, seen: u64::MAX });
+    }
+
+    fn tell(&mut self) {
+        let request = self.reporter.order(self.registry.instance(&name()), 0);
+        self.told = self.record().map_or(self.told, |record| record.incarnation);
+        self.is_owed = false;
+        self.handle(Input::Request { id: RequestId(0), request });
+    }
+
+    /// Gives the check an input and performs its effects. Returns its message to the instance.
+    fn handle(&mut self, input: Input<Health>) -> Option<Word> {
+        let (mut effects, mut word) = (Effects::default(), None);
+        self.health.handle(input, &mut effects);
+        for effect in effects.drain() {
+            if let Effect::SetTimer(timer) | Effect::CancelTimer(timer) = effect {
+                self.due.remove(&Event::Fire(timer));
+                self.is_renewed &= timer != Timer::Deadline;
+            }
+            match effect {
+                Effect::SetTimer(timer) => _ = self.armed.insert(timer),
+                Effect::CancelTimer(timer) => _ = self.armed.remove(&timer),
+                Effect::Send { message, .. } => word = Some(message),
+                Effect::Publish(notice) => {
+                    let sent = |command| Sent { command, about: self.told, is_awaited: true };
+                    self.sent.extend(self.reporter.command(&notice).map(sent));
+                }
+                Effect::Reply { .. } | Effect::Persist(()) | Effect::Barrier => {}
+            }
+        }
+        word
+    }
+
+    fn fire(&mut self, timer: Timer) -> Option<Word> {
+        if self.armed.remove(&timer) { self.handle(Input::Timer(timer)) } else { None }
+    }
+
+    fn pass(&mut self, source: Source) {
+        if source == Source::Reports {
+            self.is_renewed = self.health.status().is_some();
+            let request = Order::Report(self.told, Status::Passing);
+            self.handle(Input::Request { id: RequestId(0), request });
+        } else if let Some(Word::Probe(probe)) = self.fire(Timer::Next) {
+            self.handle(Input::Message { from: INSTANCE, message: Word::Answer(probe, Status::Passing) });
+        }
+    }
+
+    fn restart(&mut self, source: Source) {
+        self.health = Health::recover(&config(source), NodeId(0), &());
+        (self.reporter, self.armed) = (Reporter::new(name(), "http"), Set::new());
+        self.sent.iter_mut().for_each(|sent| sent.is_awaited = false);
+        self.tell();
+    }
+
+    /// The timers that run and belong to no result.
+    fn timers(&self) -> impl Iterator<Item = Event> {
+        [Timer::Calm, Timer::Reap].into_iter().filter(|timer| self.armed.contains(timer)).map(Event::Fire)
+    }
+}
+
+impl Model for Registered {
+    type State = State;
+    type Action = Event;
+
+    fn init_states(&self) -> Vec<State> {
+        let mut state = State {
+            health: Health::recover(&config(self.0), NodeId(0), &()),
+            armed: Set::new(),
+            reporter: Reporter::new(name(), "http"),
+            registry: Registry::default(),
+            index: 0,
+            sent: Vec::new(),
+            told: Incarnation::default(),
+            is_owed: false,
+            is_renewed: false,
+            stays: None,
+            left: self.events(),
+            due: Set::new(),
+        };
+        state.register();
+        state.tell();
+        vec![state]
+    }
+
+    fn actions(&self, state: &State, events: &mut Vec<Event>) {
+        events.extend((0..state.sent.len()).map(Event::Apply));
+        events.extend(state.is_owed.then_some(Event::Tell));
+        events.extend(state.due.iter());
+        if state.stays.is_some() {
+            let is_quiet = state.sent.is_empty() && !state.is_owed && state.due.is_empty();
+            events.extend((is_quiet && state.left > 0).then_some(Event::Round));
+            return;
+        }
+        events.extend([Status::Passing, Status::Critical].map(Event::Settle));
+        if state.left > 0 {
+            events.extend([Event::Pass, Event::Fail, Event::Restart, Event::Replace]);
+            events.extend(state.timers().chain((0..state.sent.len()).map(Event::Lose)));
+        }
+    }
+
+    fn next_state(&self, state: &State, event: Event) -> Option<State> {
+        let mut next = state.clone();
+        next.due.remove(&event);
+        if state.stays.is_none() && !matches!(event, Event::Apply(_) | Event::Tell | Event::Settle(_)) {
+            next.left -= 1;
+        }
+        match event {
+            Event::Pass => next.pass(self.0),
+            Event::Fail => {
+                next.fire(Timer::Next);
+                next.fire(Timer::Deadline);
+            }
+            Event::Fire(timer) => _ = next.fire(timer),
+            Event::Restart => next.restart(self.0),
+            Event::Replace => {
+                next.apply(&Command::Deregister { name: name(), incarnation: None });
+                next.register();
+            }
+            Event::Lose(at) => next.is_owed |= next.sent.remove(at).is_awaited,
+            Event::Apply(at) => {
+                next.apply(&state.sent[at].command);
+                next.is_owed |= next.sent.remove(at).is_awaited;
+            }
+            Event::Tell => next.tell(),
+            Event::Settle(status) => (next.stays, next.left) = (Some(status), ROUNDS),
+            Event::Round => {
+                let result = if state.stays == Some(Status::Passing) { Event::Pass } else { Event::Fail };
+                (next.due, next.left) = (state.timers().chain([result]).collect(), state.left - 1);
+            }
+        }
+        next.sent.sort();
+        Some(next)
+    }
+}
+
+impl Spec for Registered {
+    fn runs_code(&self) -> bool {
+        true
+    }
+
+    fn bounds(&self) -> String {
+        format!("1 instance, {} events of any kind, then {ROUNDS} fair rounds", self.events())
+    }
+
+    fn kinds(&self) -> Vec<Kind> {
+        ["Result", "Fire", "Restart", "Replace", "Lose", "Apply", "Tell", "Settle", "Round"].map(Kind).into()
+    }
+
+    fn kind(&self, event: &Event) -> Kind {
+        Kind(match event {
+            Event::Pass | Event::Fail => "Result",
+            Event::Fire(_) => "Fire",
+            Event::Restart => "Restart",
+            Event::Replace => "Replace",
+            Event::Lose(_) => "Lose",
+            Event::Apply(_) => "Apply",
+            Event::Tell => "Tell",
+            Event::Settle(_) => "Settle",
+            Event::Round => "Round",
+        })
+    }
+
+    fn claims(&self, claims: &mut Claims<Self>) {
+        claims
+            .at_end(
+                "RB-L1",
+                "admitted again: in the end the registry has an instance that stays well as passing",
+                is_admitted,
+            )
+            .when(|_, state| state.stays == Some(Status::Passing) && state.record().is_some())
+            .at_end(
+                "RB-L4",
+                "reaped: in the end the registry has removed an instance that stays down",
+                is_reaped,
+            )
+            .when(|_, state| state.stays == Some(Status::Critical))
+            .always_step(
+                "RB-S14-command",
+                "a late command of a check does not affect a later registration",
+                keeps_the_record,
+            )
+            .when_step(is_late);
+        if self.0 == Source::Reports {
+            claims
+                .always_step(
+                    "RB-S14-ttl",
+                    "a deadline from before the last report has no effect",
+                    keeps_the_status,
+                )
+                .when_step(|_, before, event, _| {
+                    *event == Event::Fail && before.health.status() == Some(Status::Passing)
+                });
+        }
+    }
+}
+
+/// RB-L1. haproxy#1234, consul-esm#101. An instance that was reaped before it recovered is not concerned.
+fn is_admitted(_: &Registered, state: &State) -> bool {
+    state.record().is_some_and(|record| record.status() == Status::Passing)
+}
+
+/// RB-L4. Consul's `deregister_critical_service_after`.
+fn is_reaped(_: &Registered, state: &State) -> bool {
+    state.record().is_none()
+}
+
+/// RB-S14, for commands.
+fn keeps_the_record(_: &Registered, before: &State, _: &Event, after: &State) -> bool {
+    before.record() == after.record()
+}
+
+/// RB-S14, for timers. consul#4742.
+fn keeps_the_status(_: &Registered, before: &State, _: &Event, after: &State) -> bool {
+    !before.is_renewed || before.health.status() == after.health.status()
+}
+
+fn is_late(_: &Registered, before: &State, event: &Event, _: &State) -> bool {
+    let Event::Apply(at) = event else { return false };
+    before.record().is_some_and(|record| record.incarnation > before.sent[*at].about)
+}

@@ -1,0 +1,251 @@
+//! The production publisher and a picker, in every short sequence of calls from one thread.
+//!
+//! `system.rs` interleaves the parts of a pick, and so leaves out the two handles. Here they are used as a user would. They cannot be
+//! copied, so a state is the list of calls, and each step performs them all again.
+//!
+//! A run ends with a rest: all requests end, the ejections pass, and more requests follow, whose random numbers cover the whole range.
+//! That is the fairness under which RB-L2 is decided at the ends.
+
+use quorate_core::balance::{
+    Change, Config, Ejection, Host, HostId, Outcome, Passed, Pick, Picker, Policy, Publisher, open,
+};
+use quorate_flat::Set;
+use quorate_spec::{Claims, Kind, Spec};
+use serde::Serialize;
+use stateright::Model;
+
+/// The calls before the rest.
+const CALLS: usize = 4;
+/// The requests during the rest.
+const REQUESTS: u64 = 12;
+/// The most requests that a host may have.
+const LIMIT: u32 = 2;
+
+/// The versions that can be published: the number, the weight and the health of each host. A run begins with the first.
+const VERSIONS: [&[(u64, u32, bool)]; 4] = [
+    &[(0, 1, true), (1, 1, true)],
+    &[(0, 2, true), (1, 1, false), (2, 1, true)],
+    &[(1, 3, true), (2, 0, true)],
+    &[(0, 1, true), (1, 2, true), (2, 3, true)],
+];
+
+/// The policies that promise every host a request, each with the name of its scope. Keys and latencies decide for the other two.
+pub const POLICIES: [(&str, Policy); 5] = [
+    ("random", Policy::Random),
+    ("round-robin", Policy::RoundRobin),
+    ("smooth", Policy::SmoothRoundRobin),
+    ("least-requests", Policy::LeastRequests),
+    ("two-choices", Policy::TwoChoices),
+];
+
+/// A balancer with this policy.
+#[derive(Clone, Debug)]
+pub struct Handles(pub Policy);
+
+/// One step.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
+pub enum Call {
+    /// The hosts of this version are published.
+    Publish(usize),
+    /// A request picks a host.
+    Pick,
+    /// The oldest request ends. `None`: it is dropped.
+    End(Option<Outcome>),
+    /// The clock ticks.
+    Tick,
+    /// The rest.
+    Rest {
+        /// Before each request, a host without weight joins or leaves, so each request meets a new snapshot.
+        churns: bool,
+    },
+}
+
+/// The calls, and what the handles show after them.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
+pub struct State {
+    calls: Vec<Call>,
+    /// The version that was published last.
+    version: usize,
+    /// The hosts in the picker's snapshot, each with its weight or the reason why it gets no requests.
+    shown: Vec<Result<u64, Passed>>,
+    /// The counters of the hosts.
+    counts: Vec<Count>,
+    /// The number of requests in flight.
+    running: usize,
+    /// The hosts that got a request during the rest.
+    served: Set<u64>,
+}
+
+/// The requests of one host.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
+struct Count {
+    /// The requests that have picked it since it joined, and have not ended.
+    held: u64,
+    /// The requests that it counts.
+    counted: u64,
+    /// The further requests that it admits.
+    free: u64,
+}
+
+/// The handles while they are used.
+struct Balancer {
+    publisher: Publisher,
+    picker: Picker,
+    version: usize,
+    /// The requests in flight, each with whether its host has stayed since.
+    picks: Vec<(Pick, bool)>,
+    served: Set<u64>,
+}
+
+impl Balancer {
+    fn perform(&mut self, call: Call) {
+        match call {
+            Call::Publish(version) => self.publish(version, None),
+            Call::Pick => self.picks.extend(self.picker.pick(0).map(|pick| (pick, true))),
+            Call::End(Some(outcome)) => self.picks.remove(0).0.end(outcome),
+            Call::End(None) => drop(self.picks.remove(0)),
+            Call::Tick => _ = self.publisher.tick(),
+            Call::Rest { churns } => self.rest(churns),
+        }
+    }
+
+    fn publish(&mut self, version: usize, further: Option<Host>) {
+        let hosts = VERSIONS[version];
+        let listed = hosts.iter().map(|(id, weight, _)| Host::new(*id, *weight)).chain(further);
+        let mut changes = vec![Change::Hosts(listed.collect())];
+        changes
+            .extend(hosts.iter().map(|&(id, _, is_healthy)| Change::Health { host: HostId(id), is_healthy }));
+        self.publisher.publish(&changes);
+        self.version = version;
+        for (pick, has_stayed) in &mut self.picks {
+            *has_stayed &= hosts.iter().any(|(id, ..)| *id == pick.host().0);
+        }
+    }
+
+    fn rest(&mut self, churns: bool) {
+        self.picks.clear();
+        // Up to three hosts have failed. They are ejected one after the other, each for a tick.
+        (0..4).for_each(|_| _ = self.publisher.tick());
+        for request in 0..REQUESTS {
+            if churns {
+                self.publish(self.version, (request % 2 == 0).then(|| Host::new(9, 0)));
+            }
+            let half = (request << 32).div_ceil(REQUESTS);
+            if let Ok(pick) = self.picker.pick(half << 32 | half) {
+                self.served.insert(pick.host().0);
+                pick.end(Outcome::Answered);
+            }
+        }
+    }
+
+    fn count(&self, host: HostId) -> Option<Count> {
+        let load = self.publisher.load(host)?;
+        let held = self.picks.iter().filter(|(pick, has_stayed)| *has_stayed && pick.host() == host).count();
+        let counted = load.in_flight();
+        let further: Vec<_> = (0..=LIMIT).filter_map(|_| load.begin()).collect();
+        Some(Count { held: held as u64, counted, free: further.len() as u64 })
+    }
+}
+
+impl Handles {
+    fn after(&self, calls: Vec<Call>) -> State {
+        let ejection = Some(Ejection { failures: 1, ticks: 1, percent: 50 });
+        let config =
+            Config { policy: self.0, panic_threshold: 0, ejection, limit: LIMIT, ..Config::default() };
+        let (publisher, picker) = open(config).expect("the configuration is valid");
+        let mut balancer = Balancer { publisher, picker, version: 0, picks: Vec::new(), served: Set::new() };
+        balancer.publish(0, None);
+        calls.iter().for_each(|call| balancer.perform(*call));
+        let (snapshot, hosts) = (balancer.picker.snapshot(), || (0..3).map(HostId));
+        let shown = hosts().map(|id| snapshot.explain(id).map(|host| host.weight)).collect();
+        let counts = hosts().filter_map(|id| balancer.count(id)).collect();
+        let Balancer { version, picks, served, .. } = balancer;
+        State { calls, version, shown, counts, running: picks.len(), served }
+    }
+}
+
+impl Model for Handles {
+    type State = State;
+    type Action = Call;
+
+    fn init_states(&self) -> Vec<State> {
+        vec![self.after(Vec::new())]
+    }
+
+    fn actions(&self, state: &State, calls: &mut Vec<Call>) {
+        if matches!(state.calls.last(), Some(Call::Rest { .. })) {
+            return;
+        }
+        calls.extend([false, true].map(|churns| Call::Rest { churns }));
+        if state.calls.len() < CALLS {
+            calls.extend((0..VERSIONS.len()).map(Call::Publish).chain([Call::Pick, Call::Tick]));
+            if state.running > 0 {
+                calls.extend([Some(Outcome::Answered), Some(Outcome::Cancelled), None].map(Call::End));
+            }
+        }
+    }
+
+    fn next_state(&self, state: &State, call: Call) -> Option<State> {
+        Some(self.after(state.calls.iter().copied().chain([call]).collect()))
+    }
+}
+
+impl Spec for Handles {
+    fn runs_code(&self) -> bool {
+        true
+    }
+
+    fn bounds(&self) -> String {
+        format!("3 hosts in {} versions, {CALLS} calls, then {REQUESTS} requests", VERSIONS.len())
+    }
+
+    fn kinds(&self) -> Vec<Kind> {
+        ["Publish", "Pick", "End", "Tick", "Rest"].map(Kind).into()
+    }
+
+    fn kind(&self, call: &Call) -> Kind {
+        Kind(match call {
+            Call::Publish(_) => "Publish",
+            Call::Pick => "Pick",
+            Call::End(_) => "End",
+            Call::Tick => "Tick",
+            Call::Rest { .. } => "Rest",
+        })
+    }
+
+    fn claims(&self, claims: &mut Claims<Self>) {
+        claims
+            .always("RB-S9", "requests in flight are conserved: a host counts its requests, and admits others up to its limit", is_conserved)
+            .when(|_, state| state.calls.contains(&Call::Pick))
+            .always("RB-S18", "a snapshot is of one version: it has the members, health and weights that were published last", is_of_one_version)
+            .at_end("RB-L2", "everybody's turn comes again: in the end each healthy host with a weight gets requests, under churn too", everybody_is_served);
+    }
+}
+
+/// RB-S9. linkerd2-proxy#4537; glommio#147: a permit was released twice.
+fn is_conserved(_: &Handles, state: &State) -> bool {
+    state
+        .counts
+        .iter()
+        .all(|count| count.counted == count.held && count.held + count.free == u64::from(LIMIT))
+}
+
+/// RB-S18.
+fn is_of_one_version(_: &Handles, state: &State) -> bool {
+    (0..).zip(&state.shown).all(|(id, shown)| {
+        match VERSIONS[state.version].iter().find(|host| host.0 == id) {
+            None => *shown == Err(Passed::Unknown),
+            Some((_, 0, _)) => *shown == Err(Passed::Weightless),
+            Some((_, _, false)) => *shown == Err(Passed::Unhealthy),
+            Some((_, weight, true)) => {
+                *shown == Ok((*weight).into()) || matches!(shown, Err(Passed::Ejected { .. }))
+            }
+        }
+    })
+}
+
+/// RB-L2. haproxy#1234.
+fn everybody_is_served(_: &Handles, state: &State) -> bool {
+    let mut hosts = VERSIONS[state.version].iter();
+    hosts.all(|(id, weight, is_healthy)| state.served.contains(id) == (*weight > 0 && *is_healthy))
+}

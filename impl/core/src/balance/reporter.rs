@@ -1,0 +1,88 @@
+//! Connects a health check to the registry: notices become commands, and records become orders.
+
+use super::{
+    health::{Incarnation, Notice, Order},
+    registry::{Command, Name, Record},
+};
+use serde::{Deserialize, Serialize};
+use smol_str::SmolStr;
+
+/// Translates between one health check and the registry. Make a new one whenever the check starts.
+///
+/// ```
+/// use quorate_core::balance::{
+///     Reporter,
+///     health::{Config, Health, Timer},
+///     registry::{Command, Instance, Name, Registry},
+/// };
+/// use quorate_machine::{Driver, NodeId, Output, Replicated, RequestId};
+///
+/// let (mut registry, name) = (Registry::default(), Name::new("web", "web-1"));
+/// let instance = Instance::new(name.clone(), "10.0.0.7", 80).check("http").into();
+/// registry.apply(0, &Command::Register { instance, seen: 0 });
+///
+/// let (config, mut out) = (Config { reap_ms: 60_000, ..Config::default() }, Vec::new());
+/// let mut check = Driver::<Health>::start(&config, NodeId(0), &(), &mut out);
+/// let mut reporter = Reporter::new(name.clone(), "http");
+/// check.request(RequestId(0), reporter.order(registry.instance(&name), 0), &mut out);
+///
+/// // The instance never passes, so it is removed after a minute.
+/// check.timer(Timer::Reap, &mut out);
+/// let commands = out.iter().filter_map(|output| match output {
+///     Output::Publish(notice) => reporter.command(notice),
+///     _ => None,
+/// });
+/// for (index, command) in (1..).zip(commands) {
+///     registry.apply(index, &command);
+/// }
+/// assert_eq!(registry.instance(&name), None);
+/// ```
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub struct Reporter {
+    name: Name,
+    check: SmolStr,
+    /// The registration in the last order.
+    incarnation: Incarnation,
+    /// The greatest number of a result that it has sent, or seen in a record.
+    number: u64,
+}
+
+impl Reporter {
+    /// The reporter for one check of an instance.
+    pub fn new(name: Name, check: &str) -> Reporter {
+        Reporter { name, check: check.into(), incarnation: Incarnation::default(), number: 0 }
+    }
+
+    /// The order that tells the check what the registry has. `probe` is as in [`Order::Registered`].
+    ///
+    /// Call it when the check starts, when the record changes, and when one of this reporter's commands has ended or was lost. If the
+    /// registry has missed a status, the check then announces it again.
+    pub fn order(&mut self, record: Option<&Record>, probe: u64) -> Order {
+        let found = record.and_then(|record| {
+            let at = record.instance.checks.iter().position(|check| *check == self.check)?;
+            Some((record.incarnation, *record.checks.get(at)?))
+        });
+        let Some((incarnation, checked)) = found else { return Order::Removed(self.incarnation) };
+        self.incarnation = incarnation;
+        self.number = self.number.max(checked.number);
+        Order::Registered { incarnation, status: checked.status, probe }
+    }
+
+    /// The command for a notice of the check; `None` if the notice does not concern the registry.
+    ///
+    /// Commands may arrive late and in any order: none affects a later registration. A removal is final, even if the instance
+    /// recovers while the command is under way. Its owner then has to register it again.
+    pub fn command(&mut self, notice: &Notice) -> Option<Command> {
+        match *notice {
+            Notice::Became { incarnation, status } => {
+                self.number = self.number.saturating_add(1);
+                let (name, check) = (self.name.clone(), self.check.clone());
+                Some(Command::Report { name, incarnation, check, status, number: self.number })
+            }
+            Notice::Reap(incarnation) => {
+                Some(Command::Deregister { name: self.name.clone(), incarnation: Some(incarnation) })
+            }
+            Notice::Counted(_) | Notice::Calm => None,
+        }
+    }
+}
