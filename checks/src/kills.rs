@@ -13,6 +13,11 @@ pub mod balance {
         pub mod registry;
         pub mod requests;
 
+        /// The schedule of smooth round robin.
+        pub mod turns {
+            pub mod claim;
+        }
+
         /// The choice of a host.
         pub mod choose {
             pub mod claim;

@@ -87,6 +87,8 @@ fn a_defect_that_can_no_longer_be_planted_fails_the_run_by_its_name() {
     write("impl/core/Cargo.toml", "[package]\nname = \"core\"\n");
     write("impl/core/src/lib.rs", "// one\n// zwei\n// three\n");
     write("checks/kills/Cargo.toml", "[package]\nname = \"kills\"\n");
+    write("checks/kills/threads/Cargo.toml", "[package]\nname = \"threads\"\n");
+    write("checks/loom/Cargo.toml", "[package]\nname = \"loom\"\n");
     write("checks/kills/patches/second-line.patch", PATCH);
     let stale = "second-line: it no longer applies: impl/core/src/lib.rs has changed";
     // It is reported even if it was not selected.

@@ -1,5 +1,6 @@
 //! Searches the scopes of the balancer, whose choices must refine the model.
 
+use quorate::engine::Stop;
 use quorate_kills::{
     balance::refine::choose::claim::{Refining, refining},
     search,
@@ -8,14 +9,19 @@ use quorate_model::balance::choose::{self, Choose};
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    search::main(&[
-        ("two-choices", || checked("two-choices")),
-        ("least-requests", || checked("least-requests")),
-        ("spread", || checked("spread")),
-        ("refuse", || checked("refuse")),
-        ("ejection", || checked("ejection")),
-        ("together", || checked("together")),
-    ])
+    search::refinement(
+        &[
+            ("two-choices", || checked("two-choices")),
+            ("least-requests", || checked("least-requests")),
+            ("spread", || checked("spread")),
+            ("refuse", || checked("refuse")),
+            ("threshold", || checked("threshold")),
+            ("no-panics", || checked("no-panics")),
+            ("ejection", || checked("ejection")),
+            ("together", || checked("together")),
+        ],
+        Stop::FirstViolation,
+    )
 }
 
 /// The scope of this name in the model.

@@ -1,6 +1,6 @@
 //! Searches the scopes of a health check, which must refine the model.
 
-use quorate::world::Scope;
+use quorate::{engine::Stop, world::Scope};
 use quorate_kills::{
     balance::{
         health::{history::Past, machine::Party, scopes},
@@ -11,7 +11,10 @@ use quorate_kills::{
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    search::main(&[("probes", || checked(scopes::probes())), ("reports", || checked(scopes::reports()))])
+    search::refinement(
+        &[("probes", || checked(scopes::probes())), ("reports", || checked(scopes::reports()))],
+        Stop::FirstViolation,
+    )
 }
 
 fn checked(scope: Scope<Party, Past>) -> (String, Refining) {

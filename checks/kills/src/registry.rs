@@ -1,5 +1,6 @@
 //! Searches every short sequence of requests to the registry, which must refine its model.
 
+use quorate::engine::Stop;
 use quorate_kills::{
     balance::{refine::registry::refining, registry::scopes::requests},
     search,
@@ -10,7 +11,8 @@ use std::process::ExitCode;
 const LONGEST: u64 = 5;
 
 fn main() -> ExitCode {
-    search::main(&[("requests", || {
-        (format!("{LONGEST} requests, 1 instance"), refining(1, requests(1, LONGEST)))
-    })])
+    search::refinement(
+        &[("requests", || (format!("{LONGEST} requests, 1 instance"), refining(1, requests(1, LONGEST))))],
+        Stop::FirstViolation,
+    )
 }

@@ -1,6 +1,6 @@
 //! Searches the scopes of requests that are tried again, which must refine the model.
 
-use quorate::world::Scope;
+use quorate::{engine::Stop, world::Scope};
 use quorate_kills::{
     balance::{
         refine::requests::{Refining, refining},
@@ -10,8 +10,12 @@ use quorate_kills::{
 };
 use std::process::ExitCode;
 
+/// A budget is miscounted some steps before it is exceeded, so this search goes on after a violation.
 fn main() -> ExitCode {
-    search::main(&[("retries", || checked(scopes::retries())), ("budget", || checked(scopes::budget()))])
+    search::refinement(
+        &[("retries", || checked(scopes::retries())), ("budget", || checked(scopes::budget()))],
+        Stop::Exhausted,
+    )
 }
 
 fn checked(scope: Scope<Party, Past>) -> (String, Refining) {

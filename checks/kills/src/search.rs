@@ -1,9 +1,11 @@
 //! Searches one scope, and prints the result as one line of JSON.
 
 use quorate::engine::{Ended, Limits, Options, Report, Stop, search};
-use quorate::verdict::Verdict;
-use quorate_spec::Spec;
+use quorate::refine::{Mapping, Mismatch, Refinement};
+use quorate::verdict::{Run, Verdict};
+use quorate_spec::{Claim, Claims, Shape, Spec, Truth};
 use serde_json::{Value, json};
+use stateright::Model;
 use std::{env, fmt::Debug, hash::Hash, process::ExitCode};
 
 /// A scope that can be searched: its name, and a function that returns its bounds as text and its model.
@@ -12,6 +14,49 @@ pub type Entry<M> = (&'static str, fn() -> (String, M));
 /// Searches the scope named on the command line until the first violation, and prints the result. With `--trace` it also
 /// prints the shortest run, to the standard error.
 pub fn main<M>(scopes: &[Entry<M>]) -> ExitCode
+where
+    M: Spec + Sync,
+    M::State: Clone + Debug + Hash + Eq + Send + Sync + 'static,
+    M::Action: Clone + Debug + Send + Sync + 'static,
+{
+    run(scopes, Stop::FirstViolation, |_, _| Vec::new())
+}
+
+/// As [`main`], for a refinement. If `refines` falls, the result also names the model's claims that this step breaks.
+pub fn refinement<R: Mapping>(scopes: &[Entry<Refinement<R>>], stop: Stop) -> ExitCode
+where
+    <R::Concrete as Model>::State: Clone + Debug + Hash + Eq + Send + Sync + 'static,
+    <R::Concrete as Model>::Action: Clone + Debug + Send + Sync + 'static,
+{
+    run(scopes, stop, broken_by_the_last_step)
+}
+
+/// Evaluates the model's claims on the code's own step: its action, and the abstractions of both of its states.
+fn broken_by_the_last_step<R: Mapping>(model: &Refinement<R>, run: &Run<Refinement<R>>) -> Vec<&'static str> {
+    let states: Vec<_> = run.states().collect();
+    let ([.., before, after], Some(event)) = (&states[..], run.actions().last()) else { return Vec::new() };
+    let action = match model.explain(before, event, after) {
+        Some(Mismatch::Refused { taken, action, .. }) if taken.is_empty() => Some(action),
+        Some(Mismatch::Differs { mut taken, .. }) if taken.len() == 1 => taken.pop(),
+        // The code has no state between two actions of one step.
+        _ => None,
+    };
+    let (specification, mut claims) = (model.mapping().specification(), Claims::default());
+    specification.claims(&mut claims);
+    let (before, after) = (model.abstraction(before), model.abstraction(after));
+    let is_broken = |claim: &&Claim<R::Abstract>| {
+        let truth = match (claim.shape(), &action) {
+            (Shape::Always(_), _) => claim.at_state(specification, &after),
+            (Shape::AlwaysStep(_), Some(action)) => claim.over_step(specification, &before, action, &after),
+            _ => Truth::Silent,
+        };
+        truth == Truth::Broken
+    };
+    claims.as_slice().iter().filter(is_broken).map(Claim::id).collect()
+}
+
+/// `also` finds the claims that fall together with `refines`.
+fn run<M>(scopes: &[Entry<M>], stop: Stop, also: fn(&M, &Run<M>) -> Vec<&'static str>) -> ExitCode
 where
     M: Spec + Sync,
     M::State: Clone + Debug + Hash + Eq + Send + Sync + 'static,
@@ -26,12 +71,17 @@ where
     };
     let (bounds, model) = make();
     let limits = Limits { seconds: Some(SECONDS), bytes: Some(BYTES), ..Limits::default() };
-    let options = Options { stop: Stop::FirstViolation, limits, ..Options::default() };
+    let options = Options { stop, limits, ..Options::default() };
     let report = search(&model, &options);
     if arguments.iter().any(|argument| argument == "--trace") {
         trace(&report);
     }
-    println!("{}", summary(&bounds, &report));
+    let mut violated = Vec::new();
+    if let Some(run) = report.finding("refines").and_then(|finding| finding.verdict.run()) {
+        violated
+            .extend(also(&model, run).into_iter().map(|id| json!({ "property": id, "steps": run.len() })));
+    }
+    println!("{}", summary(&bounds, &report, violated));
     ExitCode::SUCCESS
 }
 
@@ -39,13 +89,14 @@ where
 const SECONDS: f64 = 400.0;
 const BYTES: u64 = 4 << 30;
 
-fn summary<M: Spec>(bounds: &str, report: &Report<M>) -> Value {
-    let mut violated: Vec<Value> = Vec::new();
+fn summary<M: Spec>(bounds: &str, report: &Report<M>, mut violated: Vec<Value>) -> Value {
     let mut vacuous: Vec<&str> = Vec::new();
     for finding in &report.findings {
         match &finding.verdict {
             Verdict::Violated(run) => {
-                violated.push(json!({ "property": finding.claim.id(), "steps": run.len() }));
+                let one = json!({ "property": finding.claim.id(), "steps": run.len() });
+                violated.retain(|other| *other != one);
+                violated.push(one);
             }
             Verdict::Vacuous | Verdict::Unreached => vacuous.push(finding.claim.id()),
             _ => {}

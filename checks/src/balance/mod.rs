@@ -18,10 +18,8 @@
 //! # Which known defects are planted where
 //!
 //! Known defects of balancers are planted in the models, around the production code, and in what threads share
-//! (`checks/tests/balance/threads.rs`). Of those that concern the choice of a host, one cannot be planted:
-//!
-//! * B01, the counter of a round robin overflows, and its index is negative: a turn is always below the length of its
-//!   cycle, so no counter grows.
+//! (`checks/tests/balance/threads.rs`). `checks/kills/README.md` lists each with its variant of a model and its patch of
+//! the source.
 
 pub mod health;
 pub mod keys;

@@ -1,6 +1,8 @@
 //! Defects planted around the production code are caught, in the expected number of steps.
 
+use quorate::registry::{Check, Expect, Registry};
 use quorate_checks::balance::{health, keys, queries, refine::choose::planted, registry, requests};
+use serde_json::Value;
 
 #[test]
 fn every_planted_defect_is_refused_by_the_model() {
@@ -8,4 +10,33 @@ fn every_planted_defect_is_refused_by_the_model() {
     let machines = health::planted::ALL.len() + requests::planted::ALL.len() + queries::known().len();
     let services = registry::planted::all().len() + keys::planted::all().len();
     assert_eq!(results, planted::all().len() + machines + services);
+}
+
+/// The defects from the literature that can be planted. B01 cannot, and the table says why.
+const KNOWN: &str = "B03 B05 B07 B09 B11 B13 B15 B17 B19 B21 B23 B25 C01 C05";
+
+#[test]
+fn the_table_of_known_defects_names_a_variant_and_a_patch_that_break_its_properties() {
+    let mut models = Registry::new("quorate", "the models");
+    quorate_model_checks::balance::register(&mut models);
+    let kills: Vec<Value> =
+        serde_json::from_str(include_str!("../../kills/kills.json")).expect("it is a list");
+    let lines = include_str!("../../kills/README.md").lines();
+    let rows =
+        lines.skip_while(|line| !line.starts_with("| id |")).skip(2).take_while(|line| !line.is_empty());
+    let mut ids = Vec::new();
+    for row in rows.filter(|row| !row.contains("does not apply: ")) {
+        let cells: Vec<&str> = row.split('|').map(|cell| cell.trim().trim_matches('`')).collect();
+        let [_, id, _, variant, in_model, patch, in_source, _] = cells[..] else { panic!("{row}") };
+        let named = models.checks().iter().filter(|check| check.identity().scope == variant);
+        let mut claims = named.flat_map(Check::properties);
+        let is_broken =
+            claims.any(|claim| claim.id == in_model && matches!(claim.expect, Expect::Violated { .. }));
+        assert!(is_broken, "{id}: no variant {variant} breaks {in_model}");
+        let is_killed = kills.iter().any(|kill| kill["id"] == patch && kill["property"] == in_source);
+        assert!(is_killed, "{id}: no patch {patch} breaks {in_source}");
+        ids.push(id);
+    }
+    ids.dedup();
+    assert_eq!(ids.join(" "), KNOWN);
 }

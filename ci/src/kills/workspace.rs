@@ -1,4 +1,4 @@
-//! A workspace of two packages below `target/`: a copy of the core, in which defects are planted, and the programs that
+//! A workspace below `target/`: a copy of the core, in which defects are planted, its twin for loom, and the programs that
 //! search the scopes, compiled from the files of `checks/`. Their common dependencies are compiled once for all
 //! defects.
 
@@ -37,6 +37,10 @@ impl Workspace {
         write(&folder.join("Cargo.toml"), &members(&manifest, root))?;
         let manifest = fs::read_to_string(root.join("checks/kills/Cargo.toml"))?;
         write(&folder.join("kills/Cargo.toml"), &elsewhere(&manifest, &root.join("checks/kills")))?;
+        let manifest = fs::read_to_string(root.join("checks/kills/threads/Cargo.toml"))?;
+        write(&folder.join("threads/Cargo.toml"), &elsewhere(&manifest, &root.join("checks/kills/threads")))?;
+        let manifest = fs::read_to_string(root.join("checks/loom/Cargo.toml"))?;
+        write(&folder.join("loom/Cargo.toml"), &manifest.replace("../../impl/core/", "../core/"))?;
         if !folder.join("Cargo.lock").exists()
             || is_newer(&root.join("Cargo.lock"), &folder.join("Cargo.lock"))
         {
@@ -86,8 +90,9 @@ impl Workspace {
     /// # Errors
     /// The output of the compiler.
     pub(super) fn build(&self, program: &str) -> Result<(), String> {
+        let package = if program == "threads" { "quorate-kills-threads" } else { "quorate-kills" };
         let output = Command::new("cargo")
-            .args(["build", "--quiet", "--message-format", "short", "-p", "quorate-kills", "--bin"])
+            .args(["build", "--quiet", "--message-format", "short", "-p", package, "--bin"])
             .arg(format!("kill-{program}"))
             .current_dir(&self.folder)
             .env("CARGO_TARGET_DIR", &self.target)
@@ -142,14 +147,14 @@ fn is_newer(one: &Path, other: &Path) -> bool {
     time(one) > time(other)
 }
 
-/// The manifest of this workspace: its two members, and the other packages at their original paths.
+/// The manifest of this workspace: its members, and the other packages at their original paths.
 fn members(manifest: &str, root: &Path) -> String {
     let (before, rest) = manifest.split_once("members = [").unwrap_or((manifest, "]"));
     let after = rest.split_once(']').map_or("", |(_, after)| after);
-    let text = format!("{before}members = [\"core\", \"kills\"]{after}");
+    let text = format!("{before}members = [\"core\", \"kills\", \"loom\", \"threads\"]{after}");
     // Our packages are compiled in many small parts here, so that a defect compiles few functions again.
     let text = text.replace("[profile.dev.package]\n", &format!("[profile.dev.package]\n{PARTS}"));
-    let text = elsewhere(&text, root);
+    let text = elsewhere(&text, root).replace(&format!("{}/checks/loom\"", root.display()), "loom\"");
     text.replace(&format!("{}/impl/core\"", root.display()), "core\"")
 }
 
@@ -167,7 +172,7 @@ mod tests {
         let manifest = "[workspace]\nmembers = [\n  \"a\",\n  \"impl/core\",\n]\n\n[workspace.dependencies]\n\
                         a = { path = \"a\" }\nquorate-core = { path = \"impl/core\" }\n";
         let text = members(manifest, Path::new("/r"));
-        assert!(text.contains("members = [\"core\", \"kills\"]\n"), "{text}");
+        assert!(text.contains("members = [\"core\", \"kills\", \"loom\", \"threads\"]\n"), "{text}");
         assert!(text.contains("a = { path = \"/r/a\" }\nquorate-core = { path = \"core\" }\n"), "{text}");
     }
 }

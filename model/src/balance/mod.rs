@@ -19,7 +19,7 @@
 //! # Known defects
 //!
 //! Each model is also searched with defects planted in it (`planted.rs`), and so is the production code. A defect has
-//! the same id everywhere but in `checks/kills`, where each has a name. Those from the literature have numbers:
+//! the same id everywhere but in `checks/kills`, whose README lists the patches for each id. Those from the literature have numbers:
 //!
 //! | id | what is wrong |
 //! |---|---|
@@ -33,8 +33,9 @@
 //! | B17 | the first result of a health check decides, whatever its thresholds |
 //! | B19 | an ejected host never returns |
 //! | B21 | a late registration brings back an instance that was removed |
-//! | B23 | a health check takes the result of an earlier probe |
+//! | B23 | a health check takes the result of an earlier probe, or an earlier deadline |
 //! | B25 | a host that has recovered has its whole weight at once |
+//! | C01 | a pick sees the new version of a snapshot with the old contents |
 //! | C05 | the end of a request is counted twice |
 //!
 //! A word instead of a number names a defect of our own invention. `quorate defects` shows which check finds which

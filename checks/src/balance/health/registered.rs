@@ -14,9 +14,9 @@ use quorate_core::balance::{
     registry::{Command, Instance, Name, Record, Registry},
 };
 use quorate_flat::Set;
-use quorate_machine::{Effect, Effects, Input, Machine, NodeId, Replicated, RequestId};
+use quorate_machine::{Driver, NodeId, Output, Replicated, RequestId};
 use quorate_spec::{Claims, Kind, Spec};
-use serde::Serialize;
+use serde::{Serialize, Serializer};
 use stateright::Model;
 
 /// The rounds of the second part: two results reach a threshold, and one more round follows the calm or ends in the removal.
@@ -36,8 +36,8 @@ impl Registered {
 /// The state of all three.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct State {
-    health: Health,
-    armed: Set<Timer>,
+    #[serde(serialize_with = "with_timers")]
+    check: Driver<Health>,
     reporter: Reporter,
     registry: Registry,
     /// The next place in the log.
@@ -52,6 +52,8 @@ pub struct State {
     is_renewed: bool,
     /// The health of the instance in the second part; `None` in the first.
     stays: Option<Status>,
+    /// The removal of the present registration was asked for in the first part.
+    is_given_up: bool,
     /// The events left in the first part, or the rounds in the second.
     left: u8,
     /// The events left in this round.
@@ -97,6 +99,14 @@ fn name() -> Name {
     Name::new("web", "1")
 }
 
+fn start(source: Source) -> Driver<Health> {
+    Driver::start_checked(&config(source), NodeId(0), &(), &mut Vec::new())
+}
+
+fn with_timers<S: Serializer>(check: &Driver<Health>, serializer: S) -> Result<S::Ok, S::Error> {
+    (check.machine(), check.armed()).serialize(serializer)
+}
+
 impl State {
     fn record(&self) -> Option<&Record> {
         self.registry.instance(&name())
@@ -123,56 +133,73 @@ impl State {
         let request = self.reporter.order(self.registry.instance(&name()), 0);
         self.told = self.record().map_or(self.told, |record| record.incarnation);
         self.is_owed = false;
-        self.handle(Input::Request { id: RequestId(0), request });
+        self.drive(|check, out| check.request(RequestId(0), request, out));
     }
 
-    /// Gives the check an input and performs its effects. Returns its message to the instance.
-    fn handle(&mut self, input: Input<Health>) -> Option<Word> {
-        let (mut effects, mut word) = (Effects::default(), None);
-        self.health.handle(input, &mut effects);
-        for effect in effects.drain() {
-            if let Effect::SetTimer(timer) | Effect::CancelTimer(timer) = effect {
-                self.due.remove(&Event::Fire(timer));
-                self.is_renewed &= timer != Timer::Deadline;
-            }
-            match effect {
-                Effect::SetTimer(timer) => _ = self.armed.insert(timer),
-                Effect::CancelTimer(timer) => _ = self.armed.remove(&timer),
-                Effect::Send { message, .. } => word = Some(message),
-                Effect::Publish(notice) => {
+    /// Gives the check an input and performs its outputs. Returns its message to the instance.
+    fn drive(&mut self, input: impl FnOnce(&mut Driver<Health>, &mut Vec<Output<Health>>)) -> Option<Word> {
+        let (mut outputs, mut word) = (Vec::new(), None);
+        input(&mut self.check, &mut outputs);
+        for output in outputs {
+            match output {
+                Output::SetTimer(timer) | Output::CancelTimer(timer) => {
+                    self.due.remove(&Event::Fire(timer));
+                    self.is_renewed &= timer != Timer::Deadline;
+                }
+                Output::Send { message, .. } => word = Some(message),
+                Output::Publish(notice) => {
                     let sent = |command| Sent { command, about: self.told, is_awaited: true };
                     self.sent.extend(self.reporter.command(&notice).map(sent));
                 }
-                Effect::Reply { .. } | Effect::Persist(()) | Effect::Barrier => {}
+                _ => {}
             }
         }
         word
     }
 
     fn fire(&mut self, timer: Timer) -> Option<Word> {
-        if self.armed.remove(&timer) { self.handle(Input::Timer(timer)) } else { None }
+        self.drive(|check, out| check.timer(timer, out))
     }
 
     fn pass(&mut self, source: Source) {
         if source == Source::Reports {
-            self.is_renewed = self.health.status().is_some();
+            self.is_renewed = self.check.machine().status().is_some();
             let request = Order::Report(self.told, Status::Passing);
-            self.handle(Input::Request { id: RequestId(0), request });
+            self.drive(|check, out| check.request(RequestId(0), request, out));
         } else if let Some(Word::Probe(probe)) = self.fire(Timer::Next) {
-            self.handle(Input::Message { from: INSTANCE, message: Word::Answer(probe, Status::Passing) });
+            self.drive(|check, out| check.message(INSTANCE, Word::Answer(probe, Status::Passing), out));
         }
     }
 
     fn restart(&mut self, source: Source) {
-        self.health = Health::recover(&config(source), NodeId(0), &());
-        (self.reporter, self.armed) = (Reporter::new(name(), "http"), Set::new());
+        (self.reporter, self.check) = (Reporter::new(name(), "http"), start(source));
         self.sent.iter_mut().for_each(|sent| sent.is_awaited = false);
         self.tell();
     }
 
+    fn settle(&mut self, status: Status) {
+        let mut removals = self.sent.iter().filter(|sent| matches!(sent.command, Command::Deregister { .. }));
+        self.is_given_up =
+            self.record().is_none_or(|record| removals.any(|sent| sent.about == record.incarnation));
+        (self.stays, self.left) = (Some(status), ROUNDS);
+    }
+
+    fn begin_round(&mut self) {
+        let is_well = self.stays == Some(Status::Passing);
+        self.due = self.timers().chain([if is_well { Event::Pass } else { Event::Fail }]).collect();
+        self.left -= 1;
+        // RB-L1 assumes that the time until removal leaves room for the good results that the threshold demands.
+        if is_well && self.left > 0 {
+            self.due.remove(&Event::Fire(Timer::Reap));
+        }
+    }
+
     /// The timers that run and belong to no result.
     fn timers(&self) -> impl Iterator<Item = Event> {
-        [Timer::Calm, Timer::Reap].into_iter().filter(|timer| self.armed.contains(timer)).map(Event::Fire)
+        [Timer::Calm, Timer::Reap]
+            .into_iter()
+            .filter(|timer| self.check.armed().contains(timer))
+            .map(Event::Fire)
     }
 }
 
@@ -182,8 +209,7 @@ impl Model for Registered {
 
     fn init_states(&self) -> Vec<State> {
         let mut state = State {
-            health: Health::recover(&config(self.0), NodeId(0), &()),
-            armed: Set::new(),
+            check: start(self.0),
             reporter: Reporter::new(name(), "http"),
             registry: Registry::default(),
             index: 0,
@@ -192,6 +218,7 @@ impl Model for Registered {
             is_owed: false,
             is_renewed: false,
             stays: None,
+            is_given_up: false,
             left: self.events(),
             due: Set::new(),
         };
@@ -240,11 +267,8 @@ impl Model for Registered {
                 next.is_owed |= next.sent.remove(at).is_awaited;
             }
             Event::Tell => next.tell(),
-            Event::Settle(status) => (next.stays, next.left) = (Some(status), ROUNDS),
-            Event::Round => {
-                let result = if state.stays == Some(Status::Passing) { Event::Pass } else { Event::Fail };
-                (next.due, next.left) = (state.timers().chain([result]).collect(), state.left - 1);
-            }
+            Event::Settle(status) => next.settle(status),
+            Event::Round => next.begin_round(),
         }
         next.sent.sort();
         Some(next)
@@ -285,7 +309,7 @@ impl Spec for Registered {
                 "admitted again: in the end the registry has an instance that stays well as passing",
                 is_admitted,
             )
-            .when(|_, state| state.stays == Some(Status::Passing) && state.record().is_some())
+            .when(|_, state| state.stays == Some(Status::Passing) && !state.is_given_up)
             .at_end(
                 "RB-L4",
                 "reaped: in the end the registry has removed an instance that stays down",
@@ -306,13 +330,13 @@ impl Spec for Registered {
                     keeps_the_status,
                 )
                 .when_step(|_, before, event, _| {
-                    *event == Event::Fail && before.health.status() == Some(Status::Passing)
+                    *event == Event::Fail && before.check.machine().status() == Some(Status::Passing)
                 });
         }
     }
 }
 
-/// RB-L1. haproxy#1234, consul-esm#101. An instance that was reaped before it recovered is not concerned.
+/// RB-L1. haproxy#1234, consul-esm#101. An instance whose removal was asked for before it recovered is not concerned.
 fn is_admitted(_: &Registered, state: &State) -> bool {
     state.record().is_some_and(|record| record.status() == Status::Passing)
 }
@@ -329,7 +353,7 @@ fn keeps_the_record(_: &Registered, before: &State, _: &Event, after: &State) ->
 
 /// RB-S14, for timers. consul#4742.
 fn keeps_the_status(_: &Registered, before: &State, _: &Event, after: &State) -> bool {
-    !before.is_renewed || before.health.status() == after.health.status()
+    !before.is_renewed || before.check.machine().status() == after.check.machine().status()
 }
 
 fn is_late(_: &Registered, before: &State, event: &Event, _: &State) -> bool {

@@ -73,7 +73,9 @@ impl Refines for RefinesCheck {
                 // A result that the instance has not given to the last probe answers an earlier one.
                 let is_its_own = result.is_none() || *result == past.answer;
                 let probe = if is_its_own { past.probes.0 } else { 0 };
-                let probe = (!self.0.reports).then_some(probe);
+                // A world does not show when a timer was set. `registered.rs` claims that the deadline is the last one.
+                let deadline = result.is_none().then_some(past.results.len() as u8);
+                let probe = if self.0.reports { deadline } else { Some(probe) };
                 Action::Count { probe, result: result.map_or(model::Status::Critical, status) }
             }
             Observation::Published(Notice::Calm) => Action::Calm,

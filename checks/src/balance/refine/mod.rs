@@ -9,7 +9,7 @@
 //! | `health.rs` | the health check refines the model `health` |
 //! | `registry.rs` | the registry refines the model `registry` |
 //! | `requests.rs` | the tries of requests refine the model `requests` |
-//! | `turns.rs` | the schedule of smooth round robin refines the model `turns` |
+//! | `turns/claim.rs` | the schedule of smooth round robin refines the model `turns` |
 
 pub mod choose;
 pub mod health;

@@ -22,6 +22,8 @@ pub enum Defect {
     Grudge,
     /// The slow start is measured from the first admission.
     B25,
+    /// A pick sees the new version, and the contents of the snapshot before it.
+    C01,
     /// The end of a request is counted twice.
     C05,
     /// A pick has the hosts of one snapshot and the weights of the one before.
@@ -69,6 +71,13 @@ fn snapshots() -> Vec<Planted> {
         plant("B03", Defect::B03, replaced, ("RB-S1", 3), changing(&[1, 1])),
         plant("B05-panic", Defect::B05, "weight zero is used in a panic", ("RB-S6", 2), panicking),
         plant("B09", Defect::B09, disabled, ("RB-S4", 2), changing(&[1])),
+        plant(
+            "C01",
+            Defect::C01,
+            "a pick sees the new version with the old contents",
+            ("RB-S18", 2),
+            changing(&[1, 1]),
+        ),
         plant("torn", Defect::Torn, torn, ("RB-S18", 2), Choose { threshold: 60, ..warming.clone() }),
         plant("B25", Defect::B25, at_once, ("RB-S11", 3), warming),
         plant("down-and-used", Defect::Blind, blind, ("RB-S2", 4), changing(&[1, 1, 1])),

@@ -34,6 +34,16 @@ pub fn all() -> Vec<Scope<Choose>> {
             Choose { panic: Panic::Refuse, ..changing(&[1, 1]) },
         ),
         scope(
+            "threshold",
+            "exactly as many hosts are up as the threshold demands, which is no panic",
+            Choose { threshold: 50, requests: 1, ..changing(&[1, 1]) },
+        ),
+        scope(
+            "no-panics",
+            "a threshold of 0 disables panics, even if every host is down",
+            Choose { threshold: 0, requests: 1, ..changing(&[1, 1]) },
+        ),
+        scope(
             "ejection",
             "hosts that fail twice in a row are ejected for a tick, one at a time",
             Choose {

@@ -103,6 +103,7 @@ impl Choose {
         let is_replaced = self.planted == Some(Defect::B03) && state.previous != state.newest;
         let may_be_behind = !state.is_announced || is_replaced;
         match is_behind {
+            false if self.planted == Some(Defect::C01) => Some(&state.previous),
             false => Some(&state.newest),
             true => may_be_behind.then_some(&state.previous),
         }

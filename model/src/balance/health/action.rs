@@ -24,7 +24,8 @@ pub enum Action {
     Probe,
     /// A result counts.
     Count {
-        /// The probe that it answers, from 1; `None`: the instance has reported by itself.
+        /// The probe that it answers, from 1; `None`: the instance has reported by itself. If such an instance is silent, this names
+        /// the deadline that has passed, by the number of results before it was set.
         probe: Option<u8>,
         /// The result. That of a probe without an answer is critical.
         result: Status,

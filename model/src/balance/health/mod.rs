@@ -120,6 +120,8 @@ impl Model for Check {
         let count = |probe| results.map(|result| Action::Count { probe, result });
         if self.reports && state.results.len() < usize::from(self.longest) {
             actions.extend(count(None));
+            let silence = |deadline| Action::Count { probe: Some(deadline), result: Status::Critical };
+            actions.extend((0..=state.results.len() as u8).map(silence));
         }
         actions.extend((1..=state.sent).flat_map(|probe| count(Some(probe))));
     }

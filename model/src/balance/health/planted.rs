@@ -8,9 +8,11 @@ use crate::{Expectation, Scope};
 pub enum Defect {
     /// The first result decides, whatever the thresholds.
     B17,
+    /// Two layers each apply the threshold of failures.
+    Layered,
     /// An instance that is critical stays so.
     B19,
-    /// A result counts although its probe is over.
+    /// A result counts although its probe is over, or a deadline although the instance has reported since.
     B23,
     /// To be told of a registration twice begins it anew.
     Twice,
@@ -34,10 +36,15 @@ pub struct Planted {
 
 /// Every planted variant, in order.
 pub fn all() -> Vec<Planted> {
+    let mut old_deadline =
+        plant("B23-ttl", Defect::B23, "the deadline from before a report counts", ("RB-S14", 3));
+    old_deadline.scope.model = Check { planted: Some(Defect::B23), ..Check::reporting() };
     vec![
         plant("B17", Defect::B17, "the first result decides, whatever the thresholds", ("RB-S12", 3)),
+        plant("B17-twice", Defect::Layered, "the threshold is applied twice", ("RB-S12", 5)),
         plant("B19-check", Defect::B19, "an instance that was critical never returns", ("RB-L1", 5)),
         plant("B23", Defect::B23, "the result of an earlier probe counts", ("RB-S14", 4)),
+        old_deadline,
         plant("told-twice", Defect::Twice, "a check that is told twice begins anew", ("RB-S13", 2)),
         plant("told-late", Defect::Resurrected, "an instance that was removed returns", ("RB-S16", 2)),
         plant(

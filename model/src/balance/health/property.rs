@@ -16,7 +16,7 @@ pub(super) fn claims(model: &Check, claims: &mut Claims<Check>) {
         .when_step(a_result_counts)
         .always_step("RB-S13", "registering twice changes nothing", registered_twice_is_once)
         .when_step(is_registered_twice)
-        .always_step("RB-S14", "only the result of the probe under way counts", no_stale_result)
+        .always_step("RB-S14", "only the result of the probe under way counts, and only the last deadline", no_stale_result)
         .when_step(a_result_counts)
         .always_step("RB-S15", "removal is asked for only after the whole time in critical", reaped_in_time)
         .when_step(is_reap)
@@ -56,6 +56,9 @@ pub fn registered_twice_is_once(model: &Check, before: &State, action: &Action, 
 /// RB-S14. consul#4742.
 pub fn no_stale_result(model: &Check, before: &State, action: &Action, _: &State) -> bool {
     match action {
+        Action::Count { probe: Some(deadline), .. } if model.reports => {
+            usize::from(*deadline) == before.results.len()
+        }
         Action::Count { probe: Some(probe), .. } => before.is_awaited && *probe == before.sent,
         Action::Count { probe: None, .. } => model.reports,
         _ => true,

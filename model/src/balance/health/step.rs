@@ -57,6 +57,7 @@ impl Check {
             && match probe {
                 None => self.reports,
                 Some(_) if self.planted == Some(Defect::B23) => true,
+                Some(deadline) if self.reports => usize::from(deadline) == state.results.len(),
                 Some(probe) => state.is_awaited && probe == state.sent,
             }
     }
@@ -86,7 +87,8 @@ impl Check {
             Some(Defect::B19) if before == Status::Critical => return before,
             _ => {}
         }
-        if state.ends_in(self.failures, true) {
+        let layers = if self.planted == Some(Defect::Layered) { 2 } else { 1 };
+        if state.ends_in(self.failures.pow(layers), true) {
             Status::Critical
         } else if state.ends_in(self.warnings, true) && before == Status::Passing {
             Status::Warning

@@ -17,7 +17,7 @@
 //! # What refines it
 //!
 //! The schedule of `quorate_core::balance`, which is built once for each snapshot, for the same hosts.
-//! `checks/src/balance/refine/turns.rs` maps its steps to actions.
+//! `checks/src/balance/refine/turns/claim.rs` maps its steps to actions.
 //!
 //! # What is claimed
 //!

@@ -1,15 +1,12 @@
-//! The schedule of smooth round robin refines the model `turns`, for every snapshot within the bounds.
+//! The schedule as a system, and its mapping to the model.
 
-use crate::balance::PROTOCOL;
 use quorate::{
     engine::fingerprint,
     refine::{Mapping, Refinement, Walk},
-    registry::{Registry, Search},
-    trace::Form,
 };
 use quorate_core::balance::{Change, Config, Draw, HostId, Members, Policy, Snapshot, decide};
 use quorate_model::balance::turns::{
-    self, Turns,
+    Turns,
     action::Action,
     state::{Host, State},
 };
@@ -36,15 +33,9 @@ pub struct Taken {
 #[derive(Clone, Debug)]
 pub struct RefinesTurns(Turns);
 
-/// Adds the complete search.
-pub fn register(registry: &mut Registry) {
-    for scope in turns::scopes::all() {
-        let (hosts, heaviest) = (scope.model.hosts as u64, scope.model.heaviest);
-        let refining = Refinement::new(System(scope.model.clone()), RefinesTurns(scope.model));
-        let search = Search::new(PROTOCOL, "schedule", refining, Form::serde().beside_specification());
-        let search = search.kind("refinement").scope(scope.name, scope.says);
-        registry.add(search.bound("hosts", hosts).bound("greatest weight", heaviest));
-    }
+/// The claim that the schedule refines this model.
+pub fn refining(model: Turns) -> Refinement<RefinesTurns> {
+    Refinement::new(System(model.clone()), RefinesTurns(model))
 }
 
 impl Taken {
@@ -90,7 +81,7 @@ impl Model for System {
             return Some(taken.clone());
         }
         let turn = taken.turn.map_or(0, |turn| snapshot.after(turn));
-        let count = taken.count % taken.total() + 1;
+        let count = taken.count % taken.total().max(1) + 1;
         Some(Taken { hosts: taken.hosts.clone(), turn: Some(turn), count })
     }
 
