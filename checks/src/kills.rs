@@ -10,6 +10,7 @@ pub mod balance {
     pub mod refine {
         pub mod health;
         pub mod keys;
+        pub mod queries;
         pub mod registry;
         pub mod requests;
 
@@ -57,9 +58,6 @@ pub mod balance {
         pub mod property;
         pub mod routing;
         pub mod scopes;
-
-        /// A world of servers and clients.
-        pub type Model = quorate::world::WorldModel<machine::Party, history::Past>;
     }
 
     /// Sequences of requests to the registry.

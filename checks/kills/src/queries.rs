@@ -1,9 +1,9 @@
 //! Searches the scopes of clients that wait for changes of the registry and the keys.
 
 use quorate_kills::{
-    balance::queries::{
-        Model,
-        scopes::{self, InScope},
+    balance::{
+        queries::scopes::{self, InScope},
+        refine::queries::{Refining, refining},
     },
     search,
 };
@@ -12,12 +12,14 @@ use std::process::ExitCode;
 fn main() -> ExitCode {
     search::main(&[
         ("consistent", || checked(scopes::consistent())),
+        ("cancelled", || checked(scopes::cancelled())),
+        ("jump", || checked(scopes::jump())),
         ("aged", || checked(scopes::aged())),
         ("routing", || checked(scopes::routing())),
         ("rerouting", || checked(scopes::rerouting())),
     ])
 }
 
-fn checked(scope: InScope) -> (String, Model) {
-    (scope.to_string(), scopes::model(scope))
+fn checked(scope: InScope) -> (String, Refining) {
+    (scope.to_string(), refining(scope))
 }

@@ -5,12 +5,12 @@
 //! | `choose` | shared value | `picks`, `handles` and `schedule` in results: the published snapshot, the policies, and the counters of requests; loom checks what threads share, in `checks/tests/balance/threads.rs` |
 //! | `health` | machine | the health check of one instance (`health-check` in results, and `registered` together with the registry); refines the model `health` |
 //! | `keys` | replicated | keys that sessions can hold (`held keys` in results); refines the model `keys` |
-//! | `queries` | machine | a server of the registry and the keys, with the clients that wait for changes, among them the production client `watch` |
+//! | `queries` | machine | a server of the registry and the keys, with the clients that wait for changes, among them the production client `watch`; refines the model `queries` (`watchers` in results) |
 //! | `registry` | replicated | the instances of all services (`instances` in results), with their health; refines the model `registry` |
 //! | `requests` | machine | the tries of one request; refines the model `requests` |
 //!
 //! `refine/` has the production code as a system with some requests, and maps it to the models `choose`, `health`, `keys`,
-//! `registry`, `requests` and `turns`. It is the only folder that uses both. The package in `checks/models` checks the models alone.
+//! `queries`, `registry`, `requests` and `turns`. It is the only folder that uses both. The package in `checks/models` checks the models alone.
 //!
 //! Limits of requests and the preference for a zone are in no model. `impl/core/tests/balance.rs` goes through small
 //! configurations of both, and loom has two threads at the last place of a host.

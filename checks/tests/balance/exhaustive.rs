@@ -4,7 +4,7 @@
 mod expected;
 
 use expected::{all_agree, all_caught};
-use quorate_model::balance::{choose, health, keys, registry, requests, turns};
+use quorate_model::balance::{choose, health, keys, queries, registry, requests, turns};
 use quorate_spec::{Claims, Shape, Spec};
 
 #[test]
@@ -14,6 +14,7 @@ fn every_claim_holds_in_every_scope_and_stateright_finds_as_many_states() {
     all_agree(health::scopes::all());
     all_agree(requests::scopes::all());
     all_agree(registry::scopes::all());
+    all_agree(queries::scopes::all());
     all_agree(keys::scopes::all());
 }
 
@@ -24,6 +25,7 @@ fn every_planted_variant_is_caught_by_its_property_in_the_known_number_of_steps(
     all_caught(health::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
     all_caught(requests::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
     all_caught(registry::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
+    all_caught(queries::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
     all_caught(keys::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
 }
 
@@ -37,6 +39,8 @@ fn every_claim_that_must_hold_has_a_variant_that_breaks_it() {
     assert_eq!(unbroken(&requests::Requests::new(3, 2), &broken), [""; 0]);
     let broken: Vec<&str> = registry::planted::all().iter().map(|planted| planted.property).collect();
     assert_eq!(unbroken(&registry::Registry::new(1, 1), &broken), [""; 0]);
+    let broken: Vec<&str> = queries::planted::all().iter().map(|planted| planted.property).collect();
+    assert_eq!(unbroken(&queries::Queries::new(1, 1), &broken), [""; 0]);
     let broken: Vec<&str> = keys::planted::all().iter().map(|planted| planted.property).collect();
     assert_eq!(unbroken(&keys::Keys::new(2, 1), &broken), [""; 0]);
 }

@@ -1,7 +1,9 @@
 //! Statements of the sources about load balancing, tested on the production code. Where there are few enough
 //! inputs, a test tries all of them.
 
+mod blocking;
 mod consul;
+mod lifeguard;
 
 use quorate_core::balance::{
     Candidate, Change, Config, Decay, Draw, Ejection, Host, HostId, Latency, Members, Panic, Passed, Policy,
@@ -303,7 +305,8 @@ fn a_second_choice_makes_the_busiest_host_much_less_busy() {
 
 #[test]
 fn every_obligation_is_listed_once() {
-    let all = || OBLIGATIONS.iter().chain(consul::OBLIGATIONS);
+    let tested = [OBLIGATIONS, blocking::OBLIGATIONS, consul::OBLIGATIONS, lifeguard::OBLIGATIONS];
+    let all = || tested.into_iter().chain([blocking::ELSEWHERE, lifeguard::ELSEWHERE]).flatten();
     let names: BTreeSet<&str> = all().map(|(.., name)| *name).collect();
     assert_eq!(names.len(), all().count());
 }

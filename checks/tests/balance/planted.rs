@@ -13,7 +13,7 @@ fn every_planted_defect_is_refused_by_the_model() {
 }
 
 /// The defects from the literature that can be planted. B01 cannot, and the table says why.
-const KNOWN: &str = "B03 B05 B07 B09 B11 B13 B15 B17 B19 B21 B23 B25 C01 C05";
+const KNOWN: &str = "B03 B05 B07 B09 B11 B13 B15 B17 B19 B21 B23 B25 C01 C03 C05";
 
 #[test]
 fn the_table_of_known_defects_names_a_variant_and_a_patch_that_break_its_properties() {

@@ -31,11 +31,16 @@ pub(crate) fn run(wanted: impl Fn(&Check) -> bool) -> usize {
 
 #[test]
 fn the_production_code_does_what_the_models_say_in_every_scope() {
-    assert!(run(|check| check.identity().kind == "refinement") >= 40);
+    assert!(run(|check| check.identity().kind == "refinement" && check.identity().model != "queries") >= 40);
 }
 
 #[test]
 fn servers_of_the_registry_and_their_clients_keep_every_promise_in_every_scope() {
-    let results = run(|check| check.identity().kind == "exhaustive");
+    let results = run(|check| check.identity().kind == "refinement" && check.identity().model == "queries");
     assert!(results >= 5 * queries::scopes::complete().len(), "{results} results");
+}
+
+#[test]
+fn fair_runs_end_with_each_instance_served_or_removed() {
+    assert!(run(|check| check.identity().kind == "exhaustive") >= 29);
 }

@@ -7,11 +7,12 @@
 //! | [`health`] | the health check of one host: thresholds, flaps, late answers, removal | a status that follows from the history, and from nothing that is over |
 //! | [`keys`] | a key that one session has at a time | who leads when the last leader may only be slow |
 //! | [`registry`] | the instances of one service, with requests that arrive late | what was removed stays removed, and an index tells of each change |
+//! | [`queries`] | replicas of the registry, and watchers that wait at them | no watcher goes back, and none misses the last change |
 //! | [`requests`] | the tries of some requests that share a budget of retries | a failure is hidden from a client, and made no worse for the service |
 //!
 //! They are separate models because they share nothing. Turns are taken by the weights of one snapshot, and no load is read. A
 //! balancer sees of the registry and of a health check only which hosts there are and whether they are up. The tries of a request see of a balancer only one host after the
-//! other.
+//! other. A watcher sees of the registry only the index of its list.
 //!
 //! Each model lists its properties, with their sources. The ids (`RB-S1`, …) are the same in all models and in all
 //! checks.
@@ -36,6 +37,7 @@
 //! | B23 | a health check takes the result of an earlier probe, or an earlier deadline |
 //! | B25 | a host that has recovered has its whole weight at once |
 //! | C01 | a pick sees the new version of a snapshot with the old contents |
+//! | C03 | a waiter is cancelled, and the next one is never woken |
 //! | C05 | the end of a request is counted twice |
 //!
 //! A word instead of a number names a defect of our own invention. `quorate defects` shows which check finds which
@@ -44,6 +46,7 @@
 pub mod choose;
 pub mod health;
 pub mod keys;
+pub mod queries;
 pub mod registry;
 pub mod requests;
 pub mod turns;

@@ -4,7 +4,7 @@ use crate::scoped::scoped;
 use quorate::registry::{Registry, Search};
 use quorate_model::{
     Scope,
-    balance::{choose, health, keys, registry as instances, requests, turns},
+    balance::{choose, health, keys, queries, registry as instances, requests, turns},
 };
 
 /// The name under which load balancing is checked.
@@ -50,6 +50,20 @@ pub fn register(registry: &mut Registry) {
     for planted in requests::planted::all() {
         registry.add(tries(planted.scope).planted(planted.id));
     }
+    for scope in queries::scopes::all() {
+        registry.add(watchers(scope));
+    }
+    for planted in queries::planted::all() {
+        registry.add(watchers(planted.scope).planted(planted.id));
+    }
+}
+
+fn watchers(scope: Scope<queries::Queries>) -> Search<queries::Queries> {
+    let queries::Queries { replicas, watchers, longest, .. } = scope.model;
+    scoped(PROTOCOL, "watchers", scope, "use quorate_model::balance::queries::{Queries, planted::Defect::*};")
+        .bound("replicas", replicas)
+        .bound("watchers", watchers)
+        .bound("entries", longest)
 }
 
 fn tries(scope: Scope<requests::Requests>) -> Search<requests::Requests> {

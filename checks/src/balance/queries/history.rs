@@ -95,6 +95,11 @@ impl Past {
         then == Some(&content(answer.clone()))
     }
 
+    /// Whether the entry at this place has changed the answer.
+    pub fn changes(&self, place: u64, question: &Question) -> bool {
+        self.answers(question).is_some_and(|answers| answers.contains_key(&(place + 2)))
+    }
+
     /// The index of the last answer.
     pub fn last(&self, question: &Question) -> u64 {
         self.index_after(question, self.index)

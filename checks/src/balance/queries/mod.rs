@@ -10,6 +10,9 @@
 //! | `scopes.rs` | the bounds |
 //! | `planted.rs` | known defects |
 //! | `picture.rs` | what each client knows and when, for the board |
+//!
+//! The queue of waiting clients has no test under loom. It belongs to a machine that takes one input at a time, so no two threads
+//! share it. A cancellation is one of these inputs, and the scope `cancelled` has it at every point between the others.
 
 pub mod ages;
 pub mod history;
@@ -20,30 +23,31 @@ pub mod property;
 pub mod routing;
 pub mod scopes;
 
-use super::PROTOCOL;
+use super::{
+    PROTOCOL,
+    refine::queries::{Refining, refining},
+};
 use planted::Defect;
 use quorate::{
-    engine::Stop,
+    engine::Limits,
     registry::{Expect, Registry, Search},
     trace::Form,
-    world::WorldModel,
 };
 use scopes::InScope;
-
-/// A world of servers and clients.
-pub type Model = WorldModel<machine::Party, history::Past>;
 
 /// Adds the complete searches, and the planted defects.
 pub fn register(registry: &mut Registry) {
     for (scope, says) in scopes::complete() {
-        registry.add(search(scope, says));
+        registry.add(search(scope, says).kind("refinement"));
     }
     for (defect, scope, name, says, (property, steps)) in known() {
         let mut scope = InScope { name, ..scope };
         scope.config.server.defect = Some(defect);
         let search = search(scope, says).planted(name).only(&[property]);
         let expect = Expect::Violated { steps: Some(steps) };
-        registry.add(search.stop(Stop::FirstViolation).expect(property, expect));
+        // `refines` may fall earlier, so the search goes on. To recognise an end, it has to look one step further.
+        let limits = Limits { depth: Some(steps + 1), ..Limits::default() };
+        registry.add(search.limits(limits).expect(property, expect));
     }
 }
 
@@ -74,9 +78,10 @@ pub fn known() -> Vec<Known> {
     ]
 }
 
-fn search(scope: InScope, says: &str) -> Search<Model> {
+fn search(scope: InScope, says: &str) -> Search<Refining> {
     let (name, bounds) = (scope.name, scope.to_string());
-    Search::new(PROTOCOL, "queries", scopes::model(scope), Form::serde().marked(picture::marks))
-        .scope(name, says)
-        .bound("scope", bounds)
+    let form = Form::<Refining>::serde().beside_specification();
+    let form =
+        form.marked(|model, before, event, after| picture::marks(model.concrete(), before, event, after));
+    Search::new(PROTOCOL, "queries", refining(scope), form).scope(name, says).bound("scope", bounds)
 }

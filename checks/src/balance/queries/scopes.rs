@@ -78,6 +78,13 @@ pub fn moved() -> InScope {
     scope
 }
 
+/// Two clients at a server that lags. One of them is cut off and goes to another server, while the other one still waits.
+pub fn cancelled() -> InScope {
+    let mut scope = InScope { cuts: 1, ..scope("cancelled", 2, &[1, 0], vec![register("web")]) };
+    scope.timers.insert(Member::Client(watch::Timer::Connect), u8::MAX);
+    scope
+}
+
 /// Two clients, whose server may be brought forward by a snapshot.
 pub fn jump() -> InScope {
     let mut scope = scope("jump", 2, &[1], vec![register("web"), remove("web"), register("web")]);
@@ -180,6 +187,7 @@ pub fn complete() -> Vec<(InScope, &'static str)> {
     vec![
         (churn(), "two clients watch a service at a server that lags, and another service changes too"),
         (moved(), "one client watches a service, is cut off twice, and comes back to another server"),
+        (cancelled(), "two clients wait at one server, and one of them is cut off"),
         (jump(), "two clients watch a service, and their server is brought forward by a snapshot"),
         (folder(), "one client watches a key and one a folder of keys, and another key changes too"),
         (consistent(), "two clients accept no old state, at a server that lags"),

@@ -7,6 +7,8 @@
 //! | `choose/claim.rs` | they refine the model `choose` |
 //! | `choose/handles.rs` | the publisher and a picker in every short sequence of calls, with claims of their own |
 //! | `health.rs` | the health check refines the model `health` |
+//! | `lockstep.rs` | long runs of the refinements, for tests |
+//! | `queries.rs` | servers of the registry and their clients refine the model `queries` |
 //! | `registry.rs` | the registry refines the model `registry` |
 //! | `requests.rs` | the tries of requests refine the model `requests` |
 //! | `turns/claim.rs` | the schedule of smooth round robin refines the model `turns` |
@@ -14,6 +16,8 @@
 pub mod choose;
 pub mod health;
 pub mod keys;
+pub mod lockstep;
+pub mod queries;
 pub mod registry;
 pub mod requests;
 pub mod turns;

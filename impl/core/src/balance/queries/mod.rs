@@ -16,8 +16,13 @@
 //! | Consul | here | what it has |
 //! |---|---|---|
 //! | `consistent` | `max_age_ms: Some(0)` | every command that was answered before the question |
+//! | `default` | `max_age_ms: Some(0)` | the same, which is more than Consul promises |
 //! | `max_stale` | `max_age_ms: Some(n)` | every command that was answered more than `n` ms before the question |
 //! | `stale` | `max_age_ms: None` | anything; the answer says how old it may be |
+//!
+//! Consul's `default` is answered by the leader under a lease, and may be stale for a moment after a change of leader. There are no
+//! leases here. A consistent answer costs an entry of the log, which all who ask at the same time share. A small bound on the age avoids
+//! most of these entries.
 //!
 //! Whatever the age, `after` keeps a client from going back: with the index of its last answer less one, it is told the same answer
 //! or a later one, by any server. An age may be too low by the time between two notes of [`Order::Time`].

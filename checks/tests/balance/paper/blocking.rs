@@ -1,0 +1,277 @@
+//! Statements of Consul's documentation of blocking queries and consistency modes, tested on the production server and client.
+//! `impl/core/tests/queries.rs` has further tests, on Paxos.
+
+use quorate::world::sequencer;
+use quorate_checks::balance::queries::planted::Core;
+use quorate_core::balance::{
+    keys,
+    queries::{Ask, Line, Order, Reply},
+    store::Question,
+    watch::{self, Watch},
+};
+use quorate_machine::{Connection, Driver, NodeId, Output, cluster::Cluster};
+
+/// The source, its statement, and the test of that statement.
+pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
+    (
+        "Consul, Blocking queries",
+        "An answer has an index, which identifies the current state of the resource.",
+        "an_index_identifies_the_state_at_every_server",
+    ),
+    (
+        "Consul, Blocking queries",
+        "A request with an index waits for a change after that index.",
+        "a_question_waits_for_a_change_after_its_index",
+    ),
+    (
+        "Consul, Blocking queries",
+        "A return is no guarantee of a change: a write may have been idempotent. Here such a write wakes nobody.",
+        "a_write_that_changes_nothing_ends_no_wait",
+    ),
+    (
+        "Consul, Blocking queries",
+        "The parameter wait bounds the duration of the request.",
+        "a_wait_ends_after_its_time",
+    ),
+    (
+        "Consul, Blocking queries",
+        "Up to a sixteenth is added to the wait, to spread the ends of concurrent requests.",
+        "waits_end_spread_over_a_sixteenth",
+    ),
+    (
+        "Consul, Blocking queries",
+        "The index is greater than zero, and it is safe to wait with 1 for data that does not exist yet.",
+        "data_that_never_existed_has_index_one",
+    ),
+    (
+        "Consul, Blocking queries",
+        "The index of a list of keys may go back when its newest key is removed. Here it grows.",
+        "the_removal_of_the_newest_key_raises_the_index",
+    ),
+    (
+        "Consul, Blocking queries",
+        "A client sends the index of its last answer, and should not sleep before it asks again.",
+        "a_client_asks_again_at_once_with_its_index",
+    ),
+    (
+        "Consul, Consistency modes",
+        "Any server answers a stale read, even without a leader.",
+        "a_stale_read_needs_no_other_server",
+    ),
+    (
+        "Consul, Consistency modes",
+        "A consistent read returns no stale value, at the cost of a round trip.",
+        "a_consistent_read_waits_for_earlier_writes",
+    ),
+    (
+        "Consul, Consistency modes",
+        "An answer says how long ago its server had contact with the leader.",
+        "a_stale_answer_has_its_age",
+    ),
+];
+
+/// The statements without a test, each with the reason.
+pub(crate) const ELSEWHERE: &[(&str, &str, &str)] = &[
+    (
+        "Consul, Blocking queries",
+        "The wait is 5 minutes by default, and 10 at most.",
+        "Defaults and limits belong to the HTTP interface around the server.",
+    ),
+    (
+        "Consul, Blocking queries",
+        "A client resets its index if the index goes back.",
+        "No server sends a lower index (RB-S17). After a restore from a backup, make a new client.",
+    ),
+    (
+        "Consul, Blocking queries",
+        "A client should limit its rate while the result changes quickly.",
+        "Not done: the client has one question under way, and its shell may delay the next.",
+    ),
+    (
+        "Consul, Blocking queries",
+        "Some endpoints stream changes, or block on a hash of their content.",
+        "Every answer here derives from the log, and is sent whole.",
+    ),
+    (
+        "Consul, Consistency modes",
+        "By default the leader answers under a lease.",
+        "There are no leases: a consistent read takes its place.",
+    ),
+];
+
+/// Two servers. Server 0 orders the log.
+struct Servers {
+    cluster: Cluster<Core>,
+    /// Messages between the two are held back.
+    is_cut: bool,
+}
+
+impl Servers {
+    /// Both have applied an entry, and the clock of server 1 runs.
+    fn new() -> Servers {
+        let mut servers = Servers { cluster: Cluster::new(sequencer::Config::new(2), 2), is_cut: false };
+        servers.set("other", 1);
+        servers.time(0);
+        servers
+    }
+
+    /// Delivers the messages between the servers, and returns the replies to clients.
+    fn replies(&mut self) -> Vec<Reply> {
+        let (mut replies, mut held) = (Vec::new(), Vec::new());
+        while let Some(letter) = self.cluster.network.pop_front() {
+            match letter {
+                (.., Line::Reply(_, reply)) => replies.push(reply),
+                letter if self.is_cut => held.push(letter),
+                letter => self.cluster.deliver(letter),
+            }
+        }
+        self.cluster.network.extend(held);
+        replies
+    }
+
+    fn execute(&mut self, command: keys::Command) -> Vec<Reply> {
+        self.cluster.ask(0, Order::Execute(command.into()));
+        self.replies()
+    }
+
+    fn set(&mut self, key: &str, value: u8) -> Vec<Reply> {
+        self.execute(keys::Command::Set { key: key.to_owned(), value: [value].into(), seen: None })
+    }
+
+    /// Server 1 notes the time since the start.
+    fn time(&mut self, ms: u64) -> Vec<Reply> {
+        self.cluster.ask(1, Order::Time(1_000 + ms));
+        self.replies()
+    }
+
+    fn ask_as(&mut self, client: u16, server: u16, ask: Ask) -> Vec<Reply> {
+        let on = Connection { client: NodeId(client), number: 0 };
+        self.cluster.deliver((on.client, NodeId(server), Line::Ask(on, ask)));
+        self.replies()
+    }
+
+    fn ask(&mut self, server: u16, ask: Ask) -> Vec<Reply> {
+        self.ask_as(7, server, ask)
+    }
+
+    fn index(&mut self, server: u16) -> u64 {
+        index(&self.ask(server, after(0)))
+    }
+}
+
+fn jobs() -> Question {
+    keys::Question::Below("jobs/".to_owned()).into()
+}
+
+fn after(index: u64) -> Ask {
+    Ask { question: jobs(), after: index, wait_ms: None, max_age_ms: None }
+}
+
+/// The index of the only reply.
+fn index(replies: &[Reply]) -> u64 {
+    let [Reply::Changed { answer, .. }] = replies else { panic!("not one answer: {replies:?}") };
+    answer.index()
+}
+
+#[test]
+fn an_index_identifies_the_state_at_every_server() {
+    let mut servers = Servers::new();
+    let indices = [1, 2, 1].map(|value| {
+        servers.set("jobs/1", value);
+        assert_eq!(servers.index(0), servers.index(1));
+        servers.index(0)
+    });
+    assert!(indices[0] < indices[1] && indices[1] < indices[2], "{indices:?}");
+}
+
+#[test]
+fn a_question_waits_for_a_change_after_its_index() {
+    let mut servers = Servers::new();
+    let known = servers.index(1);
+    assert_eq!(servers.ask(1, after(known)), []);
+    let woken = index(&servers.set("jobs/1", 1));
+    assert!(woken > known);
+    assert_eq!(index(&servers.ask(1, after(known))), woken, "a change before the question counts too");
+}
+
+#[test]
+fn a_write_that_changes_nothing_ends_no_wait() {
+    let mut servers = Servers::new();
+    servers.set("jobs/1", 1);
+    let known = servers.index(1);
+    servers.ask(1, after(known));
+    assert_eq!(servers.set("jobs/1", 1), []);
+    assert_eq!(servers.set("other", 2), []);
+}
+
+#[test]
+fn a_wait_ends_after_its_time() {
+    let mut servers = Servers::new();
+    servers.ask(1, Ask { wait_ms: Some(10), ..after(1) });
+    assert_eq!(servers.time(9), []);
+    assert_eq!(servers.time(10), [Reply::Unchanged]);
+}
+
+#[test]
+fn waits_end_spread_over_a_sixteenth() {
+    let mut servers = Servers::new();
+    for client in 100..164 {
+        servers.ask_as(client, 1, Ask { wait_ms: Some(16_000), ..after(1) });
+    }
+    assert_eq!([15_999, 16_499, 17_000].map(|ms| servers.time(ms).len()), [0, 32, 32]);
+}
+
+#[test]
+fn data_that_never_existed_has_index_one() {
+    let mut servers = Servers::new();
+    assert_eq!(servers.index(1), 1);
+    assert_eq!(servers.ask(1, after(1)), []);
+    assert!(index(&servers.set("jobs/1", 1)) > 1);
+}
+
+#[test]
+fn the_removal_of_the_newest_key_raises_the_index() {
+    let mut servers = Servers::new();
+    servers.set("jobs/1", 1);
+    servers.set("jobs/2", 1);
+    let known = servers.index(1);
+    servers.execute(keys::Command::Delete { key: "jobs/2".to_owned(), seen: None });
+    assert!(servers.index(1) > known);
+}
+
+#[test]
+fn a_client_asks_again_at_once_with_its_index() {
+    let config = watch::Config { servers: vec![NodeId(0)], question: jobs(), wait_ms: 10, max_age_ms: None };
+    let mut client = Driver::<Watch<()>>::start(&config, NodeId(7), &(), &mut Vec::new());
+    let (on, mut out) = (client.machine().connection(), Vec::new());
+    client.message(NodeId(0), Line::Reply(on, Servers::new().ask(0, after(0)).remove(0)), &mut out);
+    let again = Line::Ask(on, Ask { wait_ms: Some(10), ..after(1) });
+    assert!(out.contains(&Output::Send { to: NodeId(0), message: again }), "{out:?}");
+}
+
+#[test]
+fn a_stale_read_needs_no_other_server() {
+    let mut servers = Servers::new();
+    servers.is_cut = true;
+    servers.set("jobs/1", 1);
+    assert!(servers.index(1) < servers.index(0));
+}
+
+#[test]
+fn a_consistent_read_waits_for_earlier_writes() {
+    let mut servers = Servers::new();
+    servers.is_cut = true;
+    servers.set("jobs/1", 1);
+    assert_eq!(servers.ask(1, Ask { max_age_ms: Some(0), ..after(0) }), []);
+    servers.is_cut = false;
+    assert_eq!(index(&servers.replies()), servers.index(0));
+}
+
+#[test]
+fn a_stale_answer_has_its_age() {
+    let mut servers = Servers::new();
+    servers.ask(1, Ask { max_age_ms: Some(0), ..after(0) });
+    servers.time(300);
+    let replies = servers.ask(1, after(0));
+    assert!(matches!(replies[..], [Reply::Changed { age_ms: Some(300), .. }]), "{replies:?}");
+}

@@ -1,0 +1,153 @@
+//! Blocking queries: replicas of the registry follow one log, and watchers wait at them for the next change of a list.
+//!
+//! # The algorithm
+//!
+//! Each list has an index, which names the entry of the log that changed it last. A watcher sends a replica the index that it has.
+//! The replica answers if its own index is greater, and otherwise lets the question wait. An entry wakes the watchers of the lists
+//! that it changes. A snapshot wakes all watchers, because it does not say what has changed.
+//!
+//! | what happens | action |
+//! |---|---|
+//! | the log gets an entry | `Append` |
+//! | a replica applies its next entry, or installs a snapshot | `Apply`, `Install` |
+//! | a watcher asks a replica | `Ask` |
+//! | the replica looks at a question that is new or was woken, and answers it or lets it wait | `Look` |
+//! | the watcher receives the answer | `Hear` |
+//! | its connection is cut, or its wait is over | `Leave` |
+//!
+//! An answer is only its index here. The model [`super::registry`] has the contents of lists, and claims that an index grows exactly
+//! when its list changes. Bounds on the age of an answer only delay `Look`, so they are claimed of the code alone.
+//!
+//! Source: Consul's documentation of blocking queries.
+//!
+//! # What refines it
+//!
+//! `quorate_core::balance::queries` with the client `watch`. `checks/src/balance/refine/queries.rs` maps their steps to actions.
+//!
+//! # What is claimed
+//!
+//! | property | function | source |
+//! |---|---|---|
+//! | RB-S17 no index goes back | [`property::indices_grow`], [`property::answers_are_newer`] | consul#5358 |
+//! | RB-L3 replicas converge | [`property::indices_follow_the_log`], [`property::replicas_converge`] | consul#3890 |
+//! | RB-L5 no lost wake-up | [`property::watchers_have_the_last_answer`] | Consul's documentation; shuttle#167 |
+
+pub mod action;
+mod picture;
+pub mod planted;
+pub mod property;
+pub mod scopes;
+pub mod state;
+mod step;
+
+use action::Action;
+use planted::Defect;
+use quorate_spec::{Actor, Claims, Kind, Picture, Spec};
+use state::{Call, Index, LISTS, Replica, State, Watcher};
+use stateright::{Model, Property};
+
+/// Replicas and watchers, with the bounds of a search.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub struct Queries {
+    /// The number of replicas.
+    pub replicas: u8,
+    /// The number of watchers.
+    pub watchers: u8,
+    /// The number of lists that are watched, at most [`LISTS`]. The watchers take them in turn.
+    pub lists: u8,
+    /// The most entries of one run.
+    pub longest: u8,
+    /// The rule that is broken on purpose, if any.
+    pub planted: Option<Defect>,
+}
+
+impl Queries {
+    /// Two replicas, and watchers of one list.
+    pub fn new(watchers: u8, longest: u8) -> Self {
+        Queries { replicas: 2, watchers, lists: 1, longest, planted: None }
+    }
+
+    /// The list of a watcher.
+    pub fn list(&self, watcher: u8) -> usize {
+        (watcher % self.lists).into()
+    }
+}
+
+impl Model for Queries {
+    type State = State;
+    type Action = Action;
+
+    /// The watchers have sent their first questions to one of the replicas.
+    fn init_states(&self) -> Vec<State> {
+        let begin = |replica| State {
+            log: Vec::new(),
+            replicas: vec![Replica { applied: 0, indices: [Index::FIRST; LISTS] }; self.replicas.into()],
+            watchers: vec![Watcher { known: Index(0), call: Call::Asking(replica) }; self.watchers.into()],
+        };
+        (0..self.replicas).map(begin).collect()
+    }
+
+    fn actions(&self, state: &State, actions: &mut Vec<Action>) {
+        let length = state.log.len() as u8;
+        if length < self.longest {
+            let subsets =
+                (0..1_u8 << self.lists).map(|bits| std::array::from_fn(|list| bits >> list & 1 == 1));
+            actions.extend(subsets.map(|changes| Action::Append { changes }));
+        }
+        for replica in 0..self.replicas {
+            actions.push(Action::Apply { replica });
+            actions.extend((1..=length).map(|length| Action::Install { replica, length }));
+        }
+        for watcher in 0..self.watchers {
+            actions.extend((0..self.replicas).map(|replica| Action::Ask { watcher, replica }));
+            actions.extend([Action::Look { watcher }, Action::Hear { watcher }, Action::Leave { watcher }]);
+        }
+    }
+
+    fn next_state(&self, state: &State, action: Action) -> Option<State> {
+        self.apply(state, action)
+    }
+
+    fn properties(&self) -> Vec<Property<Self>> {
+        crate::second_opinion::properties(self)
+    }
+}
+
+impl Spec for Queries {
+    fn is_guarded(&self) -> bool {
+        true
+    }
+
+    /// No claim about ends may rely on a snapshot, or on a watcher that gives up and asks again.
+    fn is_fault(&self, action: &Action) -> bool {
+        matches!(action, Action::Install { .. } | Action::Leave { .. })
+    }
+
+    fn kinds(&self) -> Vec<Kind> {
+        ["Append", "Apply", "Install", "Ask", "Look", "Hear", "Leave"].map(Kind).into()
+    }
+
+    fn kind(&self, action: &Action) -> Kind {
+        Kind(match action {
+            Action::Append { .. } => "Append",
+            Action::Apply { .. } => "Apply",
+            Action::Install { .. } => "Install",
+            Action::Ask { .. } => "Ask",
+            Action::Look { .. } => "Look",
+            Action::Hear { .. } => "Hear",
+            Action::Leave { .. } => "Leave",
+        })
+    }
+
+    fn claims(&self, claims: &mut Claims<Self>) {
+        property::claims(claims);
+    }
+
+    fn actors(&self, _: &State) -> Vec<Actor> {
+        picture::actors(self)
+    }
+
+    fn picture(&self, before: &State, action: &Action, after: &State) -> Picture {
+        picture::picture(self, before, action, after)
+    }
+}

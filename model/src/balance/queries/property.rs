@@ -1,0 +1,76 @@
+//! The claims.
+
+use super::Queries;
+use super::action::Action;
+use super::state::State;
+use quorate_spec::Claims;
+
+/// Makes the claims.
+pub(super) fn claims(claims: &mut Claims<Queries>) {
+    claims
+        .always_step(
+            "RB-S17-replica",
+            "no index of a replica goes back, not even with a snapshot",
+            indices_grow,
+        )
+        .when_step(a_replica_moves)
+        .always_step(
+            "RB-S17-watch",
+            "a client that waits is answered only with a newer answer than it has",
+            answers_are_newer,
+        )
+        .when_step(a_watcher_hears)
+        .always(
+            "RB-L3-index",
+            "the indices of a replica follow from the entries that it has applied",
+            indices_follow_the_log,
+        )
+        .at_end(
+            "RB-L3",
+            "replicas converge: in the end every server has applied the whole log",
+            replicas_converge,
+        )
+        .at_end(
+            "RB-L5",
+            "no lost wake-up: in the end every client has the last answer",
+            watchers_have_the_last_answer,
+        );
+}
+
+/// RB-S17, for replicas. consul#5358.
+pub fn indices_grow(_: &Queries, before: &State, _: &Action, after: &State) -> bool {
+    let replicas = before.replicas.iter().zip(&after.replicas);
+    replicas
+        .flat_map(|(before, after)| before.indices.iter().zip(&after.indices))
+        .all(|(old, new)| old <= new)
+}
+
+/// RB-S17, for watchers: also after a move to a replica that lags.
+pub fn answers_are_newer(_: &Queries, before: &State, action: &Action, after: &State) -> bool {
+    let Action::Hear { watcher } = *action else { return true };
+    before.watchers[usize::from(watcher)].known < after.watchers[usize::from(watcher)].known
+}
+
+/// RB-L3, at any time: replicas that are equally far agree. consul#3890.
+pub fn indices_follow_the_log(_: &Queries, state: &State) -> bool {
+    state.replicas.iter().all(|replica| replica.indices == state.indices(replica.applied))
+}
+
+/// RB-L3, at the ends.
+pub fn replicas_converge(_: &Queries, state: &State) -> bool {
+    state.replicas.iter().all(|replica| usize::from(replica.applied) == state.log.len())
+}
+
+/// RB-L5. shuttle#167: a waiter was cancelled, and the next one was never woken.
+pub fn watchers_have_the_last_answer(model: &Queries, state: &State) -> bool {
+    let last = state.indices(state.log.len() as u8);
+    (0..).zip(&state.watchers).all(|(number, watcher)| watcher.known == last[model.list(number)])
+}
+
+fn a_replica_moves(_: &Queries, _: &State, action: &Action, _: &State) -> bool {
+    matches!(action, Action::Apply { .. } | Action::Install { .. })
+}
+
+fn a_watcher_hears(_: &Queries, _: &State, action: &Action, _: &State) -> bool {
+    matches!(action, Action::Hear { .. })
+}

@@ -1,0 +1,14 @@
+//! The bounds in which the model is searched. Cuts and snapshots have no bound.
+
+use super::Queries;
+use crate::Scope;
+
+/// Every scope.
+pub fn all() -> Vec<Scope<Queries>> {
+    let scope = |name, says, model| Scope { name, says, model, depth: None, expect: Vec::new() };
+    vec![
+        scope("one-watcher", "a watcher moves between two replicas", Queries::new(1, 5)),
+        scope("one-list", "two watchers wait for the same list", Queries::new(2, 3)),
+        scope("two-lists", "two watchers wait for a list each", Queries { lists: 2, ..Queries::new(2, 2) }),
+    ]
+}

@@ -1,0 +1,70 @@
+//! The log, the replicas and the watchers.
+
+use serde::{Deserialize, Serialize};
+
+/// The most lists that are watched.
+pub const LISTS: usize = 2;
+
+/// The version of a list.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub struct Index(pub u8);
+
+impl Index {
+    /// The index of a list that no entry has changed.
+    pub const FIRST: Index = Index(1);
+
+    /// The index of a list that the entry at this place has changed last.
+    pub fn of(place: u8) -> Index {
+        Index(place + 2)
+    }
+}
+
+/// A replica of the registry.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub struct Replica {
+    /// The number of entries in its state.
+    pub applied: u8,
+    /// The index of each list in its state.
+    pub indices: [Index; LISTS],
+}
+
+/// The progress of a watcher's question.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub enum Call {
+    /// It has no question under way.
+    Idle,
+    /// This replica has yet to look at the question, which is new or was woken.
+    Asking(u8),
+    /// The question waits at this replica.
+    Waiting(u8),
+    /// This answer is under way.
+    Answered(Index),
+}
+
+/// A watcher.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub struct Watcher {
+    /// The index of its last answer; 0 before the first.
+    pub known: Index,
+    /// Its question.
+    pub call: Call,
+}
+
+/// Everything there is.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub struct State {
+    /// For each entry, the lists that it changes.
+    pub log: Vec<[bool; LISTS]>,
+    /// The replicas.
+    pub replicas: Vec<Replica>,
+    /// The watchers.
+    pub watchers: Vec<Watcher>,
+}
+
+impl State {
+    /// The index of each list after the first `length` entries.
+    pub fn indices(&self, length: u8) -> [Index; LISTS] {
+        let last = |list: usize| (0..length).rfind(|place| self.log[usize::from(*place)][list]);
+        std::array::from_fn(|list| last(list).map_or(Index::FIRST, Index::of))
+    }
+}

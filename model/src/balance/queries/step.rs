@@ -1,0 +1,88 @@
+//! The guard and the effect of every action.
+
+use super::Queries;
+use super::action::Action;
+use super::planted::Defect;
+use super::state::{Call, Index, LISTS, Replica, State, Watcher};
+
+impl Queries {
+    /// The state after `action`; `None` if it is impossible. The bounds of a search play no part.
+    pub(super) fn apply(&self, state: &State, action: Action) -> Option<State> {
+        let mut next = state.clone();
+        match action {
+            Action::Append { changes } => next.log.push(changes),
+            Action::Apply { replica } => self.follow(&mut next, replica)?,
+            Action::Install { replica, length } => self.install(&mut next, replica, length)?,
+            Action::Ask { watcher, replica } => {
+                let watcher = next.watchers.get_mut(usize::from(watcher));
+                watcher.filter(|watcher| watcher.call == Call::Idle)?.call = Call::Asking(replica);
+            }
+            Action::Look { watcher } => self.look(&mut next, watcher)?,
+            Action::Hear { watcher } => {
+                let watcher = &mut next.watchers[usize::from(watcher)];
+                let Call::Answered(known) = watcher.call else { return None };
+                *watcher = Watcher { known, call: Call::Idle };
+            }
+            Action::Leave { watcher } => {
+                let watcher = next.watchers.get_mut(usize::from(watcher));
+                watcher.filter(|watcher| watcher.call != Call::Idle)?.call = Call::Idle;
+            }
+        }
+        Some(next)
+    }
+
+    fn follow(&self, state: &mut State, replica: u8) -> Option<()> {
+        let Replica { applied, indices } = &mut state.replicas[usize::from(replica)];
+        let changes = *state.log.get(usize::from(*applied))?;
+        if self.planted == Some(Defect::Stalled) && *applied > 0 {
+            return None;
+        }
+        for (index, is_changed) in indices.iter_mut().zip(changes) {
+            if is_changed || self.planted == Some(Defect::WrongIndex) {
+                *index = Index::of(*applied);
+            }
+        }
+        *applied += 1;
+        if self.planted != Some(Defect::LostWake) {
+            self.wake(state, replica, changes);
+        }
+        Some(())
+    }
+
+    fn install(&self, state: &mut State, replica: u8, length: u8) -> Option<()> {
+        let is_newer = length > state.replicas[usize::from(replica)].applied;
+        if usize::from(length) > state.log.len() || !is_newer && self.planted != Some(Defect::Rewound) {
+            return None;
+        }
+        state.replicas[usize::from(replica)] = Replica { applied: length, indices: state.indices(length) };
+        if self.planted != Some(Defect::BlindJump) {
+            self.wake(state, replica, [true; LISTS]);
+        }
+        Some(())
+    }
+
+    /// Wakes the questions about these lists that wait at a replica.
+    fn wake(&self, state: &mut State, replica: u8, lists: [bool; LISTS]) {
+        let indices = state.replicas[usize::from(replica)].indices;
+        for (number, watcher) in (0..).zip(&mut state.watchers) {
+            if watcher.call == Call::Waiting(replica) && lists[self.list(number)] {
+                watcher.call = Call::Asking(replica);
+                if self.planted == Some(Defect::C03) && watcher.known < indices[self.list(number)] {
+                    return;
+                }
+            }
+        }
+    }
+
+    fn look(&self, state: &mut State, watcher: u8) -> Option<()> {
+        let Watcher { known, call } = &mut state.watchers[usize::from(watcher)];
+        let Call::Asking(replica) = *call else { return None };
+        let index = state.replicas[usize::from(replica)].indices[self.list(watcher)];
+        let is_new = if self.planted == Some(Defect::Backwards) { index != *known } else { index > *known };
+        *call = if is_new { Call::Answered(index) } else { Call::Waiting(replica) };
+        if is_new && self.planted == Some(Defect::C03) {
+            self.wake(state, replica, [true; LISTS]);
+        }
+        Some(())
+    }
+}
