@@ -1,19 +1,22 @@
-//! The policies that use chance, measured. Each run has a fresh seed, which a failure prints. A right policy fails such
-//! a test once in a thousand million runs: the bounds are six standard deviations away.
+//! The policies that use chance, measured. Each test runs on fixed seeds and on a fresh one, and a failure prints its seed. The
+//! bounds are six standard deviations away: a right policy misses one of them about twice in a thousand million runs.
 
 use quorate_core::balance::{Change, Config, Draw, Host, Members, Policy, Snapshot, decide};
 use std::hash::{BuildHasher, RandomState};
 
+/// Three fixed seeds, and a fresh one.
+fn seeds() -> [u64; 4] {
+    [0, 7, 0x5EED, RandomState::new().hash_one(0)]
+}
+
 /// SplitMix64.
 struct Numbers {
-    seed: u64,
     state: u64,
 }
 
 impl Numbers {
-    fn fresh() -> Numbers {
-        let seed = RandomState::new().hash_one(0);
-        Numbers { seed, state: seed }
+    fn new(seed: u64) -> Numbers {
+        Numbers { state: seed }
     }
 
     fn next(&mut self) -> u64 {
@@ -44,39 +47,43 @@ fn assert_likely(seed: u64, what: &str, happened: u64, of: u64, probability: f64
 
 #[test]
 fn random_picks_are_in_proportion_to_the_weights() {
-    let weights = [1, 2, 5, 0, 8];
-    let (snapshot, mut numbers) = (snapshot(Policy::Random, &weights), Numbers::fresh());
-    let (picks, mut picked) = (200_000, [0_u64; 5]);
-    for _ in 0..picks {
-        let decision = decide(&snapshot, &Draw { random: numbers.next(), ..Draw::default() }, |_| 1);
-        let index = decision.expect("there are hosts").index;
-        picked[snapshot.hosts[index].id.0 as usize] += 1;
+    for seed in seeds() {
+        let weights = [1, 2, 5, 0, 8];
+        let (snapshot, mut numbers) = (snapshot(Policy::Random, &weights), Numbers::new(seed));
+        let (picks, mut picked) = (200_000, [0_u64; 5]);
+        for _ in 0..picks {
+            let decision = decide(&snapshot, &Draw { random: numbers.next(), ..Draw::default() }, |_| 1);
+            let index = decision.expect("there are hosts").index;
+            picked[snapshot.hosts[index].id.0 as usize] += 1;
+        }
+        for (host, weight) in weights.into_iter().enumerate().filter(|(_, weight)| *weight > 0) {
+            assert_likely(seed, &format!("host {host}"), picked[host], picks, f64::from(weight) / 16.0);
+        }
+        assert_eq!(picked[3], 0, "its weight is 0");
     }
-    for (host, weight) in weights.into_iter().enumerate().filter(|(_, weight)| *weight > 0) {
-        assert_likely(numbers.seed, &format!("host {host}"), picked[host], picks, f64::from(weight) / 16.0);
-    }
-    assert_eq!(picked[3], 0, "its weight is 0");
 }
 
 #[test]
 fn every_pair_of_hosts_is_compared_equally_often() {
-    let (snapshot, mut numbers) = (snapshot(Policy::TwoChoices, &[1; 5]), Numbers::fresh());
-    let (picks, mut pairs) = (200_000, [[0_u64; 5]; 5]);
-    for _ in 0..picks {
-        let mut compared = Vec::new();
-        decide(&snapshot, &Draw { random: numbers.next(), ..Draw::default() }, |host| {
-            compared.push(host.id.0 as usize);
-            1
-        });
-        let [first, second] = compared[..] else { panic!("compared {compared:?}") };
-        pairs[first][second] += 1;
-    }
-    for (first, second) in (0..5).flat_map(|first| (0..5).map(move |second| (first, second))) {
-        if first == second {
-            assert_eq!(pairs[first][second], 0, "host {first} was compared with itself");
-        } else {
-            let what = format!("{first} before {second}");
-            assert_likely(numbers.seed, &what, pairs[first][second], picks, 1.0 / 20.0);
+    for seed in seeds() {
+        let (snapshot, mut numbers) = (snapshot(Policy::TwoChoices, &[1; 5]), Numbers::new(seed));
+        let (picks, mut pairs) = (200_000, [[0_u64; 5]; 5]);
+        for _ in 0..picks {
+            let mut compared = Vec::new();
+            decide(&snapshot, &Draw { random: numbers.next(), ..Draw::default() }, |host| {
+                compared.push(host.id.0 as usize);
+                1
+            });
+            let [first, second] = compared[..] else { panic!("compared {compared:?}") };
+            pairs[first][second] += 1;
+        }
+        for (first, second) in (0..5).flat_map(|first| (0..5).map(move |second| (first, second))) {
+            if first == second {
+                assert_eq!(pairs[first][second], 0, "host {first} was compared with itself");
+            } else {
+                let what = format!("{first} before {second}");
+                assert_likely(seed, &what, pairs[first][second], picks, 1.0 / 20.0);
+            }
         }
     }
 }
@@ -86,20 +93,19 @@ fn every_pair_of_hosts_is_compared_equally_often() {
 /// so, and the second 3 or 4.
 #[test]
 fn two_choices_keep_the_busiest_host_far_below_chance() {
-    let hosts = 10_000;
-    let busiest = |policy| {
-        let (snapshot, mut numbers) = (snapshot(policy, &vec![1; hosts]), Numbers::fresh());
-        let mut loads = vec![0_u64; hosts];
-        for _ in 0..hosts {
-            let draw = Draw { random: numbers.next(), ..Draw::default() };
-            let decision = decide(&snapshot, &draw, |host| loads[host.id.0 as usize]);
-            loads[decision.expect("there are hosts").index] += 1;
-        }
-        (loads.into_iter().max().unwrap_or(0), numbers.seed)
-    };
-    let ((chance, one), (choices, other)) = (busiest(Policy::Random), busiest(Policy::TwoChoices));
-    assert!(
-        chance >= 5 && choices <= 5 && choices < chance,
-        "{chance} and {choices}, seeds {one:#x}, {other:#x}"
-    );
+    for seed in seeds() {
+        let hosts = 10_000;
+        let busiest = |policy| {
+            let (snapshot, mut numbers) = (snapshot(policy, &vec![1; hosts]), Numbers::new(seed));
+            let mut loads = vec![0_u64; hosts];
+            for _ in 0..hosts {
+                let draw = Draw { random: numbers.next(), ..Draw::default() };
+                let decision = decide(&snapshot, &draw, |host| loads[host.id.0 as usize]);
+                loads[decision.expect("there are hosts").index] += 1;
+            }
+            loads.into_iter().max().unwrap_or(0)
+        };
+        let (chance, choices) = (busiest(Policy::Random), busiest(Policy::TwoChoices));
+        assert!(chance >= 5 && choices <= 5 && choices < chance, "{chance} and {choices}, seed {seed:#x}");
+    }
 }

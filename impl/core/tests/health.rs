@@ -160,8 +160,23 @@ fn first_probes_spread_over_the_whole_interval_and_later_ones_stay_apart() {
 }
 
 #[test]
-fn a_check_is_small() {
-    assert!(size_of::<Driver<Health>>() <= 200, "{} bytes", size_of::<Driver<Health>>());
+fn a_check_is_small_with_its_heap() {
+    let bytes = |is_shrunk: bool| {
+        let mut kept = None;
+        let heap = allocation_counter::measure(|| {
+            // An instance that has fallen has the most timers.
+            let mut check = Check::of(&Config { reap_ms: 1, ..Config::default() }, Passing);
+            (0..3).for_each(|_| _ = check.probe(Critical));
+            if is_shrunk {
+                check.driver.shrink_to_fit();
+            }
+            kept = Some(check.driver);
+        });
+        size_of::<Driver<Health>>() as i64 + heap.bytes_current
+    };
+    let (shrunk, buffered) = (bytes(true), bytes(false));
+    println!("{shrunk} bytes, and {buffered} with the driver's buffer");
+    assert!(shrunk <= 200 && buffered <= 400);
 }
 
 #[test]

@@ -87,6 +87,14 @@ impl<M: Machine> Driver<M> {
         &self.machine
     }
 
+    /// Frees the buffers that the driver keeps between inputs. Call it after each input if you have many machines that are mostly
+    /// idle. The next input then allocates again.
+    pub fn shrink_to_fit(&mut self) {
+        self.effects = Effects::default();
+        self.held.shrink_to_fit();
+        self.own.shrink_to_fit();
+    }
+
     /// The timers that are armed.
     pub fn armed(&self) -> &Set<M::TimerKind> {
         &self.armed

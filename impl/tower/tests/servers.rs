@@ -2,18 +2,24 @@
 
 use axum::{Router, http::StatusCode, routing::any};
 use http_body_util::{BodyExt, Full};
-use hyper::body::Bytes;
+use hyper::body::{Bytes, Incoming};
 use hyper_util::{
     client::legacy::{Client, connect::HttpConnector},
     rt::TokioExecutor,
 };
 use quorate_core::balance::Retries;
-use quorate_tower::{Config, balance, core};
-use std::net::SocketAddr;
-use tokio::net::TcpListener;
-use tower::{ServiceExt, discover::ServiceList};
+use quorate_tower::{Balance, Config, Error, balance, core};
+use std::{net::SocketAddr, time::Duration};
+use tokio::{
+    net::TcpListener,
+    sync::mpsc,
+    task::JoinSet,
+    time::{self, Instant},
+};
+use tower::{ServiceExt, discover::ServiceList, util::BoxCloneService};
 
 type Request = http::Request<Full<Bytes>>;
+type Host = BoxCloneService<Request, http::Response<Incoming>, hyper_util::client::legacy::Error>;
 
 /// A server with this answer, at a port of its own.
 async fn server(router: Router) -> SocketAddr {
@@ -21,6 +27,24 @@ async fn server(router: Router) -> SocketAddr {
     let address = listener.local_addr().expect("it has an address");
     tokio::spawn(async { axum::serve(listener, router).await });
     address
+}
+
+/// A balancer with a hyper client for each of these servers.
+fn over<const N: usize>(addresses: [SocketAddr; N], config: Config) -> Balance<Host> {
+    let client: Client<HttpConnector, Full<Bytes>> = Client::builder(TokioExecutor::new()).build_http();
+    let hosts = addresses.map(|address| {
+        client
+            .clone()
+            .map_request(move |mut request: Request| {
+                let path = request.uri().path_and_query().map_or("/", |path| path.as_str());
+                *request.uri_mut() = format!("http://{address}{path}").parse().expect("it is well-formed");
+                request
+            })
+            .boxed_clone()
+    });
+    let (balance, discovery) = balance(ServiceList::new::<Request>(hosts), config).expect("it makes sense");
+    tokio::spawn(discovery.run(|never| match never {}));
+    balance
 }
 
 #[tokio::test]
@@ -36,20 +60,11 @@ async fn clients_notice_nothing_of_servers_that_hang_fail_or_are_gone() {
         gone.expect("it had an address"),
     ];
 
-    let client: Client<HttpConnector, Full<Bytes>> = Client::builder(TokioExecutor::new()).build_http();
-    let hosts = addresses.map(|address| {
-        client.clone().map_request(move |mut request: Request| {
-            let path = request.uri().path_and_query().map_or("/", |path| path.as_str());
-            *request.uri_mut() = format!("http://{address}{path}").parse().expect("it is well-formed");
-            request
-        })
-    });
     let mut config = Config::default();
     config.balancer.retries = Retries { burst: 1_000, percent: 0 };
     config.balancer = core::Config { panic_threshold: 0, ..config.balancer };
     (config.requests.tries, config.requests.try_ms) = (4, 200);
-    let (balance, discovery) = balance(ServiceList::new::<Request>(hosts), config).expect("it makes sense");
-    tokio::spawn(discovery.run(|never| match never {}));
+    let balance = over(addresses, config);
 
     for number in 0..40 {
         let request =
@@ -57,5 +72,49 @@ async fn clients_notice_nothing_of_servers_that_hang_fail_or_are_gone() {
         let response = balance.clone().oneshot(request).await.expect("one of four servers answers");
         let body = response.into_body().collect().await.expect("the body is whole").to_bytes();
         assert_eq!(body, "well");
+    }
+}
+
+/// The deadline is too long to pass on the real clock. Tokio's clock is paused once only the hanging requests are left, and then jumps
+/// from timer to timer. So the speed of the machine plays no part.
+#[tokio::test]
+async fn the_last_error_comes_within_one_deadline_of_a_server_that_hangs() {
+    let (arrival, mut arrivals) = mpsc::unbounded_channel();
+    let hangs = Router::new().fallback(any(move || {
+        arrival.send(()).expect("the test listens");
+        std::future::pending::<&str>()
+    }));
+    let addresses = [server(Router::new().fallback(any(|| async { "well" }))).await, server(hangs).await];
+    let mut config = Config { tick: Duration::from_secs(60), ..Config::default() };
+    config.balancer.policy = core::Policy::RoundRobin;
+    (config.requests.try_ms, config.requests.total_ms) = (600_000, 0);
+    let (balance, deadline) = (over(addresses, config), Duration::from_secs(600));
+    // A POST is not tried again, so its client sees the error.
+    let post = || {
+        balance.clone().oneshot(http::Request::post("/").body(Full::default()).expect("it is well-formed"))
+    };
+
+    let begin = Instant::now();
+    let mut calls: JoinSet<_> = (0..10).map(|_| post()).collect();
+    for _ in 0..5 {
+        arrivals.recv().await.expect("every other request reaches the server that hangs");
+        assert!(matches!(calls.join_next().await, Some(Ok(Ok(_)))), "the other server answers");
+    }
+    time::pause();
+    // Tokio rounds a timer up to the next millisecond.
+    let latest = deadline + Duration::from_millis(2);
+    let ends = time::timeout(latest, calls.join_all()).await.expect("no client waits beyond one deadline");
+    assert!(ends.iter().all(|end| matches!(end, Err(Error::Late(_)))), "{ends:?}");
+    assert!(begin.elapsed() >= deadline, "given up after {:?}", begin.elapsed());
+
+    // The next tick ejects the server, so these errors were the last.
+    time::advance(config.tick).await;
+    tokio::task::yield_now().await;
+    time::resume();
+    for _ in 0..10 {
+        tokio::select! {
+            response = post() => assert!(response.is_ok(), "{response:?}"),
+            _ = arrivals.recv() => panic!("the server that hangs still gets requests"),
+        }
     }
 }
