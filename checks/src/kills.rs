@@ -10,12 +10,19 @@ pub mod balance {
     pub mod refine {
         pub mod health;
         pub mod keys;
+        pub mod queries;
         pub mod registry;
         pub mod requests;
+
+        /// The schedule of smooth round robin.
+        pub mod turns {
+            pub mod claim;
+        }
 
         /// The choice of a host.
         pub mod choose {
             pub mod claim;
+            pub mod handles;
             pub mod planted;
             pub mod system;
         }
@@ -28,6 +35,7 @@ pub mod balance {
         pub mod picture;
         pub mod planted;
         pub mod property;
+        pub mod registered;
         pub mod scopes;
     }
 
@@ -50,9 +58,6 @@ pub mod balance {
         pub mod property;
         pub mod routing;
         pub mod scopes;
-
-        /// A world of servers and clients.
-        pub type Model = quorate::world::WorldModel<machine::Party, history::Past>;
     }
 
     /// Sequences of requests to the registry.

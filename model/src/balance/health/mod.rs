@@ -32,7 +32,10 @@
 //! | RB-S15 removal after the whole time | [`property::reaped_in_time`] | Consul's documentation |
 //! | RB-S16 no resurrection | [`property::no_resurrection`] | consul#3703 |
 //! | RB-L1 admitted again | [`property::admitted_in_time`] | haproxy#1234 |
+//! | RB-L4 reaped | [`property::is_reaped`] | Consul's documentation |
 //! | RB-R2, RB-R3, RB-R5 | [`property`] | |
+//!
+//! `checks/src/balance/health/registered.rs` decides RB-L1 and RB-L4 at the ends of fair runs of the production check and registry.
 
 pub mod action;
 mod picture;
@@ -117,6 +120,8 @@ impl Model for Check {
         let count = |probe| results.map(|result| Action::Count { probe, result });
         if self.reports && state.results.len() < usize::from(self.longest) {
             actions.extend(count(None));
+            let silence = |deadline| Action::Count { probe: Some(deadline), result: Status::Critical };
+            actions.extend((0..=state.results.len() as u8).map(silence));
         }
         actions.extend((1..=state.sent).flat_map(|probe| count(Some(probe))));
     }
@@ -133,6 +138,15 @@ impl Model for Check {
 impl Spec for Check {
     fn is_guarded(&self) -> bool {
         true
+    }
+
+    /// The registry may stay silent, and the server may never restart.
+    fn is_fault(&self, action: &Action) -> bool {
+        matches!(action, Action::Register { .. } | Action::Remove { .. } | Action::Restart)
+    }
+
+    fn is_stutter(&self, before: &State, after: &State) -> bool {
+        before == after
     }
 
     fn kinds(&self) -> Vec<Kind> {

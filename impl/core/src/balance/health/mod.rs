@@ -1,7 +1,8 @@
 //! One health check: it probes an instance, or waits for its reports, and says when the instance is up.
 //!
 //! A registry keeps the status of every instance, so that all servers agree on it. One server has the check. It is told what
-//! the registry knows ([`Order::Registered`]), and says what the registry should know ([`Notice::Became`]).
+//! the registry knows ([`Order::Registered`]), and says what the registry should know ([`Notice::Became`]). A
+//! [`Reporter`](super::Reporter) translates in both directions.
 //!
 //! * **Thresholds.** An instance is critical after some failures in a row, and leaves that after some good results in a row.
 //!   This holds from the first result on: a new instance is critical until it has passed.
@@ -10,6 +11,8 @@
 //!   registration or an earlier life of the server is ignored.
 //! * **Removal.** An instance that stays critical for the whole time that is configured is to be removed ([`Notice::Reap`]).
 //! * **A crowd.** Checks that begin together spread over a whole interval ([`Health::delay_ms`]).
+//! * **Memory.** A check with its driver takes at most 200 bytes if [`Driver::shrink_to_fit`](quorate_machine::Driver::shrink_to_fit)
+//!   is called after each input, and at most 400 otherwise.
 //!
 //! Sources: Consul's documentation of health checks; consul#10256 and consul-esm#315 (thresholds that do not hold for the
 //! first result, or count twice); consul#2890 (flapping); envoy#4132 (first probes all at once).
