@@ -50,8 +50,9 @@ fn send_to_peer(balance: &mut Balance<ServiceList<Vec<Answering>>, ()>) {
     assert!(answer.poll(&mut context).is_ready());
 }
 
-/// Nanoseconds for an input of a health check: half of them ask for a probe, and half are its results.
-fn check_cost(count: u64) -> f64 {
+/// Nanoseconds for an input of a health check: half of them ask for a probe, and half are its results. If `shrinks`, its
+/// driver frees its buffers after each input.
+fn check_cost(count: u64, shrinks: bool) -> f64 {
     let mut out = Vec::new();
     let mut check = Driver::<Health>::start(&health::Config::default(), NodeId(0), &(), &mut out);
     let (incarnation, status) = (Incarnation(1), Status::Critical);
@@ -61,7 +62,13 @@ fn check_cost(count: u64) -> f64 {
         out.clear();
         probe.0 += 1;
         check.timer(health::Timer::Next, &mut out);
+        if shrinks {
+            check.shrink_to_fit();
+        }
         check.message(INSTANCE, health::Word::Answer(probe, Status::Passing), &mut out);
+        if shrinks {
+            check.shrink_to_fit();
+        }
         black_box(&out);
     });
     assert_eq!(check.machine().status(), Some(Status::Passing));
@@ -112,7 +119,11 @@ fn summary() {
         "\nLeast requests is slowest at {} hosts, the most of which it reads all: {widest:.0} ns.",
         Policy::EXACT
     );
-    println!("An input of a health check takes {:.0} ns.", check_cost(PICKS));
+    println!(
+        "An input of a health check takes {:.0} ns, and {:.0} ns if its driver frees its buffers.",
+        check_cost(PICKS, false),
+        check_cost(PICKS, true)
+    );
     println!("A request with its pick and its deadlines takes {:.0} ns.", request_cost(PICKS));
     threads::summary();
     misses::summary();

@@ -77,8 +77,8 @@ impl<D: Discipline> Publisher<D> {
     }
 
     /// The counters of a host. A host that drains is free once nothing is in flight.
-    pub fn load(&self, host: HostId) -> Option<&Load<D>> {
-        self.loads.get(&host).map(|load| &**load)
+    pub fn load(&self, host: HostId) -> Option<&Arc<Load<D>>> {
+        self.loads.get(&host)
     }
 
     /// Another picker.
