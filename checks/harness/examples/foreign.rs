@@ -1,147 +1,142 @@
-//! Code that somebody else wrote, and that can be neither cloned nor compared: a search replays its inputs.
+//! Code that somebody else wrote, and that can be neither cloned nor compared: a search replays its inputs. Here it is the published
+//! crate `flate2`, which compresses the messages of a connection.
 //!
 //! ```sh
-//! cargo run --example foreign -- check   # searches the pool, and shows how it gives one connection to two users
+//! cargo run --example foreign -- check   # searches the connection, and shows how a message never arrives
 //! cargo test --example foreign           # the same as tests
 //! ```
+//!
+//! The planted defect: the sender flushes only if the connection is idle, so its last message can stay in the compressor.
 
-use quorate::foreign::{Foreign, Past, Replayed};
+use flate2::Compression;
+use flate2::write::{DeflateDecoder, DeflateEncoder};
+use quorate::foreign::{Foreign, Replayed};
 use quorate::prelude::*;
-use quorate::registry::{Registry, Search};
-use quorate::trace::Form;
+use serde::Serialize;
+use std::io::{self, Write};
 use std::process::ExitCode;
 
-/// Stands for a published crate: it hides what it holds, and derives nothing.
-mod pool {
-    /// A pool of numbered connections.
-    pub(crate) struct Pool {
-        free: std::cell::RefCell<Vec<u8>>,
-    }
+const MESSAGES: [&str; 2] = ["lock;", "unlock;"];
 
-    impl Pool {
-        pub(crate) fn new(size: u8) -> Self {
-            Pool { free: std::cell::RefCell::new((0..size).collect()) }
-        }
+/// The most packets that the network cuts in two.
+const SPLITS: usize = 2;
 
-        pub(crate) fn take(&self) -> Option<u8> {
-            self.free.borrow_mut().pop()
-        }
-
-        /// The defect is here: a connection that is given back twice is in the pool twice.
-        pub(crate) fn give_back(&self, connection: u8) {
-            self.free.borrow_mut().push(connection);
-        }
-    }
-}
-
-/// Two users of a pool with two connections.
+/// A sender, a receiver, and the bytes between them.
 #[derive(Debug)]
-struct Users {
-    /// A user may give a connection back again, for example because it closes it and drops it.
-    may_repeat: bool,
+struct Connection {
+    is_lazy: bool,
 }
 
-/// The pool, and what its users know.
+/// The running system.
 struct Live {
-    pool: pool::Pool,
-    has: [Option<u8>; 2],
-    /// The last connection that each gave back.
-    had: [Option<u8>; 2],
-    /// The pool hides its contents. What was done to it since the start says as much.
+    /// Its buffer holds the bytes that are on their way.
+    sender: DeflateEncoder<Vec<u8>>,
+    /// Its buffer holds the text that has arrived.
+    receiver: DeflateDecoder<Vec<u8>>,
     done: Vec<Event>,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, serde::Serialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
 enum Event {
-    Take(usize),
-    GiveBack(usize),
-    Repeat(usize),
+    Send,
+    Deliver,
+    DeliverHalf,
 }
 
-/// The longest run that is tried.
-const LONGEST: usize = 6;
+/// The part of the system that counts as its state.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
+struct Seen {
+    received: String,
+    /// `flate2` hides its state. The events since the start determine it.
+    done: Vec<Event>,
+}
 
-impl Foreign for Users {
+impl Live {
+    fn count(&self, event: Event) -> usize {
+        self.done.iter().filter(|done| **done == event).count()
+    }
+
+    fn send(&mut self, is_lazy: bool) -> io::Result<()> {
+        let is_idle = self.sender.get_ref().is_empty();
+        self.sender.write_all(MESSAGES[self.count(Event::Send)].as_bytes())?;
+        if is_idle || !is_lazy { self.sender.flush() } else { Ok(()) }
+    }
+
+    fn deliver(&mut self, bytes: usize) -> io::Result<()> {
+        self.receiver.write_all(self.sender.get_mut().drain(..bytes).as_slice())?;
+        self.receiver.flush()
+    }
+}
+
+impl Foreign for Connection {
     type Live = Live;
     type Event = Event;
-    type Projection = ([Option<u8>; 2], Vec<Event>);
+    type Projection = Seen;
 
     fn start(&self) -> Live {
-        Live { pool: pool::Pool::new(2), has: [None; 2], had: [None; 2], done: Vec::new() }
+        let sender = DeflateEncoder::new(Vec::new(), Compression::fast());
+        Live { sender, receiver: DeflateDecoder::new(Vec::new()), done: Vec::new() }
     }
 
     fn events(&self, live: &Live) -> Vec<Event> {
-        if live.done.len() == LONGEST {
-            return Vec::new();
-        }
-        let offers = |user: usize| match (live.has[user], live.had[user]) {
-            (Some(_), _) => vec![Event::GiveBack(user)],
-            (None, Some(_)) if self.may_repeat => vec![Event::Take(user), Event::Repeat(user)],
-            (None, _) => vec![Event::Take(user)],
-        };
-        (0..2).flat_map(offers).collect()
+        let bytes = live.sender.get_ref().len();
+        let offers = [
+            (Event::Send, live.count(Event::Send) < MESSAGES.len()),
+            (Event::Deliver, bytes > 0),
+            (Event::DeliverHalf, bytes > 1 && live.count(Event::DeliverHalf) < SPLITS),
+        ];
+        offers.into_iter().filter_map(|(event, is_possible)| is_possible.then_some(event)).collect()
     }
 
     fn apply(&self, live: &mut Live, event: &Event) {
+        let bytes = live.sender.get_ref().len();
+        let result = match event {
+            Event::Send => live.send(self.is_lazy),
+            Event::Deliver => live.deliver(bytes),
+            Event::DeliverHalf => live.deliver(bytes / 2),
+        };
+        // The search reports a panic with the run that leads to it.
+        result.expect("the stream is valid");
         live.done.push(*event);
-        match *event {
-            Event::Take(user) => live.has[user] = live.pool.take(),
-            Event::GiveBack(user) => {
-                live.had[user] = live.has[user].take();
-                live.had[user].into_iter().for_each(|connection| live.pool.give_back(connection));
-            }
-            Event::Repeat(user) => {
-                live.had[user].take().into_iter().for_each(|connection| live.pool.give_back(connection));
-            }
-        }
     }
 
-    fn project(&self, live: &Live) -> Self::Projection {
-        (live.has, live.done.clone())
+    fn project(&self, live: &Live) -> Seen {
+        Seen { received: String::from_utf8_lossy(live.receiver.get_ref()).into(), done: live.done.clone() }
     }
 
     fn kinds(&self) -> Vec<Kind> {
-        let repeat = self.may_repeat.then_some(Kind("repeat"));
-        [Kind("take"), Kind("give back")].into_iter().chain(repeat).collect()
+        vec![Kind("send"), Kind("deliver")]
     }
 
     fn kind(&self, event: &Event) -> Kind {
-        Kind(match event {
-            Event::Take(_) => "take",
-            Event::GiveBack(_) => "give back",
-            Event::Repeat(_) => "repeat",
-        })
+        Kind(if *event == Event::Send { "send" } else { "deliver" })
     }
 
     fn claims(&self, claims: &mut Claims<Replayed<Self>>) {
-        claims
-            .always("own", "no two users have the same connection", |_, past: &Past<Users>| {
-                let (has, _) = past.projection();
-                has[0].is_none() || has[0] != has[1]
-            })
-            .when(|_, past| past.projection().0.iter().any(Option::is_some));
+        claims.at_end("arrives", "every message arrives", |_, past| {
+            past.projection().received == MESSAGES.concat()
+        });
     }
 }
 
 fn main() -> ExitCode {
-    let mut registry = Registry::new("foreign", "A pool of connections that somebody else wrote");
-    let search = |scope, says, may_repeat| {
-        let model = Replayed::new(Users { may_repeat });
-        Search::new("pool", "pool", model, Form::serde()).scope(scope, says)
+    let mut registry = Registry::new("foreign", "A connection that flate2 compresses");
+    let search = |scope, is_lazy| {
+        let model = Replayed::new(Connection { is_lazy });
+        Search::new("stream", "flate2", model, Form::serde()).scope(scope, "2 messages, 2 packets cut in two")
     };
-    registry.add(search("careful", "each connection is given back once", false));
-    let careless = search("careless", "a connection may be given back again", true);
-    registry.add(careless.planted("twice").violated("own", 5));
+    registry.add(search("careful", false));
+    registry.add(search("lazy", true).planted("lazy").violated("arrives", 3));
     quorate::cli::main(registry)
 }
 
 #[test]
-fn each_user_has_its_own_connection() {
-    quorate::test::complete(Replayed::new(Users { may_repeat: false }));
+fn every_message_arrives_however_the_bytes_are_cut() {
+    quorate::test::complete(Replayed::new(Connection { is_lazy: false }));
 }
 
 #[test]
-#[should_panic(expected = "no two users have the same connection")]
-fn a_connection_that_is_given_back_twice_is_given_to_two() {
-    quorate::test::complete(Replayed::new(Users { may_repeat: true }));
+#[should_panic(expected = "every message arrives")]
+fn a_message_stays_in_the_compressor_without_a_flush() {
+    quorate::test::complete(Replayed::new(Connection { is_lazy: true }));
 }

@@ -1,5 +1,5 @@
 //! A lock server and its clients, on every rung: a machine in a world with an invariant, a model that it refines, the model in
-//! the lead, and random runs.
+//! the lead, random runs, and the clients' history.
 //!
 //! ```sh
 //! cargo run --example lock -- check     # all rungs, and the defect that each of them finds
@@ -10,10 +10,6 @@
 //! The planted defect: the server grants the lock before it is on disk that it did.
 
 use quorate::prelude::*;
-use quorate::refine::{OnWorld, Refinement, Refines, Walk};
-use quorate::registry::{Choosing, Following, Registry, Sampling, Search};
-use quorate::trace::Form;
-use quorate::world::Role;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::ExitCode;
@@ -21,6 +17,9 @@ use std::process::ExitCode;
 // ---- The production code: no clock, no socket, no file. ------------------------------------------------------------
 
 const SERVER: NodeId = NodeId(0);
+
+/// The number of a grant. A later holder has a greater one.
+type Token = u8;
 
 /// The server, or one of its clients.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
@@ -34,13 +33,14 @@ enum Party {
 enum Phase {
     Idle,
     Asking(RequestId),
-    Holding(RequestId),
+    Holding(RequestId, Token),
 }
 
 /// The memory of the server, written whenever it changes.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 struct Disk {
     holder: Option<NodeId>,
+    token: Token,
     /// The last question of each client that was granted. The network may repeat it, long after the lock was given back.
     granted: BTreeMap<NodeId, u8>,
 }
@@ -49,7 +49,7 @@ struct Disk {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
     Ask(u8),
-    Granted(u8),
+    Granted(u8, Token),
     Taken(u8),
     Back(u8),
 }
@@ -59,7 +59,7 @@ struct UseIt;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 enum Answer {
-    Used,
+    Used(Token),
     Busy,
 }
 
@@ -110,12 +110,13 @@ fn serve(disk: &mut Disk, is_hasty: bool, input: Input<Party>, effects: &mut Eff
     match message {
         Message::Ask(number) if disk.holder.is_none_or(|holder| holder == from) && number > last => {
             disk.holder = Some(from);
+            disk.token += 1;
             disk.granted.insert(from, number);
             effects.persist(disk.clone());
             if !is_hasty {
                 effects.barrier();
             }
-            effects.send(from, Message::Granted(number));
+            effects.send(from, Message::Granted(number, disk.token));
         }
         Message::Ask(number) if number > last => effects.send(from, Message::Taken(number)),
         Message::Back(number) if disk.holder == Some(from) && number == last => {
@@ -134,8 +135,10 @@ fn act(asked: &mut u8, phase: &mut Phase, input: Input<Party>, effects: &mut Eff
             effects.send(SERVER, Message::Ask(*asked));
         }
         (Input::Request { id, request: UseIt }, _) => effects.reply(id, Answer::Busy),
-        (Input::Message { message: Message::Granted(number), .. }, Phase::Asking(id)) if number == *asked => {
-            *phase = Phase::Holding(*id);
+        (Input::Message { message: Message::Granted(number, token), .. }, Phase::Asking(id))
+            if number == *asked =>
+        {
+            *phase = Phase::Holding(*id, token);
             effects.publish(Notice::Holds);
             effects.set_timer(Done);
         }
@@ -143,10 +146,10 @@ fn act(asked: &mut u8, phase: &mut Phase, input: Input<Party>, effects: &mut Eff
             effects.reply(*id, Answer::Busy);
             *phase = Phase::Idle;
         }
-        (Input::Timer(Done), Phase::Holding(id)) => {
+        (Input::Timer(Done), Phase::Holding(id, token)) => {
             effects.publish(Notice::GivesBack);
             effects.send(SERVER, Message::Back(*asked));
-            effects.reply(*id, Answer::Used);
+            effects.reply(*id, Answer::Used(*token));
             *phase = Phase::Idle;
         }
         _ => {}
@@ -173,9 +176,11 @@ impl Ghost<Party> for Holders {
     }
 }
 
-/// A server and two clients, which use the lock so often in all. The server crashes once, and loses what was not synced.
-fn scope(is_hasty: bool, uses: u8) -> Scope<Party, Holders> {
-    Scope::<Party, Holders>::new("one-crash", 3, is_hasty)
+/// A server and two clients, which use the lock `uses` times in all. The server crashes once, and loses what was not synced.
+fn scope<G: Default>(is_hasty: bool, uses: u8) -> Scope<Party, G> {
+    World::of::<Party>(3)
+        .ghost()
+        .config(is_hasty)
         .requests(vec![UseIt; uses.into()])
         .timer(Done, uses)
         .crashes(1)
@@ -187,7 +192,7 @@ fn scope(is_hasty: bool, uses: u8) -> Scope<Party, Holders> {
 }
 
 fn world(scope: Scope<Party, Holders>) -> WorldModel<Party, Holders> {
-    scope.world().claim(|claims| {
+    scope.claim(|claims| {
         claims
             .always("exclusion", "at most one client holds the lock", |_, world| world.ghost().0.len() <= 1)
             .when(|_, world| !world.ghost().0.is_empty());
@@ -201,30 +206,30 @@ fn world(scope: Scope<Party, Holders>) -> WorldModel<Party, Holders> {
 struct Lock;
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
-enum Step {
+enum Move {
     Take(u16),
     Return(u16),
 }
 
 impl Model for Lock {
     type State = Option<u16>;
-    type Action = Step;
+    type Action = Move;
 
     fn init_states(&self) -> Vec<Option<u16>> {
         vec![None]
     }
 
-    fn actions(&self, holder: &Option<u16>, actions: &mut Vec<Step>) {
+    fn actions(&self, holder: &Option<u16>, actions: &mut Vec<Move>) {
         match holder {
-            None => actions.extend([1, 2].map(Step::Take)),
-            Some(client) => actions.push(Step::Return(*client)),
+            None => actions.extend([1, 2].map(Move::Take)),
+            Some(client) => actions.push(Move::Return(*client)),
         }
     }
 
-    fn next_state(&self, holder: &Option<u16>, step: Step) -> Option<Option<u16>> {
+    fn next_state(&self, holder: &Option<u16>, step: Move) -> Option<Option<u16>> {
         match step {
-            Step::Take(client) => holder.is_none().then_some(Some(client)),
-            Step::Return(client) => (*holder == Some(client)).then_some(None),
+            Move::Take(client) => holder.is_none().then_some(Some(client)),
+            Move::Return(client) => (*holder == Some(client)).then_some(None),
         }
     }
 }
@@ -234,8 +239,8 @@ impl Spec for Lock {
         vec![Kind("Take"), Kind("Return")]
     }
 
-    fn kind(&self, step: &Step) -> Kind {
-        Kind(if matches!(step, Step::Take(_)) { "Take" } else { "Return" })
+    fn kind(&self, step: &Move) -> Kind {
+        Kind(if matches!(step, Move::Take(_)) { "Take" } else { "Return" })
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {
@@ -261,13 +266,13 @@ impl Refines for RefinesLock {
 
     fn witness(&self, at: NodeId, seen: &Observation<Party>, _: &Holders, walk: &mut Walk<'_, Lock>) {
         match seen {
-            Observation::Published(Notice::Holds) => walk.take(Step::Take(at.0)),
-            Observation::Published(Notice::GivesBack) => walk.take(Step::Return(at.0)),
+            Observation::Published(Notice::Holds) => walk.take(Move::Take(at.0)),
+            Observation::Published(Notice::GivesBack) => walk.take(Move::Return(at.0)),
             _ => {}
         }
     }
 
-    fn same(&self, wanted: &Step, named: &Step) -> bool {
+    fn same(&self, wanted: &Move, named: &Move) -> bool {
         wanted == named
     }
 }
@@ -296,12 +301,43 @@ fn lockstep() -> Following<OnWorld<RefinesLock>> {
         .steps(4)
 }
 
+// ---- The clients' history: their replies must be those of one lock that serves them in turn. -----------------------
+
+#[derive(Default)]
+struct RisingTokens;
+
+impl Sequential for RisingTokens {
+    type State = Token;
+    type Operation = UseIt;
+    type Response = Answer;
+    type Key = ();
+
+    fn init(&self) -> Token {
+        0
+    }
+
+    /// The state after a request with this answer; none if the answer is impossible.
+    fn step(&self, last: &Token, _: &UseIt, answer: Option<&Answer>) -> impl IntoIterator<Item = Token> {
+        match answer {
+            Some(Answer::Used(token)) => (token > last).then_some(*token),
+            Some(Answer::Busy) | None => Some(*last),
+        }
+    }
+}
+
+fn history(is_hasty: bool) -> WorldModel<Party, Calls<UseIt, Answer>> {
+    scope(is_hasty, 2).claim(|claims| {
+        claims.linearizable::<RisingTokens>();
+    })
+}
+
 fn main() -> ExitCode {
     let mut registry = Registry::new("lock", "A lock server and its clients");
     let says = "two clients use the lock twice in all, and the server crashes once";
     let search = |is_hasty| Search::refinement("lock", "server", world(scope(is_hasty, 2)), RefinesLock);
     registry.add(search(false).scope("one-crash", says));
     registry.add(random(false)).add(chosen(false)).add(lockstep());
+    registry.add(Search::new("lock", "server", history(false), Form::serde()).scope("history", says));
     let hasty = search(true).scope("hasty", says).planted("hasty");
     let hasty = hasty.waive("sync", "nothing waits for the disk").violated("exclusion", 7);
     registry.add(hasty.violated("refines", 7));
@@ -339,4 +375,11 @@ fn random_runs_hold_and_find_the_defect() {
 fn chosen_runs_hold_and_find_the_defect() {
     quorate::test::check(chosen(false));
     quorate::test::check(chosen(true).planted("hasty"));
+}
+
+#[test]
+fn tokens_rise_unless_the_server_forgets_one() {
+    quorate::test::complete(history(false));
+    let hasty = Search::new("lock", "server", history(true), Form::serde());
+    quorate::test::check(hasty.planted("hasty").violated("linearizable", None));
 }

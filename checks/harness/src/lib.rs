@@ -16,9 +16,9 @@
 //! |---|---|
 //! | a check is registered, with its model, scope and claims | `register` of each protocol; `registry/search.rs` |
 //! | it runs | `cli/check.rs`, `cli/turns.rs`, `cli/renew.rs` (old traces make room), `registry/check.rs` (`Check::run`), `registry/running.rs` (`Running::outcome`) |
-//! | the states are searched | `engine/entry.rs`, `engine/search.rs`, `engine/worker.rs` |
+//! | the states are searched | `engine/entry.rs`, `engine/shared.rs`, `engine/search.rs`, `engine/worker.rs` |
 //! | one step of production code is taken, and compared with the specification | `world/model.rs`, `world/node.rs` (`perform`); `refine/model.rs` |
-//! | a claim is broken | `engine/worker.rs` visits the state (`Worker::visit`), `engine/tally.rs` evaluates the claims, `engine/search.rs` decides which run is the shortest |
+//! | a claim is broken | `engine/expand.rs` visits the state (`Rules::visit`), `engine/tally.rs` evaluates the claims, `engine/search.rs` decides which run is the shortest |
 //! | the run is rebuilt, and replayed | `engine/path.rs`, `engine/conclude.rs` |
 //! | the finding becomes the result of a property, and is compared with what was expected | `registry/running.rs`; `judge` in `registry/result.rs` (`verdict.rs` compares the types of results) |
 //! | its trace is recorded (`Recorder::trace`); a random run is shortened first | `registry/any_live.rs`, `trace/builder.rs`; `registry/shorten.rs` |

@@ -40,7 +40,11 @@
 //! quorate::test::complete(Light);
 //! ```
 
-pub use crate::world::{Calls, Ghost, Linearizable, Observation, Scope, Step, World, WorldModel};
+pub use crate::linear::Sequential;
+pub use crate::refine::{OnWorld, Refinement, Refines, Walk};
+pub use crate::registry::{Choosing, Following, Registry, Sampling, Search};
+pub use crate::trace::Form;
+pub use crate::world::{Calls, Ghost, Linearizable, Observation, Role, Scope, Step, World, WorldModel};
 pub use quorate_machine::{Driver, Effects, Input, Machine, NodeId, RequestId};
 pub use quorate_spec::{Claims, Kind, Spec};
 pub use stateright::Model;

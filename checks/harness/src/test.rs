@@ -1,19 +1,11 @@
 //! Checks as one line of a `#[test]`.
 //!
-//! ```
-//! # use quorate_spec::*; use stateright::Model;
-//! # struct Count; impl Model for Count { type State = u8; type Action = u8;
-//! # fn init_states(&self) -> Vec<u8> { vec![0] }
-//! # fn actions(&self, _: &u8, actions: &mut Vec<u8>) { actions.push(1) }
-//! # fn next_state(&self, n: &u8, _: u8) -> Option<u8> { Some((n + 1) % 8) } }
-//! # impl Spec for Count { fn kinds(&self) -> Vec<Kind> { vec![Kind("count")] }
-//! # fn kind(&self, _: &u8) -> Kind { Kind("count") }
-//! # fn claims(&self, claims: &mut Claims<Self>) { claims.always("small", "n is below 8", |_, n| *n < 8); } }
-//! // #[test]
-//! fn counting_holds() {
-//!     quorate::test::complete(Count);
-//! }
-//! # counting_holds();
+//! ```should_panic
+//! use quorate::prelude::*;
+//!
+#![doc = include_str!("../snippets/count.rs")]
+//!
+//! quorate::test::complete(Count); // panics, and lists the seven steps
 //! ```
 
 use crate::engine::{Ended, Limits, Options, Report, search};

@@ -14,6 +14,19 @@
 //!
 //! A planted defect shows the difference: its claim is [`Verdict::Violated`], and its judgement is that the expectation
 //! is met. The result for one history of clients is a [`Linearizability`](crate::linear::Linearizability).
+//!
+//! ```
+//! use quorate::prelude::*;
+//! use quorate::{engine::{Limits, Options, search}, verdict::Verdict};
+//!
+#![doc = include_str!("../snippets/count.rs")]
+//!
+//! // The claim breaks in the seventh step. A search that ends before it is not green.
+//! let limits = Limits { depth: Some(3), ..Limits::default() };
+//! let report = search(&Count, &Options { limits, ..Options::single() });
+//! let verdict = &report.findings[0].verdict;
+//! assert!(matches!(verdict, Verdict::Bounded { .. }) && !verdict.is_green());
+//! ```
 
 use crate::plural::plural;
 use stateright::Model;

@@ -3,6 +3,34 @@
 //! A model is a [`stateright::Model`] that also states its properties ([`Spec::claims`]) and sorts its actions into
 //! [`Kind`]s, so that a search can report kinds that were never taken. The crate does not depend on the search engine:
 //! stateright can check the same model as a second opinion.
+//!
+//! ```
+//! use quorate_spec::{Claims, Kind, Spec};
+//! use stateright::Model;
+//!
+//! /// Three seats, of which a buyer takes one or two.
+//! struct Seats;
+//!
+//! impl Model for Seats {
+//!     type State = u8;
+//!     type Action = u8;
+//!
+//!     fn init_states(&self) -> Vec<u8> { vec![3] }
+//!     fn actions(&self, _: &u8, wanted: &mut Vec<u8>) { wanted.extend([1, 2]) }
+//!     fn next_state(&self, free: &u8, wanted: u8) -> Option<u8> { free.checked_sub(wanted) }
+//! }
+//!
+//! impl Spec for Seats {
+//!     fn kinds(&self) -> Vec<Kind> { vec![Kind("buy")] }
+//!     fn kind(&self, _: &u8) -> Kind { Kind("buy") }
+//!     fn claims(&self, claims: &mut Claims<Self>) {
+//!         claims.always("bounded", "at most three seats are free", |_, free| *free <= 3);
+//!         claims.always_step("fewer", "each sale takes a seat", |_, before, _, after| after < before);
+//!         claims.sometimes("last", "one seat is left", |_, free| *free == 1);
+//!         claims.at_end("sold", "every seat is sold", |_, free| *free == 0);
+//!     }
+//! }
+//! ```
 
 use stateright::Model;
 

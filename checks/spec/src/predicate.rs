@@ -16,15 +16,15 @@ pub type StepFn<M> = fn(&M, &<M as Model>::State, &<M as Model>::Action, &<M as 
 ///
 /// ```
 /// use quorate_spec::Claims;
-/// # use stateright::Model;
-/// # struct Accounts;
-/// # impl Model for Accounts {
-/// #     type State = [u32; 2];
-/// #     type Action = ();
-/// #     fn init_states(&self) -> Vec<[u32; 2]> { vec![[3, 4]] }
-/// #     fn actions(&self, _: &[u32; 2], _: &mut Vec<()>) {}
-/// #     fn next_state(&self, _: &[u32; 2], _: ()) -> Option<[u32; 2]> { None }
-/// # }
+/// use stateright::Model;
+/// struct Accounts;
+/// impl Model for Accounts {
+///     type State = [u32; 2];
+///     type Action = ();
+///     fn init_states(&self) -> Vec<[u32; 2]> { vec![[3, 4]] }
+///     fn actions(&self, _: &[u32; 2], _: &mut Vec<()>) {}
+///     fn next_state(&self, _: &[u32; 2], _: ()) -> Option<[u32; 2]> { None }
+/// }
 /// fn total(_: &Accounts, [one, other]: &[u32; 2]) -> Result<(), String> {
 ///     if one + other == 7 { Ok(()) } else { Err(format!("{one} and {other} make {}", one + other)) }
 /// }

@@ -8,17 +8,17 @@
 ///
 /// ```
 /// use quorate_spec::{Claims, Reason};
-/// # use stateright::Model;
-/// # struct Learners;
-/// # #[derive(Clone, Debug, Hash, PartialEq)]
-/// # struct State { learned: [Option<u8>; 2] }
-/// # impl Model for Learners {
-/// #     type State = State;
-/// #     type Action = ();
-/// #     fn init_states(&self) -> Vec<State> { vec![State { learned: [None; 2] }] }
-/// #     fn actions(&self, _: &State, _: &mut Vec<()>) {}
-/// #     fn next_state(&self, _: &State, _: ()) -> Option<State> { None }
-/// # }
+/// use stateright::Model;
+/// struct Learners;
+/// #[derive(Clone, Debug, Hash, PartialEq)]
+/// struct State { learned: [Option<u8>; 2] }
+/// impl Model for Learners {
+///     type State = State;
+///     type Action = ();
+///     fn init_states(&self) -> Vec<State> { vec![State { learned: [None; 2] }] }
+///     fn actions(&self, _: &State, _: &mut Vec<()>) {}
+///     fn next_state(&self, _: &State, _: ()) -> Option<State> { None }
+/// }
 /// fn agreement(_: &Learners, state: &State) -> Result<(), Reason> {
 ///     match state.learned {
 ///         [Some(one), Some(other)] if one != other => {

@@ -10,8 +10,8 @@
 //!     #[serde(with = "quorate_spec::set")]
 //!     agreed: std::collections::BTreeSet<u8>,
 //! }
-//! # let text = serde_json::to_string(&Acceptor { agreed: [2, 1].into() }).unwrap();
-//! # assert_eq!(text, r#"{"agreed":[1,2]}"#);
+//! let text = serde_json::to_string(&Acceptor { agreed: [2, 1].into() }).unwrap();
+//! assert_eq!(text, r#"{"agreed":[1,2]}"#);
 //! ```
 
 use serde::de::{Deserialize, Deserializer, SeqAccess, Visitor};

@@ -409,7 +409,7 @@ fn the_manifests_of_the_twins_agree() {
     expected.insert("loom.workspace = true".into());
     assert_eq!(section(&twin, "dependencies"), expected);
     let shared = |manifest: &str| -> BTreeSet<String> {
-        let own = ["name", "description", "autotests", "autoexamples"];
+        let own = ["name", "description", "keywords", "categories", "publish", "autotests", "autoexamples"];
         let lines = section(manifest, "package");
         lines.into_iter().filter(|line| !own.iter().any(|key| line.starts_with(key))).collect()
     };

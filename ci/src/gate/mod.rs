@@ -34,7 +34,7 @@ pub const LEFT_TO_CHECK: [&str; 6] = [
 ];
 
 /// The steps of [`fast`], in order.
-pub const STEPS: [&str; 12] = [
+pub const STEPS: [&str; 13] = [
     "format",
     "tidy",
     "explorer-build",
@@ -47,6 +47,7 @@ pub const STEPS: [&str; 12] = [
     "check",
     "kills",
     "bench-smoke",
+    "package",
 ];
 
 /// Runs everything that must pass, or only the named steps. Returns whether it passed.
@@ -76,6 +77,7 @@ pub fn fast(root: &Path, only: &[String]) -> bool {
     check_as_tested(&mut gate);
     kills::some(&mut gate);
     gate.run(&benches(&[BENCHES[kills::today() as usize % BENCHES.len()]]));
+    gate.run(&package());
     gate.finish()
 }
 
@@ -132,6 +134,13 @@ fn check_as_tested(gate: &mut Gate<'_>) {
 fn benches(names: &[&str]) -> Step {
     let names: String = names.iter().map(|name| format!(" --bench {name}")).collect();
     Step::new("bench-smoke", &format!("cargo test --workspace --locked{names}"))
+}
+
+/// Packs the libraries that others can depend on, and builds each from its package alone.
+fn package() -> Step {
+    let names = ["", "-core", "-filter", "-flat", "-machine", "-model", "-spec", "-tower", "-wire"];
+    let names = names.map(|name| format!(" -p quorate{name}")).concat();
+    Step::new("package", &format!("cargo package --quiet --locked --allow-dirty{names}"))
 }
 
 fn run_tidy(root: &Path) -> Done {

@@ -8,6 +8,7 @@ mod asleep;
 mod banned;
 mod documents;
 mod driver;
+mod examples;
 mod grid;
 mod layers;
 mod manifest;
@@ -49,7 +50,7 @@ impl fmt::Display for Finding {
 
 type Rule = fn(&Tree) -> Vec<Finding>;
 
-const RULES: [Rule; 11] = [
+const RULES: [Rule; 12] = [
     arrows::check,
     layers::check,
     mutual::check,
@@ -60,6 +61,7 @@ const RULES: [Rule; 11] = [
     driver::check,
     paper::check,
     documents::check,
+    examples::check,
     wordings::check,
 ];
 

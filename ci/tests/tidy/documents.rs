@@ -28,3 +28,15 @@ fn a_workspace_without_readme_and_a_readme_without_its_parts_are_found() {
     planted.write("README.md", &"cargo test\n".repeat(151));
     planted.expect("documents", "README.md:1", "has 151 lines, the limit is 150");
 }
+
+#[test]
+fn a_public_module_without_an_example_and_a_hidden_line_are_found() {
+    let (planted, module) = (Planted::new(), "checks/harness/src/refine.rs");
+    planted.write("checks/harness/src/lib.rs", "//! The harness.\npub mod refine;\n");
+    planted.write(module, "//! Refinement.\n//! ```\n//! let one = 1;\n//! ```\n//! # Errors\n");
+    planted.expect_clean();
+    planted.write(module, "//! Refinement.\n//! ```text\n//! a picture\n//! ```\n");
+    planted.expect("examples", &format!("{module}:1"), "has no example");
+    planted.write(module, "//! Refinement.\n//! ```\n//! # let one = 1;\n//! ```\n");
+    planted.expect("examples", &format!("{module}:3"), "hides a line");
+}

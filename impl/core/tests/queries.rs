@@ -6,7 +6,7 @@ use quorate_core::{
         keys,
         queries::{Ask, Line, Order, Queries, Reply},
         registry::{self, Found, Instance, Name, Set},
-        store::{Answer, Command, Output as Told, Question, Store},
+        store::{Answer, Command, Output as Stored, Question, Store},
         watch::{self, Watch},
     },
     paxos::{
@@ -25,7 +25,7 @@ struct House {
     server: Driver<Server>,
     out: Vec<Output<Server>>,
     /// The outputs of commands.
-    told: Vec<Option<Told>>,
+    told: Vec<Option<Stored>>,
 }
 
 impl House {
@@ -189,7 +189,7 @@ fn clients_that_wait_for_keys_are_woken_by_their_own_and_by_no_other() {
 fn a_client_that_waits_for_the_leader_hears_when_its_session_ends() {
     let mut house = House::new();
     house.apply(keys::Command::Open { delay_ms: 0, deletes: false });
-    let Some(Some(Told::Keys(keys::Output::Opened(session)))) = house.told.pop() else {
+    let Some(Some(Stored::Keys(keys::Output::Opened(session)))) = house.told.pop() else {
         panic!("it is open")
     };
     let name = "leader".to_owned();

@@ -4,6 +4,44 @@
 //! random numbers, no sockets, no files. It is *told* everything as an [`Input`] and *answers* with [`Effects`],
 //! which are data. Because nothing else exists, the value that serves traffic is the value that is searched.
 //!
+//! ```
+//! use quorate_machine::{Driver, Effects, Input, Machine, NodeId, Output, RequestId};
+//!
+//! /// Adds up numbers, and replies once the sum is on disk.
+//! #[derive(PartialEq, Debug)]
+//! struct Sum(u64);
+//!
+//! impl Machine for Sum {
+//!     type Config = ();
+//!     type Message = ();
+//!     type Write = u64;
+//!     type Durable = u64;
+//!     type Request = u64;
+//!     type Response = u64;
+//!     type Notice = ();
+//!     type TimerKind = ();
+//!
+//!     fn recover((): &(), _: NodeId, sum: &u64) -> Self { Sum(*sum) }
+//!     fn persist(sum: &mut u64, added: &u64) { *sum += added }
+//!
+//!     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
+//!         if let Input::Request { id, request } = input {
+//!             self.0 += request;
+//!             effects.persist(request);
+//!             effects.barrier();
+//!             effects.reply(id, self.0);
+//!         }
+//!     }
+//! }
+//!
+//! let mut out = Vec::new();
+//! let mut driver = Driver::<Sum>::start(&(), NodeId(0), &40, &mut out);
+//! driver.request(RequestId(1), 2, &mut out);
+//! assert_eq!(out, [Output::Write(2)]);
+//! driver.persisted(1, &mut out); // your program has synced one write
+//! assert_eq!(out[1], Output::Reply { id: RequestId(1), response: 42 });
+//! ```
+//!
 //! # The contract in prose
 //!
 //! 1. **One way in.** Only a [`Driver`] calls `handle` of a whole machine; a machine that contains another passes inputs on. Production, exhaustive search, simulation and trace replay

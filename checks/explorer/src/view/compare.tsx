@@ -20,7 +20,7 @@ const chosen = signal<number | null>(null);
 export async function compareNearest(): Promise<void> {
   const t = trace.value;
   if (t === null || live.value) return;
-  if (!api.served || t.id === "") return say("Comparing needs the server: quorate explore.");
+  if (!api.served || t.id === "") return say("Comparing needs the model: run the program with your checks, with `explore`.");
   say("looking for the nearest passing run …");
   try {
     const found = await api.remake(t.id, "nearest");

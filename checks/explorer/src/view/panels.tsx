@@ -228,7 +228,7 @@ async function remade(t: Trace, what: api.Remake): Promise<void> {
 /** Asks which steps are necessary, and keeps only these. */
 export async function necessary(t: Trace): Promise<void> {
   if (api.served && t.id !== "" && view.value.page === "trace") await remade(t, "necessary");
-  else say("Which steps are necessary takes the server: quorate explore.");
+  else say("Finding the necessary steps needs the model: run the program with your checks, with `explore`.");
 }
 
 function Filters({ t, known, needed }: { t: Trace; known: boolean; needed: number }) {
@@ -255,7 +255,7 @@ function Filters({ t, known, needed }: { t: Trace; known: boolean; needed: numbe
         </button>
       )}
       {t.check.verdict === "violated" && api.served && t.id !== "" && view.value.page === "trace" && (
-        <button class="tab" title="the run that shares most with this one, and in which the property was put to the test and holds (x)" onClick={() => void compareNearest()}>
+        <button class="tab" title="the run that shares most with this one, and in which the property was triggered and holds (x)" onClick={() => void compareNearest()}>
           nearest passing run
         </button>
       )}

@@ -52,7 +52,7 @@ function Legend({ row, s }: { row: Row; s: Scene }) {
   const [x, y] = point(s, s.plan.place(0) - s.plan.step / 2 + 8, row.start + row.size / 2 + 4);
   return (
     <text class="marks" x={x} y={y}>
-      - not put to the test by this step · ? not known
+      - not triggered by this step · ? not known
     </text>
   );
 }

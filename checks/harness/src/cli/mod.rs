@@ -1,12 +1,14 @@
 //! The command line of any registry: `check`, `list`, `replay`, `trace`, `defects`, `explore`.
 //!
 //! ```no_run
-//! use quorate::registry::Registry;
+//! use quorate::prelude::*;
+//!
+#![doc = include_str!("../../snippets/count.rs")]
 //!
 //! fn main() -> std::process::ExitCode {
 //!     let mut registry = Registry::new("my-checks", "The checks of my protocol");
-//!     // registry.add(Search::new("my-protocol", "my-model", MyModel::new(), Form::serde()));
-//!     quorate::cli::main(registry)
+//!     registry.add(Search::new("counting", "count", Count, Form::serde()));
+//!     quorate::cli::main(registry) // `cargo run -- check`, `cargo run -- explore`
 //! }
 //! ```
 //!

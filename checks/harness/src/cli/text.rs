@@ -198,7 +198,7 @@ impl Tally {
             ));
             let refuted = |result: &&PropertyResult| met(result) && result.conclusion == Conclusion::Violated;
             let first = self.results.iter().filter(refuted).find_map(|result| result.trace.as_ref());
-            if let (Some(file), true) = (first, self.checks > MANY) {
+            if let Some(file) = first {
                 lines.push(format!("Look at this one first: {program} explore {}", file.display()));
             }
         }

@@ -20,7 +20,7 @@ use std::hash::Hash;
 ///
 /// Panics in the model's code are caught and reported with the run that leads to them.
 ///
-/// The engine is compiled once for all models. For a model with tiny steps see [`search_typed`].
+/// The engine is compiled once for all models, apart from its inner loop.
 #[must_use = "the report may hold a violation"]
 pub fn search<M>(model: &M, options: &Options) -> Report<M>
 where
@@ -45,8 +45,8 @@ where
     Typed::new(model, BySpec).report(search_erased, options, to, claims)
 }
 
-/// Searches like [`search`], with an engine that is compiled for this model. That takes the compiler seconds for each model. It is
-/// worth them where a step takes less than a microsecond, and the search much longer than that.
+/// Searches like [`search`], with an engine that is compiled for this model, whose states may then borrow. That takes the compiler
+/// seconds for each model, and gains a few percent at most.
 #[must_use = "the report may hold a violation"]
 pub fn search_typed<M>(model: &M, options: &Options) -> Report<M>
 where

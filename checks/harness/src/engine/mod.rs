@@ -10,15 +10,11 @@
 //!   canonical form merges only equivalent states. If one fails, the verdict is [`Verdict::Unsound`].
 //!
 //! ```
-//! use quorate::engine::{search, Options};
-//! # use quorate_spec::*; use stateright::Model;
-//! # struct Count; impl Model for Count { type State = u8; type Action = ();
-//! # fn init_states(&self) -> Vec<u8> { vec![0] }
-//! # fn actions(&self, _: &u8, actions: &mut Vec<()>) { actions.push(()) }
-//! # fn next_state(&self, n: &u8, _: ()) -> Option<u8> { Some((n + 1) % 8) } }
-//! # impl Spec for Count { fn kinds(&self) -> Vec<Kind> { vec![Kind("count")] }
-//! # fn kind(&self, _: &()) -> Kind { Kind("count") }
-//! # fn claims(&self, claims: &mut Claims<Self>) { claims.always("small", "n is below 7", |_, n| *n < 7); } }
+//! use quorate::prelude::*;
+//! use quorate::engine::{Options, search};
+//!
+#![doc = include_str!("../../snippets/count.rs")]
+//!
 //! let report = search(&Count, &Options::single());
 //! assert_eq!(report.unique_states, 8);
 //! assert_eq!(report.findings[0].verdict.run().map(|run| run.len()), Some(7));

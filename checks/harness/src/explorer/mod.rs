@@ -9,6 +9,19 @@
 //! accepts no `POST` without the header `X-Board: 1`, which a foreign page cannot send without permission. The size of
 //! requests is limited before they are read, so one request costs at most a little memory and one thread for a few
 //! seconds.
+//!
+//! ```
+//! use quorate::prelude::*;
+//! use quorate::{explorer, trace::{CheckInfo, Recorder}};
+//!
+#![doc = include_str!("../../snippets/count.rs")]
+//!
+//! let steps: Vec<(u8, u8)> = (1..=7).map(|number| (1, number)).collect(); // each action, with the state after it
+//! let about = CheckInfo { property: "small".to_owned(), ..CheckInfo::default() };
+//! let trace = Recorder::new(&Count, Form::serde()).trace(&0, &steps, about);
+//! let html = explorer::page(&trace, explorer::MOST_BYTES); // opens in any browser, without a server
+//! assert!(html.len() > explorer::BOARD.len());
+//! ```
 
 mod drive;
 mod export;

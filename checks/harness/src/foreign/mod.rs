@@ -15,6 +15,39 @@
 //! violation. [`sample_projection`] looks for such cases. If a system hides its state altogether, use the inputs of
 //! each of its parts since the start, in order, as its projection: a deterministic part with the same inputs is in the
 //! same state.
+//!
+//! ```
+//! use quorate::{foreign::{Foreign, Replayed}, prelude::*};
+//! use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
+//!
+//! /// A channel of the standard library with room for two values. Its receiver can be neither cloned nor compared.
+//! struct Channel;
+//!
+//! struct Live { ends: (SyncSender<u8>, Receiver<u8>), sent: u8, received: Vec<u8> }
+//!
+//! impl Foreign for Channel {
+//!     type Live = Live;
+//!     type Event = &'static str;
+//!     type Projection = (u8, Vec<u8>);
+//!
+//!     fn start(&self) -> Live { Live { ends: sync_channel(2), sent: 0, received: Vec::new() } }
+//!     fn events(&self, live: &Live) -> Vec<&'static str> { if live.sent < 3 { vec!["send", "receive"] } else { vec!["receive"] } }
+//!     fn apply(&self, live: &mut Live, event: &&'static str) {
+//!         match *event {
+//!             "send" => live.sent += u8::from(live.ends.0.try_send(live.sent).is_ok()),
+//!             _ => live.received.extend(live.ends.1.try_recv()),
+//!         }
+//!     }
+//!     fn project(&self, live: &Live) -> (u8, Vec<u8>) { (live.sent, live.received.clone()) }
+//!     fn kinds(&self) -> Vec<Kind> { vec![Kind("send"), Kind("receive")] }
+//!     fn kind(&self, event: &&'static str) -> Kind { Kind(event) }
+//!     fn claims(&self, claims: &mut Claims<Replayed<Self>>) {
+//!         claims.always("order", "values arrive in order", |_, past| [0, 1, 2].starts_with(&past.projection().1));
+//!     }
+//! }
+//!
+//! assert_eq!(quorate::test::complete(Replayed::new(Channel)).unique_states, 9);
+//! ```
 
 mod cache;
 mod caught;

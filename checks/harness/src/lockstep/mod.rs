@@ -3,6 +3,21 @@
 //! There are two directions. [`model_driven`] walks through the *specification* and makes the code follow; it finds
 //! missing behaviour, which refinement cannot. [`choice_driven`] lets proptest choose the *code's* events, evaluates
 //! the refinement claims after each, and shrinks a failing run.
+//!
+//! ```
+//! use quorate::prelude::*;
+//!
+#![doc = include_str!("../../snippets/tickets.rs")]
+//!
+#![doc = include_str!("../../snippets/mapping.rs")]
+//!
+//! let scope = World::of::<Tickets>(1).ghost::<Issued>().requests(vec![Take; 5]);
+//! let refinement = || Refinement::new(scope.clone().world(), OnWorld(Mapped));
+//! // The specification leads.
+//! quorate::test::check(Following::new("tickets", "server", refinement()).steps(5));
+//! // proptest leads.
+//! quorate::test::check(Choosing::new("tickets", "server", refinement(), Form::serde()));
+//! ```
 
 mod choices;
 mod model_driven;

@@ -10,6 +10,21 @@
 //! counts how often each action of the specification was performed. An action that never was fails the check, unless
 //! the mapping waives it with a reason ([`Mapping::waived`]). This is part of [`Refinement`] itself, so it applies to
 //! complete searches, random runs and lockstep, in tests and on the command line.
+//!
+//! ```
+//! use quorate::prelude::*;
+//!
+#![doc = include_str!("../../snippets/tickets.rs")]
+//!
+#![doc = include_str!("../../snippets/mapping.rs")]
+//!
+//! let scope = World::of::<Tickets>(1).ghost::<Issued>().requests([Take, Take]).slow_disk().crashes(1);
+//! quorate::test::refines(scope.clone().world(), Mapped);
+//!
+//! // The hasty server issues ticket 1, crashes, and issues it again.
+//! let hasty = Search::refinement("tickets", "server", scope.config(Config::Hasty).world(), Mapped);
+//! quorate::test::check(hasty.planted("hasty").violated("refines", 3));
+//! ```
 
 mod adequacy;
 mod lifted;

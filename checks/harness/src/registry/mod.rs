@@ -1,22 +1,14 @@
 //! The registry of checks: protocols, their models, and the expected results.
 //!
 //! ```
-//! use quorate::registry::{Context, Registry, Search};
-//! # use quorate_spec::*; use stateright::Model; use quorate::trace::Form;
-//! # struct Count; impl Model for Count { type State = u8; type Action = u8;
-//! # fn init_states(&self) -> Vec<u8> { vec![0] }
-//! # fn actions(&self, _: &u8, actions: &mut Vec<u8>) { actions.push(1) }
-//! # fn next_state(&self, n: &u8, _: u8) -> Option<u8> { Some((n + 1) % 8) } }
-//! # impl Spec for Count { fn kinds(&self) -> Vec<Kind> { vec![Kind("count")] }
-//! # fn kind(&self, _: &u8) -> Kind { Kind("count") }
-//! # fn claims(&self, claims: &mut Claims<Self>) { claims.always("small", "n is below 7", |_, n| *n < 7); } }
+//! use quorate::prelude::*;
+//! use quorate::registry::Context;
+//!
+#![doc = include_str!("../../snippets/count.rs")]
+//!
 //! let mut registry = Registry::new("my-checks", "Models of counters.");
-//! registry.protocol("counting", "one number that goes round");
-//! registry.add(
-//!     Search::new("counting", "count", Count, Form::serde())
-//!         .scope("eight", "one counter, modulo 8")
-//!         .violated("small", 7),
-//! );
+//! let search = Search::new("counting", "count", Count, Form::serde());
+//! registry.add(search.scope("eight", "one counter, modulo 8").violated("small", 7));
 //! let context = Context { traces: None, ..Context::default() };
 //! let found = registry.checks()[0].run(&context, "counting-count");
 //! assert_eq!(found.results[0].trace_steps, Some(7));
@@ -26,9 +18,9 @@
 //!
 //! | file | what it holds |
 //! |---|---|
-//! | `check.rs`, `identity.rs` | a check of any kind, and its names |
+//! | `check.rs`, `identity.rs`, `naming.rs` | a check of any kind, its names, and the methods that set them in every builder |
 //! | `search.rs`, `running.rs` | the check that searches a model: its settings, and one run of it |
-//! | `sampling.rs` | the check by random runs |
+//! | `sampling.rs`, `choosing.rs` | the checks by random runs, and by runs that proptest chooses |
 //! | `induction.rs`, `following.rs`, `demonstration.rs` | the checks of an inductive invariant, of a lockstep led by the specification, and of a run worth showing |
 //! | `context.rs` | the settings that all checks of one run share |
 //! | `result.rs` | the result of one property in one check, and whether it was expected |

@@ -2,6 +2,21 @@
 //! kind, or none if nothing of that kind can happen now.
 //!
 //! A protocol adds what its clients ask, and says how often each kind is proposed.
+//!
+//! ```
+//! use quorate::prelude::*;
+//! use quorate::simulate::steer;
+//!
+#![doc = include_str!("../../snippets/tickets.rs")]
+//!
+//! let scope = World::of::<Tickets>(1).ghost::<Issued>().requests(vec![Take; 20]).slow_disk().crashes(3);
+//! let world = scope.claim(|claims| {
+//!     claims.always("unique", "no ticket is issued twice", |_, world| world.ghost().0.is_sorted_by(u8::lt));
+//! });
+//! // The disk syncs whenever it can. Where nothing is proposed, any possible event happens.
+//! let runs = Sampling::new("tickets", "server", world, Form::serde()).seeds(0..20);
+//! quorate::test::check(runs.pick(|_, world, random| steer::sync(world, random)));
+//! ```
 
 use super::Random;
 use crate::world::{Checkable, Event, Ghost, Links, Split, World, WorldModel};

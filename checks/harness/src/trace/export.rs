@@ -1,4 +1,16 @@
 //! Exports a trace as a regression test in Rust, or as Markdown that renders in a pull request.
+//!
+//! ```
+//! use quorate::prelude::*;
+//! use quorate::trace::{CheckInfo, Recorder, export};
+//!
+#![doc = include_str!("../../snippets/count.rs")]
+//!
+//! let steps: Vec<(u8, u8)> = (1..=7).map(|number| (1, number)).collect(); // each action, with the state after it
+//! let about = CheckInfo { property: "small".to_owned(), ..CheckInfo::default() };
+//! let trace = Recorder::new(&Count, Form::serde()).trace(&0, &steps, about);
+//! assert!(export::to_markdown(&trace).contains("the number is below 7"));
+//! ```
 
 use super::diff::changes;
 use super::format::{Fate, Harness, Step, Trace};

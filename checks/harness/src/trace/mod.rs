@@ -9,6 +9,19 @@
 //! * [`minimise()`] shortens a failing run; [`signature()`] groups equal failures.
 //! * [`export`] turns a trace into a Rust test or into Markdown.
 //!
+//! ```
+//! use quorate::prelude::*;
+//! use quorate::trace::{CheckInfo, Recorder, Trace};
+//!
+#![doc = include_str!("../../snippets/count.rs")]
+//!
+//! let steps: Vec<(u8, u8)> = (1..=7).map(|number| (1, number)).collect(); // each action, with the state after it
+//! let about = CheckInfo { property: "small".to_owned(), ..CheckInfo::default() };
+//! let trace = Recorder::new(&Count, Form::serde()).trace(&0, &steps, about);
+//! let read = Trace::from_json(&trace.to_json()).expect("it was just written");
+//! assert_eq!(read.states.len(), 8);
+//! ```
+//!
 //! | file | what it does |
 //! |---|---|
 //! | `format.rs` | the parts of a trace file |

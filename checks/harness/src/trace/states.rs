@@ -2,6 +2,16 @@
 //!
 //! Whole states do not scale: 10,000 states of 6 kB take 60 MB. Of more than 500 states, only every hundredth is stored
 //! whole; each other one is stored as the edits that produce it from the previous state.
+//!
+//! ```
+//! use quorate::trace::states::States;
+//! use serde_json::json;
+//!
+//! let mut states = States::default();
+//! (0..1_000).for_each(|number| states.push(json!({ "number": number })));
+//! assert!(states.is_compact());
+//! assert_eq!(states.get(777), Some(json!({ "number": 777 })));
+//! ```
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

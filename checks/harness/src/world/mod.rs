@@ -9,6 +9,17 @@
 //!
 //! A world may hold servers and their clients ([`Member`]), each with a [`Role`]. Between them run ordered connections that
 //! can be cut ([`Streams`]); all other messages are datagrams ([`NetworkKind`]).
+//!
+//! ```
+//! use quorate::prelude::*;
+//!
+#![doc = include_str!("../../snippets/tickets.rs")]
+//!
+//! let scope = World::of::<Tickets>(1).ghost::<Issued>().requests([Take, Take]).slow_disk().crashes(1);
+//! quorate::test::complete(scope.claim(|claims| {
+//!     claims.always("unique", "no ticket is issued twice", |_, world| world.ghost().0.is_sorted_by(u8::lt));
+//! }));
+//! ```
 
 mod acting;
 mod asked;
@@ -30,6 +41,7 @@ mod memo;
 mod model;
 mod network;
 mod node;
+mod of;
 mod offers;
 mod out_of_scope;
 mod picture;

@@ -65,7 +65,7 @@ pub struct Propose<C> {
 
 /// The answer to it. `O` is the output.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub enum Told<O> {
+pub enum Execution<O> {
     /// The command took effect, and this server has applied it.
     Done {
         /// An entry that the state here has, and that is not before the command's.
@@ -135,7 +135,7 @@ impl<A: Replicated> Machine for Forwarder<A> {
     type Write = <Server<A> as Machine>::Write;
     type Durable = <Server<A> as Machine>::Durable;
     type Request = Propose<A::Command>;
-    type Response = Told<A::Output>;
+    type Response = Execution<A::Output>;
     type Notice = <Server<A> as Machine>::Notice;
     type TimerKind = Timer;
 
@@ -282,7 +282,7 @@ impl<A: Replicated> Forwarder<A> {
     }
 
     /// The commands that this notice settles, with their answers.
-    fn settled(&mut self, notice: &<Self as Machine>::Notice) -> Vec<(RequestId, Told<A::Output>)> {
+    fn settled(&mut self, notice: &<Self as Machine>::Notice) -> Vec<(RequestId, Execution<A::Output>)> {
         // Its client table is an old one.
         if self.server.is_blind() {
             return Vec::new();
@@ -321,20 +321,20 @@ impl<A: Replicated> Forwarder<A> {
         self.server.clients().clients().any(|client| Some(client) == self.session)
     }
 
-    fn settle(&mut self, number: u64, index: u64) -> Option<(RequestId, Told<A::Output>)> {
+    fn settle(&mut self, number: u64, index: u64) -> Option<(RequestId, Execution<A::Output>)> {
         let stamp = Stamp { client: self.session?, sequence: Sequence(number), acknowledged: Sequence(0) };
         let id = self.pending.get(&number)?.id;
         let Known::Executed(output) = self.server.clients().known(&stamp) else { return None };
-        let told = Told::Done { index, output: output.clone() };
+        let told = Execution::Done { index, output: output.clone() };
         self.pending.remove(&number);
         Some((id, told))
     }
 
     /// The client table has forgotten this server. The next command opens another session.
-    fn refuse(&mut self) -> Vec<(RequestId, Told<A::Output>)> {
+    fn refuse(&mut self) -> Vec<(RequestId, Execution<A::Output>)> {
         (self.session, self.asked.session) = (None, false);
         let pending = std::mem::take(&mut self.pending);
-        pending.into_values().map(|pending| (pending.id, Told::Refused)).collect()
+        pending.into_values().map(|pending| (pending.id, Execution::Refused)).collect()
     }
 }
 
@@ -347,8 +347,8 @@ impl<A: Replicated> Agreed for Forwarder<A> {
 
     fn outcome(told: Self::Response) -> Outcome<A::Output> {
         match told {
-            Told::Done { index, output } => Outcome::Done { index, output },
-            Told::Refused => Outcome::Refused,
+            Execution::Done { index, output } => Outcome::Done { index, output },
+            Execution::Refused => Outcome::Refused,
         }
     }
 

@@ -6,7 +6,7 @@ mod disk;
 mod execution;
 
 pub use client::{Call, Operation, Read};
-pub use disk::{Disk, Told};
+pub use disk::{Disk, Revealed};
 pub use execution::{Decision, Execution, Object, Snapshot};
 
 use quorate_flat::{Map, Set};

@@ -12,7 +12,7 @@ pub struct Disk {
     /// The votes that it has written but not synced.
     pub unsynced: Map<(Slot, Ballot), Value>,
     /// The promises and votes that it has sent.
-    pub told: Told,
+    pub told: Revealed,
     /// The ballot promised on its disk at its last restart, unless it had already voted at that ballot. Only recorded
     /// for a property.
     pub promised_at_restart: Ballot,
@@ -20,7 +20,7 @@ pub struct Disk {
 
 /// Everything that the messages of one acceptor reveal: its promises (1b) and its votes (2b).
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
-pub struct Told {
+pub struct Revealed {
     /// The highest promise that it has sent.
     pub promised: Ballot,
     /// The votes that it has sent.

@@ -1,0 +1,97 @@
+//! The shortest way to a world: `World::of::<Node>(3)`.
+
+use super::{Checkable, Ghost, Scope, World, WorldModel};
+use quorate_machine::{Effects, Input, Machine, NodeId};
+use quorate_spec::Claims;
+
+/// Stands for the machine in `World::of`, which names the real one itself.
+pub struct Unnamed;
+
+impl Machine for Unnamed {
+    type Config = ();
+    type Message = ();
+    type Write = ();
+    type Durable = ();
+    type Request = ();
+    type Response = ();
+    type Notice = ();
+    type TimerKind = ();
+
+    fn recover((): &(), _: NodeId, (): &()) -> Self {
+        Unnamed
+    }
+
+    fn handle(&mut self, _: Input<Self>, _: &mut Effects<Self>) {}
+
+    fn persist((): &mut (), (): &()) {}
+}
+
+impl World<Unnamed> {
+    /// The bounds of a world of `replicas` machines in their default configuration, without requests, timers and faults. The methods
+    /// of [`Scope`] add them; [the module](super) has an example. For a configuration without a default see [`Scope::new`].
+    pub fn of<M: Machine<Config: Default>>(replicas: u16) -> Scope<M> {
+        Scope::new("world", replicas, M::Config::default())
+    }
+}
+
+impl<M: Machine> Scope<M> {
+    /// The world keeps a history of this type, which claims and mappings read.
+    ///
+    /// # Panics
+    /// If the scope has a `bound` or `clients` already: they read the history, so they come after this call.
+    #[track_caller]
+    pub fn ghost<G: Default>(self) -> Scope<M, G> {
+        assert!(
+            self.bound.is_none() && self.clients.is_none(),
+            "{}: call `ghost` before `bound` and `clients`, which read the history",
+            self.name
+        );
+        Scope {
+            past: G::default,
+            bound: None,
+            clients: None,
+            name: self.name,
+            replicas: self.replicas,
+            config: self.config,
+            requests: self.requests,
+            timers: self.timers,
+            role_timers: self.role_timers,
+            outlasts: self.outlasts,
+            crashes: self.crashes,
+            foretold: self.foretold,
+            crash_within: self.crash_within,
+            crash_takes: self.crash_takes,
+            disk: self.disk,
+            persist: self.persist,
+            comeback: self.comeback,
+            persistence: self.persistence,
+            network: self.network,
+            partitions: self.partitions,
+            links: self.links,
+            streams: self.streams,
+            cuts: self.cuts,
+            role: self.role,
+            codec: self.codec,
+            call: self.call,
+            ask: self.ask,
+            reduced: self.reduced,
+            dead: self.dead,
+        }
+    }
+}
+
+impl<M: Machine, G> Scope<M, G> {
+    /// The machines have this configuration.
+    pub fn config(self, config: M::Config) -> Self {
+        Scope { config, ..self }
+    }
+
+    /// The world within these bounds, with these claims: short for `.world().claim(claims)`.
+    pub fn claim(self, claims: fn(&mut Claims<WorldModel<M, G>>)) -> WorldModel<M, G>
+    where
+        M: Checkable,
+        G: Ghost<M>,
+    {
+        self.world().claim(claims)
+    }
+}
