@@ -191,7 +191,7 @@ fn planted_c01_a_version_announced_before_its_snapshot_is_caught() {
 #[test]
 fn planted_a_counter_that_loses_a_request_is_caught() {
     let said = complaint(answer_and_drop::<ReadThenWritten>);
-    assert!(said.contains("the free places are not those of the ended requests"), "{said}");
+    assert!(said.contains("the count is not what is in flight"), "{said}");
 }
 
 #[test]

@@ -126,7 +126,8 @@ fn check_as_tested(gate: &mut Gate<'_>) {
     let own = std::env::current_exe().unwrap_or_default().with_file_name("quorate");
     let program = own.strip_prefix(gate.root).unwrap_or(&own).display().to_string();
     if gate.prepare(&Step::new("check", "cargo test --workspace --locked --no-run")) {
-        gate.run(&Step::new("check", &format!("{program} check --progress never --json {CHECK_JSON}")));
+        let line = format!("{program} check --progress never --json {CHECK_JSON}");
+        gate.run(&Step::new("check", &line).most_lines(60));
     }
 }
 

@@ -23,11 +23,12 @@ pub(super) struct Step {
     line: String,
     folder: &'static str,
     environment: Vec<(&'static str, &'static str)>,
+    most_lines: usize,
 }
 
 impl Step {
     pub(super) fn new(name: &'static str, line: &str) -> Step {
-        Step { name, line: line.into(), folder: "", environment: Vec::new() }
+        Step { name, line: line.into(), folder: "", environment: Vec::new(), most_lines: usize::MAX }
     }
 
     /// Runs the command in this folder, relative to the root.
@@ -38,6 +39,12 @@ impl Step {
 
     pub(super) fn env(mut self, name: &'static str, value: &'static str) -> Step {
         self.environment.push((name, value));
+        self
+    }
+
+    /// Fails the step if the command succeeds and prints more lines than this.
+    pub(super) fn most_lines(mut self, lines: usize) -> Step {
+        self.most_lines = lines;
         self
     }
 
@@ -114,6 +121,10 @@ impl<'a> Gate<'a> {
         let mut done = Done::new(step.name);
         done.reproduce = vec![step.reproduce()];
         match self.execute(step) {
+            Ok((true, text)) if text.lines().count() > step.most_lines => {
+                let (lines, most) = (text.lines().count(), step.most_lines);
+                done.complaints.push(format!("it prints {lines} lines, and only {most} fit on a screen"));
+            }
             Ok((ok, text)) => {
                 done.ok = ok;
                 (done.passed, done.failed) = output::count_tests(&text);

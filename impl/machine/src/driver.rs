@@ -15,6 +15,8 @@ struct Held<M: Machine> {
 
 /// Runs one machine by the contract: holds what waits for the disk, delivers own messages first, keeps the table
 /// of armed timers, and checks the invariants after each input if asked.
+///
+/// A panic of the machine or the shell leaves an input half performed. Treat it as a crash: drop the driver, and start from the disk.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Driver<M: Machine> {
     id: NodeId,

@@ -49,7 +49,7 @@ pub struct Budgets {
 pub struct Cluster {
     /// The number of nodes.
     pub nodes: u8,
-    /// See [`Start::extended`].
+    /// Whether the nodes use foca's extensions of SWIM.
     pub extended: bool,
     /// The budgets of events.
     pub budgets: Budgets,

@@ -155,7 +155,7 @@ impl Stated {
         }
         self.runs_code |= own.runs_code;
         self.models.insert(own.model.clone());
-        let runs = if own.runs_code { "production code" } else { "model" };
+        let runs = if own.runs_code { "code" } else { "model" };
         let model = format!("{} {} ({runs})", own.protocol, own.model);
         self.scopes.entry(model).or_default().insert(scope(check));
     }

@@ -37,13 +37,12 @@
 //! }
 //! let mut history = History::default();
 //! let write = history.invoke(1, Some(7));
-//! history.complete(write, 7)?;
+//! history.complete(write, 7).expect("the write is open");
 //! let read = history.invoke(2, None);
-//! history.complete(read, 0)?;
+//! history.complete(read, 0).expect("the read is open");
 //! let conclusion = check(&Register, &history, 1_000);
 //! assert!(matches!(conclusion, Linearizability::NotLinearizable(_)));
 //! println!("{}", conclusion.sentence(&history));
-//! # Ok::<(), quorate::linear::HistoryError>(())
 //! ```
 
 mod history;

@@ -35,6 +35,8 @@ pub struct Lockstep {
     pub events: u64,
     /// The first disagreement: the seed, and the reason.
     pub broken: Option<(u64, String)>,
+    /// Whether that reason is a panic of the model or the mapping. It then says nothing about the code.
+    pub panicked: bool,
     /// The kinds of action that the code never followed and that the mapping does not waive.
     pub never: Vec<Kind>,
 }
@@ -63,6 +65,7 @@ where
     for seed in plan.seeds.clone() {
         lockstep.walks += 1;
         let walked = caught(|| walk(refinement, (seed, plan.steps), reach, &mut lockstep));
+        lockstep.panicked = walked.is_err();
         let walked = walked.unwrap_or_else(|message| Err(format!("the model panics: {message}")));
         if let Err(why) = walked {
             lockstep.broken = Some((seed, why));

@@ -95,7 +95,39 @@ fn outcome(lockstep: &Lockstep, mut result: PropertyResult) -> Outcome {
         result.conclusion = Conclusion::Violated;
         result.sentence = Some(failures.join("; "));
     }
+    // A planted defect is caught only if the code disagrees, or is asked for a kind of step in vain.
+    let is_refused = lockstep.never.iter().any(|kind| lockstep.followed.contains_key(kind));
+    if lockstep.panicked || (lockstep.broken.is_some() && lockstep.followed.is_empty()) {
+        result.conclusion = Conclusion::Unsound { why: failures.join("; ") };
+    } else if let (None, false, Some(kind)) = (&lockstep.broken, is_refused, lockstep.never.first()) {
+        let why = format!("no walk asked the code for {kind}: add seeds or steps, or waive this kind");
+        (result.conclusion, result.sentence) = (Conclusion::Unsound { why }, None);
+    }
     let counts = lockstep.followed.iter().map(|(kind, (yes, no))| format!("{kind} {yes} of {}", yes + no));
     let line = format!("followed: {}", counts.collect::<Vec<_>>().join(", "));
     Outcome { results: vec![result.judge(false)], lines: vec![line], ..Outcome::default() }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::registry::Judgement;
+    use quorate_spec::Kind;
+
+    fn catches(lockstep: &Lockstep) -> bool {
+        let result = PropertyResult::new(&Identity::default(), ID, TEXT, Expect::Violated { steps: None });
+        outcome(lockstep, result).results[0].judgement == Judgement::Met
+    }
+
+    #[test]
+    fn neither_a_panic_nor_an_empty_walk_catches_a_planted_defect() {
+        let mut lockstep = Lockstep { never: vec![Kind("Grant")], ..Lockstep::default() };
+        assert!(!catches(&lockstep));
+        lockstep.followed.insert(Kind("Grant"), (0, 1));
+        assert!(catches(&lockstep));
+        lockstep.broken = Some((0, "they disagree".to_owned()));
+        assert!(catches(&lockstep));
+        lockstep.panicked = true;
+        assert!(!catches(&lockstep));
+    }
 }

@@ -318,7 +318,7 @@ impl Spec for Registered {
             .when(|_, state| state.stays == Some(Status::Critical))
             .always_step(
                 "RB-S14-command",
-                "a late command of a check does not affect a later registration",
+                "a late command of a check does not affect a later incarnation",
                 keeps_the_record,
             )
             .when_step(is_late);

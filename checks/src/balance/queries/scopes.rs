@@ -113,6 +113,8 @@ fn jobs() -> Question {
 pub fn patience() -> InScope {
     let mut scope = scope("patience", 1, &[0], vec![register("web")]);
     scope.requests.extend([1, 2].map(|ms| Member::Server(Order::Time(ms))));
+    scope.requests.push(Member::Server(Order::Execute(remove("web"))));
+    scope.timers.insert(Member::Client(watch::Timer::Connect), u8::MAX);
     scope
 }
 

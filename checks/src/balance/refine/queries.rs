@@ -42,12 +42,17 @@ pub struct RefinesQueries {
 }
 
 /// The claim that the servers and clients of `scope` refine the model.
+///
+/// # Panics
+///
+/// Unless the clients all ask the same question, or each another one than its neighbour.
 pub fn refining(scope: InScope) -> Refining {
     let (servers, mut waived) = (scope.config.servers, Vec::new());
-    let mut lists: Vec<Question> =
-        (servers..scope.replicas).map(NodeId).map(scope.config.client.asks).collect();
-    let watchers = lists.len() as u8;
+    let asked: Vec<Question> = (servers..scope.replicas).map(NodeId).map(scope.config.client.asks).collect();
+    let (watchers, mut lists) = (asked.len() as u8, asked.clone());
     lists.dedup();
+    let in_turn = lists.iter().cycle().take(asked.len());
+    assert!(in_turn.eq(&asked), "the model gives its lists to the watchers in turn, and this scope does not");
     if !scope.timers.contains_key(&Member::Server(sequencer::Timer::Snapshot)) {
         waived.push(Waiver { kind: Kind("Install"), reason: "the scope has no snapshot" });
     }
@@ -139,17 +144,25 @@ impl RefinesQueries {
         Watcher { known: Index(client.inner().known() as u8), call: call(world, client.inner().connection()) }
     }
 
-    /// Names the actions of one watcher. Only a cut or the clock may end a question without an answer.
+    /// Names the actions of one watcher. Only a cut of its connection or the clock of its server may end a question without an answer.
     fn follow(&self, watcher: u8, event: &Event<Party>, after: &Here, walk: &mut Walk<'_, Queries>) {
         let was = walk.state().watchers[usize::from(watcher)].call;
         let (now, is_own) = (self.watcher(after, watcher).call, event.node() == Some(self.client(watcher)));
         let is_time = matches!(event, Event::Request { request: Member::Server(Order::Time(_)), .. });
+        let is_over = is_time
+            && event.node().is_some_and(
+                |node| matches!(was, Call::Asking(at) | Call::Waiting(at) if node.0 == u16::from(at)),
+            );
         match (was, event) {
             _ if was == now => return,
             (Call::Idle, _) => {}
             (Call::Answered(_), Event::Deliver(_)) if is_own => walk.take(Action::Hear { watcher }),
-            (_, Event::Cut { .. } | Event::Close { .. }) => walk.take(Action::Leave { watcher }),
-            _ if is_time => walk.take(Action::Leave { watcher }),
+            (_, Event::Cut { connection } | Event::Close { connection, .. })
+                if connection.client == self.client(watcher) =>
+            {
+                walk.take(Action::Leave { watcher })
+            }
+            _ if is_over => walk.take(Action::Leave { watcher }),
             _ => walk.take(Action::Look { watcher }),
         }
         if let (Call::Asking(replica), true) = (now, is_own) {

@@ -32,8 +32,13 @@ use quorate_spec::Claims;
 type Claiming = fn(&mut Claims<Model>);
 
 /// Adds the claims on the mechanisms that are switched on in the model's scope.
+///
+/// # Panics
+///
+/// If the scope has timer budgets for single roles.
 pub fn claims(mut model: Model) -> Model {
     let scope = model.scope();
+    assert!(scope.role_timers.is_empty(), "the claims on the log know one budget for each kind of timer");
     let executes = keeps_execution(scope);
     let Config { reads, observers, peer_window, pre_vote, heartbeats, quorum_check, .. } = scope.config.core;
     let Config { message_bytes, pin_bytes, .. } = scope.config.core;

@@ -170,7 +170,8 @@ fn server<A: Workload>(world: &World<A>, id: NodeId) -> Option<&Core<A>> {
     world.node(id).driver().map(|driver| driver.machine().inner())
 }
 
-/// Fails as well if a server says anything else that a correct one never says: no other claim looks at that.
+/// PX-S14. `history.rs` compares each answer with a reference that executes every command once, and notes a difference as
+/// `Wrong::Answer`. The claim fails as well if a server says anything else that a correct one never says: no other claim looks at that.
 fn takes_effect_once<A: Workload>(step: &Step<A>) -> Result<(), String> {
     if let Some(wrong) = &step.after.ghost().wrong {
         return Err(wrong.to_string());

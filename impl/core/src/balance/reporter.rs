@@ -70,8 +70,9 @@ impl Reporter {
 
     /// The command for a notice of the check; `None` if the notice does not concern the registry.
     ///
-    /// Commands may arrive late and in any order: none affects a later registration. A removal is final, even if the instance
-    /// recovers while the command is under way. Its owner then has to register it again.
+    /// Commands may arrive late and in any order: none affects a later incarnation. A new description that adds no check keeps
+    /// the incarnation and its results. A removal is final, even if the instance recovers or gets such a description while the command
+    /// is under way. Its owner then has to register it again.
     pub fn command(&mut self, notice: &Notice) -> Option<Command> {
         match *notice {
             Notice::Became { incarnation, status } => {

@@ -78,7 +78,7 @@
 //! the folder desk beside it; `driver.rs`, `shell.rs` and `replicated.rs` in the sources of the package
 //! quorate-machine. What clients say and hear stands in `command.rs`, what the log says and hears above itself in
 //! `above.rs`, what replicas say to each other in `message.rs`, what they write in `durable.rs`, stamps and refusals
-//! in `replies.rs`.
+//! in `replies.rs`. Both `command.rs` and `above.rs` have a `Request`, a `Response` and a `Notice`; the server translates.
 //!
 //! 1. **The client's thread.** `handle.rs`, `Handle::submit`: the client has a `Request::Execute`, with the command and
 //!    a `Stamp`, which says in which session it is given and which of that session's commands it is. (A *session* is
@@ -92,7 +92,8 @@
 //!    after the other.
 //! 3. **The server.** `server.rs`, `Server::handle` leads to `Server::request`. A command that was executed before is
 //!    answered right here (`Server::known`) from the *client table*, which holds, by session, the answers that a client
-//!    may still ask for. Any other becomes a `Command::Execute`, and `Server::submit` gives it to the replica inside.
+//!    may still ask for. That is only a shortcut: step 9 decides whether a command takes effect.
+//!    Any other becomes a `Command::Execute`, and `Server::submit` gives it to the replica inside.
 //!    (A `Request::Open` goes the same way, without the table. `TimerKind::Capture` stays in the server. While that lacks the
 //!    state to execute anything, `TimerKind::Election` goes to `prevote.rs`, `Replica::abstain`, and messages that could
 //!    make it lead are dropped. Every other input goes by `step.rs`, `Replica::handle`, which finds who deals with it.)
@@ -113,7 +114,7 @@
 //!    will, if it knows); `Response::Full` if the queue is full, by count or by weight.
 //! 5. **The proposal.** `leader.rs`, `Replica::next_proposal` gives out the slots. `flow.rs`, `Replica::send_to_peers`
 //!    sends a `Message::Accept` to each of the others that was sent everything before it and has room in its window; one
-//!    that has acknowledged everything always has room. The others get it by `Replica::feed`, once they acknowledge
+//!    that has acknowledged everything always has room. Those that were left out get it by `Replica::feed`, once they acknowledge
 //!    something (`Replica::note_progress`). In the same call the leader votes itself, by `acceptor.rs`,
 //!    `Replica::accept`, which step 6 describes. The message goes before the vote, so no barrier of this proposal holds it,
 //!    and all disks write at the same time; what is sent later in the same call waits behind the barrier of that vote.
