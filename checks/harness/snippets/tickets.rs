@@ -27,7 +27,7 @@ impl Machine for Tickets {
         self.last += 1;
         effects.persist(self.last);
         if self.config == Config::Careful {
-            effects.barrier(); // later effects wait for the disk
+            effects.barrier(); // the later effects of this call wait for the disk
         }
         effects.reply(id, self.last);
     }

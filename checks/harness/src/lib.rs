@@ -15,7 +15,7 @@
 //! | stage | where |
 //! |---|---|
 //! | a check is registered, with its model, scope and claims | `register` in `checks/models/src/paxos/mod.rs` for models and `checks/src/paxos/mod.rs` for code, and so for each protocol; `registry/search.rs` |
-//! | it runs | `cli/check.rs`, `cli/turns.rs`, `cli/renew.rs` (old traces make room), `registry/check.rs` (`Check::run`), the closure `run` in `Check::from` of `registry/search.rs`, which calls `search_as` |
+//! | it runs | `cli/check.rs`, `cli/turns.rs`, `cli/renew.rs` (old traces make room), `registry/check.rs` (`Check::run`), the closure `run` in `Check::from` of `registry/running.rs`, which calls `search_as` |
 //! | the states are searched | `engine/entry.rs`, `engine/shared.rs`, `engine/search.rs`, `engine/worker.rs`; `engine/conclude.rs` makes the report |
 //! | one step of production code is taken, and compared with the specification | `world/model.rs`, `world/node.rs` (`perform`); `refine/model.rs` |
 //! | a claim is broken | `engine/expand.rs` visits the state (`Rules::visit`), `engine/tally.rs` evaluates the claims, `engine/search.rs` decides which run is the shortest |

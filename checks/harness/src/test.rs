@@ -23,6 +23,7 @@ use quorate_spec::Spec;
 use serde::Serialize;
 use std::fmt::{Debug, Write};
 use std::hash::Hash;
+use std::io::{IsTerminal, stderr};
 use std::path::{Path, PathBuf};
 
 /// The default limits of searches in tests, so that a model that grows without end neither hangs a test nor takes all
@@ -34,7 +35,7 @@ pub const LIMITS: Limits =
 /// reached), every kind of action was taken, and nothing was cut.
 ///
 /// The message says why, lists the steps of the run, and names a page that shows it in the browser; its trace is beside it.
-/// One line on stderr names the bounds, the number of states, and the depth.
+/// One line on stderr names the bounds, the number of states, and the depth. On a terminal, a long search shows its progress.
 ///
 /// The search is cut at [`LIMITS`], 5 million states or 4 GiB; for a larger model see [`complete_within`].
 ///
@@ -60,12 +61,13 @@ where
     M::Action: Clone + Debug + Send + Sync + 'static,
 {
     hush();
-    let report = search(&model, &Options { limits, ..Options::single() });
-    let bounds = [short_name::<M>(), model.bounds(), report.summary()];
+    let report = search(&model, &Options { limits, progress: stderr().is_terminal(), ..Options::single() });
+    let failures = report.failures();
+    let verdict = if failures.is_empty() { "" } else { "FAILED" };
+    let bounds = [verdict.to_owned(), short_name::<M>(), model.bounds(), report.summary()];
     let bounds = bounds.iter().filter(|part| !part.is_empty()).map(|part| visible(part));
     eprintln!("quorate: {}", bounds.collect::<Vec<_>>().join(": "));
     report.remarks.lines.iter().for_each(|line| eprintln!("  {}", visible(line)));
-    let failures = report.failures();
     if failures.is_empty() {
         return report;
     }
@@ -120,10 +122,16 @@ pub fn check(check: impl Into<Check>) -> Outcome {
     let stem = file_name(&[&own.protocol, &own.model, &own.kind, &own.scope]);
     // The check may be of this test alone, for instance one with a planted defect.
     let program = String::new();
-    let context =
-        Context { traces: Some(folder()), threads: 1, limits: LIMITS, program, ..Context::default() };
+    let context = Context {
+        traces: Some(folder()),
+        threads: 1,
+        limits: LIMITS,
+        program,
+        progress: stderr().is_terminal(),
+        ..Context::default()
+    };
     let outcome = check.run(&context, &stem);
-    eprintln!("quorate: {stem}: {}", searched(&outcome));
+    eprintln!("quorate: {}: {}", stem.trim_end_matches('-'), searched(&outcome));
     assert!(!outcome.results.is_empty(), "{stem}: nothing was checked");
     let mut message = String::new();
     for result in &outcome.results {
@@ -244,13 +252,14 @@ fn searched(outcome: &Outcome) -> String {
     let properties: Vec<String> = outcome
         .results
         .iter()
-        .map(|result| format!("{} {} ×{}", result.property, result.conclusion.word(), result.triggers))
+        .map(|result| {
+            format!("{} {} (triggered ×{})", result.property, result.conclusion.word(), result.triggers)
+        })
         .collect();
-    let mut parts = vec![format!(
-        "{} · {} · depth {depth} · {seconds:.1} s",
-        plural(states, "state"),
-        plural(steps, "step")
-    )];
+    let mut parts = vec![plural(steps, "step"), format!("{seconds:.1} s")];
+    if states > 0 {
+        parts.insert(0, format!("{} · depth {depth}", plural(states, "state")));
+    }
     parts.push(properties.join(", "));
     parts.extend(outcome.lines.iter().cloned());
     parts.join(" · ")
@@ -311,6 +320,9 @@ fn steps_of(trace: &Trace) -> String {
     for (index, (step, state)) in harness.steps.iter().zip(trace.states.iter()).enumerate() {
         if index > 0 {
             let _ = write!(text, "\n  {index:>4}  {}", visible(&step.label));
+            if let Some(actions) = step.refines.as_deref().filter(|actions| *actions != "stutter") {
+                let _ = write!(text, "\n          specification: {}", visible(actions));
+            }
         }
         for change in before.iter().flat_map(|before| changes(before, &state)) {
             if !change.path.starts_with("mbt::") {

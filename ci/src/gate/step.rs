@@ -259,6 +259,14 @@ mod tests {
     }
 
     #[test]
+    fn a_step_that_prints_too_much_fails() {
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let mut gate = Gate::new(folder.path(), &[]);
+        assert!(gate.run(&Step::new("short", "cargo --version").most_lines(1)));
+        assert!(!gate.run(&Step::new("long", "cargo --help").most_lines(1)));
+    }
+
+    #[test]
     fn a_step_that_is_not_selected_does_not_run() {
         let only = ["good".to_string()];
         let mut gate = Gate::new(std::path::Path::new("."), &only);

@@ -236,6 +236,22 @@ fn an_empty_model_is_not_green() {
 }
 
 #[test]
+fn a_planted_defect_that_breaks_nothing_is_green_only_if_it_should_survive() {
+    let model = || Counter { inits: vec![0], kinds: &["count"], claims: small };
+    let planted = || Search::new("toy", "counter", model(), Form::serde()).planted("none");
+    let (code, text) = run_checks(vec![planted().into()], &["check"]);
+    assert!(code == 1 && text.contains("no claim is expected to break"), "{text}");
+    assert_eq!(run_checks(vec![planted().survives().into()], &["check"]).0, 0);
+}
+
+#[test]
+#[should_panic(expected = "has no property C-2; it has C-1")]
+fn a_selection_names_only_claims_that_exist() {
+    let model = Counter { inits: vec![0], kinds: &["count"], claims: small };
+    let _ = Search::new("toy", "counter", model, Form::serde()).only(&["C-1", "C-2"]);
+}
+
+#[test]
 fn an_untriggered_claim_is_not_green() {
     let never = |claims: &mut Claims<Counter>| {
         claims.always("C-1", "small", |_, _| true).when(|_, n| *n > 9);
@@ -269,7 +285,7 @@ fn a_panic_in_a_model_is_a_finding_with_its_run() {
     let (code, text) = run_in(folder.path(), vec![counter(model)], &["check"]);
     assert_eq!(code, 1, "{text}");
     assert!(text.contains("no-panic  VIOLATED in 3 steps"), "{text}");
-    assert!(text.contains("the model panics after 3 steps: 3 is too much"), "{text}");
+    assert!(text.contains("the checked code panics after 3 steps: 3 is too much"), "{text}");
     assert!(text.contains("C-1       FAILED: the model panicked"), "{text}");
     assert!(folder.path().join("traces/toy-counter-no-panic.itf.json").exists());
 }

@@ -54,9 +54,9 @@ impl Meter {
         Meter { bar, label: options.label.clone(), has_line: AtomicBool::new(false) }
     }
 
-    /// Updates the progress line.
+    /// Updates the progress line. A short search shows none.
     pub(super) fn show(&self, found: u64, level: u32, open: u64, seconds: f64) {
-        let Some(bar) = &self.bar else { return };
+        let Some(bar) = self.bar.as_ref().filter(|_| seconds >= 0.5) else { return };
         if !self.has_line.load(Relaxed) {
             if IS_TAKEN.swap(true, Relaxed) {
                 return;

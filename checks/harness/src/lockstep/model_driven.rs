@@ -31,6 +31,8 @@ pub struct Lockstep {
     pub walks: u64,
     /// For each kind of action: how often the code followed, and how often it could not within the limits.
     pub followed: Map<Kind, (u64, u64)>,
+    /// The same for each action with its arguments, as `Debug` prints it.
+    pub actions: Map<String, (u64, u64)>,
     /// The number of concrete events taken.
     pub events: u64,
     /// The first disagreement: the seed, and the reason.
@@ -129,13 +131,14 @@ where
     while !wanted.is_empty() {
         let action = wanted.swap_remove(random.below(wanted.len()));
         let counts = lockstep.followed.entry(spec.kind(&action)).or_default();
+        let own = lockstep.actions.entry(format!("{action:?}")).or_default();
         match realise(refinement, state, &action, reach)? {
             Some((next, events)) => {
-                counts.0 += 1;
+                (counts.0, own.0) = (counts.0 + 1, own.0 + 1);
                 lockstep.events += events;
                 return Ok(Some(next));
             }
-            None => counts.1 += 1,
+            None => (counts.1, own.1) = (counts.1 + 1, own.1 + 1),
         }
     }
     Ok(None)
@@ -159,7 +162,7 @@ where
         for event in steps::offers(refinement, &state) {
             let Some(next) = steps::take(refinement, &state, event.clone()) else { continue };
             if let Some(mismatch) = refinement.explain(&state, &event, &next) {
-                return Err(mismatch.to_string());
+                return Err(format!("{mismatch}; a search of the same refinement lists the steps"));
             }
             let witness = refinement.witness(&state, &event, &next);
             if witness.first().is_some_and(|named| refinement.mapping().same(wanted, named)) {

@@ -63,8 +63,11 @@ fn action_of(action: &impl Debug) -> String {
 /// The part in which the allowed action differs from the `refused` one: `it would allow value 2`.
 fn instead<A: Debug>(refused: &A, allowed: &A) -> String {
     let differences = changes(&from_debug(refused), &from_debug(allowed));
-    let part =
-        |change: &Change| change.after.as_deref().map(|after| format!("{} {}", change.path, cut(after)));
+    // The fields of a tuple have no names, so the whole action is shown.
+    let part = |change: &Change| {
+        let after = change.after.as_deref().filter(|_| change.path.starts_with(char::is_alphabetic))?;
+        Some(format!("{} {}", change.path, cut(after)))
+    };
     match differences.iter().map(part).collect::<Option<Vec<_>>>() {
         Some(parts) if (1..=MOST).contains(&parts.len()) => format!("it would allow {}", parts.join(" and ")),
         _ => format!("it would allow {}", cut(&action_of(allowed))),
@@ -154,6 +157,7 @@ mod tests {
         assert_eq!(refused(None).to_string(), says);
         let other = refused(Some(Propose { ballot: 7, value: Some(2) }));
         assert_eq!(other.to_string(), format!("{says}; it would allow value 2"));
+        assert_eq!(instead(&(0, 1), &(0, 0)), "it would allow (0, 0)");
     }
 
     #[test]

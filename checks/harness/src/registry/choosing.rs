@@ -19,6 +19,7 @@ use std::time::Instant;
 ///
 /// `examples/lock.rs` registers one. Every claim is evaluated, and the result is listed under one of them
 /// ([`Choosing::property`]). With a planted defect, some run must break the listed claim.
+#[must_use = "a check runs only in a registry, or in `quorate::test::check`"]
 pub struct Choosing<M: Spec> {
     identity: Identity,
     deep: bool,

@@ -20,6 +20,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 /// Random runs up to one that reaches a claim. The conversion to a [`Check`] panics if the model has no such claim.
+#[must_use = "a check runs only in a registry, or in `quorate::test::check`"]
 pub struct Demonstration<M: Spec> {
     identity: Identity,
     deep: bool,

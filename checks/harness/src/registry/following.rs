@@ -9,6 +9,7 @@ use crate::lockstep::{Lockstep, Reach, model_driven};
 use crate::refine::{Mapping, Refinement};
 use crate::simulate::Plan;
 use stateright::Model;
+use std::cmp::Reverse;
 use std::fmt::Debug;
 use std::ops::Range;
 use std::time::Instant;
@@ -19,6 +20,7 @@ const TEXT: &str = "every kind of step that the specification can take, the code
 /// Random walks of a specification that the code must follow. Refinement does not notice missing behaviour; this does.
 ///
 /// `examples/lock.rs` registers one. With a planted defect, the code is expected not to follow.
+#[must_use = "a check runs only in a registry, or in `quorate::test::check`"]
 pub struct Following<R: Mapping> {
     identity: Identity,
     deep: bool,
@@ -105,7 +107,19 @@ fn outcome(lockstep: &Lockstep, mut result: PropertyResult) -> Outcome {
     }
     let counts = lockstep.followed.iter().map(|(kind, (yes, no))| format!("{kind} {yes} of {}", yes + no));
     let line = format!("followed: {}", counts.collect::<Vec<_>>().join(", "));
-    Outcome { results: vec![result.judge(false)], lines: vec![line], ..Outcome::default() }
+    let lines = [line].into_iter().chain(unfollowed(lockstep)).collect();
+    Outcome { results: vec![result.judge(false)], lines, ..Outcome::default() }
+}
+
+/// The actions that the code never followed, those first that it was asked for most often.
+fn unfollowed(lockstep: &Lockstep) -> Option<String> {
+    const SHOWN: usize = 4;
+    let mut all: Vec<_> = lockstep.actions.iter().filter(|(_, (yes, _))| *yes == 0).collect();
+    all.sort_by_key(|(_, (_, no))| Reverse(*no));
+    let mut told: Vec<_> =
+        all.iter().take(SHOWN).map(|(action, (_, no))| format!("{action} 0 of {no}")).collect();
+    told.extend((all.len() > SHOWN).then(|| format!("and {} more", all.len() - SHOWN)));
+    (!told.is_empty()).then(|| format!("never followed: {}", told.join(", ")))
 }
 
 #[cfg(test)]
@@ -117,6 +131,13 @@ mod tests {
     fn catches(lockstep: &Lockstep) -> bool {
         let result = PropertyResult::new(&Identity::default(), ID, TEXT, Expect::Violated { steps: None });
         outcome(lockstep, result).results[0].judgement == Judgement::Met
+    }
+
+    #[test]
+    fn an_action_that_is_never_followed_is_named_although_its_kind_is_followed() {
+        let actions = [("Lead(0)".to_owned(), (9, 2)), ("Lead(1)".to_owned(), (0, 7))].into_iter().collect();
+        let line = unfollowed(&Lockstep { actions, ..Lockstep::default() });
+        assert_eq!(line.as_deref(), Some("never followed: Lead(1) 0 of 7"));
     }
 
     #[test]

@@ -21,6 +21,7 @@ use std::time::Instant;
 /// An invariant that should be inductive, with its model and the states to enumerate.
 ///
 /// With a planted defect, one step is expected to break the invariant.
+#[must_use = "a check runs only in a registry, or in `quorate::test::check`"]
 pub struct Inductive<M: Spec> {
     identity: Identity,
     deep: bool,

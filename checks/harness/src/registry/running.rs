@@ -94,6 +94,10 @@ impl Running<'_> {
         if self.context.property.is_none() {
             outcome.results.extend(self.coverage(report));
             outcome.results.extend(self.audit(report));
+            if self.terms.overlooks_its_defect() {
+                let why = "a defect is planted, and no claim is expected to break: add `.violated(id, None)`, or `.survives()`";
+                outcome.results.push(self.failure(report, "planted", why.to_owned()));
+            }
             if report.findings.is_empty() {
                 outcome.results.push(self.failure(report, "claims", "the model claims nothing".to_owned()));
             }

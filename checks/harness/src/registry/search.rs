@@ -22,6 +22,7 @@ type AfterFn<M> = Box<dyn Fn(&M) -> Remarks + Send + Sync>;
 
 /// A search of a model, with the expected results. By default, a claim is expected to hold, and a `sometimes` claim to
 /// be reached. With a planted defect, list every claim that it breaks with [`Search::violated`].
+#[must_use = "a check runs only in a registry, or in `quorate::test::check`"]
 pub struct Search<M: Spec> {
     pub(super) model: Arc<M>,
     pub(super) form: Form<M>,
@@ -40,6 +41,7 @@ pub(super) struct Terms {
     pub(super) deep: bool,
     pub(super) waived: Vec<(&'static str, &'static str)>,
     pub(super) hash_broken: bool,
+    survives: bool,
 }
 
 impl<M> Search<M>
@@ -62,6 +64,7 @@ where
                 deep: false,
                 waived: Vec::new(),
                 hash_broken: false,
+                survives: false,
             },
             stop: Stop::Exhausted,
             limits: Limits::default(),
@@ -83,9 +86,24 @@ where
     /// # Panics
     /// If the model has no such property.
     pub fn expect(mut self, property: &str, expect: Expect) -> Self {
-        let known = claims_of(&*self.model).iter().any(|claim| claim.id == property);
-        assert!(known, "model {} has no property {property}", self.terms.identity.model);
+        self.must_have(property);
         self.terms.expect.insert(property.to_owned(), expect);
+        self
+    }
+
+    fn must_have(&self, property: &str) {
+        let ids: Vec<String> = claims_of(&*self.model).into_iter().map(|claim| claim.id).collect();
+        let (model, all) = (&self.terms.identity.model, ids.join(", "));
+        assert!(
+            ids.iter().any(|id| id == property),
+            "model {model} has no property {property}; it has {all}"
+        );
+    }
+
+    /// The planted defect is expected to break nothing, because this scope is too small for it. Without this, a search with a planted
+    /// defect must expect a violation.
+    pub fn survives(mut self) -> Self {
+        self.terms.survives = true;
         self
     }
 
@@ -101,7 +119,11 @@ where
 
     /// Reports only these properties, and does not ask that every kind of action was taken. A violation of another property is
     /// reported all the same, unless a known defect explains it.
+    ///
+    /// # Panics
+    /// If the model lacks one of them.
     pub fn only(mut self, properties: &[&str]) -> Self {
+        properties.iter().for_each(|property| self.must_have(property));
         self.terms.only = properties.iter().map(|id| (*id).to_owned()).collect();
         self
     }
@@ -175,6 +197,16 @@ impl Terms {
             _ => Expect::Holds,
         };
         self.expect.get(&claim.id).copied().unwrap_or_else(plain)
+    }
+
+    /// Whether a defect is planted, and the check could pass without finding it.
+    pub(super) fn overlooks_its_defect(&self) -> bool {
+        let is_refuted =
+            |(id, expect): (&String, _)| matches!(expect, &Expect::Violated { .. }) && self.reports(id);
+        self.identity.defect.is_some()
+            && !self.survives
+            && !self.hash_broken
+            && !self.expect.iter().any(is_refuted)
     }
 
     pub(super) fn reports(&self, id: &str) -> bool {

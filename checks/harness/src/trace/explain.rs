@@ -235,7 +235,7 @@ pub(super) fn describe(trace: &Trace) -> String {
         ("reached", Some(at)) => format!("{property} ({text}) is reached at {}", step(at)),
         ("panicked", _) => {
             let panic = check.panic.as_deref().unwrap_or("");
-            format!("the model panics after {}: {panic}", plural(steps.len() - 1, "step"))
+            format!("the checked code panics after {}: {panic}", plural(steps.len() - 1, "step"))
         }
         _ => format!("a run of {}", plural(steps.len() - 1, "step")),
     }

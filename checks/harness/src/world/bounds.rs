@@ -108,7 +108,8 @@ impl<M: Machine, G> Scope<M, G> {
     /// assert!(report.finding("one").is_some_and(|finding| finding.verdict.run().is_some()));
     /// ```
     ///
-    /// The shorter kind needs a budget as well ([`Scope::timer`](Scope#method.timer)), for each replica that sets it: where it may fire
+    /// A check fails unless both kinds have a budget ([`Scope::timer`](Scope#method.timer)).
+    /// The shorter kind needs one firing for each replica that sets it: where it may fire
     /// no more, the longer one never does. All replicas start together. One that has crashed stays down for a while, as with
     /// [`Scope::restarts_later`](Scope#method.restarts_later), because the clocks of the others run on.
     pub fn outlasts(mut self, longer: M::TimerKind, shorter: M::TimerKind) -> Self {

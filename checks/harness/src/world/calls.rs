@@ -10,7 +10,8 @@ use std::{fmt::Debug, hash::Hash};
 /// The requests of a run with their replies, as clients see them: the history of a world whose replies must be
 /// [`linearizable`](super::Linearizable). `O` is the machine's request, and `R` its response.
 ///
-/// Each request has a client of its own, which keeps the first reply. Two histories are equal if the same requests got the
+/// Each request has a client of its own, which keeps the first reply. That reply may be lost, so a later one that differs
+/// makes one of the [`alternatives`](Calls::alternatives). Two histories are equal if the same requests got the
 /// same replies before the same later requests were asked. The order of replies in between makes no difference to clients,
 /// so it makes no further states.
 ///
@@ -24,6 +25,9 @@ struct Call<O, R> {
     request: O,
     /// The first reply, and how many requests had been asked by then.
     reply: Option<(usize, R)>,
+    /// The later replies that differ, each once.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    later: Vec<(usize, R)>,
 }
 
 impl<O, R> Default for Calls<O, R> {
@@ -43,11 +47,14 @@ impl<M: Machine> Ghost<M> for Calls<M::Request, M::Response> {
         let asked = self.0.len();
         match seen {
             Observation::Requested { id, request } => {
-                self.0.insert(*id, Call { request: request.clone(), reply: None });
+                self.0.insert(*id, Call { request: request.clone(), reply: None, later: Vec::new() });
             }
             Observation::Replied { id, response } => {
                 if let Some(call) = self.0.get_mut(id) {
-                    call.reply.get_or_insert_with(|| (asked, response.clone()));
+                    let (_, first) = call.reply.get_or_insert_with(|| (asked, response.clone()));
+                    if first != response && call.later.iter().all(|(_, other)| other != response) {
+                        call.later.push((asked, response.clone()));
+                    }
                 }
             }
             _ => {}
@@ -63,7 +70,21 @@ impl<O, R> Calls<O, R> {
 }
 
 impl<O: Clone, R: Clone> Calls<O, R> {
-    /// The history, for [`check`](crate::linear::check()). `is_open` says which replies leave it open whether the request
+    /// For each later reply that differs from the first: these calls, had its client got that reply instead.
+    pub fn alternatives(&self) -> impl Iterator<Item = Calls<O, R>> {
+        self.0.iter().flat_map(move |(id, call)| {
+            call.later.iter().map(move |reply| {
+                let mut calls = self.clone();
+                calls.0.insert(
+                    *id,
+                    Call { request: call.request.clone(), reply: Some(reply.clone()), later: Vec::new() },
+                );
+                calls
+            })
+        })
+    }
+
+    /// The history of first replies, for [`check`](crate::linear::check()). `is_open` says which replies leave it open whether the request
     /// takes effect, such as "timed out": it may do so at any later moment, or never.
     pub fn history(&self, is_open: impl Fn(&R) -> bool) -> History<O, R> {
         let mut history = History::default();

@@ -110,7 +110,7 @@ const BUDGET: u64 = 100_000;
 /// ```
 pub trait Linearizable<M: Machine> {
     /// Adds the claim `linearizable`: some order of the requests explains every reply, as if `S` had handled them one at a
-    /// time. It is triggered by the first reply.
+    /// time. It is triggered by the first reply. If a request gets different replies, each must have an explanation.
     ///
     /// A request that is turned down has no effect: then [`Sequential::step`] returns the state as it was. If some replies
     /// leave it open whether the request takes effect, such as "timed out", write the claim with [`Calls::history`] and
@@ -140,8 +140,14 @@ where
     G: Ghost<M> + AsRef<Calls<M::Request, M::Response>>,
     S: Sequential<Operation = M::Request, Response = M::Response> + Default,
 {
-    let history = G::as_ref(world.ghost()).history(|_| false);
-    check(&S::default(), &history, BUDGET).explained(&history)
+    let explain = |calls: &Calls<_, _>| {
+        let history = calls.history(|_| false);
+        check(&S::default(), &history, BUDGET).explained(&history)
+    };
+    let calls = G::as_ref(world.ghost());
+    explain(calls)?;
+    let later = calls.alternatives().try_for_each(|calls| explain(&calls));
+    later.map_err(|why| format!("a request was answered twice, and with the later reply: {why}"))
 }
 
 fn has_replied<M, G>(_: &WorldModel<M, G>, world: &World<M, G>) -> bool

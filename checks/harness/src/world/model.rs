@@ -26,6 +26,7 @@ use std::{
 const MIX: u128 = 0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835;
 
 /// Machines of one kind in a [`Scope`], with history `G` kept beside them.
+#[must_use = "nothing is checked until the world is searched, as by `quorate::test::complete`"]
 pub struct WorldModel<M: Checkable, G: Ghost<M> = ()> {
     scope: Scope<M, G>,
     pub(super) claims: Vec<fn(&mut Claims<Self>)>,

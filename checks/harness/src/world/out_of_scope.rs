@@ -65,7 +65,7 @@ impl<M: Checkable> OutOfScope<M> {
         }
     }
 
-    /// Messages that cannot arrive, and replies that nobody waits for: one sentence each.
+    /// Messages that cannot arrive, replies that nobody waits for, and clocks that are compared and never fire: one sentence each.
     pub(super) fn failures<G>(&self, scope: &Scope<M, G>) -> Vec<String> {
         let found = self.found();
         let last = scope.replicas.saturating_sub(1);
@@ -76,7 +76,16 @@ impl<M: Checkable> OutOfScope<M> {
         let replies = found.replies.iter().map(|(id, request)| {
             format!("{} replies to request {}, which nobody has asked", scope.name_of(*id), request.0)
         });
-        messages.chain(replies).collect()
+        let is_named = |kind: &&M::TimerKind| {
+            scope.timers.contains_key(*kind) || scope.role_timers.keys().any(|(other, _)| other == *kind)
+        };
+        let compared = scope.outlasts.iter().flat_map(|(longer, shorter)| [longer, shorter]);
+        let clocks = compared.filter(|kind| !is_named(kind)).map(|kind| {
+            format!(
+                "`outlasts` names {kind:?}, which has no budget and never fires: add `.timer({kind:?}, 1)`"
+            )
+        });
+        messages.chain(replies).chain(clocks).collect()
     }
 
     /// The timers that are set and never fire, in one line.

@@ -35,7 +35,8 @@ impl<M: Machine, G> World<M, G> {
     /// # Panics
     /// If the world has no such replica.
     pub fn node(&self, id: NodeId) -> &Shared<Node<M>> {
-        &self.nodes[usize::from(id.0)]
+        let node = self.nodes.get(usize::from(id.0));
+        node.unwrap_or_else(|| panic!("the scope has no node {}: ids are below {}", id.0, self.nodes.len()))
     }
 
     /// The machine of one replica, to look at; `None` while it is down.

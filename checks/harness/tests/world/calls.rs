@@ -48,9 +48,10 @@ fn the_order_of_replies_between_two_requests_makes_no_further_history() {
 }
 
 #[test]
-fn a_client_keeps_its_first_reply() {
-    let twice = past([asked(0), told(0, 1), told(0, 2), told(7, 3)]);
-    assert_eq!(twice, past([asked(0), told(0, 1)]));
+fn a_second_reply_counts_only_if_it_differs() {
+    assert_eq!(past([asked(0), told(0, 1), told(0, 1)]), past([asked(0), told(0, 1)]));
+    let twice = past([asked(0), told(0, 1), told(0, 2), told(0, 1), told(0, 2)]);
+    assert_eq!(twice.alternatives().collect::<Vec<_>>(), [past([asked(0), told(0, 2)])]);
     assert_eq!(twice.iter().collect::<Vec<_>>(), [(&Ask::Read, Some(&Some(1)))]);
 }
 
@@ -102,4 +103,12 @@ fn replies_that_some_order_explains_are_linearizable() {
 #[should_panic(expected = "Read returned 1, although Change was answered (with 2) before it was asked")]
 fn a_test_says_which_replies_contradict_each_other() {
     asked_for([Ask::Read, Ask::Change, Ask::Read]);
+}
+
+#[test]
+#[should_panic(expected = "answered twice, and with the later reply: Read returned 99")]
+fn a_second_reply_needs_an_explanation_too() {
+    let mut scope = Scope::<Clerk, Past>::new("clerks", 1, ());
+    scope.past = || past([asked(0), told(0, 1), told(0, 99)]);
+    quorate::test::complete(scope.claim(|claims| _ = claims.linearizable::<Value>()));
 }

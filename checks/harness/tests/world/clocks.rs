@@ -98,3 +98,11 @@ fn no_timer_waits_for_itself() {
         "the long one fires although it takes as long as itself"
     );
 }
+
+#[test]
+#[should_panic(expected = "`outlasts` names Short, which has no budget")]
+fn clocks_that_are_compared_need_budgets() {
+    let scope = Scope::<Alarm, Rung>::new("alarms", 1, ()).requests([Clock::Long]).timer(Clock::Long, 1);
+    let scope = scope.outlasts(Clock::Long, Clock::Short);
+    quorate::test::complete(scope.claim(|claims| _ = claims.always("any", "anything", |_, _| true)));
+}

@@ -80,14 +80,16 @@ fn clients() -> Vec<Search<Refining>> {
             .violated("CR-2", 8),
         code(renamed(moved(0)), "the same, and no connection is cut", "renamed(moved(0))")
             .planted("renamed-writes")
-            .only(&["CR-2"]),
+            .only(&["CR-2"])
+            .survives(),
         code(hoarding(shared(1)), "a client keeps the value without a connection", "hoarding(shared(1))")
             .planted("hoarding")
             .only(&["refines"])
             .violated("refines", 10),
         code(hoarding(shared(0)), "the same, and no connection is cut", "hoarding(shared(0))")
             .planted("hoarding")
-            .only(&["refines"]),
+            .only(&["refines"])
+            .survives(),
     ]
 }
 

@@ -66,7 +66,10 @@ fn slots(registry: &mut Registry) {
 /// Defects planted in Lamport's Paxos, in Paxos over slots and in the agreed log.
 fn planted(registry: &mut Registry) {
     for planted in single_decree::planted::all() {
-        registry.add(decree(planted.scope).planted(planted.id));
+        // This half of P11 is harmless without the other.
+        let is_harmless = planted.scope.name == "p11-promises";
+        let search = decree(planted.scope).planted(planted.id);
+        registry.add(if is_harmless { search.survives() } else { search });
     }
     for planted in log::planted::all() {
         registry.add(over_slots(planted.scope).planted(planted.id));

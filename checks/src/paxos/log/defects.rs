@@ -101,7 +101,7 @@ fn case(defect: &'static dyn Defect, scope: Scope, property: &str, steps: Option
             search.stop(Stop::FirstViolation).expect(property, Expect::Violated { steps }).into()
         }
         Some(_) => search.expect(property, Expect::Violated { steps }).into(),
-        None => search.into(),
+        None => search.survives().into(),
     };
     Case { id, what, scope: name, steps, check }
 }
