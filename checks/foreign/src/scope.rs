@@ -39,13 +39,16 @@ where
     F::Live: 'static,
 {
     let Sampled { name, scope, says, seeds, steps, property, exercised, triggered, expect } = sampled;
-    let sampling = Sampling::new(PROTOCOL, name, Replayed::new(system), Form::serde())
+    let model = Replayed::new(system);
+    let mut faults = vec!["lose", "duplicate", "overtake", "cut", "restart"];
+    faults.retain(|fault| quorate_spec::Spec::kinds(&model).iter().any(|kind| kind.0 == *fault));
+    let sampling = Sampling::new(PROTOCOL, name, model, Form::serde())
         .scope(scope, says)
         .pick(pick)
         .seeds(seeds)
         .steps(steps)
         .property(property)
-        .faults(&["lose", "duplicate", "overtake", "cut", "restart"])
+        .faults(faults.leak())
         .exercised(exercised)
         .triggered(triggered);
     if expect == Expect::Holds { sampling.into() } else { sampling.violated(property).into() }

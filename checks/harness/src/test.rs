@@ -14,7 +14,7 @@ use crate::explorer;
 use crate::guard::hush;
 use crate::plural::plural;
 use crate::refine::{OnWorld, Refinement, Refines};
-use crate::registry::{Check, Context, Judgement, Outcome, PropertyResult};
+use crate::registry::{Check, Conclusion, Context, Judgement, Outcome, PropertyResult};
 use crate::steps;
 use crate::trace::{CheckInfo, Form, Named, Recorder, Trace, changes, offered};
 use crate::verdict::Run;
@@ -87,7 +87,8 @@ where
         for problem in recorder.problems() {
             let _ = write!(message, "\n  {}", visible(&problem));
         }
-        let file = folder().join(format!("{}.itf.json", file_name(&[&own_name::<M>(), name])));
+        let file = folder()
+            .join(format!("{}.itf.json", file_name(&[&test_name().unwrap_or_else(short_name::<M>), name])));
         message.push_str(&steps_of(&trace));
         let _ = match trace.save(&file) {
             Ok(()) => write!(message, "{}", look(&trace, &file)),
@@ -130,8 +131,9 @@ pub fn check(check: impl Into<Check>) -> Outcome {
         progress: stderr().is_terminal(),
         ..Context::default()
     };
-    let outcome = check.run(&context, &stem);
-    eprintln!("quorate: {}: {}", stem.trim_end_matches('-'), searched(&outcome));
+    let file = test_name().map_or_else(|| stem.clone(), |test| file_name(&[&test, &stem]));
+    let (outcome, stem) = (check.run(&context, &file), stem.trim_end_matches('-'));
+    eprintln!("quorate: {stem}: {}", searched(&outcome));
     assert!(!outcome.results.is_empty(), "{stem}: nothing was checked");
     let mut message = String::new();
     for result in &outcome.results {
@@ -261,6 +263,11 @@ fn searched(outcome: &Outcome) -> String {
         parts.insert(0, format!("{} · depth {depth}", plural(states, "state")));
     }
     parts.push(properties.join(", "));
+    let met = outcome.results.iter().filter(|result| result.judgement == Judgement::Met);
+    parts.extend(
+        met.filter(|result| result.conclusion == Conclusion::Violated)
+            .filter_map(|result| result.sentence.as_deref().map(|why| visible(why).to_string())),
+    );
     parts.extend(outcome.lines.iter().cloned());
     parts.join(" · ")
 }
@@ -350,12 +357,9 @@ fn folder() -> PathBuf {
     target.unwrap_or_else(|| PathBuf::from("target")).join("quorate/traces")
 }
 
-/// The name of the test that is running, or of the model if there is none: tests of one model have traces of their own.
-fn own_name<M>() -> String {
-    match std::thread::current().name() {
-        Some(test) if test != "main" => test.rsplit("::").next().unwrap_or(test).to_owned(),
-        _ => short_name::<M>(),
-    }
+/// The name of the test that is running, with its modules: each test has traces of its own.
+fn test_name() -> Option<String> {
+    std::thread::current().name().filter(|test| *test != "main").map(|test| test.replace("::", "-"))
 }
 
 fn short_name<M>() -> String {

@@ -65,7 +65,8 @@ fn does(client: NodeId) -> Does {
 pub fn wild() -> Scope<Party, Past> {
     let server = door::Config { log: faults::log(SERVERS), queue: 8, greetings: 1_000, timeouts_ms: (1, 1) };
     let client = Task { servers: (0..SERVERS).map(NodeId).collect(), does, folder: "/" };
-    let mut scope = Scope::new("wild", SERVERS + CLIENTS, Members { servers: SERVERS, server, client });
+    let mut scope =
+        Scope::new("wild", SERVERS + CLIENTS, Members { servers: SERVERS, server, client }).no_other_timers();
     (scope.role, scope.past) = (role, || Past::new("/"));
     let own = [client::Timer::Connect, client::Timer::Welcome].map(Timer::Client);
     faults::add(&mut scope, own.into_iter().chain([Timer::Release]));

@@ -82,7 +82,7 @@ fn max_age_ms(client: NodeId) -> Option<u32> {
 pub fn wild() -> Scope<Party, Past> {
     let client = Task { servers: (0..SERVERS).map(NodeId).collect(), asks, max_age_ms };
     let members = Members { servers: SERVERS, server: faults::log(SERVERS), client };
-    let mut scope = Scope::new("wild", SERVERS + CLIENTS, members);
+    let mut scope = Scope::new("wild", SERVERS + CLIENTS, members).no_other_timers();
     (scope.role, scope.past) = (role, || Past::of((SERVERS + 1..SERVERS + CLIENTS).map(NodeId).map(asks)));
     faults::add(&mut scope, [watch::Timer::Connect, watch::Timer::Silence]);
     scope.clients = Some((200, offer));

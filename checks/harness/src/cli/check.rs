@@ -147,7 +147,7 @@ fn in_scope<'a>(named: Vec<&'a Check>, args: &CheckArgs) -> Result<Vec<&'a Check
         checks.retain(|check| scope(check).eq_ignore_ascii_case(wanted));
         if checks.is_empty() {
             let known: BTreeSet<String> = named.iter().map(|check| scope(check)).collect();
-            let known: Vec<String> = known.into_iter().collect();
+            let known: Vec<String> = known.into_iter().filter(|name| !name.is_empty()).collect();
             return Err(fail(format!("there is no scope {wanted}; known are {}", known.join(", "))));
         }
     }

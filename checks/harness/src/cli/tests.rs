@@ -97,7 +97,7 @@ fn a_truncated_run_exits_3_and_is_never_called_holding() {
     let (code, text) = run_checks(vec![cut().into()], &["check"]);
     assert_eq!(code, 3, "{text}");
     assert!(text.contains("CUT at ") && !text.contains("holds"), "{text}");
-    assert!(text.contains("Some checks that should be complete were cut"), "{text}");
+    assert!(text.contains("Some checks were cut"), "{text}");
 }
 
 #[test]

@@ -50,12 +50,11 @@ pub(super) fn line(result: &PropertyResult, widths: &Widths, paint: Paint) -> St
     let name = format!("{:<w$}", name(&result.protocol, &result.model, &result.check), w = widths.name);
     let property = format!("{:<w$}", result.property, w = widths.property);
     let scope = format!("{:<w$}", result.scope, w = widths.scope);
-    let effort = format!(
-        "{:>10} states  depth {:>2}  {}",
-        grouped(result.unique_states),
-        result.depth,
-        seconds(result.wall_seconds)
-    );
+    let size = match (result.unique_states, result.transitions) {
+        (0, steps @ 1..) => format!("{:>10} {:<16}", grouped(steps), "steps"),
+        (states, _) => format!("{:>10} states  depth {:>2}", grouped(states), result.depth),
+    };
+    let effort = format!("{size}  {}", seconds(result.wall_seconds));
     format!("{mark} {name}  {}  {verdict}  {scope}  {}", paint.strong(&property), paint.faint(&effort))
 }
 
@@ -216,7 +215,7 @@ impl Tally {
         match self.exit_code() {
             0 => lines.push(paint.good("Everything came out as expected.")),
             1 => lines.push(paint.bad("Not everything came out as expected:")),
-            _ => lines.push(paint.warn("Some checks that should be complete were cut: they are undecided.")),
+            _ => lines.push(paint.warn("Some checks were cut, or had too few seeds: they are undecided.")),
         }
         for result in &self.results {
             if let Judgement::Unmet(reason) = &result.judgement {

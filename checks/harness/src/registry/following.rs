@@ -106,7 +106,7 @@ fn outcome(lockstep: &Lockstep, mut result: PropertyResult) -> Outcome {
         (result.conclusion, result.sentence) = (Conclusion::Unsound { why }, None);
     }
     let counts = lockstep.followed.iter().map(|(kind, (yes, no))| format!("{kind} {yes} of {}", yes + no));
-    let line = format!("followed: {}", counts.collect::<Vec<_>>().join(", "));
+    let line = format!("followed: {}; no other claim is evaluated", counts.collect::<Vec<_>>().join(", "));
     let lines = [line].into_iter().chain(unfollowed(lockstep)).collect();
     Outcome { results: vec![result.judge(false)], lines, ..Outcome::default() }
 }

@@ -1,5 +1,13 @@
 //! The methods that every builder of a check has.
 
+use quorate_spec::Spec;
+
+/// Panics unless `model` has this kind of action: a misspelt name would weaken a check in silence.
+pub(super) fn must_declare(model: &impl Spec, kind: &str) {
+    let known: Vec<&str> = model.kinds().iter().map(|kind| kind.0).collect();
+    assert!(known.contains(&kind), "the model has no kind of action {kind}; it has {}", known.join(", "));
+}
+
 /// Defines them inside the `impl` of a builder that has the fields `identity` and `deep`, directly or within the given field.
 /// They are inherent methods, so that callers need not import a trait.
 macro_rules! naming_methods {

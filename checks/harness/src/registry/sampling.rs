@@ -7,7 +7,7 @@ use super::check::{Check, Property};
 use super::context::Context;
 use super::identity::Identity;
 use super::live::Live;
-use super::naming::naming_methods;
+use super::naming::{must_declare, naming_methods};
 use super::result::Expect;
 use crate::guard::quietly;
 use crate::simulate::{Pick, Plan, Steering, Tally};
@@ -126,7 +126,11 @@ impl<M: Spec> Sampling<M> {
 
     /// The kinds of action that are faults. They are counted, and rare, so that they occur throughout a run. The default is
     /// every fault that a world has a budget for. Add `timer` if timers use up their budgets before messages arrive.
+    ///
+    /// # Panics
+    /// If a name is neither a kind of the model nor a fault of worlds.
     pub fn faults(mut self, kinds: &'static [&'static str]) -> Self {
+        kinds.iter().filter(|kind| !FAULTS.contains(kind)).for_each(|kind| must_declare(&self.model, kind));
         self.faults = Some(kinds);
         self
     }

@@ -2,7 +2,7 @@
 
 use super::identity::Identity;
 use super::live_model::{ClaimInfo, claims_of};
-use super::naming::naming_methods;
+use super::naming::{must_declare, naming_methods};
 use super::result::Expect;
 use crate::engine::{Limits, Stop};
 use crate::refine::{OnWorld, Refinement, Refines};
@@ -141,7 +141,11 @@ where
     }
 
     /// The kind of action need not be taken, for this reason, which the output repeats.
+    ///
+    /// # Panics
+    /// If the model has no such kind.
     pub fn waive(mut self, kind: &'static str, reason: &'static str) -> Self {
+        must_declare(&*self.model, kind);
         self.terms.waived.push((kind, reason));
         self
     }

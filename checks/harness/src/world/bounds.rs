@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 /// The bounds, one after the other.
 impl<M: Machine, G> Scope<M, G> {
-    /// Clients ask this, in this order, each request once, of any replica.
+    /// Clients ask this, in this order, each request once, of any replica. It replaces an earlier script.
     pub fn requests(mut self, script: impl IntoIterator<Item = M::Request>) -> Self {
         self.requests = script.into_iter().collect();
         self
@@ -21,10 +21,16 @@ impl<M: Machine, G> Scope<M, G> {
         self
     }
 
-    /// Timers of this kind fire `times` times, over all replicas together. A kind that no call names never fires, and the
-    /// result says so if a replica sets it.
+    /// Timers of this kind fire `times` times, over all replicas together. A check fails if a replica sets a kind that no
+    /// call names. A budget of 0 leaves a kind out on purpose.
     pub fn timer(mut self, kind: M::TimerKind, times: u8) -> Self {
         self.timers.insert(kind, times);
+        self
+    }
+
+    /// Leaves out every kind of timer that has no budget. The result names those that replicas set.
+    pub fn no_other_timers(mut self) -> Self {
+        self.omits_timers = true;
         self
     }
 

@@ -57,6 +57,7 @@ impl<M: Machine> Scope<M> {
             timers: self.timers,
             role_timers: self.role_timers,
             outlasts: self.outlasts,
+            omits_timers: self.omits_timers,
             crashes: self.crashes,
             foretold: self.foretold,
             crash_within: self.crash_within,

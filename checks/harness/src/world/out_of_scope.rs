@@ -65,8 +65,11 @@ impl<M: Checkable> OutOfScope<M> {
         }
     }
 
-    /// Messages that cannot arrive, replies that nobody waits for, and clocks that are compared and never fire: one sentence each.
+    /// Messages that cannot arrive, replies that nobody waits for, and timers without a budget: one sentence each.
     pub(super) fn failures<G>(&self, scope: &Scope<M, G>) -> Vec<String> {
+        let forgotten = self.timers().filter(|_| !scope.omits_timers);
+        let forgotten =
+            forgotten.map(|line| format!("{line}; add `.timer(kind, times)`, with 0 if that is meant"));
         let found = self.found();
         let last = scope.replicas.saturating_sub(1);
         let messages = found.messages.iter().map(|(to, (from, message))| {
@@ -85,7 +88,7 @@ impl<M: Checkable> OutOfScope<M> {
                 "`outlasts` names {kind:?}, which has no budget and never fires: add `.timer({kind:?}, 1)`"
             )
         });
-        messages.chain(replies).chain(clocks).collect()
+        messages.chain(replies).chain(clocks).chain(forgotten).collect()
     }
 
     /// The timers that are set and never fire, in one line.

@@ -112,9 +112,11 @@ pub struct Scope<M: Machine, G = ()> {
     /// The script: each request is sent once, in this order, to any replica. A request that is never sent, because of the bound
     /// for example, fails a complete search and random runs.
     pub requests: Vec<M::Request>,
-    /// How often timers of a kind may fire, over all replicas together. A kind that is absent never fires, and the result
-    /// names it if a replica sets it.
+    /// How often timers of a kind may fire, over all replicas together. A kind that is absent never fires, and the check
+    /// fails if a replica sets it.
     pub timers: Map<M::TimerKind, u8>,
+    /// Kinds are absent on purpose, so the result only names them: see [`Scope::no_other_timers`].
+    pub omits_timers: bool,
     /// The same for the nodes of one role, by its name: see [`Scope::timer_of`].
     pub role_timers: Map<(M::TimerKind, &'static str), u8>,
     /// Kinds of timers, each with one that takes no longer: see [`Scope::outlasts`](Scope#method.outlasts), which also sets
@@ -204,6 +206,7 @@ impl<M: Machine, G: Default> Scope<M, G> {
             config,
             requests: Vec::new(),
             timers: Map::new(),
+            omits_timers: false,
             role_timers: Map::new(),
             outlasts: Vec::new(),
             crashes: 0,

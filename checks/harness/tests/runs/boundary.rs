@@ -274,3 +274,15 @@ fn a_search_agrees_with_the_runs_on_the_end() {
     let result = outcome.results.iter().find(|result| result.property == "ends").unwrap();
     assert!(format!("{:?}", result.judgement).contains("vacuous"), "{result:?}");
 }
+
+#[test]
+#[should_panic(expected = "the model has no kind of action timers; it has ")]
+fn a_fault_that_does_not_exist_is_an_error() {
+    let _ = Sampling::new("inc", "inc", Inc { last: 9 }, Form::serde()).faults(&["crash", "timers"]);
+}
+
+#[test]
+#[should_panic(expected = "the model has no kind of action synk; it has ")]
+fn a_waived_kind_that_does_not_exist_is_an_error() {
+    let _ = Search::new("inc", "inc", Inc { last: 9 }, Form::serde()).waive("synk", "misspelt");
+}

@@ -106,7 +106,7 @@ fn a_test_says_which_replies_contradict_each_other() {
 }
 
 #[test]
-#[should_panic(expected = "answered twice, and with the later reply: Read returned 99")]
+#[should_panic(expected = "answered twice, and with the later reply: nothing explains that Read returned 99")]
 fn a_second_reply_needs_an_explanation_too() {
     let mut scope = Scope::<Clerk, Past>::new("clerks", 1, ());
     scope.past = || past([asked(0), told(0, 1), told(0, 99)]);

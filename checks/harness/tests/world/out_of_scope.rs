@@ -102,14 +102,17 @@ fn a_reply_to_a_request_that_nobody_has_asked_is_named() {
 }
 
 #[test]
-fn a_timer_that_is_set_and_that_the_scope_does_not_name_is_told_and_no_failure() {
+fn a_timer_that_is_set_and_that_the_scope_does_not_name_fails_unless_that_is_meant() {
     let lines = |scope: Scope<Obedient>| {
         let report = search(&world(scope), &Options::single());
         assert_eq!(report.remarks.failures, Vec::<String>::new());
         (report.remarks.lines.clone(), report.summary())
     };
     let both = || scope(&[Do::Set(Timer::Long), Do::Set(Timer::Short)]);
-    let (told, summary) = lines(both().timer(Timer::Short, 1));
+    let forgotten =
+        "set, and never fired in this scope: Long; add `.timer(kind, times)`, with 0 if that is meant";
+    assert_eq!(failures(&both().timer(Timer::Short, 1)), [forgotten]);
+    let (told, summary) = lines(both().timer(Timer::Short, 1).no_other_timers());
     assert_eq!(told, ["set, and never fired in this scope: Long"]);
     assert!(summary.contains(&told[0]), "{summary}");
     // A budget of 0 is deliberate, so it gets no remark.

@@ -49,7 +49,7 @@ impl Machine for Ticker {
 /// One server, and two clients that tick twice in all.
 fn scope() -> Scope<Ticker> {
     let role = |(): &(), id| if id == SERVER { Role::SERVER } else { Role::CLIENT };
-    Scope::new("ticks", 3, ()).roles(role).timer_of(Role::CLIENT, 't', 2)
+    Scope::new("ticks", 3, ()).no_other_timers().roles(role).timer_of(Role::CLIENT, 't', 2)
 }
 
 fn searched(scope: Scope<Ticker>) -> Report<WorldModel<Ticker>> {

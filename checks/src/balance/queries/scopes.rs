@@ -29,7 +29,7 @@ fn scope(name: &'static str, clients: u16, doors: &[u16], commands: Vec<Command>
     let client =
         Task { servers: doors.iter().copied().map(NodeId).collect(), asks: |_| list(), max_age_ms: |_| None };
     let setup = Members { servers, server: Setup { log, defect: None }, client };
-    let mut scope = Scope::new(name, servers + clients, setup);
+    let mut scope = Scope::new(name, servers + clients, setup).no_other_timers();
     scope.role = role;
     scope.streams = Some(Streams::of());
     scope.call = Some(picture::call);

@@ -42,7 +42,7 @@ fn setup(tries: u8) -> Setup {
 }
 
 fn scope(name: &'static str, setup: Setup) -> Scope<Party, Past> {
-    let mut scope = Scope::new(name, 2, setup);
+    let mut scope = Scope::new(name, 2, setup).no_other_timers();
     for request in 0..setup.requests {
         scope.timers.insert((request, requests::Timer::Try), setup.bounds.tries);
         scope.timers.insert((request, requests::Timer::Total), 1);

@@ -22,7 +22,7 @@ fn scope(name: &'static str, clients: u16, doors: &[u16], does: fn(NodeId) -> Do
     let servers = doors.iter().max().map_or(1, |last| last + 1);
     let client = Task { servers: doors.iter().copied().map(NodeId).collect(), does, folder: FOLDER };
     let setup: Everybody = Members { servers, server: setup(servers), client };
-    let mut scope = Scope::new(name, servers + clients, setup);
+    let mut scope = Scope::new(name, servers + clients, setup).no_other_timers();
     (scope.role, scope.disk) = (role, |_, _| (disk(), ()));
     scope.streams = Some(Streams::of());
     scope.call = Some(words::call);

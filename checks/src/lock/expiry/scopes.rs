@@ -11,7 +11,7 @@ use quorate::world::{Scope, World, WorldModel, sequencer};
 /// Two servers, one session, two reigns and three ticks.
 pub fn reign() -> Scope<Server, Past> {
     let setup = Setup { log: sequencer::Config::new(2), timeout: 1, defect: None };
-    let mut scope = Scope::new("reign", 2, setup);
+    let mut scope = Scope::new("reign", 2, setup).no_other_timers();
     scope.timers = [(Timer::Campaign, 2), (Timer::Tick, 3)].into();
     scope.requests = vec![Asked::Open];
     scope.clients = Some((2, ask));

@@ -39,7 +39,7 @@ fn persistent<const COMMANDS: u8>(world: &World, requests: &mut Vec<Request<u8>>
 }
 
 fn scope(name: &'static str, window: u32, campaigns: u8, commands: u8) -> Scope {
-    let mut scope = Scope::new(name, 3, Setup::of(Config::bare(3, window)));
+    let mut scope = Scope::new(name, 3, Setup::of(Config::bare(3, window))).no_other_timers();
     scope.timers.insert(TimerKind::Election, campaigns);
     scope.requests = (1..=commands).map(Request::Submit).collect();
     scope.call = Some(call);
@@ -168,7 +168,7 @@ pub fn late_vote() -> Scope {
 
 /// One slot, one leader among five replicas: a quorum is more than the leader and one other.
 pub fn five() -> Scope {
-    let mut scope = Scope::new("five", 5, Setup::of(Config::bare(5, 1)));
+    let mut scope = Scope::new("five", 5, Setup::of(Config::bare(5, 1))).no_other_timers();
     scope.timers.insert(TimerKind::Election, 1);
     scope.requests = vec![Request::Submit(1)];
     scope.call = Some(call);
@@ -189,7 +189,7 @@ pub fn wild() -> Scope {
         pin_bytes: 0,
         ..Config::new(3)
     };
-    let mut scope = Scope::new("wild", 3, Setup::of(config));
+    let mut scope = Scope::new("wild", 3, Setup::of(config)).no_other_timers();
     scope.timers =
         Map::from([(TimerKind::Election, 12), (TimerKind::Heartbeat, 12), (TimerKind::Resend, 20)]);
     scope.clients = Some((80, persistent::<40>));

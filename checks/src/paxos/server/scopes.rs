@@ -59,7 +59,8 @@ pub fn plain_wild() -> Scope {
 pub fn wild() -> Scope {
     let config = cramped();
     let mut scope =
-        Scope::new("wild", REPLICAS + config.log.observers, Setup { server: config, defect: None });
+        Scope::new("wild", REPLICAS + config.log.observers, Setup { server: config, defect: None })
+            .no_other_timers();
     scope.timers = Map::from([
         (TimerKind::Election, 255),
         (TimerKind::Heartbeat, 255),
@@ -114,7 +115,7 @@ pub fn sessions() -> (Scope, &'static str) {
 fn small(name: &'static str, window: u32, reads: u32) -> Scope {
     let log = paxos::Config { reads, ..paxos::Config::bare(REPLICAS, window) };
     let server = Config { log, clients: LIMITS, compact_every: 0 };
-    let mut scope = Scope::new(name, REPLICAS, Setup { server, defect: None });
+    let mut scope = Scope::new(name, REPLICAS, Setup { server, defect: None }).no_other_timers();
     scope.timers = Map::from([(TimerKind::Election, 2)]);
     scope.call = Some(call);
     scope.ask = Some(ask);

@@ -82,9 +82,16 @@ where
         let elapsed = start.elapsed().as_secs_f64();
         (result.wall_seconds, result.cpu_seconds) = (elapsed, cpu_seconds.unwrap_or(elapsed));
         lines.insert(0, self.summary(&sample, elapsed));
-        if self.demands.listed.expect == Expect::Holds && known.len() > 1 {
-            lines
-                .push(format!("{id} stands for all {} claims of the model: each was evaluated", known.len()));
+        if self.demands.listed.expect == Expect::Holds && known.len() > 1 && sample.steps > 0 {
+            lines.push(format!("{id} stands for all {} claims that the runs evaluate", known.len()));
+        }
+        if !self.steering.rare.contains(&"timer")
+            && (1..taken(&sample, &["timer"])).contains(&taken(&sample, &["deliver"]))
+        {
+            lines.push(
+                "more timers fired than messages arrived: add \"timer\" to `.faults` to make them rare"
+                    .to_owned(),
+            );
         }
         lines.extend(self.trigger_counts(&sample));
         lines.extend(self.again(&sample, panicked.as_ref()));

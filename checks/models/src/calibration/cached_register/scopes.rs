@@ -24,7 +24,8 @@ fn scope(name: &'static str, plans: &[&'static [Operation]], cuts: u8) -> InScop
     let clients = u16::try_from(plans.len()).expect("a scope has few clients");
     let server = server::Config { log: sequencer::Config::new(SERVERS), names_by_connection: false };
     let client = client::Config { servers: SERVERS, plans: plans.to_vec(), keeps_for_ever: false };
-    let mut scope = Scope::new(name, SERVERS + clients, Members { servers: SERVERS, server, client });
+    let mut scope =
+        Scope::new(name, SERVERS + clients, Members { servers: SERVERS, server, client }).no_other_timers();
     scope.role = Members::role;
     (scope.streams, scope.cuts) = (Some(Streams::of()), cuts);
     scope.timers = [(Member::Client(Next), u8::MAX)].into();

@@ -83,7 +83,8 @@ fn meant(entry: &sequencer::Entry<u32>) -> Entry {
 
 /// The sequencer, with everything that it can do.
 pub(super) fn scope() -> Named<Snapshots> {
-    let mut scope = Scope::new("sequencer", 2, sequencer::Config { batch: 2, ..sequencer::Config::new(2) });
+    let mut scope = Scope::new("sequencer", 2, sequencer::Config { batch: 2, ..sequencer::Config::new(2) })
+        .no_other_timers();
     scope.timers = Map::from([(Timer::Lose, 1), (Timer::Snapshot, 1), (Timer::Evict(0), 1)]);
     scope.clients = Some((3, ask_sequencer));
     scope.crashes = 1;

@@ -231,7 +231,8 @@ pub fn wild_mechanisms(length: u8) -> Scope {
         reads: 2,
         ..Config::new(3)
     };
-    let mut scope = Scope::new("wild-mechanisms", 4, Setup { chunks: 2, ..Setup::of(config) });
+    let mut scope =
+        Scope::new("wild-mechanisms", 4, Setup { chunks: 2, ..Setup::of(config) }).no_other_timers();
     scope.past = History::with_execution;
     scope.timers = Map::from([
         (TimerKind::Election, 14 * length),

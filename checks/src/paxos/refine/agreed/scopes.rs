@@ -36,7 +36,8 @@ fn server(name: &'static str, window: u32, campaigns: u8) -> Bounds {
     let log = paxos::Config { reads: 1, ..paxos::Config::bare(3, window) };
     let clients = Limits { residents: RESIDENTS, sessions: SESSIONS, pipeline: 2 };
     let mut scope =
-        Scope::new(name, 3, Setup { server: Config { log, clients, compact_every: 0 }, defect: None });
+        Scope::new(name, 3, Setup { server: Config { log, clients, compact_every: 0 }, defect: None })
+            .no_other_timers();
     scope.timers = Map::from([(TimerKind::Election, campaigns)]);
     scope.dead = Some(dead);
     scope
