@@ -106,10 +106,13 @@ fn each(count: u64, act: impl FnMut()) -> f64 {
 }
 
 fn summary() {
-    picks::table(&[("`tower`, two choices", |hosts| {
-        let mut balance = peer(hosts);
-        lap(move || send_to_peer(&mut balance))
-    })]);
+    picks::table(
+        HOSTS,
+        &[("`tower`, two choices", |hosts| {
+            let mut balance = peer(hosts);
+            lap(move || send_to_peer(&mut balance))
+        })],
+    );
     println!(
         "| a publish, two choices | {} |",
         HOSTS.map(|hosts| format!("{:.0}", publish_cost(hosts))).join(" | ")

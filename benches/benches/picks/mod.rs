@@ -71,8 +71,8 @@ pub(crate) fn picking(
 pub(crate) type Peer = (&'static str, fn(u64) -> Lap<'static>);
 
 /// Prints the time of a pick for each policy and each peer. Ratios are to the fastest peer.
-pub(crate) fn table(peers: &[Peer]) {
-    let columns = HOSTS.map(|hosts| {
+pub(crate) fn table<const N: usize>(sizes: [u64; N], peers: &[Peer]) {
+    let columns = sizes.map(|hosts| {
         let ours = POLICIES
             .iter()
             .flat_map(|(_, policy)| [picking(*policy, hosts, name), picking(*policy, hosts, send)]);
@@ -83,9 +83,8 @@ pub(crate) fn table(peers: &[Peer]) {
         let ours = ours.chunks(2).map(|pair| format!("{}, {}", shown(&pair[0]), shown(&pair[1])));
         ours.chain(theirs.iter().map(shown)).collect::<Vec<_>>()
     });
-    println!(
-        "| nanoseconds for a pick: named, counted | 10 hosts | 1,000 hosts | 100,000 hosts |\n|---|--:|--:|--:|"
-    );
+    let heads = sizes.map(|hosts| format!("{hosts} hosts")).join(" | ");
+    println!("| nanoseconds for a pick: named, counted | {heads} |\n|---|{}", "--:|".repeat(N));
     let names = POLICIES.iter().map(|(name, _)| name).chain(peers.iter().map(|(name, _)| name));
     for (row, name) in names.enumerate() {
         println!("| {name} | {} |", columns.each_ref().map(|cells| cells[row].as_str()).join(" | "));

@@ -11,14 +11,14 @@ use std::time::Instant;
 const HOSTS: u64 = 1_000;
 
 /// The speed of two threads over that of one, in one round.
-fn speed_up(picker: &Picker, run: impl Fn(&mut Picker, &mut u64) + Sync) -> f64 {
+fn speed_up(pickers: [&Picker; 2], run: impl Fn(&mut Picker, &mut u64) + Sync) -> f64 {
     let seconds = |threads: usize| {
         let start = Barrier::new(threads);
         let work = |seed: usize| {
-            let (mut picker, mut state) = (picker.clone(), seed as u64);
+            let (mut picker, mut state) = (pickers[seed].clone(), seed as u64);
             start.wait();
             let begin = Instant::now();
-            (0..10 * PICKS).for_each(|_| run(&mut picker, &mut state));
+            (0..3 * PICKS).for_each(|_| run(&mut picker, &mut state));
             begin.elapsed().as_secs_f64()
         };
         std::thread::scope(|scope| {
@@ -55,17 +55,20 @@ fn during_publishes(policy: Policy) -> f64 {
 /// Prints the table.
 pub(crate) fn summary() {
     println!(
-        "\n| two threads over one, 1,000 hosts | a loop that shares nothing | named | counted | a counted pick during publishes |"
+        "\n| two threads over one, 1,000 hosts | a loop of arithmetic | named, a balancer each | named | counted | a counted pick during publishes |"
     );
-    println!("|---|--:|--:|--:|--:|");
+    println!("|---|--:|--:|--:|--:|--:|");
     for (policy_name, policy) in POLICIES {
-        let (_, picker) = balancer(policy, HOSTS);
-        let round = |_| [speed_up(&picker, alone), speed_up(&picker, name), speed_up(&picker, send)];
-        let rounds: Vec<[f64; 3]> = (0..ROUNDS).map(round).collect();
-        let [free, named, counted] =
-            [0, 1, 2].map(|at| median(rounds.iter().map(|round| round[at]).collect()));
+        let ((_, picker), (_, other)) = (balancer(policy, HOSTS), balancer(policy, HOSTS));
+        let (shared, apart) = ([&picker, &picker], [&picker, &other]);
+        let round = |_| {
+            [speed_up(apart, alone), speed_up(apart, name), speed_up(shared, name), speed_up(shared, send)]
+        };
+        let rounds: Vec<[f64; 4]> = (0..3 * ROUNDS).map(round).collect();
+        let [free, apart, named, counted] =
+            [0, 1, 2, 3].map(|at| median(rounds.iter().map(|round| round[at]).collect()));
         println!(
-            "| {policy_name} | {free:.2}× | {named:.2}× | {counted:.2}× | {:.0} ns |",
+            "| {policy_name} | {free:.2}× | {apart:.2}× | {named:.2}× | {counted:.2}× | {:.0} ns |",
             during_publishes(policy)
         );
     }

@@ -31,9 +31,14 @@ where
 }
 
 fn main() {
-    picks::table(&[
-        ("`pingora`, round robin", peer::<RoundRobin>),
-        ("`pingora`, random", peer::<Random>),
-        ("`pingora`, consistent hashing", peer::<Consistent>),
-    ]);
+    // Pingora takes 65,536 hosts at most.
+    let [few, many, _] = picks::HOSTS;
+    picks::table(
+        [few, many],
+        &[
+            ("`pingora`, round robin", peer::<RoundRobin>),
+            ("`pingora`, random", peer::<Random>),
+            ("`pingora`, consistent hashing", peer::<Consistent>),
+        ],
+    );
 }

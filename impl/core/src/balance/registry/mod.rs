@@ -61,12 +61,14 @@
 //! Sources: Consul's documentation of services, health checks and blocking queries; consul#3890, consul#5358 and consul#7939 (indices
 //! that go back, or grow without a change).
 
+mod description;
 mod message;
 mod select;
 mod snapshot;
 mod state;
 mod step;
 
+pub use description::Description;
 pub use message::{Command, Instance, Invalid, Name, Output, Question, Set};
 pub use snapshot::Chunk;
 pub use state::{Answer, Checked, Found, List, Record, Registry};

@@ -1,5 +1,6 @@
 //! The replicated state: records of instances, and the lists that they are in.
 
+use super::description::Description;
 use super::message::{Instance, Name, Question, Set};
 use crate::{
     balance::{
@@ -14,7 +15,6 @@ use smol_str::SmolStr;
 use std::{
     cmp::Ordering,
     collections::{BTreeMap, BTreeSet},
-    sync::Arc,
 };
 
 /// The last result of a health check.
@@ -30,7 +30,7 @@ pub struct Checked {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Record {
     /// The instance, as its owner described it last.
-    pub instance: Arc<Instance>,
+    pub instance: Description,
     /// The entry that registered it.
     pub incarnation: Incarnation,
     /// The entry that described it last.

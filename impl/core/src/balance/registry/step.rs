@@ -79,12 +79,8 @@ impl Registry {
     fn seek(&self, name: &Name) -> Spots {
         let all = Set { service: name.service.clone(), tag: None, is_passing: false };
         let (record, lists) = guess_both((&self.instances, name), (&self.lists, &all));
-        self.instances.touch(record, 1, |name, record| {
-            (
-                name.service.is_heap_allocated(),
-                record.instance.tags.iter().next().map(SmolStr::is_heap_allocated),
-            )
-        });
+        self.instances
+            .touch(record, 1, |name, record| (name.service.is_heap_allocated(), record.is_maintained));
         self.lists.touch(lists, LISTS, |set, list| (set.service.is_heap_allocated(), list.members));
         Spots { record: self.instances.seek_after(record.before(), name), lists: lists.before() }
     }
@@ -102,7 +98,7 @@ impl Registry {
         let name = &instance.name;
         let spot = self.seek(name);
         let before = self.instances.at(spot.record);
-        if let Some(record) = before.filter(|record| record.instance == *instance) {
+        if let Some(record) = before.filter(|record| *record.instance == **instance) {
             return registered(record);
         }
         let known = self.known(name);
@@ -125,7 +121,7 @@ impl Registry {
         let is_kept = instance.checks.iter().all(|check| old(check).is_some());
         let incarnation = before.filter(|_| is_kept).map_or(Incarnation(now), |record| record.incarnation);
         let record = Record {
-            instance: Arc::clone(instance),
+            instance: Arc::clone(instance).into(),
             incarnation,
             described: now,
             is_maintained: before.is_some_and(|record| record.is_maintained),
@@ -186,10 +182,11 @@ impl Registry {
         change: impl FnOnce(&mut Record),
         changed: &mut Vec<Question>,
     ) {
-        let was_well = Listed::of(self.instances.at(spot.record)).is_well;
+        let was_well = self.instances.at(spot.record).is_some_and(is_well);
         self.instances.edit(spot.record, change);
         let Some(record) = self.instances.at(spot.record) else { return };
-        let after = Listed::of(Some(record));
+        let tags = record.instance.sorted_tags();
+        let after = Listed { is_there: true, is_well: is_well(record), tags: &tags };
         let before = Listed { is_well: was_well, ..after };
         let touched = before.touched(&name.service, after);
         self.note(now, spot.lists, touched, changed);
@@ -219,6 +216,10 @@ impl Registry {
     }
 }
 
+fn is_well(record: &Record) -> bool {
+    record.status() == Status::Passing
+}
+
 /// A list that a change touches: was the instance in it, and is it?
 struct Touched {
     set: Set,
@@ -236,7 +237,7 @@ struct Listed<'r> {
 
 impl<'r> Listed<'r> {
     fn of(record: Option<&'r Record>) -> Self {
-        let is_well = record.is_some_and(|record| record.status() == Status::Passing);
+        let is_well = record.is_some_and(is_well);
         let tags = record.map_or(&[][..], |record| record.instance.tags.iter().as_slice());
         Listed { is_there: record.is_some(), is_well, tags }
     }

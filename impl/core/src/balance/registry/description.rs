@@ -1,0 +1,81 @@
+//! An instance as a record holds it: shared, and with its tags close at hand.
+
+use super::message::Instance;
+use serde::{Deserialize, Serialize};
+use smol_str::SmolStr;
+use std::{borrow::Cow, fmt, ops::Deref, sync::Arc};
+
+/// The most bytes that a [`SmolStr`] holds in itself.
+const INLINE: usize = 23;
+
+/// A shared [`Instance`]. It dereferences to the instance, and is printed and serialised as one. `into()` makes it.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(from = "Arc<Instance>", into = "Arc<Instance>")]
+pub struct Description {
+    instance: Arc<Instance>,
+    /// The tags, each followed by a comma, if they fit and contain none. Every change of health needs the tags, and in a large registry
+    /// the way to the instance costs two cache misses.
+    packed: Option<SmolStr>,
+}
+
+impl Description {
+    /// The tags in order, if possible without a look at the instance.
+    pub(super) fn sorted_tags(&self) -> Cow<'_, [SmolStr]> {
+        match &self.packed {
+            Some(packed) => packed.split_terminator(',').map(SmolStr::new_inline).collect(),
+            None => self.instance.tags.iter().as_slice().into(),
+        }
+    }
+}
+
+impl From<Arc<Instance>> for Description {
+    fn from(instance: Arc<Instance>) -> Self {
+        let tags = || instance.tags.iter().map(SmolStr::as_str);
+        let fits =
+            tags().map(|tag| tag.len() + 1).sum::<usize>() <= INLINE && !tags().any(|tag| tag.contains(','));
+        let packed = fits.then(|| tags().flat_map(|tag| [tag, ","]).collect());
+        Description { instance, packed }
+    }
+}
+
+impl From<Instance> for Description {
+    fn from(instance: Instance) -> Self {
+        Arc::new(instance).into()
+    }
+}
+
+impl From<Description> for Arc<Instance> {
+    fn from(description: Description) -> Self {
+        description.instance
+    }
+}
+
+impl Deref for Description {
+    type Target = Instance;
+
+    fn deref(&self) -> &Instance {
+        &self.instance
+    }
+}
+
+impl fmt::Debug for Description {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.instance.fmt(f)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{super::message::Name, *};
+
+    #[test]
+    fn the_tags_are_those_of_the_instance_whether_they_fit_or_not() {
+        let words = ["", ",", "a", "a,b", "ü", &"x".repeat(20), &"y".repeat(22), &"z".repeat(24)];
+        for chosen in 0..1 << words.len() {
+            let tags = words.iter().enumerate().filter(|(at, _)| chosen >> at & 1 == 1);
+            let bare = Instance::new(Name::new("web", "1"), "host", 80);
+            let description = Description::from(tags.fold(bare, |instance, (_, tag)| instance.tag(tag)));
+            assert_eq!(description.sorted_tags(), description.tags.iter().as_slice());
+        }
+    }
+}
