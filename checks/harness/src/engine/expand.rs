@@ -75,10 +75,20 @@ impl Notes {
         }
         let link = link(visit.from, action);
         let joins = !self.recent.knew(fingerprint, link);
-        if joins {
-            self.batch.push((fingerprint, link));
-        }
+        push_if(&mut self.batch, (fingerprint, link), joins);
         joins
+    }
+}
+
+/// Pushes an item if it is wanted. A processor cannot predict that, so a small and plain item is pushed and taken back without a branch.
+#[inline(always)]
+fn push_if<T>(list: &mut Vec<T>, item: T, is_wanted: bool) {
+    if size_of::<T>() <= 32 && !std::mem::needs_drop::<T>() {
+        let length = list.len() + usize::from(is_wanted);
+        list.push(item);
+        list.truncate(length);
+    } else if is_wanted {
+        list.push(item);
     }
 }
 
@@ -185,9 +195,8 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
             }
             tally.coverage.count(kind);
             // Known states are dropped at once, while their memory is still at the top of the allocator's free lists.
-            if notes.admit(visit, number, identify(notes, &next)) {
-                batch.push(next);
-            }
+            let joins = notes.admit(visit, number, identify(notes, &next));
+            push_if(batch, next, joins);
         }
         notes.doing = None;
         is_end

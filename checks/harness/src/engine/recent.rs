@@ -4,9 +4,9 @@
 //! changes nothing leads back to its origin. Each thread has a small direct-mapped cache, which fits into the cache of
 //! its core.
 
-/// The least and the greatest size, as powers of two. 2^13 entries take 128 KiB.
+/// The least and the greatest size, as powers of two. 2^14 entries take 256 KiB.
 const LEAST: u32 = 8;
-const MOST: u32 = 13;
+const MOST: u32 = 14;
 /// The cache grows by one entry for this many states found.
 const STATES_PER_PLACE: u64 = 4;
 
@@ -35,14 +35,12 @@ impl Recent {
     pub(super) fn knew(&mut self, fingerprint: u128, link: u64) -> bool {
         // Indexed by the low bits, because the table uses the high ones.
         let place = fingerprint as usize & (self.prints.len() - 1);
-        if self.prints[place] == fingerprint && (!self.compare || self.links[place] <= link) {
-            return true;
-        }
-        self.prints[place] = fingerprint;
+        let mut knew = std::mem::replace(&mut self.prints[place], fingerprint) == fingerprint;
         if self.compare {
-            self.links[place] = link;
+            knew &= self.links[place] <= link;
+            self.links[place] = std::hint::select_unpredictable(knew, self.links[place], link);
         }
-        false
+        knew
     }
 
     /// Prepares the cache for a level. It grows with the search, so that small searches do not pay for a large cache.

@@ -19,8 +19,10 @@ const SLOTS: usize = 3;
 const PIECE: usize = 4096;
 /// Links in a piece of their list (64 KiB).
 const LOG_PIECE: usize = 8192;
-/// The table grows when three quarters of its slots are full.
-const FULL: (u64, u64) = (3, 4);
+/// The table grows when this share of its slots is full. Beyond it, many lookups overflow into further buckets.
+const FULL: (u64, u64) = (11, 16);
+/// A table of up to this many pieces (48 MiB) grows when it is half full: that costs little memory, and saves lookups and moves.
+const SMALL: usize = 192;
 /// A thread takes this many identities at a time from the common counter, to reduce contention.
 const BLOCK: u32 = 256;
 
@@ -166,11 +168,13 @@ impl Table {
         &self.pieces[index / PIECE][index % PIECE]
     }
 
-    /// Starts loading the home bucket of a fingerprint. Calling this for a batch before inserting it overlaps the
+    /// Starts loading the home bucket of a fingerprint, and the next. Calling this for a batch before inserting it overlaps the
     /// memory accesses.
     #[inline]
     pub(super) fn touch(&self, fingerprint: u128) -> u32 {
-        self.bucket(self.home(fingerprint)).mark[0].load(Relaxed)
+        let home = self.home(fingerprint);
+        let piece = &self.pieces[home / PIECE];
+        piece[home % PIECE].mark[0].load(Relaxed) ^ piece[(home + 1) % PIECE].mark[0].load(Relaxed)
     }
 
     /// Inserts a fingerprint. A new one gets an identity from `ids` and the given link.
@@ -341,7 +345,8 @@ impl Table {
     fn set_size(&mut self, pieces: usize) {
         self.pieces = std::iter::repeat_with(|| Box::from([])).take(pieces).collect();
         self.buckets = (pieces * PIECE) as u64;
-        let room = self.buckets * SLOTS as u64 * FULL.0 / FULL.1;
+        let full = if pieces <= SMALL { (1, 2) } else { FULL };
+        let room = self.buckets * SLOTS as u64 * full.0 / full.1;
         self.capacity = room.min(u64::from(MOST_STATES)) as u32;
         let log_pieces = (self.capacity as usize).div_ceil(LOG_PIECE);
         self.links.resize_with(log_pieces, || {
