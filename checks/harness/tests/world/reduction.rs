@@ -93,7 +93,7 @@ fn old_news(node: &Node<Pupil>, _crashes: u8, envelope: &Envelope<Said>) -> bool
 }
 
 fn scope(habit: Habit) -> Scope<Pupil, ()> {
-    let mut scope = Scope::new("class", 2, habit);
+    let mut scope = Scope::new("class", 2, habit).no_other_timers();
     scope.requests = vec![Said::News(1), Said::News(2), Said::Forget];
     scope
 }

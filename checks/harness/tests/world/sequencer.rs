@@ -177,7 +177,7 @@ fn claims(claims: &mut Claims<Offices>) {
 }
 
 fn offices(restamps: bool) -> Report<Offices> {
-    let mut scope = Scope::new("tickets", 2, (Config::new(2), restamps));
+    let mut scope = Scope::new("tickets", 2, (Config::new(2), restamps)).no_other_timers();
     scope.requests = vec![(), ()];
     scope.timers = [(Timer::Lose, 1), (Timer::Snapshot, 1)].into();
     search(&WorldModel::new(scope).claim(claims), &Options::default())
