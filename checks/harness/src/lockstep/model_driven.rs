@@ -41,6 +41,8 @@ pub struct Lockstep {
     pub panicked: bool,
     /// The kinds of action that the code never followed and that the mapping does not waive.
     pub never: Vec<Kind>,
+    /// The faults of the scope, as in random runs: a timer without a budget, for example.
+    pub premises: Vec<String>,
 }
 
 impl Lockstep {
@@ -48,7 +50,12 @@ impl Lockstep {
     pub fn failures(&self) -> Vec<String> {
         match &self.broken {
             Some((seed, why)) => vec![format!("walk {seed}: {why}")],
-            None => self.never.iter().map(|kind| format!("the code never follows {kind}")).collect(),
+            None => self
+                .never
+                .iter()
+                .map(|kind| format!("the code never follows {kind}"))
+                .chain(self.premises.iter().cloned())
+                .collect(),
         }
     }
 }
@@ -64,6 +71,7 @@ where
     <R::Abstract as Model>::State: std::fmt::Debug,
 {
     let mut lockstep = Lockstep::default();
+    refinement.concrete().before_runs();
     for seed in plan.seeds.clone() {
         lockstep.walks += 1;
         let walked = caught(|| walk(refinement, (seed, plan.steps), reach, &mut lockstep));
@@ -76,6 +84,7 @@ where
         refinement.forget();
         refinement.concrete().forget();
     }
+    lockstep.premises = refinement.concrete().after_runs().failures;
     let waived = refinement.mapping().waived();
     let followed = |kind: &Kind| lockstep.followed.get(kind).is_some_and(|(yes, _)| *yes > 0);
     let kinds = refinement.mapping().specification().kinds().into_iter();

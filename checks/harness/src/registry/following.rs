@@ -99,7 +99,8 @@ fn outcome(lockstep: &Lockstep, mut result: PropertyResult) -> Outcome {
     }
     // A planted defect is caught only if the code disagrees, or is asked for a kind of step in vain.
     let is_refused = lockstep.never.iter().any(|kind| lockstep.followed.contains_key(kind));
-    if lockstep.panicked || (lockstep.broken.is_some() && lockstep.followed.is_empty()) {
+    let never_began = lockstep.broken.is_some() && lockstep.followed.is_empty();
+    if lockstep.panicked || never_began || !lockstep.premises.is_empty() {
         result.conclusion = Conclusion::Unsound { why: failures.join("; ") };
     } else if let (None, false, Some(kind)) = (&lockstep.broken, is_refused, lockstep.never.first()) {
         let why = format!("no walk asked the code for {kind}: add seeds or steps, or waive this kind");

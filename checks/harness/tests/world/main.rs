@@ -7,6 +7,7 @@ mod calls;
 mod clocks;
 mod derived;
 mod faults;
+mod following;
 mod half_hashed;
 mod ledger;
 mod letters;
