@@ -252,6 +252,15 @@ fn a_selection_names_only_claims_that_exist() {
 }
 
 #[test]
+fn a_selection_hides_no_expected_violation() {
+    let both = |claims: &mut Claims<Counter>| small(claims.always("C-2", "anything", |_, _| true));
+    let model = Counter { inits: vec![0], kinds: &["count"], claims: both };
+    let search = Search::new("toy", "counter", model, Form::serde()).violated("C-2", None).only(&["C-1"]);
+    let (code, text) = run_checks(vec![search.into()], &["check"]);
+    assert!(code == 1 && text.contains("a refutation was expected"), "{text}");
+}
+
+#[test]
 fn an_untriggered_claim_is_not_green() {
     let never = |claims: &mut Claims<Counter>| {
         claims.always("C-1", "small", |_, _| true).when(|_, n| *n > 9);

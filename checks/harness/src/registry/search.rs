@@ -118,7 +118,7 @@ where
     }
 
     /// Reports only these properties, and does not ask that every kind of action was taken. A violation of another property is
-    /// reported all the same, unless a known defect explains it.
+    /// reported all the same, unless a known defect explains it. So is a property that is expected to break.
     ///
     /// # Panics
     /// If the model lacks one of them.
@@ -205,15 +205,15 @@ impl Terms {
 
     /// Whether a defect is planted, and the check could pass without finding it.
     pub(super) fn overlooks_its_defect(&self) -> bool {
-        let is_refuted =
-            |(id, expect): (&String, _)| matches!(expect, &Expect::Violated { .. }) && self.reports(id);
-        self.identity.defect.is_some()
-            && !self.survives
-            && !self.hash_broken
-            && !self.expect.iter().any(is_refuted)
+        let is_refuted = self.hash_broken || self.expect.keys().any(|id| self.must_break(id));
+        self.identity.defect.is_some() && !self.survives && !is_refuted
+    }
+
+    fn must_break(&self, id: &str) -> bool {
+        matches!(self.expect.get(id), Some(Expect::Violated { .. }))
     }
 
     pub(super) fn reports(&self, id: &str) -> bool {
-        self.only.is_empty() || self.only.iter().any(|only| only == id)
+        self.only.is_empty() || self.only.iter().any(|only| only == id) || self.must_break(id)
     }
 }
