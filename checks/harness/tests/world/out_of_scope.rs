@@ -118,3 +118,8 @@ fn a_timer_that_is_set_and_that_the_scope_does_not_name_fails_unless_that_is_mea
     // A budget of 0 is deliberate, so it gets no remark.
     assert_eq!(lines(both().timer(Timer::Short, 1).timer(Timer::Long, 0)).0, Vec::<String>::new());
 }
+
+#[test]
+fn a_scope_whose_timers_all_have_a_budget_of_0_demands_no_firing() {
+    quorate::test::complete(world(scope(&[Do::Set(Timer::Long)]).timer(Timer::Long, 0)));
+}
