@@ -22,6 +22,10 @@ use std::{hint::black_box, sync::Arc, time::Instant};
 /// The instances of each service.
 pub(crate) const INSTANCES: u64 = 10;
 
+/// A tag that a record keeps in itself, and one that is too long for that.
+const SHORT: &str = "new";
+const LONG: &str = "environment=production-eu-west-1";
+
 fn name(service: u64, id: u64) -> Name {
     Name::new(&format!("service-{service}"), &id.to_string())
 }
@@ -31,10 +35,10 @@ fn list(service: u64) -> Question {
 }
 
 /// A registry of this number of services, each with ten instances that have a tag.
-fn filled(services: u64) -> Registry {
+fn filled(services: u64, tag: &str) -> Registry {
     let mut registry = Registry::default();
     for at in 0..services * INSTANCES {
-        registry.apply(at, &register(at / INSTANCES, at % INSTANCES));
+        registry.apply(at, &tagged(at / INSTANCES, at % INSTANCES, tag));
     }
     registry
 }
@@ -60,8 +64,9 @@ fn prepared(services: u64) -> impl FnMut() -> Command {
 }
 
 /// A change in the registry alone, in one of the first `changed` services.
-fn applying(services: u64, changed: u64) -> Lap<'static> {
-    let (mut registry, mut next, mut index) = (filled(services), prepared(changed), services * INSTANCES);
+fn applying(services: u64, changed: u64, tag: &str) -> Lap<'static> {
+    let (mut registry, mut next, mut index) =
+        (filled(services, tag), prepared(changed), services * INSTANCES);
     lap(move || {
         index += 1;
         black_box(registry.apply(index, &next()));
@@ -77,14 +82,14 @@ fn serving(services: u64) -> Lap<'static> {
 
 /// An answer with a list of ten.
 fn answering(services: u64) -> Lap<'static> {
-    let (registry, question) = (filled(services), list(services / 2));
+    let (registry, question) = (filled(services, SHORT), list(services / 2));
     lap(move || _ = black_box(registry.query(&question)))
 }
 
 /// The way from an entry of the log to the first pick that follows it, without a network: the entry is applied, a list is answered, and
 /// a balancer publishes its changes. Nine of the ten instances are out of service, and the entry takes the last one out or puts it back.
 pub(crate) fn routing(services: u64) -> Lap<'static> {
-    let (mut registry, question, mut index) = (filled(services), list(0), services * INSTANCES);
+    let (mut registry, question, mut index) = (filled(services, SHORT), list(0), services * INSTANCES);
     let (mut publisher, mut picker) = open(Config::default()).expect("it makes sense");
     let mut maintain = move |id, is_on| {
         index += 1;
@@ -104,7 +109,11 @@ pub(crate) fn routing(services: u64) -> Lap<'static> {
 }
 
 fn register(service: u64, id: u64) -> Command {
-    let instance = Instance::new(name(service, id), "10.0.0.7", 80).tag("new");
+    tagged(service, id, SHORT)
+}
+
+fn tagged(service: u64, id: u64, tag: &str) -> Command {
+    let instance = Instance::new(name(service, id), "10.0.0.7", 80).tag(tag);
     Command::Register { instance: Arc::new(instance), seen: u64::MAX }
 }
 
@@ -160,12 +169,13 @@ type Row = (&'static str, fn(u64) -> Lap<'static>);
 
 /// Prints the table.
 pub(crate) fn summary() {
-    let kept = allocation_counter::measure(|| std::mem::forget(filled(10_000)));
+    let kept = allocation_counter::measure(|| std::mem::forget(filled(10_000, SHORT)));
     let bytes = kept.bytes_current / (10_000 * INSTANCES as i64);
     println!("\n| the registry | 100 instances | 100,000 instances |\n|---|--:|--:|");
-    let rows: [Row; 5] = [
-        ("a change of any instance, in the state alone", |services| applying(services, services)),
-        ("a change of one of the same 100 instances", |services| applying(services, 10)),
+    let rows: [Row; 6] = [
+        ("a change of any instance, in the state alone", |services| applying(services, services, SHORT)),
+        ("the same with a tag of 32 bytes", |services| applying(services, services, LONG)),
+        ("a change of one of the same 100 instances", |services| applying(services, 10, SHORT)),
         ("a change of any instance, through a server", serving),
         ("a list of ten instances", answering),
         ("from an entry to the first pick that follows it", routing),
