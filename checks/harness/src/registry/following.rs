@@ -112,7 +112,7 @@ fn outcome(lockstep: &Lockstep, mut result: PropertyResult) -> Outcome {
     Outcome { results: vec![result.judge(false)], lines, ..Outcome::default() }
 }
 
-/// The actions that the code never followed, those first that it was asked for most often.
+/// The actions that the code never followed. The most frequent ones come first.
 fn unfollowed(lockstep: &Lockstep) -> Option<String> {
     const SHOWN: usize = 4;
     let mut all: Vec<_> = lockstep.actions.iter().filter(|(_, (yes, _))| *yes == 0).collect();

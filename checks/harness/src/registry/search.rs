@@ -100,7 +100,7 @@ where
         );
     }
 
-    /// The planted defect is expected to break nothing, because this scope is too small for it. Without this, a search with a planted
+    /// The planted defect is expected to break no reported claim, because this scope is too small for it. Without this, a search with a planted
     /// defect must expect a violation.
     pub fn survives(mut self) -> Self {
         self.terms.survives = true;

@@ -110,10 +110,11 @@ const BUDGET: u64 = 100_000;
 /// ```
 pub trait Linearizable<M: Machine> {
     /// Adds the claim `linearizable`: some order of the requests explains every reply, as if `S` had handled them one at a
-    /// time. It is triggered by the first reply. If a request gets different replies, each must have an explanation.
+    /// time. It is triggered by the first reply. If a request gets different replies, each must have an explanation. A later reply is
+    /// examined with the first replies to all other requests, and not with their later ones.
     ///
     /// A request that is turned down has no effect: then [`Sequential::step`] returns the state as it was. If some replies
-    /// leave it open whether the request takes effect, such as "timed out", write the claim with [`Calls::history`] and
+    /// leave it open whether the request takes effect, such as "timed out", write the claim with [`Calls::history`], [`Calls::alternatives`] and
     /// [`Linearizability::explained`](crate::linear::Linearizability::explained).
     fn linearizable<S>(&mut self) -> &mut Self
     where

@@ -76,6 +76,7 @@ pub enum Policy {
     /// Each in turn; weights do not count, except that 0 means never.
     RoundRobin,
     /// Each in turn, as often as its weight says, and spread over the cycle. Every cycle gives exactly the weights.
+    /// Within a very long cycle a host may be a few requests ahead of its share: 5.3 for the weights 1 to 1,000.
     SmoothRoundRobin,
     /// The host with the fewest requests for its weight. It compares all hosts up to [`Policy::EXACT`] of them, and
     /// beyond that [`Policy::SAMPLE`] that are drawn by chance, and then says [`Why::Sampled`](super::Why::Sampled).
