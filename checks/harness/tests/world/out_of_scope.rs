@@ -121,5 +121,6 @@ fn a_timer_that_is_set_and_that_the_scope_does_not_name_fails_unless_that_is_mea
 
 #[test]
 fn a_scope_whose_timers_all_have_a_budget_of_0_demands_no_firing() {
-    quorate::test::complete(world(scope(&[Do::Set(Timer::Long)]).timer(Timer::Long, 0)));
+    let alone = Scope { replicas: 1, ..scope(&[Do::Set(Timer::Long)]) }.timer(Timer::Long, 0);
+    quorate::test::complete(alone.claim(|claims| _ = claims.always("any", "anything", |_, _| true)));
 }
