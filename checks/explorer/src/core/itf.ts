@@ -134,6 +134,7 @@ export interface Check {
   exhaustive?: boolean;
   planted?: string;
   panic?: string;
+  during?: string;
   signature?: string;
   fidelity?: string;
   config?: Record<string, unknown>;
@@ -277,6 +278,7 @@ function readCheck(c: Json, meta: Json): Check {
     ...opt("exhaustive", typeof c["exhaustive"] === "boolean" ? c["exhaustive"] : undefined),
     ...optStr("planted", c["planted"]),
     ...optStr("panic", c["panic"]),
+    ...optStr("during", c["during"]),
     ...optStr("signature", c["signature"]),
     ...optStr("fidelity", c["fidelity"]),
     ...opt("config", typeof c["config"] === "object" ? (c["config"] as Json) : undefined),

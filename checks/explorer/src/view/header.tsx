@@ -135,6 +135,7 @@ function Sentence({ t }: { t: Trace }) {
         {[checkWords(t), count(t.length - 1, "step"), count(t.actors.length, "actor"), t.check.minimised ? `shortened from ${t.check.minimised.from}` : "", t.check.expect === "violated" && t.check.unmet === undefined ? "as expected: this variant is known to be wrong" : "", t.check.exhaustive === true ? "shortest: the space was searched to its end" : "", t.check.fidelity === "debug" ? "states read from their Debug text" : ""].filter((x) => x !== "").join(" · ")}
       </p>
       {t.check.panic !== undefined && <p class="tone-violated">{t.check.panic}</p>}
+      {t.check.during !== undefined && <p class="tone-violated">The panic happens in {t.check.during}.</p>}
     </div>
   );
 }

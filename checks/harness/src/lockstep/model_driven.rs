@@ -12,6 +12,7 @@ use stateright::Model;
 use std::collections::{HashSet, VecDeque};
 
 type State<R> = <<R as Mapping>::Concrete as Model>::State;
+type Event<R> = <<R as Mapping>::Concrete as Model>::Action;
 type AbstractAction<R> = <<R as Mapping>::Abstract as Model>::Action;
 
 /// Limits on the search for events that make the code perform one action of the specification.
@@ -37,6 +38,8 @@ pub struct Lockstep {
     pub events: u64,
     /// The first disagreement: the seed, and the reason.
     pub broken: Option<(u64, String)>,
+    /// The events that lead to that disagreement, each with the actions of the specification that it performs.
+    pub steps: Vec<String>,
     /// Whether that reason is a panic of the model or the mapping. It then says nothing about the code.
     pub panicked: bool,
     /// The kinds of action that the code never followed and that the mapping does not waive.
@@ -67,6 +70,7 @@ impl Lockstep {
 pub fn model_driven<R>(refinement: &Refinement<R>, plan: &Plan, reach: Reach) -> Lockstep
 where
     R: Mapping,
+    Event<R>: std::fmt::Debug,
     AbstractAction<R>: std::fmt::Debug,
     <R::Abstract as Model>::State: std::fmt::Debug,
 {
@@ -102,6 +106,7 @@ fn walk<R>(
 ) -> Result<(), String>
 where
     R: Mapping,
+    Event<R>: std::fmt::Debug,
     AbstractAction<R>: std::fmt::Debug,
     <R::Abstract as Model>::State: std::fmt::Debug,
 {
@@ -111,19 +116,41 @@ where
     let none = "the code has no initial state within its boundary";
     let (_, mut state) =
         if initial.is_empty() { return Err(none.to_owned()) } else { initial.swap_remove(at) };
+    let (init, mut events) = (state.clone(), Vec::new());
     for _ in 0..steps {
-        match advance(refinement, &state, reach, &mut random, lockstep)? {
-            Some(next) => state = next,
-            None => break,
+        match advance(refinement, (&state, &mut events), reach, &mut random, lockstep) {
+            Ok(Some(next)) => state = next,
+            Ok(None) => break,
+            Err(why) => {
+                lockstep.steps = described(refinement, init, events);
+                return Err(why);
+            }
         }
     }
     Ok(())
 }
 
+/// A line for each event of a run.
+fn described<R: Mapping>(refinement: &Refinement<R>, init: State<R>, events: Vec<Event<R>>) -> Vec<String>
+where
+    Event<R>: std::fmt::Debug,
+{
+    let lines = events.into_iter().scan(init, |state, event| {
+        let next = steps::take(refinement, state, event.clone())?;
+        // A picture that panics must not hide the disagreement.
+        let label = caught(|| refinement.picture(state, &event, &next).label)
+            .unwrap_or_else(|_| format!("{event:?}"));
+        let witness = refinement.witness(state, &event, &next);
+        *state = next;
+        Some(if witness.is_empty() { label } else { format!("{label}; specification: {witness:?}") })
+    });
+    lines.collect()
+}
+
 /// Makes the code perform one possible action of the specification; `None` if it performs none of them.
 fn advance<R>(
     refinement: &Refinement<R>,
-    state: &State<R>,
+    (state, events): (&State<R>, &mut Vec<Event<R>>),
     reach: Reach,
     random: &mut Random,
     lockstep: &mut Lockstep,
@@ -141,10 +168,11 @@ where
         let action = wanted.swap_remove(random.below(wanted.len()));
         let counts = lockstep.followed.entry(spec.kind(&action)).or_default();
         let own = lockstep.actions.entry(format!("{action:?}")).or_default();
-        match realise(refinement, state, &action, reach)? {
-            Some((next, events)) => {
+        let before = events.len();
+        match realise(refinement, (state, events), &action, reach)? {
+            Some(next) => {
                 (counts.0, own.0) = (counts.0 + 1, own.0 + 1);
-                lockstep.events += events;
+                lockstep.events += (events.len() - before) as u64;
                 return Ok(Some(next));
             }
             None => (counts.1, own.1) = (counts.1 + 1, own.1 + 1),
@@ -153,33 +181,37 @@ where
     Ok(None)
 }
 
-/// Searches breadth-first for events that perform `wanted`. Returns the state after them, and their number.
+/// Searches breadth-first for events that perform `wanted`. Returns the state after them. These events, or those that lead
+/// to a disagreement, are appended to `events`.
 fn realise<R>(
     refinement: &Refinement<R>,
-    from: &State<R>,
+    (from, events): (&State<R>, &mut Vec<Event<R>>),
     wanted: &AbstractAction<R>,
     reach: Reach,
-) -> Result<Option<(State<R>, u64)>, String>
+) -> Result<Option<State<R>>, String>
 where
     R: Mapping,
     AbstractAction<R>: std::fmt::Debug,
     <R::Abstract as Model>::State: std::fmt::Debug,
 {
     let mut seen = HashSet::from([from.clone()]);
-    let mut queue = VecDeque::from([(from.clone(), 0)]);
-    while let Some((state, depth)) = queue.pop_front() {
+    let mut queue = VecDeque::from([(from.clone(), Vec::new())]);
+    while let Some((state, path)) = queue.pop_front() {
         for event in steps::offers(refinement, &state) {
             let Some(next) = steps::take(refinement, &state, event.clone()) else { continue };
+            let longer = || path.iter().cloned().chain([event.clone()]);
             if let Some(mismatch) = refinement.explain(&state, &event, &next) {
-                return Err(format!("{mismatch}; a search of the same refinement lists the steps"));
+                events.extend(longer());
+                return Err(mismatch.to_string());
             }
             let witness = refinement.witness(&state, &event, &next);
             if witness.first().is_some_and(|named| refinement.mapping().same(wanted, named)) {
-                return Ok(Some((next, depth + 1)));
+                events.extend(longer());
+                return Ok(Some(next));
             }
-            let go_on = witness.is_empty() && depth + 1 < reach.events as u64 && seen.len() < reach.states;
+            let go_on = witness.is_empty() && path.len() + 1 < reach.events && seen.len() < reach.states;
             if go_on && seen.insert(next.clone()) {
-                queue.push_back((next, depth + 1));
+                queue.push_back((next, longer().collect()));
             }
         }
     }

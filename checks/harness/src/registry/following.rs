@@ -33,6 +33,7 @@ impl<R> Following<R>
 where
     R: Mapping + Send + 'static,
     R::Concrete: Send + 'static,
+    <R::Concrete as Model>::Action: Debug,
     R::Abstract: 'static,
     <R::Abstract as Model>::Action: Debug,
     <R::Abstract as Model>::State: Debug,
@@ -69,6 +70,7 @@ impl<R> From<Following<R>> for Check
 where
     R: Mapping + Send + 'static,
     R::Concrete: Send + 'static,
+    <R::Concrete as Model>::Action: Debug,
     R::Abstract: 'static,
     <R::Abstract as Model>::Action: Debug,
     <R::Abstract as Model>::State: Debug,
@@ -95,7 +97,9 @@ fn outcome(lockstep: &Lockstep, mut result: PropertyResult) -> Outcome {
     let failures = lockstep.failures();
     if !failures.is_empty() {
         result.conclusion = Conclusion::Violated;
-        result.sentence = Some(failures.join("; "));
+        let steps = lockstep.steps.iter().zip(1..).map(|(step, number)| format!("\n  {number:>4}  {step}"));
+        let steps: String = steps.filter(|_| result.expect == Expect::Holds).collect();
+        result.sentence = Some(failures.join("; ") + &steps);
     }
     // A planted defect is caught only if the code disagrees, or is asked for a kind of step in vain.
     let is_refused = lockstep.never.iter().any(|kind| lockstep.followed.contains_key(kind));

@@ -179,6 +179,7 @@ where
                 why: why.clone(),
             })
             .collect();
+        about.during = about.panic.as_ref().and_then(|message| recorder.panicking_action(&self.now, message));
         settle(&mut about, &properties);
         about.model_hash = model_hash(recorder.model, &recorder.form);
         about.fidelity = recorder.form.fidelity.to_owned();

@@ -235,7 +235,8 @@ pub(super) fn describe(trace: &Trace) -> String {
         ("reached", Some(at)) => format!("{property} ({text}) is reached at {}", step(at)),
         ("panicked", _) => {
             let panic = check.panic.as_deref().unwrap_or("");
-            format!("the checked code panics after {}: {panic}", plural(steps.len() - 1, "step"))
+            let during = check.during.as_ref().map(|action| format!(", in {action}")).unwrap_or_default();
+            format!("the checked code panics after {}{during}: {panic}", plural(steps.len() - 1, "step"))
         }
         _ => format!("a run of {}", plural(steps.len() - 1, "step")),
     }

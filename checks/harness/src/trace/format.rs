@@ -141,6 +141,9 @@ pub struct CheckInfo {
     /// The message of a panic.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub panic: Option<String>,
+    /// The action that panics. It leads to no state, so it is not among the steps.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub during: Option<String>,
 }
 
 /// How a run was shortened.

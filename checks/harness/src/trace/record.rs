@@ -297,6 +297,18 @@ where
     /// The message, if the model panics while `state` is examined: in a claim, in the list of actions, in a step, or in
     /// a claim over a step.
     pub(crate) fn panic_in(&self, state: &M::State) -> Option<String> {
+        self.examine(state).map(|(message, _)| message)
+    }
+
+    /// The text of the action that panics with this message when it is tried in `state`.
+    pub(crate) fn panicking_action(&self, state: &M::State, message: &str) -> Option<String> {
+        let (_, action) = self.examine(state).filter(|(again, _)| again == message)?;
+        Some(self.text(&action?))
+    }
+
+    /// The first panic in `state`: its message, and the action that was being tried.
+    fn examine(&self, state: &M::State) -> Option<(String, Option<M::Action>)> {
+        let mut during = None;
         let examine = || {
             let model = self.model;
             let claims = self.claims.as_slice();
@@ -305,6 +317,7 @@ where
             });
             let mut is_end = true;
             for action in steps::offers(model, state) {
+                during = Some(action.clone());
                 let _ = model.kind(&action);
                 let is_fault = model.is_fault(&action);
                 let next = match steps::attempt(model, state, action.clone()) {
@@ -319,12 +332,13 @@ where
                     claim.over_step(model, state, &action, &next);
                 });
             }
+            during = None;
             if is_end {
                 claims.iter().for_each(|claim| {
                     claim.at_end(model, state);
                 });
             }
         };
-        quietly(examine).err()
+        quietly(examine).err().map(|message| (message, during))
     }
 }

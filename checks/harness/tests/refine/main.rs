@@ -257,3 +257,14 @@ fn lockstep_is_not_green_if_the_code_never_follows_an_action() {
     assert_eq!(follow(idle()), ["the code never follows Release"]);
     assert_eq!(follow(server(false, false, true)), [""; 0]);
 }
+
+#[test]
+fn lockstep_shows_the_events_that_lead_to_a_disagreement() {
+    let following = quorate::registry::Following::new("toy", "lock", server(true, true, false));
+    let outcome = Check::from(following).run(&Context::default(), "stolen");
+    let sentence = outcome.results[0].sentence.as_deref().unwrap();
+    let steps: Vec<_> = sentence.lines().skip(1).map(str::trim).collect();
+    assert_eq!(steps.len(), 2, "{sentence}");
+    assert!(steps[0].starts_with("1  Grant(") && steps[0].contains("; specification: [Grant("), "{sentence}");
+    assert!(steps[1].starts_with("2  Grant(1)"), "{sentence}");
+}

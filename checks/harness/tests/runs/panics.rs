@@ -177,6 +177,18 @@ pub(crate) fn no_panic<'o>(outcome: &'o Outcome, name: &str) -> &'o PropertyResu
 }
 
 #[test]
+fn a_panic_names_its_action_if_it_has_one() {
+    for (at, has_one) in [(At::Next, true), (At::StepClaim, true), (At::Claim, false), (At::EndClaim, false)]
+    {
+        for check in [sampling(at), Search::new("toy", "touchy", Touchy(at), Form::serde()).into()] {
+            let outcome = run(&check, "named");
+            let sentence = no_panic(&outcome, "named").sentence.as_deref().unwrap();
+            assert_eq!(sentence.contains(", in Up("), has_one, "{at:?}: {sentence}");
+        }
+    }
+}
+
+#[test]
 fn a_panic_in_a_random_run_is_a_finding_wherever_it_comes_from() {
     let sound = run(&sampling(At::Nowhere), "nowhere");
     assert!(sound.results.iter().all(|result| result.judgement == Judgement::Met), "{:?}", sound.results);
