@@ -3,7 +3,7 @@
 use allocation_counter::measure;
 use quorate_core::balance::{
     Ask, Change, Config, Draw, Ejection, Host, HostId, Invalid, Members, Near, Outcome, Picker, Policy,
-    Publisher, Refused, Retries, Snapshot, Why, decide, open,
+    Publisher, Refused, Retries, Snapshot, Turns, Why, decide, open,
 };
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -346,4 +346,20 @@ fn a_host_that_is_well_again_is_not_ejected_for_what_it_failed_before() {
     publisher.publish(&[health(true)]);
     publisher.tick();
     assert_eq!(publisher.members().ejected(), 0);
+}
+
+/// The list keeps one credit for all hosts of a weight. nginx keeps one for each host.
+#[test]
+fn many_hosts_of_few_weights_take_the_turns_of_nginx() {
+    let small = (0..4_u64.pow(6)).map(|code| (0..6).map(|host| 1 + (code >> (2 * host)) % 4).collect());
+    for weights in small.chain([(0..2_000).map(|host| 1 + host * host % 7).collect::<Vec<u64>>()]) {
+        let (turns, mut credits) = (Turns::new(&weights), vec![0; weights.len()]);
+        let total = weights.iter().sum::<u64>() as i64;
+        for turn in 0..turns.cycle() {
+            credits.iter_mut().zip(&weights).for_each(|(credit, weight)| *credit += *weight as i64);
+            let host = (0..weights.len()).min_by_key(|host| -credits[*host]).expect("there are hosts");
+            credits[host] -= total;
+            assert_eq!(turns.host(turn), host, "turn {turn} of {weights:?}");
+        }
+    }
 }

@@ -1,6 +1,7 @@
 //! Shares by weight, and the order in which hosts take turns. Both are built once for each snapshot.
 
 use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The hosts on a line, each as long as its weight, divided by what all weights have in common.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -78,8 +79,10 @@ pub enum Turns {
 }
 
 impl Turns {
-    /// The most additions that the list of a cycle may cost.
+    /// A cycle is listed if its turns times its hosts are at most this number.
     const WORK: u64 = 1 << 22;
+    /// A longer one is listed if that takes at most this number of additions for each host, like the rest of a snapshot.
+    const WORK_EACH: u64 = 32;
 
     /// The turns of hosts with these weights, none of which is 0.
     pub fn new(weights: &[u64]) -> Turns {
@@ -89,7 +92,10 @@ impl Turns {
         if total == hosts {
             return Turns::Listed((0..hosts as u32).collect());
         }
-        if total.saturating_mul(hosts) <= Turns::WORK {
+        let different = weights.iter().collect::<BTreeSet<_>>().len() as u64;
+        if total.saturating_mul(hosts) <= Turns::WORK
+            || total.saturating_mul(different) <= Turns::WORK_EACH * hosts
+        {
             return Turns::Listed(smooth(&weights, total));
         }
         let golden = ((u128::from(total) * 0x9E37_79B9_7F4A_7C15) >> 64) as u64;
@@ -124,19 +130,40 @@ impl Turns {
     }
 }
 
+/// The hosts of one weight.
+struct Equals {
+    weight: i64,
+    hosts: Vec<u32>,
+    /// The place in `hosts` of the one whose turn comes next.
+    next: usize,
+    /// The credit of that host.
+    credit: i64,
+}
+
 /// One cycle of smooth weighted round robin. Source: nginx, commit 52327e0627f49dbda1e8db695e63a4b0af4448b1.
+///
+/// nginx adds its weight to the credit of every host, and the first host with the most credit pays the total. Hosts of equal weight
+/// thus follow each other in order, and only the next of them needs a credit.
 fn smooth(weights: &[u64], total: u64) -> Vec<u32> {
-    let mut credits = vec![0_i64; weights.len()];
+    let mut equals = BTreeMap::<u64, Vec<u32>>::new();
+    (0..).zip(weights).for_each(|(host, weight)| equals.entry(*weight).or_default().push(host));
+    let group = |(weight, hosts)| Equals { weight: weight as i64, hosts, next: 0, credit: 0 };
+    let mut groups: Vec<Equals> = equals.into_iter().map(group).collect();
     let turn = |_| {
-        let mut best = 0;
-        for (host, weight) in weights.iter().enumerate() {
-            credits[host] += *weight as i64;
-            if credits[host] > credits[best] {
-                best = host;
+        let mut best = (0, i64::MIN, u32::MAX);
+        for (at, group) in groups.iter_mut().enumerate() {
+            group.credit += group.weight;
+            if group.credit > best.1 || (group.credit == best.1 && group.hosts[group.next] < best.2) {
+                best = (at, group.credit, group.hosts[group.next]);
             }
         }
-        credits[best] -= total as i64;
-        best as u32
+        let (at, _, host) = best;
+        let group = &mut groups[at];
+        group.next += 1;
+        if group.next == group.hosts.len() {
+            (group.next, group.credit) = (0, group.credit - total as i64);
+        }
+        host
     };
     (0..total).map(turn).collect()
 }
