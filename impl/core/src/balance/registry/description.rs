@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 use std::{borrow::Cow, fmt, ops::Deref, sync::Arc};
 
-/// The most bytes that a [`SmolStr`] holds in itself.
-const INLINE: usize = 23;
+/// The most bytes of tags that are packed. Up to 23 lie in the record itself, and more are one cache miss away.
+const PACKED: usize = 256;
 
 /// A shared [`Instance`]. It dereferences to the instance, and is printed and serialised as one. `into()` makes it.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -14,15 +14,20 @@ const INLINE: usize = 23;
 pub struct Description {
     instance: Arc<Instance>,
     /// The tags, each followed by a comma, if they fit and contain none. Every change of health needs the tags, and in a large registry
-    /// the way to the instance costs two cache misses.
+    /// the way through the instance costs up to three cache misses in a row.
     packed: Option<SmolStr>,
 }
 
 impl Description {
+    /// The first byte of the packed tags. Reading it makes the processor load them.
+    pub(super) fn first_byte(&self) -> Option<u8> {
+        self.packed.as_ref()?.bytes().next()
+    }
+
     /// The tags in order, if possible without a look at the instance.
     pub(super) fn sorted_tags(&self) -> Cow<'_, [SmolStr]> {
         match &self.packed {
-            Some(packed) => packed.split_terminator(',').map(SmolStr::new_inline).collect(),
+            Some(packed) => packed.split_terminator(',').map(SmolStr::new).collect(),
             None => self.instance.tags.iter().as_slice().into(),
         }
     }
@@ -32,7 +37,7 @@ impl From<Arc<Instance>> for Description {
     fn from(instance: Arc<Instance>) -> Self {
         let tags = || instance.tags.iter().map(SmolStr::as_str);
         let fits =
-            tags().map(|tag| tag.len() + 1).sum::<usize>() <= INLINE && !tags().any(|tag| tag.contains(','));
+            tags().map(|tag| tag.len() + 1).sum::<usize>() <= PACKED && !tags().any(|tag| tag.contains(','));
         let packed = fits.then(|| tags().flat_map(|tag| [tag, ","]).collect());
         Description { instance, packed }
     }
@@ -70,7 +75,8 @@ mod tests {
 
     #[test]
     fn the_tags_are_those_of_the_instance_whether_they_fit_or_not() {
-        let words = ["", ",", "a", "a,b", "ü", &"x".repeat(20), &"y".repeat(22), &"z".repeat(24)];
+        let words =
+            ["", ",", "a", "a,b", "ü", &"x".repeat(20), &"y".repeat(22), &"z".repeat(24), &"w".repeat(230)];
         for chosen in 0..1 << words.len() {
             let tags = words.iter().enumerate().filter(|(at, _)| chosen >> at & 1 == 1);
             let bare = Instance::new(Name::new("web", "1"), "host", 80);

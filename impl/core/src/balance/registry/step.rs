@@ -79,9 +79,11 @@ impl Registry {
     fn seek(&self, name: &Name) -> Spots {
         let all = Set { service: name.service.clone(), tag: None, is_passing: false };
         let (record, lists) = guess_both((&self.instances, name), (&self.lists, &all));
-        self.instances
-            .touch(record, 1, |name, record| (name.service.is_heap_allocated(), record.is_maintained));
-        self.lists.touch(lists, LISTS, |set, list| (set.service.is_heap_allocated(), list.members));
+        self.instances.touch(record, 1, |name, record| {
+            (name.service.is_heap_allocated(), record.is_maintained, record.instance.first_byte())
+        });
+        let tag = |set: &Set| set.tag.as_ref()?.bytes().next();
+        self.lists.touch(lists, LISTS, |set, list| (set.service.is_heap_allocated(), list.members, tag(set)));
         Spots { record: self.instances.seek_after(record.before(), name), lists: lists.before() }
     }
 
