@@ -24,8 +24,9 @@ pub fn registry() -> Registry {
     );
     paxos::register(&mut registry);
     lock::register(&mut registry);
+    together::register_lock(&mut registry);
     balance::register(&mut registry);
-    together::register(&mut registry);
+    together::register_balance(&mut registry);
     calibration::register(&mut registry);
     let recorded = Recorded::read(KILLS).expect("checks/kills/kills.json is a list of defects");
     let again = |id: &str| format!("cargo run -p quorate-ci -- kills {id} --trace");

@@ -14,8 +14,12 @@ pub use quorate_checks_lock::lock_on_paxos;
 
 use quorate::registry::Registry;
 
-/// Adds the random runs.
-pub fn register(registry: &mut Registry) {
+/// Adds the random runs of the lock service.
+pub fn register_lock(registry: &mut Registry) {
     registry.add(lock_on_paxos::random(lock_on_paxos::RANDOM));
+}
+
+/// Adds the random runs of the service registry.
+pub fn register_balance(registry: &mut Registry) {
     registry.add(registry_on_paxos::random(registry_on_paxos::RANDOM));
 }
