@@ -15,6 +15,7 @@ fn main() -> ExitCode {
         ("cancelled", || checked(scopes::cancelled())),
         ("jump", || checked(scopes::jump())),
         ("aged", || checked(scopes::aged())),
+        ("paced", || checked(scopes::paced())),
         ("routing", || checked(scopes::routing())),
         ("rerouting", || checked(scopes::rerouting())),
     ])

@@ -80,11 +80,12 @@ fn max_age_ms(client: NodeId) -> Option<u32> {
 
 /// Three servers and four clients, and every fault at once.
 pub fn wild() -> Scope<Party, Past> {
-    let client = Task { servers: (0..SERVERS).map(NodeId).collect(), asks, max_age_ms };
+    let burst = |client: NodeId| (client.0 == SERVERS + CLIENTS - 1).then_some(1);
+    let client = Task { servers: (0..SERVERS).map(NodeId).collect(), asks, max_age_ms, burst };
     let members = Members { servers: SERVERS, server: faults::log(SERVERS), client };
     let mut scope = Scope::new("wild", SERVERS + CLIENTS, members).no_other_timers();
     (scope.role, scope.past) = (role, || Past::of((SERVERS + 1..SERVERS + CLIENTS).map(NodeId).map(asks)));
-    faults::add(&mut scope, [watch::Timer::Connect, watch::Timer::Silence]);
+    faults::add(&mut scope, [watch::Timer::Connect, watch::Timer::Silence, watch::Timer::Refill]);
     scope.clients = Some((200, offer));
     scope
 }

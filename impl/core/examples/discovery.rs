@@ -44,7 +44,8 @@ impl Town {
         let server = Driver::start(&server::Config::new(1), SERVER, &disk, &mut from_server);
         let all = Set { service: "web".into(), tag: None, is_passing: false };
         let question = Question::Instances(all).into();
-        let config = watch::Config { servers: vec![SERVER], question, wait_ms: 60_000, max_age_ms: None };
+        let config =
+            watch::Config { servers: vec![SERVER], question, wait_ms: 60_000, max_age_ms: None, burst: None };
         let client = Driver::start(&config, CLIENT, &(), &mut from_client);
         let (publisher, picker) = balance::open(Config::default())?;
         Ok(Town { server, client, from_server, from_client, publisher, picker })

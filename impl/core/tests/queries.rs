@@ -354,7 +354,7 @@ fn a_change_of_a_key_wakes_those_who_wait_for_a_beginning_of_it() {
 #[test]
 fn a_client_that_hears_of_no_change_asks_the_next_server() {
     let servers = vec![NodeId(0), NodeId(1)];
-    let config = watch::Config { servers, question: list("web"), wait_ms: 10, max_age_ms: None };
+    let config = watch::Config { servers, question: list("web"), wait_ms: 10, max_age_ms: None, burst: None };
     let mut out = Vec::new();
     let mut client = Driver::<Watch<()>>::start(&config, NodeId(7), &(), &mut out);
     let asked = |client: &mut Driver<Watch<()>>, out: &mut Vec<Output<Watch<()>>>| {

@@ -84,6 +84,8 @@ pub struct Task {
     pub asks: fn(NodeId) -> Question,
     /// The oldest state that each client accepts.
     pub max_age_ms: fn(NodeId) -> Option<u32>,
+    /// The limit on the rate of each client.
+    pub burst: fn(NodeId) -> Option<u32>,
 }
 
 /// Gives each client its question.
@@ -95,7 +97,13 @@ impl<M: Plain + Ord> Layer<Watch<M>> for Own {
 
     fn recover(task: &Task, id: NodeId, (): &()) -> (Watch<M>, Own) {
         let (question, max_age_ms) = ((task.asks)(id), (task.max_age_ms)(id));
-        let config = Config { servers: task.servers.clone(), question, wait_ms: 1, max_age_ms };
+        let config = Config {
+            servers: task.servers.clone(),
+            question,
+            wait_ms: 1,
+            max_age_ms,
+            burst: (task.burst)(id),
+        };
         (Watch::recover(&config, id, &()), Own)
     }
 

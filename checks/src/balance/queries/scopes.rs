@@ -26,8 +26,12 @@ pub type InScope = Scope<Party, Past>;
 fn scope(name: &'static str, clients: u16, doors: &[u16], commands: Vec<Command>) -> InScope {
     let servers = doors.iter().max().map_or(1, |last| last + 1);
     let log = sequencer::Config { batch: 2, ..sequencer::Config::new(servers) };
-    let client =
-        Task { servers: doors.iter().copied().map(NodeId).collect(), asks: |_| list(), max_age_ms: |_| None };
+    let client = Task {
+        servers: doors.iter().copied().map(NodeId).collect(),
+        asks: |_| list(),
+        max_age_ms: |_| None,
+        burst: |_| None,
+    };
     let setup = Members { servers, server: Setup { log, defect: None }, client };
     let mut scope = Scope::new(name, servers + clients, setup).no_other_timers();
     scope.role = role;
@@ -75,6 +79,14 @@ pub fn moved() -> InScope {
         ..scope("moved", 1, &[1, 2], vec![register("web"), remove("web"), register("web")])
     };
     scope.timers.insert(Member::Client(watch::Timer::Connect), u8::MAX);
+    scope
+}
+
+/// One client that limits its rate, and is cut off once.
+pub fn paced() -> InScope {
+    let mut scope = InScope { name: "paced", cuts: 1, ..moved() };
+    scope.config.client.burst = |_| Some(1);
+    scope.timers.insert(Member::Client(watch::Timer::Refill), u8::MAX);
     scope
 }
 
@@ -189,6 +201,7 @@ pub fn complete() -> Vec<(InScope, &'static str)> {
     vec![
         (churn(), "two clients watch a service at a server that lags, and another service changes too"),
         (moved(), "one client watches a service, is cut off twice, and comes back to another server"),
+        (paced(), "one client limits the rate of its questions, and is cut off once"),
         (cancelled(), "two clients wait at one server, and one of them is cut off"),
         (jump(), "two clients watch a service, and their server is brought forward by a snapshot"),
         (folder(), "one client watches a key and one a folder of keys, and another key changes too"),

@@ -141,7 +141,9 @@ impl RefinesQueries {
         let Some(Member::Client(client)) = world.machine(self.client(watcher)) else {
             panic!("watcher {watcher} is no running client")
         };
-        Watcher { known: Index(client.inner().known() as u8), call: call(world, client.inner().connection()) }
+        let client = client.inner();
+        let call = if client.is_paused() { Call::Idle } else { call(world, client.connection()) };
+        Watcher { known: Index(client.known() as u8), call }
     }
 
     /// Names the actions of one watcher. Only a cut of its connection or the clock of its server may end a question without an answer.

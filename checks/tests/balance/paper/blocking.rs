@@ -68,6 +68,11 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
         "An answer says how long ago its server had contact with the leader.",
         "a_stale_answer_has_its_age",
     ),
+    (
+        "Consul, Blocking queries",
+        "A client should limit its rate while the result changes quickly.",
+        "a_client_asks_once_for_each_refill_after_its_burst",
+    ),
 ];
 
 /// The statements without a test, each with the reason.
@@ -81,11 +86,6 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str)] = &[
         "Consul, Blocking queries",
         "A client resets its index if the index goes back.",
         "No server sends a lower index (RB-S17). After a restore from a backup, make a new client.",
-    ),
-    (
-        "Consul, Blocking queries",
-        "A client should limit its rate while the result changes quickly.",
-        "Not done: the client has one question under way, and its shell may delay the next.",
     ),
     (
         "Consul, Blocking queries",
@@ -241,12 +241,45 @@ fn the_removal_of_the_newest_key_raises_the_index() {
 
 #[test]
 fn a_client_asks_again_at_once_with_its_index() {
-    let config = watch::Config { servers: vec![NodeId(0)], question: jobs(), wait_ms: 10, max_age_ms: None };
+    let config = watch::Config {
+        servers: vec![NodeId(0)],
+        question: jobs(),
+        wait_ms: 10,
+        max_age_ms: None,
+        burst: None,
+    };
     let mut client = Driver::<Watch<()>>::start(&config, NodeId(7), &(), &mut Vec::new());
     let (on, mut out) = (client.machine().connection(), Vec::new());
     client.message(NodeId(0), Line::Reply(on, Servers::new().ask(0, after(0)).remove(0)), &mut out);
     let again = Line::Ask(on, Ask { wait_ms: Some(10), ..after(1) });
     assert!(out.contains(&Output::Send { to: NodeId(0), message: again }), "{out:?}");
+}
+
+#[test]
+fn a_client_asks_once_for_each_refill_after_its_burst() {
+    let answer = Servers::new().ask(0, after(0)).remove(0);
+    for (burst, hangs_up) in [(0, false), (0, true), (2, false), (2, true)] {
+        let servers = vec![NodeId(0)];
+        let config =
+            watch::Config { servers, question: jobs(), wait_ms: 10, max_age_ms: None, burst: Some(burst) };
+        let mut out = Vec::new();
+        let mut client = Driver::<Watch<()>>::start(&config, NodeId(7), &(), &mut out);
+        // The server answers every question at once. The result is the number of its answers.
+        let mut after_refills = |refills| {
+            (0..refills).for_each(|_| client.timer(watch::Timer::Refill, &mut out));
+            let answered = (0..100).take_while(|_| {
+                let is_asked =
+                    out.drain(..).any(|sent| matches!(sent, Output::Send { message: Line::Ask(..), .. }));
+                let on = client.machine().connection();
+                let lines =
+                    [Line::Reply(on, answer.clone())].into_iter().chain(hangs_up.then_some(Line::Closed(on)));
+                lines.filter(|_| is_asked).for_each(|line| client.message(NodeId(0), line, &mut out));
+                is_asked
+            });
+            answered.count() as u32
+        };
+        assert_eq!([0, 0, 1, 1, 9].map(&mut after_refills), [1 + burst, 0, 1, 1, 1 + burst]);
+    }
 }
 
 #[test]

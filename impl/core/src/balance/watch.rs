@@ -42,6 +42,9 @@ pub struct Config {
     pub wait_ms: u32,
     /// The oldest state that it accepts when it asks, as in [`Ask::max_age_ms`].
     pub max_age_ms: Option<u32>,
+    /// The answers in a row after which it asks again at once. Further questions wait for [`Timer::Refill`], so an answer that changes
+    /// all the time does not keep a server busy. Consul's documentation of blocking queries suggests 2. `None`: it never waits.
+    pub burst: Option<u32>,
 }
 
 /// The timers of a client.
@@ -51,6 +54,8 @@ pub enum Timer {
     Connect,
     /// The server should have answered by now.
     Silence,
+    /// One more question is allowed, up to [`Config::burst`]. The length of this timer sets the rate.
+    Refill,
 }
 
 /// A client. `M` is a message of the servers' log, which a client never sees.
@@ -63,6 +68,8 @@ pub struct Watch<M> {
     known: u64,
     /// The server of this connection has told of a change.
     is_heard: bool,
+    /// The questions that no refill has made up for yet. One more than the burst: the last of them waits.
+    owed: u32,
     line: PhantomData<fn() -> M>,
 }
 
@@ -78,12 +85,13 @@ impl<M: Plain + Ord> Machine for Watch<M> {
 
     fn recover(config: &Config, client: NodeId, (): &()) -> Self {
         let on = Connection { client, number: 0 };
-        Watch { config: config.clone(), on, known: 0, is_heard: false, line: PhantomData }
+        Watch { config: config.clone(), on, known: 0, is_heard: false, owed: 0, line: PhantomData }
     }
 
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
         match input {
             Input::Start | Input::Timer(Timer::Connect) => self.ask(effects),
+            Input::Timer(Timer::Refill) => self.refill(effects),
             Input::Timer(Timer::Silence) => {
                 self.send(Line::Closed(self.on), effects);
                 self.leave(effects);
@@ -95,7 +103,7 @@ impl<M: Plain + Ord> Machine for Watch<M> {
                         self.known = answer.index();
                         effects.publish(answer);
                     }
-                    self.ask(effects);
+                    self.ask_again(effects);
                 }
                 Line::Reply(_, Reply::Unchanged | Reply::Behind) => {
                     self.send(Line::Closed(self.on), effects);
@@ -123,6 +131,11 @@ impl<M> Watch<M> {
         self.known
     }
 
+    /// Whether its next question waits for [`Timer::Refill`].
+    pub fn is_paused(&self) -> bool {
+        self.config.burst.is_some_and(|burst| self.owed > burst)
+    }
+
     /// Its connection.
     pub fn connection(&self) -> Connection {
         self.on
@@ -138,6 +151,31 @@ impl<M: Plain + Ord> Watch<M> {
         effects.set_timer(Timer::Silence);
     }
 
+    /// Asks after an answer, as soon as the rate allows.
+    fn ask_again(&mut self, effects: &mut Effects<Self>) {
+        if self.config.burst.is_some() && !self.is_paused() {
+            if self.owed == 0 {
+                effects.set_timer(Timer::Refill);
+            }
+            self.owed = self.owed.saturating_add(1);
+        }
+        if self.is_paused() {
+            effects.cancel_timer(Timer::Silence);
+        } else {
+            self.ask(effects);
+        }
+    }
+
+    fn refill(&mut self, effects: &mut Effects<Self>) {
+        if self.is_paused() {
+            self.ask(effects);
+        }
+        self.owed = self.owed.saturating_sub(1);
+        if self.owed > 0 {
+            effects.set_timer(Timer::Refill);
+        }
+    }
+
     /// To the server of this connection.
     fn send(&self, line: Line<M>, effects: &mut Effects<Self>) {
         let servers = &self.config.servers;
@@ -150,10 +188,11 @@ impl<M: Plain + Ord> Watch<M> {
     fn leave(&mut self, effects: &mut Effects<Self>) {
         self.on = self.on.next();
         effects.cancel_timer(Timer::Silence);
-        if std::mem::take(&mut self.is_heard) {
-            self.ask(effects);
-        } else {
-            effects.set_timer(Timer::Connect);
+        match (std::mem::take(&mut self.is_heard), self.is_paused()) {
+            // The next refill asks.
+            (_, true) => {}
+            (true, false) => self.ask(effects),
+            (false, false) => effects.set_timer(Timer::Connect),
         }
     }
 }
