@@ -13,7 +13,8 @@
 //! `queries`, `registry`, `requests` and `turns`. It is the only folder that uses both. The package in `checks/models` checks the models alone.
 //!
 //! Limits of requests and the preference for a zone are in no model. `impl/core/tests/balance.rs` goes through small
-//! configurations of both, and loom has two threads at the last place of a host.
+//! configurations of both, and loom has two threads at the last place of a host. A reload is in no model either: `handles` searches
+//! those of policy and limit, loom races one with a request, and `impl/core/tests/reload.rs` tests the other settings.
 //!
 //! # Which known defects are planted where
 //!

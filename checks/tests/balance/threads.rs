@@ -114,6 +114,46 @@ fn fill_at_once<D: Discipline>() {
     );
 }
 
+/// A thread changes to a ring with a limit of one request, while another sends one.
+fn reload_and_pick() {
+    let (mut publisher, mut picker) = open_under::<Sound>(config()).expect("it makes sense");
+    publisher.publish(&[Change::Hosts(vec![Host::new(1, 1)])]);
+    let ring = Config { policy: Policy::Hash { points: 1, bound: 100 }, limit: 1, ..config() };
+    let reloading = thread::spawn(move || publisher.reload(ring));
+    let pick = picker.pick(0).expect(FREE);
+    reloading.join().expect("it reloads").expect("it makes sense");
+    assert!(picker.pick(0).is_err(), "the new limit does not count the request");
+    pick.end(Outcome::Answered);
+    assert!(picker.pick(0).is_ok(), "{FREE}");
+}
+
+#[test]
+fn a_request_that_begins_during_a_reload_counts_for_the_new_limit() {
+    let count = interleavings(reload_and_pick);
+    assert!(count >= 4, "exhaustive at 2 threads, 1 pick, 1 reload: {count} interleavings");
+}
+
+/// A thread changes to a ring or away from it, while a request begins and ends. A ring without slack then shows whether its total is 0.
+fn reload_and_count(was_ring: bool) {
+    let ring = Config { policy: Policy::Hash { points: 1, bound: 100 }, ..config() };
+    let (old, new) = if was_ring { (ring, config()) } else { (config(), ring) };
+    let (mut publisher, mut picker) = open_under::<Sound>(old).expect("it makes sense");
+    publisher.publish(&[Change::Hosts(vec![Host::new(1, 1), Host::new(2, 1)])]);
+    let reloading = thread::spawn(move || publisher.reload(new).map(|()| publisher));
+    picker.pick(0).expect(FREE).end(Outcome::Answered);
+    reloading.join().expect("it reloads").and_then(|mut it| it.reload(ring)).expect("it makes sense");
+    let picks = [(); 4].map(|()| picker.pick(0).expect(FREE));
+    assert!(picks.windows(2).all(|two| two[0].host() != two[1].host()), "the total is wrong: {picks:?}");
+}
+
+#[test]
+fn the_total_of_a_ring_is_exact_after_a_reload() {
+    for was_ring in [false, true] {
+        let count = interleavings(move || reload_and_count(was_ring));
+        assert!(count >= 4, "exhaustive at 2 threads, 1 request, 1 reload: {count} interleavings");
+    }
+}
+
 #[test]
 fn the_last_place_at_a_host_is_given_to_one_thread() {
     let count = interleavings(fill_at_once::<Sound>);

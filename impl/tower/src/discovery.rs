@@ -1,7 +1,7 @@
 //! Follows the hosts, and ejects and readmits them.
 
 use crate::shared::Hosts;
-use quorate_core::balance::{Change, Host, HostId, Publisher};
+use quorate_core::balance::{Change, Config, Host, HostId, Invalid, Publisher};
 use std::{
     collections::BTreeMap,
     future::{Future, poll_fn},
@@ -10,6 +10,7 @@ use std::{
     time::Duration,
 };
 use tokio::{
+    sync::watch,
     task::unconstrained,
     time::{MissedTickBehavior, interval},
 };
@@ -32,6 +33,32 @@ pub struct Discovery<D: Discover> {
     next: u64,
     weight: fn(&D::Key) -> u32,
     tick: Duration,
+    reloader: Reloader,
+}
+
+/// Replaces the configuration of a running balancer. [`Discovery::reloader`] makes it.
+///
+/// ```
+/// use quorate_tower::{Invalid, Policy, Reloader, core::Config};
+///
+/// fn take_turns(reloader: &Reloader) -> Result<(), Invalid> {
+///     reloader.reload(Config { policy: Policy::RoundRobin, ..Config::default() })
+/// }
+/// ```
+#[derive(Clone, Debug)]
+pub struct Reloader(watch::Sender<Config>);
+
+impl Reloader {
+    /// Hands a configuration to [`Discovery::run`], which applies the latest one as soon as its task runs. Nothing about the hosts is
+    /// forgotten: see [`Publisher::reload`].
+    ///
+    /// # Errors
+    /// If the configuration makes no sense. The old one then stays.
+    pub fn reload(&self, config: Config) -> Result<(), Invalid> {
+        config.validate()?;
+        self.0.send_replace(config);
+        Ok(())
+    }
 }
 
 impl<D: Discover> Discovery<D>
@@ -41,8 +68,9 @@ where
     pub(crate) fn new(discover: D, publisher: Publisher, hosts: Hosts<D::Service>, tick: Duration) -> Self {
         let (discover, keys) = (Box::pin(discover), BTreeMap::new());
         let (is_over, failed, weight) = (false, None, (|_| 1) as fn(&D::Key) -> u32);
+        let reloader = Reloader(watch::Sender::new(*publisher.members().config()));
         let mut discovery =
-            Discovery { discover, is_over, failed, publisher, hosts, keys, next: 0, weight, tick };
+            Discovery { discover, is_over, failed, publisher, hosts, keys, next: 0, weight, tick, reloader };
         // Those that are there already need no waiting.
         let mut context = Context::from_waker(Waker::noop());
         loop {
@@ -65,6 +93,11 @@ where
         self
     }
 
+    /// A handle that replaces the configuration while the balancer runs.
+    pub fn reloader(&self) -> Reloader {
+        self.reloader.clone()
+    }
+
     /// Runs until nobody has the balancer any more. `complain` is told of errors of the discovery; the hosts stay as they were
     /// then.
     ///
@@ -76,12 +109,19 @@ where
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut is_paused = self.failed.is_some();
         self.failed.take().into_iter().for_each(&mut complain);
+        let mut configs = self.reloader.0.subscribe();
+        // A configuration may have come before this task began.
+        configs.mark_changed();
         while self.hosts.is_shared() {
             let is_quiet = self.is_over || is_paused;
             tokio::select! {
                 _ = ticks.tick() => {
                     self.publisher.tick();
                     is_paused = false;
+                }
+                Ok(()) = configs.changed() => {
+                    let config = *configs.borrow_and_update();
+                    self.publisher.reload(config).expect("the reloader has validated it");
                 }
                 followed = poll_fn(|context| self.follow(context)), if !is_quiet => {
                     if let Err(error) = followed {

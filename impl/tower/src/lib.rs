@@ -34,7 +34,8 @@
 //! # What it decides, and what you decide
 //!
 //! [`Config`] has the policy, the ejection of hosts that fail, and the bounds of each request. [`Classify`] says which requests
-//! may be executed twice, and which answers mean that a host has failed. [`Http`] does so for HTTP.
+//! may be executed twice, and which answers mean that a host has failed. [`Http`] does so for HTTP. A [`Reloader`] changes the
+//! policy and its bounds while requests are served.
 //!
 //! The decisions are made by [`quorate_core::balance`]. Which host is picked, when one is ejected, and when a request is tried again
 //! is searched completely within printed bounds. Limits and zones are not: tests go through small configurations. This package
@@ -59,7 +60,7 @@ mod shared;
 mod tries;
 
 pub use classify::{Classify, Http};
-pub use discovery::Discovery;
+pub use discovery::{Discovery, Reloader};
 pub use error::Error;
 pub use quorate_core::balance::{
     self as core, Invalid, Policy,

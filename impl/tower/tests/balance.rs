@@ -251,3 +251,21 @@ async fn a_path_keeps_its_host_and_other_paths_go_elsewhere() {
     }
     assert!(counts.iter().all(|count| count.load(Ordering::Relaxed) > 40), "{counts:?}");
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_new_limit_counts_the_requests_in_flight() {
+    let count = Arc::default();
+    let hosts = ServiceList::new::<Request>([host(0, Habit::Hangs, &count)]);
+    let (balance, discovery) = balance(hosts, config()).expect("it makes sense");
+    let reloader = discovery.reloader();
+    assert!(reloader.reload(core::Config { panic_threshold: 101, ..config().balancer }).is_err());
+    tokio::spawn(discovery.run(|never| match never {}));
+    // The first configuration comes before the task has begun.
+    for limit in [1, 3] {
+        reloader.reload(core::Config { limit, ..config().balancer }).expect("it makes sense");
+        advance(Duration::from_millis(1)).await;
+        (0..5).for_each(|_| drop(tokio::spawn(balance.clone().oneshot(get()))));
+        advance(Duration::from_millis(1)).await;
+        assert_eq!(count.load(Ordering::Relaxed), limit);
+    }
+}

@@ -33,6 +33,14 @@ pub enum Invalid {
     /// An ejected host would return at once.
     #[error("a host is ejected for one tick at least")]
     Ticks,
+    /// A slow start is too long.
+    #[error("slow_start is {ticks} ticks, and may be {most} at most: make the ticks longer instead")]
+    SlowStart {
+        /// The configured ticks.
+        ticks: u32,
+        /// The most ticks.
+        most: u32,
+    },
     /// A host would be ejected without a failure.
     #[error("a host is ejected after one failure at least")]
     Failures,

@@ -26,6 +26,17 @@ impl Decay {
         let each = (1_u64 << 63).checked_div(half_life_ms.into())?;
         NonZeroU64::new(each + u64::from(!half_life_ms.is_power_of_two())).map(Decay)
     }
+
+    /// The decay as one word, which is not 0.
+    pub(super) fn to_word(self) -> u64 {
+        self.0.get()
+    }
+
+    /// The decay that a word stands for.
+    #[inline]
+    pub(super) fn from_word(word: u64) -> Option<Decay> {
+        NonZeroU64::new(word).map(Decay)
+    }
 }
 
 impl Latency {

@@ -226,10 +226,13 @@ impl Default for Config {
 }
 
 impl Config {
+    /// The longest slow start, in ticks. Weights are multiplied by its steps, and their sum must fit into 64 bits.
+    pub const SLOWEST_START: u32 = 3_600;
+
     /// Checks the configuration.
     ///
     /// # Errors
-    /// If a part of the hosts or requests is more than all, or a policy could find no host.
+    /// If a part of the hosts or requests is more than all, a slow start is too long, or a policy could find no host.
     pub fn validate(&self) -> Result<(), Invalid> {
         let percent = self.ejection.map_or(0, |ejection| ejection.percent);
         let parts = [
@@ -240,6 +243,9 @@ impl Config {
         ];
         if let Some((what, percent)) = parts.into_iter().find(|(_, percent)| *percent > 100) {
             return Err(Invalid::Percent { what, percent });
+        }
+        if self.slow_start > Config::SLOWEST_START {
+            return Err(Invalid::SlowStart { ticks: self.slow_start, most: Config::SLOWEST_START });
         }
         match (self.policy, self.ejection) {
             (Policy::Hash { points, .. }, _) if !(1..=Policy::MOST_POINTS).contains(&points) => {

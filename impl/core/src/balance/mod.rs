@@ -42,6 +42,7 @@
 //! * **Retries.** A request that fails on one host is tried on another one, within a budget that all requests share.
 //! * **Limits.** A host has at most [`Config::limit`] requests at a time; others go elsewhere, or are refused.
 //! * **Zones.** Requests stay in the zone of the balancer as long as enough of its hosts are up ([`Near`]).
+//! * **Reload.** [`Publisher::reload`] changes the policy and all bounds, and forgets nothing about the hosts.
 //! * **Draining.** A host gets no new requests, and [`Publisher::load`] says when the last one has ended.
 //!
 //! # Files

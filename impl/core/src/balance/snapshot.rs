@@ -49,6 +49,8 @@ pub struct Comparison {
     pub(super) distances: u64,
     /// Chance takes the first one from here, so that idle hosts get requests by their weights. `None`: all weights are equal.
     pub(super) first: Option<Shares>,
+    /// Latencies are compared, not only the requests in flight.
+    is_timed: bool,
 }
 
 /// The hosts as they were at one moment.
@@ -131,6 +133,11 @@ impl<L> Snapshot<L> {
         matches!(self.method, Method::Round | Method::Turns(_))
     }
 
+    /// Whether the policy compares latencies.
+    pub(super) fn is_timed(&self) -> bool {
+        matches!(self.method, Method::Least(Comparison { is_timed: true, .. }))
+    }
+
     /// The turn after `turn`.
     pub fn after(&self, turn: u64) -> u64 {
         match &self.method {
@@ -161,9 +168,9 @@ fn prepare<L>(policy: Policy, hosts: &mut [Candidate<L>]) -> Method {
         Policy::Random => Method::Chance(Shares::new(&weights())),
         Policy::RoundRobin => Method::Round,
         Policy::SmoothRoundRobin => Method::Turns(Turns::new(&weights())),
-        Policy::LeastRequests if count <= Policy::EXACT => compare(count, hosts),
-        Policy::LeastRequests => compare(Policy::SAMPLE, hosts),
-        Policy::TwoChoices | Policy::PeakEwma { .. } => compare(2, hosts),
+        Policy::LeastRequests if count <= Policy::EXACT => compare(count, policy, hosts),
+        Policy::LeastRequests => compare(Policy::SAMPLE, policy, hosts),
+        Policy::TwoChoices | Policy::PeakEwma { .. } => compare(2, policy, hosts),
         Policy::Hash { points, bound } => {
             Method::Ring(Ring::new(hosts.iter().map(|host| (host.id, host.weight)), points, bound))
         }
@@ -171,7 +178,7 @@ fn prepare<L>(policy: Policy, hosts: &mut [Candidate<L>]) -> Method {
 }
 
 /// Prepares the hosts for comparisons of so many of them.
-fn compare<L>(of: usize, hosts: &mut [Candidate<L>]) -> Method {
+fn compare<L>(of: usize, policy: Policy, hosts: &mut [Candidate<L>]) -> Method {
     let multiple = hosts.iter().try_fold(1_u64, |multiple, host| {
         let multiple = (host.weight / divisor(host.weight, multiple)).checked_mul(multiple);
         multiple.filter(|multiple| *multiple <= MOST)
@@ -184,5 +191,6 @@ fn compare<L>(of: usize, hosts: &mut [Candidate<L>]) -> Method {
     let (others, spaces) = (hosts.len().saturating_sub(1), of.saturating_sub(1));
     let weights: Vec<u64> = hosts.iter().map(|host| host.weight).collect();
     let first = weights.iter().any(|weight| *weight != weights[0]).then(|| Shares::new(&weights));
-    Method::Least(Comparison { of, distances: (others / spaces.max(1)) as u64, first })
+    let is_timed = matches!(policy, Policy::PeakEwma { .. });
+    Method::Least(Comparison { of, distances: (others / spaces.max(1)) as u64, first, is_timed })
 }

@@ -38,7 +38,7 @@ impl Member {
     }
 }
 
-/// The hosts of a balancer: a plain value. [`Members::apply`] is the only way to change it.
+/// The hosts of a balancer: a plain value. Only [`Members::apply`] and [`Members::reload`] change it.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Members {
     pub(super) config: Config,

@@ -1,6 +1,7 @@
 //! The effect of each change on the hosts.
 
-use super::message::{Change, Host, HostId};
+use super::error::Invalid;
+use super::message::{Change, Config, Host, HostId};
 use super::state::{Member, Members};
 
 impl Members {
@@ -31,6 +32,30 @@ impl Members {
                 self.eject(&failing) || is_aged
             }
         }
+    }
+
+    /// Replaces the configuration. Returns whether it differs from the old one.
+    ///
+    /// A slow start keeps the part of its way that it has made, so a warm host stays warm. An ejection never becomes longer, and ends
+    /// early if the new bounds demand it.
+    ///
+    /// # Errors
+    /// If the configuration makes no sense. The old one then stays.
+    pub fn reload(&mut self, config: Config) -> Result<bool, Invalid> {
+        config.validate()?;
+        let before = std::mem::replace(&mut self.config, config);
+        let longest = config.ejection.map_or(0, |ejection| ejection.ticks);
+        for member in self.hosts.values_mut() {
+            if member.is_up() {
+                let steps = u64::from(member.warmth) * u64::from(config.slow_start);
+                member.warmth = steps
+                    .checked_div(before.slow_start.into())
+                    .map_or(config.slow_start, |steps| steps as u32);
+            }
+            member.ejected = member.ejected.min(longest);
+        }
+        self.settle();
+        Ok(config != before)
     }
 
     fn alter(&mut self, host: HostId, change: impl FnOnce(&mut Member)) -> bool {

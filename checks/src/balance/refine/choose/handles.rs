@@ -18,7 +18,7 @@ use stateright::Model;
 const CALLS: usize = 4;
 /// The requests during the rest.
 const REQUESTS: u64 = 12;
-/// The most requests that a host may have.
+/// The most requests that a host may have; one less after a reload.
 const LIMIT: u32 = 2;
 
 /// The versions that can be published: the number, the weight and the health of each host. A run begins with the first.
@@ -53,6 +53,8 @@ pub enum Call {
     End(Option<Outcome>),
     /// The clock ticks.
     Tick,
+    /// The policy and the limit change to others, or back.
+    Reload,
     /// The rest.
     Rest {
         /// Before each request, a host without weight joins or leaves, so each request meets a new snapshot.
@@ -92,6 +94,8 @@ struct Balancer {
     publisher: Publisher,
     picker: Picker,
     version: usize,
+    /// The configuration that the next reload brings.
+    next: Config,
     /// The requests in flight, each with whether its host has stayed since.
     picks: Vec<(Pick, bool)>,
     served: Set<u64>,
@@ -105,6 +109,10 @@ impl Balancer {
             Call::End(Some(outcome)) => self.picks.remove(0).0.end(outcome),
             Call::End(None) => drop(self.picks.remove(0)),
             Call::Tick => _ = self.publisher.tick(),
+            Call::Reload => {
+                let config = std::mem::replace(&mut self.next, *self.publisher.members().config());
+                self.publisher.reload(config).expect("the configuration is valid");
+            }
             Call::Rest { churns } => self.rest(churns),
         }
     }
@@ -153,7 +161,10 @@ impl Handles {
         let config =
             Config { policy: self.0, panic_threshold: 0, ejection, limit: LIMIT, ..Config::default() };
         let (publisher, picker) = open(config).expect("the configuration is valid");
-        let mut balancer = Balancer { publisher, picker, version: 0, picks: Vec::new(), served: Set::new() };
+        let later = POLICIES.iter().skip_while(|(_, policy)| *policy != self.0).nth(1);
+        let next = Config { policy: later.unwrap_or(&POLICIES[0]).1, limit: LIMIT - 1, ..config };
+        let mut balancer =
+            Balancer { publisher, picker, version: 0, next, picks: Vec::new(), served: Set::new() };
         balancer.publish(0, None);
         calls.iter().for_each(|call| balancer.perform(*call));
         let (snapshot, hosts) = (balancer.picker.snapshot(), || (0..3).map(HostId));
@@ -178,7 +189,11 @@ impl Model for Handles {
         }
         calls.extend([false, true].map(|churns| Call::Rest { churns }));
         if state.calls.len() < CALLS {
-            calls.extend((0..VERSIONS.len()).map(Call::Publish).chain([Call::Pick, Call::Tick]));
+            calls.extend((0..VERSIONS.len()).map(Call::Publish).chain([
+                Call::Pick,
+                Call::Tick,
+                Call::Reload,
+            ]));
             if state.running > 0 {
                 calls.extend([Some(Outcome::Answered), Some(Outcome::Cancelled), None].map(Call::End));
             }
@@ -200,7 +215,7 @@ impl Spec for Handles {
     }
 
     fn kinds(&self) -> Vec<Kind> {
-        ["Publish", "Pick", "End", "Tick", "Rest"].map(Kind).into()
+        ["Publish", "Pick", "End", "Tick", "Reload", "Rest"].map(Kind).into()
     }
 
     fn kind(&self, call: &Call) -> Kind {
@@ -209,6 +224,7 @@ impl Spec for Handles {
             Call::Pick => "Pick",
             Call::End(_) => "End",
             Call::Tick => "Tick",
+            Call::Reload => "Reload",
             Call::Rest { .. } => "Rest",
         })
     }
@@ -224,10 +240,12 @@ impl Spec for Handles {
 
 /// RB-S9. linkerd2-proxy#4537; glommio#147: a permit was released twice.
 fn is_conserved(_: &Handles, state: &State) -> bool {
+    let reloads = state.calls.iter().filter(|call| **call == Call::Reload).count() as u64;
+    let limit = u64::from(LIMIT) - reloads % 2;
     state
         .counts
         .iter()
-        .all(|count| count.counted == count.held && count.held + count.free == u64::from(LIMIT))
+        .all(|count| count.counted == count.held && count.free == limit.saturating_sub(count.held))
 }
 
 /// RB-S18.

@@ -15,38 +15,65 @@ pub(super) type Shown<D> = Snapshot<Arc<Load<D>>>;
 /// The counters need no order among each other: a pick may use loads that are out of date, and the models say so.
 #[derive(Debug)]
 pub struct Load<D = Sound> {
+    /// The lower half counts the requests; the upper one may have [`IN_TOTAL`].
     in_flight: AtomicU64,
     /// The failures since the last answer.
     failures: AtomicU64,
     latency: AtomicU64,
-    /// For [`Policy::PeakEwma`].
-    decay: Option<Decay>,
+    /// The [`Decay`] of [`Policy::PeakEwma`] as a word. 0 for other policies.
+    decay: AtomicU64,
     /// The most requests at a time. 0: no limit.
-    limit: u32,
-    /// The requests to all hosts together. Only a ring needs them, because many threads write here.
-    all: Option<Arc<AtomicU64>>,
+    limit: AtomicU64,
+    /// The requests to all hosts together.
+    all: Arc<AtomicU64>,
     of: PhantomData<D>,
 }
 
 /// The cost of a host with requests and without a latency: more than any that is known.
 const UNKNOWN: u64 = u64::MAX >> 1;
 
+/// The host's requests are part of the total of all hosts. All threads write there, so it is kept only for a ring. Shards would not help:
+/// the bound of a ring needs the exact total, so each pick would read every shard.
+const IN_TOTAL: u64 = 1 << u32::BITS;
+
 impl<D: Discipline> Load<D> {
     /// The counters of a new host. `all` counts the requests to all hosts, if the policy needs it.
-    pub(super) fn new(config: &Config, all: Option<Arc<AtomicU64>>) -> Self {
+    pub(super) fn new(config: &Config, all: Arc<AtomicU64>) -> Self {
         Load {
             failures: AtomicU64::new(0),
             latency: AtomicU64::new(Latency::default().to_word()),
-            decay: if let Policy::PeakEwma { decay_ms } = config.policy {
-                Decay::new(decay_ms)
-            } else {
-                None
-            },
-            limit: config.limit,
-            in_flight: AtomicU64::new(0),
+            decay: AtomicU64::new(decay(config)),
+            limit: AtomicU64::new(config.limit.into()),
+            in_flight: AtomicU64::new(if needs_total(config) { IN_TOTAL } else { 0 }),
             all,
             of: PhantomData,
         }
+    }
+
+    /// Takes new settings and keeps the counters. The next snapshot makes the settings visible to all pickers.
+    pub(super) fn reload(&self, config: &Config) {
+        self.decay.store(decay(config), Ordering::Relaxed);
+        self.limit.store(config.limit.into(), Ordering::Relaxed);
+    }
+
+    /// Adds the host's requests to the total, and all later ones. The mark and the count share a word, so a request that begins or ends
+    /// at this moment is counted exactly once.
+    pub(super) fn join_total(&self) {
+        let before = self.in_flight.fetch_or(IN_TOTAL, Ordering::Relaxed);
+        if before < IN_TOTAL {
+            self.all.fetch_add(before, Ordering::Relaxed);
+        }
+    }
+
+    /// Takes the host's requests out of the total.
+    pub(super) fn leave_total(&self) {
+        let before = self.in_flight.fetch_and(!IN_TOTAL, Ordering::Relaxed);
+        self.all.fetch_sub(before.saturating_sub(IN_TOTAL), Ordering::Relaxed);
+    }
+
+    #[inline(always)]
+    fn decay(&self) -> Option<Decay> {
+        Decay::from_word(self.decay.load(Ordering::Relaxed))
     }
 
     /// The requests that the host has now.
@@ -69,7 +96,7 @@ impl<D: Discipline> Load<D> {
     #[inline(always)]
     pub fn cost(&self, now_ms: u32) -> u64 {
         let in_flight = self.in_flight();
-        let Some(decay) = self.decay else { return in_flight };
+        let Some(decay) = self.decay() else { return in_flight };
         let latency = Latency::from_word(self.latency.load(Ordering::Relaxed));
         // A host that has never answered may be tried, but by one request at a time: it may hang.
         if latency.us == 0 {
@@ -81,13 +108,12 @@ impl<D: Discipline> Load<D> {
     /// A request goes to the host, unless that has as many as it may have.
     #[inline]
     pub fn begin(self: &Arc<Self>) -> Option<Running<D>> {
-        if self.limit == 0 {
-            self.in_flight.fetch_add(1, Ordering::Relaxed);
-        } else if !take_place::<D>(&self.in_flight, self.limit.into()) {
-            return None;
-        }
-        if let Some(all) = &self.all {
-            all.fetch_add(1, Ordering::Relaxed);
+        let before = match self.limit.load(Ordering::Relaxed) {
+            0 => self.in_flight.fetch_add(1, Ordering::Relaxed),
+            limit => take_place::<D>(&self.in_flight, limit)?,
+        };
+        if before >= IN_TOTAL {
+            self.all.fetch_add(1, Ordering::Relaxed);
         }
         Some(Running(Arc::clone(self)))
     }
@@ -101,18 +127,28 @@ impl<D: Discipline> Load<D> {
 impl<D: Discipline> Default for Load<D> {
     /// The counters of a new host that may have any number of requests.
     fn default() -> Self {
-        Load::new(&Config::default(), None)
+        Load::new(&Config::default(), Arc::default())
     }
 }
 
-/// Counts a request, if there are fewer than `limit`.
-fn take_place<D: Discipline>(places: &AtomicU64, limit: u64) -> bool {
-    let next = |taken: u64| (taken < limit).then(|| taken + 1);
+pub(super) fn needs_total(config: &Config) -> bool {
+    matches!(config.policy, Policy::Hash { .. })
+}
+
+fn decay(config: &Config) -> u64 {
+    let Policy::PeakEwma { decay_ms } = config.policy else { return 0 };
+    Decay::new(decay_ms).map_or(0, Decay::to_word)
+}
+
+/// Counts a request, if there are fewer than `limit`. Returns the word as it was before.
+fn take_place<D: Discipline>(places: &AtomicU64, limit: u64) -> Option<u64> {
+    let next = |taken: u64| (taken % IN_TOTAL < limit).then(|| taken + 1);
     if D::IS_ATOMIC {
-        return places.fetch_update(Ordering::Relaxed, Ordering::Relaxed, next).is_ok();
+        return places.fetch_update(Ordering::Relaxed, Ordering::Relaxed, next).ok();
     }
-    let next = next(places.load(Ordering::Relaxed));
-    next.inspect(|next| places.store(*next, Ordering::Relaxed)).is_some()
+    let before = places.load(Ordering::Relaxed);
+    places.store(next(before)?, Ordering::Relaxed);
+    Some(before)
 }
 
 /// A request in flight. It counts for its host until it is dropped.
@@ -149,11 +185,10 @@ impl<D: Discipline> Running<D> {
 
     /// The host has answered within `us` microseconds.
     pub(super) fn took(&self, us: u32, now_ms: u32) {
-        let Load { latency, decay, .. } = &*self.0;
-        if let Some(decay) = *decay {
+        if let Some(decay) = self.0.decay() {
             let after = |word| Some(Latency::from_word(word).after(us.max(1), now_ms, decay).to_word());
             // It always succeeds, because `after` returns a value for every word.
-            let _ = latency.fetch_update(Ordering::Relaxed, Ordering::Relaxed, after);
+            let _ = self.0.latency.fetch_update(Ordering::Relaxed, Ordering::Relaxed, after);
         }
     }
 }
@@ -162,8 +197,7 @@ impl<D: Discipline> Drop for Running<D> {
     #[inline]
     fn drop(&mut self) {
         let Load { in_flight, all, .. } = &*self.0;
-        in_flight.fetch_sub(D::RETURNS, Ordering::Relaxed);
-        if let Some(all) = all {
+        if in_flight.fetch_sub(D::RETURNS, Ordering::Relaxed) >= IN_TOTAL {
             all.fetch_sub(1, Ordering::Relaxed);
         }
     }

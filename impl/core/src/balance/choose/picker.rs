@@ -7,7 +7,7 @@ use super::{Discipline, Load, Running, Sound};
 use crate::balance::error::Refused;
 use crate::balance::message::{HostId, Outcome};
 use crate::balance::policy::{Decision, Draw, Why, around, below, choose, decide_again, why};
-use crate::balance::snapshot::Candidate;
+use crate::balance::snapshot::{Candidate, Method};
 use crate::sync::{Arc, AtomicU64, Ordering};
 use std::fmt;
 
@@ -19,7 +19,7 @@ pub struct Picker<D: Discipline = Sound> {
     /// once, and so that frequent changes favour nobody.
     turn: Option<u64>,
     /// The requests to all hosts, if the policy needs to know.
-    all: Option<Arc<AtomicU64>>,
+    all: Arc<AtomicU64>,
     /// The retries that all pickers share.
     reserve: Arc<Reserve<D>>,
     /// The policy compares latencies, not only the requests in flight.
@@ -44,13 +44,9 @@ impl From<u64> for Ask {
 }
 
 impl<D: Discipline> Picker<D> {
-    pub(super) fn new(
-        board: Arc<Board<Shown<D>, D>>,
-        all: Option<Arc<AtomicU64>>,
-        reserve: Arc<Reserve<D>>,
-        is_timed: bool,
-    ) -> Self {
-        Picker { held: board.hold(), board, turn: None, all, reserve, is_timed }
+    pub(super) fn new(board: Arc<Board<Shown<D>, D>>, all: Arc<AtomicU64>, reserve: Arc<Reserve<D>>) -> Self {
+        let held = board.hold();
+        Picker { is_timed: held.value.is_timed(), held, board, turn: None, all, reserve }
     }
 
     /// Picks a host for a request, which counts for the host from now on.
@@ -160,6 +156,7 @@ impl<D: Discipline> Picker<D> {
     fn refresh(&mut self) {
         if self.board.refresh(&mut self.held) {
             self.turn = None;
+            self.is_timed = self.held.value.is_timed();
         }
     }
 
@@ -190,7 +187,7 @@ impl<D: Discipline> Picker<D> {
             turn = self.turn.map_or_else(|| below(random, snapshot.cycle()), |turn| snapshot.after(turn));
             self.turn = Some(turn);
         }
-        let all = self.all.as_ref().map_or(0, |all| all.load(Ordering::Relaxed));
+        let all = if let Method::Ring(_) = snapshot.method { self.all.load(Ordering::Relaxed) } else { 0 };
         Draw { random, turn, key, all }
     }
 }
@@ -199,7 +196,7 @@ impl<D: Discipline> Clone for Picker<D> {
     /// A picker for another thread. It takes turns of its own.
     fn clone(&self) -> Self {
         let (board, held, reserve) = (Arc::clone(&self.board), self.held.clone(), Arc::clone(&self.reserve));
-        Picker { board, held, turn: None, all: self.all.clone(), reserve, is_timed: self.is_timed }
+        Picker { board, held, turn: None, all: Arc::clone(&self.all), reserve, is_timed: self.is_timed }
     }
 }
 

@@ -1,10 +1,11 @@
 //! The thread that knows the hosts.
 
 use super::board::Board;
-use super::load::Shown;
+use super::load::{Shown, needs_total};
 use super::reserve::Reserve;
 use super::{Discipline, Load, Picker, Sound};
-use crate::balance::message::{Change, Config, HostId, Policy};
+use crate::balance::error::Invalid;
+use crate::balance::message::{Change, Config, HostId};
 use crate::balance::snapshot::Snapshot;
 use crate::balance::state::Members;
 use crate::sync::{Arc, AtomicU64};
@@ -16,7 +17,7 @@ pub struct Publisher<D = Sound> {
     members: Members,
     loads: BTreeMap<HostId, Arc<Load<D>>>,
     /// The requests to all hosts, if the policy needs to know.
-    all: Option<Arc<AtomicU64>>,
+    all: Arc<AtomicU64>,
     board: Arc<Board<Shown<D>, D>>,
     reserve: Arc<Reserve<D>>,
 }
@@ -25,10 +26,8 @@ impl<D: Discipline> Publisher<D> {
     pub(super) fn new(config: Config) -> Self {
         let members = Members::new(config);
         let empty = Snapshot::of(&members, |_| Arc::default());
-        let is_ring = matches!(config.policy, Policy::Hash { .. });
-        let all = is_ring.then(|| Arc::new(AtomicU64::new(0)));
         let (board, reserve) = (Arc::new(Board::new(empty)), Arc::new(Reserve::new(config.retries)));
-        Publisher { members, loads: BTreeMap::new(), all, board, reserve }
+        Publisher { members, loads: BTreeMap::new(), all: Arc::default(), board, reserve }
     }
 
     /// Publishes changes, all of them in one snapshot. Returns whether they made any difference.
@@ -51,15 +50,45 @@ impl<D: Discipline> Publisher<D> {
         }
         is_new |= self.members.settle();
         if is_new {
-            // Both lists are in the order of the hosts' numbers.
-            let mut loads = self.loads.iter();
-            let load = |id| {
-                let (_, load) = loads.find(|(host, _)| **host == id).expect("every host has its counters");
-                Arc::clone(load)
-            };
-            self.board.publish(Snapshot::of(&self.members, load));
+            self.show();
         }
         is_new
+    }
+
+    /// Replaces the configuration for all pickers. Hosts keep their health, their latency and their counters, and spent retries stay
+    /// spent. [`Members::reload`] says what becomes of ejections and slow starts.
+    ///
+    /// Requests in flight go on, also above a lower limit. A larger burst of retries has to be earned by requests.
+    ///
+    /// ```
+    /// use quorate_core::balance::{Change, Config, Host, Refused, open};
+    ///
+    /// let (mut publisher, mut picker) = open(Config::default())?;
+    /// publisher.publish(&[Change::Hosts(vec![Host::new(1, 1)])]);
+    /// let _running = picker.pick(0)?;
+    /// publisher.reload(Config { limit: 1, ..Config::default() })?;
+    /// assert_eq!(picker.pick(0).err(), Some(Refused::Full));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    ///
+    /// # Errors
+    /// If the configuration makes no sense. The old one then stays.
+    pub fn reload(&mut self, config: Config) -> Result<(), Invalid> {
+        // An ejected host may return now.
+        self.forgive();
+        if self.members.reload(config)? {
+            self.loads.values().for_each(|load| load.reload(&config));
+            self.reserve.reload(config.retries);
+            // A ring is published only while the total is kept.
+            if needs_total(&config) {
+                self.loads.values().for_each(|load| load.join_total());
+                self.show();
+            } else {
+                self.show();
+                self.loads.values().for_each(|load| load.leave_total());
+            }
+        }
+        Ok(())
     }
 
     /// One tick of the clock: ejects the hosts that have failed too often, and lets others return. Call it at regular
@@ -83,8 +112,18 @@ impl<D: Discipline> Publisher<D> {
 
     /// Another picker.
     pub fn picker(&self) -> Picker<D> {
-        let is_timed = matches!(self.members.config().policy, Policy::PeakEwma { .. });
-        Picker::new(Arc::clone(&self.board), self.all.clone(), Arc::clone(&self.reserve), is_timed)
+        Picker::new(Arc::clone(&self.board), Arc::clone(&self.all), Arc::clone(&self.reserve))
+    }
+
+    /// Publishes a snapshot of the hosts as they are now.
+    fn show(&self) {
+        // Both lists are in the order of the hosts' numbers.
+        let mut loads = self.loads.iter();
+        let load = |id| {
+            let (_, load) = loads.find(|(host, _)| **host == id).expect("every host has its counters");
+            Arc::clone(load)
+        };
+        self.board.publish(Snapshot::of(&self.members, load));
     }
 
     /// The failures of a host do not count while it is down: they are those of earlier requests.
@@ -98,7 +137,9 @@ impl<D: Discipline> Publisher<D> {
         let members = &self.members;
         self.loads.retain(|host, _| members.get(*host).is_some());
         for (host, _) in members.iter() {
-            self.loads.entry(host).or_insert_with(|| Arc::new(Load::new(members.config(), self.all.clone())));
+            self.loads
+                .entry(host)
+                .or_insert_with(|| Arc::new(Load::new(members.config(), Arc::clone(&self.all))));
         }
     }
 }

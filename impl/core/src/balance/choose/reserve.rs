@@ -10,34 +10,55 @@ use std::marker::PhantomData;
 pub(super) struct Reserve<D = Sound> {
     /// In hundredths of a retry.
     left: AtomicU64,
-    retries: Retries,
+    /// The [`Retries`] in one word, so that a reload changes both numbers at once.
+    retries: AtomicU64,
     of: PhantomData<D>,
 }
 
 impl<D: Discipline> Reserve<D> {
     pub(super) fn new(retries: Retries) -> Self {
-        Reserve { left: AtomicU64::new(retries.first()), retries, of: PhantomData }
+        Reserve {
+            left: AtomicU64::new(retries.first()),
+            retries: AtomicU64::new(to_word(retries)),
+            of: PhantomData,
+        }
+    }
+
+    /// Takes another budget. Spent retries stay spent, and those above a smaller burst are lost.
+    pub(super) fn reload(&self, retries: Retries) {
+        let is_smaller = retries.burst < self.retries().burst;
+        self.retries.store(to_word(retries), Ordering::Relaxed);
+        if is_smaller {
+            self.left.fetch_min(retries.first(), Ordering::Relaxed);
+        }
+    }
+
+    #[inline]
+    fn retries(&self) -> Retries {
+        let word = self.retries.load(Ordering::Relaxed);
+        Retries { burst: (word >> u32::BITS) as u32, percent: word as u32 }
     }
 
     /// Adds what a request has earned.
     #[inline]
     pub(super) fn earn(&self) {
         let left = self.left.load(Ordering::Relaxed);
-        if self.retries.earn(left, 1) != left {
+        if self.retries().earn(left, 1) != left {
             self.fill();
         }
     }
 
     #[cold]
     fn fill(&self) {
-        let next = |left| Some(self.retries.earn(left, 1));
+        let next = |left| Some(self.retries().earn(left, 1));
         // It always succeeds, because there is a next value for every one.
         let _ = self.left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, next);
     }
 
     /// Takes a retry. Returns whether there was one.
     pub(super) fn take(&self) -> bool {
-        let after = |left| self.retries.take(left, 0);
+        let retries = self.retries();
+        let after = |left| retries.take(left, 0);
         let before = if D::IS_ATOMIC {
             let next = |left| Some(after(left).0);
             let (Ok(before) | Err(before)) =
@@ -50,4 +71,8 @@ impl<D: Discipline> Reserve<D> {
         };
         after(before).1
     }
+}
+
+fn to_word(Retries { burst, percent }: Retries) -> u64 {
+    u64::from(burst) << u32::BITS | u64::from(percent)
 }
