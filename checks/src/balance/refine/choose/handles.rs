@@ -242,10 +242,10 @@ impl Spec for Handles {
 fn is_conserved(_: &Handles, state: &State) -> bool {
     let reloads = state.calls.iter().filter(|call| **call == Call::Reload).count() as u64;
     let limit = u64::from(LIMIT) - reloads % 2;
-    state
-        .counts
-        .iter()
-        .all(|count| count.counted == count.held && count.free == limit.saturating_sub(count.held))
+    // A host may be above a limit that was lowered, but never above the first one.
+    state.counts.iter().all(|&Count { held, counted, free }| {
+        counted == held && held <= u64::from(LIMIT) && free == limit.saturating_sub(held)
+    })
 }
 
 /// RB-S18.
