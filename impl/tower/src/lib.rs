@@ -38,7 +38,7 @@
 //! policy and its bounds while requests are served.
 //!
 //! The decisions are made by [`quorate_core::balance`]. Which host is picked, when one is ejected, and when a request is tried again
-//! is searched completely within printed bounds. Limits and zones are not: tests go through small configurations. This package
+//! is searched completely within printed bounds. Limits, zones and reloads are not: tests go through small configurations. This package
 //! carries requests to hosts, and has clocks and random numbers. It is tested and not searched.
 //!
 //! # Files
