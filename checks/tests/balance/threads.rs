@@ -133,9 +133,9 @@ fn a_request_that_begins_during_a_reload_counts_for_the_new_limit() {
     assert!(count >= 4, "exhaustive at 2 threads, 1 pick, 1 reload: {count} interleavings");
 }
 
-/// A thread changes to a ring or away from it, while a request begins and ends. A ring without slack then shows whether its total is 0.
+/// A thread changes to a ring or away from it, while a request begins and ends. Four picks of one key then show whether the total is 0.
 fn reload_and_count(was_ring: bool) {
-    let ring = Config { policy: Policy::Hash { points: 1, bound: 100 }, ..config() };
+    let ring = Config { policy: Policy::Hash { points: 1, bound: 125 }, ..config() };
     let (old, new) = if was_ring { (ring, config()) } else { (config(), ring) };
     let (mut publisher, mut picker) = open_under::<Sound>(old).expect("it makes sense");
     publisher.publish(&[Change::Hosts(vec![Host::new(1, 1), Host::new(2, 1)])]);
@@ -143,7 +143,9 @@ fn reload_and_count(was_ring: bool) {
     picker.pick(0).expect(FREE).end(Outcome::Answered);
     reloading.join().expect("it reloads").and_then(|mut it| it.reload(ring)).expect("it makes sense");
     let picks = [(); 4].map(|()| picker.pick(0).expect(FREE));
-    assert!(picks.windows(2).all(|two| two[0].host() != two[1].host()), "the total is wrong: {picks:?}");
+    // With a lower total the second pick is passed on, and with a higher one the third is not.
+    let stays = picks.each_ref().map(|pick| pick.host() == picks[0].host());
+    assert_eq!(stays, [true, true, false, true], "the total is wrong");
 }
 
 #[test]
