@@ -12,23 +12,44 @@
 //!
 //! # From a claim to its finding, and to the browser
 //!
+//! A *claim* is a statement of a model, such as an invariant. A *property* is anything that a check reports a result for: a claim,
+//! or a test that the harness adds, such as `coverage` and `no-panic`. A *run* is an initial state and the steps from it. A *finding*
+//! is a run that breaks a claim, or reaches the state that a claim asks for; the type [`engine::Finding`] is wider, and exists for
+//! every claim. A *trace* is a run as data, with everything that the explorer shows. [`verdict`] compares the types that hold results.
+//!
+//! ```text
+//! quorate check     Place ─▶ Decision ─▶ Run, in a Verdict ─┬─▶ PropertyResult ─▶ a line of output
+//!                                                           └─▶ Trace ─▶ target/quorate/traces/*.itf.json
+//! quorate explore   *.itf.json ─▶ Library ─▶ GET /api/t/ID ─▶ the board (the explorer's page)
+//! ```
+//!
+//! Below, paths that do not begin with `checks/` are relative to `checks/harness/src`.
+//!
 //! | stage | where |
 //! |---|---|
 //! | a check is registered, with its model, scope and claims | `register` in `checks/models/src/paxos/mod.rs` for models and `checks/src/paxos/mod.rs` for code, and so for each protocol; `registry/search.rs` |
-//! | it runs | `cli/check.rs`, `cli/turns.rs`, `cli/renew.rs` (old traces make room), `registry/check.rs` (`Check::run`), the closure `run` in `Check::from` of `registry/running.rs`, which calls `search_as` |
-//! | the states are searched | `engine/entry.rs`, `engine/shared.rs`, `engine/search.rs`, `engine/worker.rs`; `engine/conclude.rs` makes the report |
-//! | one step of production code is taken, and compared with the specification | `world/model.rs`, `world/node.rs` (`perform`); `refine/model.rs` |
-//! | a claim is broken | `engine/expand.rs` visits the state (`Rules::visit`), `engine/tally.rs` evaluates the claims, `engine/search.rs` decides which run is the shortest |
-//! | the run is rebuilt, and replayed | `engine/path.rs`, `engine/conclude.rs` |
-//! | the finding becomes the result of a property, and is compared with what was expected | `Running::outcome` and `finding` in `registry/running.rs`; `judge` in `registry/result.rs` (a table in `verdict.rs` explains the types of results) |
-//! | its trace is recorded (`Recorder::trace`); a random run is shortened first | `registry/any_live.rs`, `trace/builder.rs`; `registry/shorten.rs` |
-//! | the steps are found that it needs, and the values on which it rests (`Recorder::explain`) | `trace/explain.rs`, `trace/evidence.rs` |
-//! | the trace is written to `target/quorate/traces` (`Trace::save`) | `trace/write.rs` |
-//! | the results are printed | `cli/check.rs`, `cli/text.rs` |
-//! | the explorer serves the file, and replays it when the page asks | `cli/explore.rs`, `explorer/library.rs`, `explorer/route.rs` |
-//! | the page lists the run in a group | `explorer/listed.rs`; `runs.tsx` in `checks/explorer/src/view` |
-//! | the page fetches the file and reads it | `load` in `store.ts` of `checks/explorer/src/view`, with `api.ts`; `itf.ts` in `checks/explorer/src/core` |
-//! | the page says what was found and why, and draws the run | `header.tsx`, `stage.tsx` with `drawing.tsx`, and `panels.tsx` (`Needed`: the steps that it needs, and who wrote what) in `view`; all of it is built into `checks/harness/assets/board.html` |
+//! | the check starts | `cli/check.rs`, `cli/turns.rs` (threads), `cli/renew.rs` (sets old traces aside), `Check::run` in `registry/check.rs`; the closure `run` in `registry/running.rs` calls `search_as` |
+//! | the states are searched | `engine/entry.rs`, `engine/shared.rs`, `pursue` in `engine/conclude.rs`, `engine/search.rs` (levels), `engine/worker.rs` (one thread) |
+//! | if the model is production code: one step is taken, and compared with the specification | `world/model.rs`, `world/node.rs` (`perform`); `refine/model.rs` |
+//! | a claim is broken | `Rules::visit` in `engine/expand.rs` calls `Tally::state`, `step` and `end` in `engine/tally.rs`, which note the `Place` |
+//! | the first such place is kept as a `Decision` | `Search::decide` in `engine/search.rs`, after each level |
+//! | the run is rebuilt and replayed, and becomes a `Verdict` | `Search::decided` in `engine/conclude.rs` calls `Retracer::run` in `engine/path.rs`, after the search |
+//! | the verdict becomes a `PropertyResult`, and is compared with the expectation | `Running::finding` in `registry/running.rs`; `judge` in `registry/result.rs` |
+//! | the trace is recorded; a random run is shortened first | `Running::finding` leads to `AnyLive::save` in `registry/any_live.rs`, and to `Recorder::trace` in `trace/builder.rs`; `registry/shorten.rs` |
+//! | the trace is marked with the steps and values that cause the violation | `Recorder::explain` in `trace/explain.rs`; `trace/evidence.rs` |
+//! | the trace is written | `Trace::save` in `trace/write.rs`; `Context::trace_file` in `registry/context.rs` names the file |
+//! | the result is printed | `conduct` in `cli/check.rs` calls `line` in `cli/text.rs`; with more than 20 checks and no `--verbose`, `cli/brief.rs` sums up the expected results by model |
+//! | the server finds the file, and lists it in a group (`/api/runs`) | `cli/explore.rs`, `explorer/server.rs`, `explorer/library.rs`, `explorer/listed.rs` |
+//! | the server sends the file (`/api/t/ID`), and replays it on request (`/api/verify/ID`) | `Site::route` in `explorer/route.rs`; `ID` is `Trace::id` |
+//!
+//! The board's source is in `checks/explorer/src`, and is built into `checks/harness/assets/board.html`:
+//!
+//! | stage | where, in `checks/explorer/src` |
+//! |---|---|
+//! | the board lists the runs | `view/runs.tsx` |
+//! | it fetches one trace, and parses it | `load` in `view/store.ts`, with `view/api.ts`; `readTrace` in `core/itf.ts` |
+//! | it shows the verdict and the cause | `view/header.tsx`, with `outcome` in `core/words.ts`; `Needed` in `view/panels.tsx` |
+//! | it draws the run | `view/scene.ts` and `core/layout.ts` compute the positions; `view/stage.tsx` and `view/drawing.tsx` draw |
 //!
 //! The harness knows no protocol. The guide (`checks/harness/README.md`) explains how to add your own reduction safely
 //! and what a green result does not say. Its examples run as tests of this crate.

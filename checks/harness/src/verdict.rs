@@ -6,14 +6,18 @@
 //! |---|---|---|
 //! | [`Truth`](quorate_spec::Truth) | a claim, at one point of one run | it holds, it is broken, or it does not apply there |
 //! | [`Ended`](crate::engine::Ended), in a `Report` | one search | every reachable state was examined, or the reason why not |
-//! | [`Verdict`], in a `Finding` | a claim, after one search | both of the above combined, with the run that shows it |
-//! | [`Conclusion`](crate::registry::Conclusion), in a `PropertyResult` | a property, after one check of any kind | the same without the model's types; this is printed and written as JSON |
+//! | [`Verdict`], in a `Finding` | a claim, after one search | violated or reached, with the run that shows it; without such a run, how far the search went |
+//! | [`Conclusion`](crate::registry::Conclusion), in a `PropertyResult` | a property, after one check of any kind | the cases of `Verdict` without the run, and so without the model's types; `--json` writes it under the key `verdict` |
 //! | [`Judgement`](crate::registry::Judgement), in a `PropertyResult` | a property, compared with its expectation | the expectation is met, it is not met, or the check was cut before it could tell |
-//! | [`CheckInfo::verdict`](crate::trace::CheckInfo), in a trace | one run | what its states show; `unmet` says whether that was expected |
+//! | [`CheckInfo::verdict`](crate::trace::CheckInfo), in a trace | one run | `violated`, `reached`, `panicked` or `open`, computed again from the states of the run; `unmet` is set if the check expected something else |
 //! | `ListedRun::group`, in `explorer/listed.rs` | one run, on the explorer's page of runs | where it is listed: unexpected, refuted as expected, planted, … |
 //!
 //! A planted defect shows the difference: its claim is [`Verdict::Violated`], and its judgement is that the expectation
-//! is met. The result for one history of clients is a [`Linearizability`](crate::linear::Linearizability).
+//! is met. The printed line combines conclusion and judgement: `refuted as expected`. The board says `CAUGHT`.
+//!
+//! A search returns a [`Report`](crate::engine::Report), with one [`Finding`](crate::engine::Finding) for each claim. A check returns
+//! an [`Outcome`](crate::registry::Outcome), with one [`PropertyResult`](crate::registry::PropertyResult) for each property that it
+//! reports. The result for one history of clients is a [`Linearizability`](crate::linear::Linearizability).
 //!
 //! ```
 //! use quorate::prelude::*;
@@ -110,10 +114,11 @@ pub enum Verdict<M: Model> {
     Bounded {
         /// The limit that cut the search, as a phrase: `1000000 states`.
         limit: String,
-        /// The number of states found and not yet examined.
+        /// The number of states found and not expanded; 0 if the search was stopped on purpose or by a panic.
         frontier: u64,
     },
-    /// No violation in random runs.
+    /// No violation in random runs. No search returns this: checks by random runs report
+    /// [`Conclusion::Sampled`](crate::registry::Conclusion::Sampled).
     Sampled {
         /// The number of runs, each from its own seed.
         seeds: u64,

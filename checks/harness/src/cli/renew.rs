@@ -10,8 +10,8 @@ pub(super) fn run(check: &Check, context: &Context, stem: &str) -> Outcome {
     let before = set_aside(check, context, stem);
     let mut outcome = check.run(context, stem);
     for (file, old) in before {
-        // An interrupted run has not looked everywhere: what it did not find again may still be there. A file that can neither
-        // be removed nor renamed stays under a name that no reader takes for a trace.
+        // An interrupted check gets its old trace back unless it wrote a new one, because the finding may still exist.
+        // Errors are ignored: the old file then keeps the ending `.before`, and the explorer does not list it.
         let stays = context.is_interrupted() && !file.exists();
         drop(if stays { std::fs::rename(&old, &file) } else { std::fs::remove_file(&old) });
     }

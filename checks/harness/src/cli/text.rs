@@ -1,4 +1,5 @@
-//! The text form of a check's results: one line per property, and a summary that needs no legend.
+//! The text form of a check's results: one line per property, and a summary that needs no legend. With more than
+//! [`MANY`] checks and no `--verbose`, the expected results are summed up by `brief.rs` instead.
 
 use super::paint::Paint;
 use crate::plural::plural;

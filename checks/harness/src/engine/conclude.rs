@@ -1,4 +1,7 @@
 //! Runs a search and builds its report.
+//!
+//! A model with a reduction may find out during a search that the reduction was wrong. It then declares the result *void*, and the
+//! search starts again.
 
 use super::audit::Audit;
 use super::clock;

@@ -30,7 +30,7 @@ pub(super) struct Visit<'a> {
     pub(super) stops_at_violation: bool,
     /// Set when a violation has ended it.
     pub(super) only_examine: &'a AtomicBool,
-    /// Whether the state is examined a second time after its expansion.
+    /// Whether the state is examined a second time after its expansion, to test that the model answers alike (`purity.rs`).
     pub(super) is_repeated: bool,
 }
 
@@ -160,7 +160,7 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
         visit.is_repeated
     }
 
-    /// Takes every step from `state` and evaluates the claims about it. Returns whether the state has no successor but by faults.
+    /// Takes every step from `state` and evaluates the claims about it. Returns whether the state is an end: only a fault changes it.
     #[inline]
     fn expand(
         &self,

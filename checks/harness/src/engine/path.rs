@@ -1,6 +1,9 @@
 //! Rebuilds a run from the links between states and their parents.
 //!
-//! The run is replayed from its initial state. Each state must have the identity that the search recorded for it. If
+//! The search keeps no runs. For each state, the table has an identity (a number) and a link: the identity of the parent, and the
+//! index of the action that led from it. The links are followed back to an initial state.
+//!
+//! The run is then replayed from that state. Each state must have the identity that the search recorded for it. If
 //! the model answers differently this time, it is not a function of its state; the run is then followed as far as
 //! possible, and the difference is reported.
 

@@ -1,17 +1,20 @@
-//! The counts and findings of one thread.
+//! Evaluates the claims, and keeps the counts of one thread. This is where a search notices that a claim is broken.
+//!
+//! A claim is *decided* where it is broken or, for a `sometimes` claim, where it holds. Only that [`Place`] is noted here;
+//! `path.rs` rebuilds the run after the search.
 
 use super::coverage::Coverage;
 use quorate_spec::{Claim, Kind, Shape, Truth};
 use stateright::Model;
 
-/// The place within one level at which a claim was decided. Events are ordered as a single thread would meet them.
+/// The place within one level at which a claim was decided. Places are ordered as a single thread would meet them.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) struct Place {
     /// The state's rank in its level.
     pub(super) rank: u32,
     /// The index of the action taken there, if the claim is about a step.
     pub(super) action: Option<u32>,
-    /// The state's identity.
+    /// The state's identity: its number in the table of states.
     pub(super) id: u32,
 }
 
@@ -102,7 +105,7 @@ impl Tally {
         }
     }
 
-    /// Evaluates the claims about ends, in a state without a successor but by faults.
+    /// Evaluates the claims about ends, in a state that only a fault can change.
     pub(super) fn end<M: Model>(&mut self, model: &M, claims: &[Claim<M>], state: &M::State, at: Place) {
         for (number, claim) in claims.iter().enumerate() {
             self.count(number, claim.at_end(model, state), at);

@@ -24,7 +24,7 @@ enum Content {
     Untraced(Vec<Untraced>),
 }
 
-/// The traces of a folder and its subfolders. Each file is read once, and again when it changes.
+/// The traces of a folder and its direct subfolders. Each file is read once, and again when it changes.
 pub struct Library {
     place: PathBuf,
     files: BTreeMap<PathBuf, Known>,

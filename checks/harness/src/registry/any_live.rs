@@ -45,6 +45,8 @@ impl AnyLive {
         AnyLive { model, form, identity, rust, panics: Mutex::default() }
     }
 
+    /// Records the trace of a run, and writes it to the file for `stem` and the property `name`. Returns the file, if one was
+    /// written, and the finding in one sentence. A failure to record or write is reported in that sentence.
     pub(super) fn save(
         &self,
         run: &dyn Fn() -> Run<Untyped>,

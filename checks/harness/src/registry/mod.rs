@@ -27,8 +27,8 @@
 //! | `untraced.rs` | the list of failures that no trace shows |
 //! | `recorded.rs` | the results of defects in source code, from separate runs |
 //!
-//! A registered model is used in two ways. A search needs its types, to be fast. To replay, shorten, draw and export a run
-//! does not, so that code is compiled once for all models:
+//! A registered model is used in two ways. A search needs the model's types, to be fast. The code that replays, shortens, draws
+//! and exports runs does not need them, so it is compiled once for all models. A *live* model is one that this code can execute:
 //!
 //! | file | what it holds |
 //! |---|---|

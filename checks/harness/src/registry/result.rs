@@ -43,7 +43,7 @@ impl Expect {
     }
 }
 
-/// The actual result of a property.
+/// The actual result of a property. It has the cases of a [`Verdict`](crate::verdict::Verdict), without the run.
 #[derive(Clone, PartialEq, Debug)]
 pub enum Conclusion {
     /// Every reachable state was examined, and the property holds.
@@ -52,7 +52,7 @@ pub enum Conclusion {
     Bounded {
         /// The limit that cut it.
         limit: String,
-        /// The number of states found and not examined.
+        /// The number of states found and not expanded.
         frontier: u64,
     },
     /// No violation in random runs.
@@ -70,7 +70,7 @@ pub enum Conclusion {
     Reached,
     /// Every reachable state was examined, and none reaches the property.
     Unreached,
-    /// The property was never triggered.
+    /// The property was never triggered. Also used for a fault of the check itself, which the [`Judgement`] then names.
     Vacuous,
     /// Nothing is known, because a premise of the search does not hold.
     Unsound {
@@ -212,7 +212,8 @@ impl PropertyResult {
         }
     }
 
-    /// Compares the actual with the expected result. `deep`: a cut search may count as met.
+    /// Compares the actual with the expected result. `deep` says that the check runs only under `--deep`; a cut search then
+    /// meets [`Expect::Holds`].
     pub fn judge(mut self, deep: bool) -> PropertyResult {
         self.judgement = judge(self.expect, &self.conclusion, self.trace_steps, deep);
         // A planted defect often breaks claims that nobody thought of.

@@ -54,8 +54,10 @@ where
 /// One run of the check. The model is without its types, so that this is compiled once.
 struct Running<'a> {
     terms: &'a Terms,
+    /// The model without its types, which records the traces.
     live: &'a AnyLive,
     context: &'a Context,
+    /// The beginning of the name of each file that the check writes.
     stem: &'a str,
 }
 
@@ -120,6 +122,7 @@ impl Running<'_> {
         }
     }
 
+    /// The judged result of one claim. If the verdict has a run, this also writes its trace.
     fn finding(&self, report: &Report<Untyped>, finding: &Finding<Untyped>) -> PropertyResult {
         let claim = &finding.claim;
         let listed = self.live.claims().into_iter().find(|info| info.id == claim.id());
@@ -142,8 +145,8 @@ impl Running<'_> {
         result.judge(self.terms.deep)
     }
 
-    /// Whether the model has a known defect, which may break claims that nobody asked about: the violation that was expected is
-    /// there; or none was, of a model with a planted defect.
+    /// Whether the model has a known defect, which may also break claims that the check does not list. If the check expects
+    /// violations, one of them must have been found. If it expects none, a defect must be planted.
     fn is_flawed(&self, report: &Report<Untyped>) -> bool {
         let expected = |id: &str| matches!(self.terms.expect.get(id), Some(Expect::Violated { .. }));
         let mut broken = report.findings.iter().filter(|one| matches!(one.verdict, Verdict::Violated(_)));

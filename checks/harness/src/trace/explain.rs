@@ -1,7 +1,7 @@
-//! Finds out what a finding needs: the steps without which it vanishes, and the values on which it rests.
+//! Explains a finding: marks the steps that are necessary for it, and names the values that break the claim.
 //!
-//! The run is replayed without each step. A claim may name the values itself; for one that does not, they are those in
-//! which the failing state differs from the states that the shorter runs reach, where the claim holds.
+//! The run is replayed with steps left out. A claim may name the values itself. Otherwise the failing state is compared with the
+//! states that the shorter runs reach, in which the claim holds, and the values that differ are named.
 
 use super::diff::changes;
 use super::evidence::{MOST, Place, in_specification, in_states, in_words};
