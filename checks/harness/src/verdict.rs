@@ -7,7 +7,7 @@
 //! | [`Truth`](quorate_spec::Truth) | a claim, at one point of one run | it holds, it is broken, or it does not apply there |
 //! | [`Ended`](crate::engine::Ended), in a `Report` | one search | every reachable state was examined, or the reason why not |
 //! | [`Verdict`], in a `Finding` | a claim, after one search | violated or reached, with the run that shows it; without such a run, how far the search went |
-//! | [`Conclusion`](crate::registry::Conclusion), in a `PropertyResult` | a property, after one check of any kind | the cases of `Verdict` without the run, and so without the model's types; `--json` writes it under the key `verdict` |
+//! | [`Conclusion`](crate::registry::Conclusion), in a `PropertyResult` | a property, after one check of any kind | the cases of `Verdict` without the run, and so without the model's types, or `Sampled` after random runs; `--json` writes it under the key `verdict` |
 //! | [`Judgement`](crate::registry::Judgement), in a `PropertyResult` | a property, compared with its expectation | the expectation is met, it is not met, or the check was cut before it could tell |
 //! | [`CheckInfo::verdict`](crate::trace::CheckInfo), in a trace | one run | `violated`, `reached`, `panicked` or `open`, computed again from the states of the run; `unmet` is set if the check expected something else |
 //! | `ListedRun::group`, in `explorer/listed.rs` | one run, on the explorer's page of runs | where it is listed: unexpected, refuted as expected, planted, … |
@@ -117,16 +117,6 @@ pub enum Verdict<M: Model> {
         /// The number of states found and not expanded; 0 if the search was stopped on purpose or by a panic.
         frontier: u64,
     },
-    /// No violation in random runs. No search returns this: checks by random runs report
-    /// [`Conclusion::Sampled`](crate::registry::Conclusion::Sampled).
-    Sampled {
-        /// The number of runs, each from its own seed.
-        seeds: u64,
-        /// The total number of steps.
-        steps: u64,
-        /// The total number of faults injected.
-        faults: u64,
-    },
     /// The claim is false, and this run shows it.
     Violated(Run<M>),
     /// The state that the claim asks for is reachable, and this run leads to it.
@@ -144,13 +134,12 @@ pub enum Verdict<M: Model> {
 }
 
 impl<M: Model> Verdict<M> {
-    /// One word, as in reports: `complete`, `bounded`, `sampled`, `violated`, `reached`, `unreached`, `vacuous`,
+    /// One word, as in reports: `complete`, `bounded`, `violated`, `reached`, `unreached`, `vacuous`,
     /// `unsound`.
     pub fn word(&self) -> &'static str {
         match self {
             Verdict::Complete { .. } => "complete",
             Verdict::Bounded { .. } => "bounded",
-            Verdict::Sampled { .. } => "sampled",
             Verdict::Violated(_) => "violated",
             Verdict::Reached(_) => "reached",
             Verdict::Unreached => "unreached",
@@ -181,15 +170,6 @@ impl<M: Model> fmt::Debug for Verdict<M> {
             }
             Verdict::Bounded { limit, frontier } => {
                 write!(f, "bounded ({limit}, {} open)", plural(frontier, "state"))
-            }
-            Verdict::Sampled { seeds, steps, faults } => {
-                write!(
-                    f,
-                    "sampled ({}, {}, {})",
-                    plural(seeds, "seed"),
-                    plural(steps, "step"),
-                    plural(faults, "fault")
-                )
             }
             Verdict::Violated(run) => write!(f, "violated ({})", plural(run.len(), "step")),
             Verdict::Reached(run) => write!(f, "reached ({})", plural(run.len(), "step")),

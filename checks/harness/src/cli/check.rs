@@ -5,7 +5,7 @@ use super::brief::Brief;
 use super::out::Out;
 use super::paint::Paint;
 use super::property::nearest;
-use super::text::{MANY, Tally, Widths, below, heading, line, name};
+use super::text::{MANY, Totals, Widths, below, heading, line, name};
 use super::{Failure, fail, turns};
 use crate::engine::{Limits, on_ctrl_c};
 use crate::registry::{Check, Conclusion, Context, Judgement, Registry};
@@ -31,7 +31,7 @@ pub(super) fn check(
     if to_stdout {
         // The JSON goes to standard output, so the text goes to standard error.
         let mut stderr = std::io::stderr();
-        let tally = conduct(
+        let totals = conduct(
             registry,
             &selected,
             &context,
@@ -40,12 +40,12 @@ pub(super) fn check(
             Paint::off(),
             args.verbose,
         )?;
-        return Ok(tally.exit_code());
+        return Ok(totals.exit_code());
     }
-    let mut tally = conduct(registry, &selected, &context, json, out, paint, args.verbose)?;
+    let mut totals = conduct(registry, &selected, &context, json, out, paint, args.verbose)?;
     let is_whole = args.protocols.is_empty() && args.property.is_none() && args.scope.is_none();
-    if is_whole && args.seeds.is_none() && !tally.interrupted {
-        super::defects::save(registry, &tally.results, &args.traces)?;
+    if is_whole && args.seeds.is_none() && !totals.interrupted {
+        super::defects::save(registry, &totals.results, &args.traces)?;
     }
     if !args.deep {
         let is_asked = |check: &&Check| {
@@ -54,11 +54,11 @@ pub(super) fn check(
             named(check, args) && of_scope && (args.seeds.is_none() || check.is_sampled())
         };
         let left_out = registry.checks().iter().filter(|check| is_asked(check) && check.is_deep());
-        tally.deep_left_out = left_out.count();
+        totals.deep_left_out = left_out.count();
     }
     let traces = args.traces.display().to_string();
-    tally.summary(registry.program(), &traces, paint).into_iter().for_each(|text| out.line(text));
-    Ok(tally.exit_code())
+    totals.summary(registry.program(), &traces, paint).into_iter().for_each(|text| out.line(text));
+    Ok(totals.exit_code())
 }
 
 /// Runs the selected checks, and prints their results in order.
@@ -70,19 +70,19 @@ fn conduct(
     out: &mut Out<'_>,
     paint: Paint,
     verbose: bool,
-) -> Result<Tally, Failure> {
+) -> Result<Totals, Failure> {
     let mut brief = (selected.len() > MANY && !verbose).then(|| Brief::of(selected));
     brief.iter().for_each(|brief| out.line(brief.head(paint)));
     let widths = widths(selected, context);
     let begin = Instant::now();
-    let mut tally = Tally::default();
+    let mut totals = Totals::default();
     let not_run = turns::run(registry, selected, context, |check, outcome| {
         if brief.is_none() {
             out.line("");
             heading(check, paint).into_iter().for_each(|text| out.line(text));
         }
-        tally.checks += 1;
-        tally.collision_odds += outcome.collision_odds;
+        totals.checks += 1;
+        totals.collision_odds += outcome.collision_odds;
         for result in &outcome.results {
             // Expected results are summed up, unless their search was cut.
             let is_plain = result.judgement == Judgement::Met
@@ -103,13 +103,13 @@ fn conduct(
         }
         let sum = brief.as_mut().and_then(|brief| brief.take(check, &outcome.results, paint));
         sum.into_iter().for_each(|text| out.line(text));
-        tally.results.extend(outcome.results);
+        totals.results.extend(outcome.results);
         Ok(())
     })?;
-    tally.not_run = not_run;
-    tally.seconds = begin.elapsed().as_secs_f64();
-    tally.interrupted = context.is_interrupted();
-    Ok(tally)
+    totals.not_run = not_run;
+    totals.seconds = begin.elapsed().as_secs_f64();
+    totals.interrupted = context.is_interrupted();
+    Ok(totals)
 }
 
 /// The selected checks. If a selected name does not exist, the error lists the existing ones.

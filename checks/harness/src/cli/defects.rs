@@ -3,7 +3,7 @@
 use super::args::DefectsArgs;
 use super::out::Out;
 use super::paint::Paint;
-use super::text::Tally;
+use super::text::Totals;
 use super::{Failure, fail, turns};
 use crate::registry::{Check, Conclusion, Context, Expect, PropertyResult, Recorded, Registry};
 use serde::Serialize;
@@ -96,7 +96,7 @@ pub(super) fn defects(
     let file = file(&args.traces);
     write(&matrix, &file)?;
     out.line(format!("Written to {}: `{} explore` shows it.", file.display(), registry.program()));
-    Ok(Tally { results, ..Tally::default() }.exit_code())
+    Ok(Totals { results, ..Totals::default() }.exit_code())
 }
 
 /// Writes the matrix next to the traces, after a run of all checks.

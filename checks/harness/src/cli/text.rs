@@ -120,7 +120,7 @@ fn verdict(result: &PropertyResult) -> String {
 
 /// The results of all checks.
 #[derive(Default)]
-pub(super) struct Tally {
+pub(super) struct Totals {
     pub(super) checks: usize,
     pub(super) results: Vec<PropertyResult>,
     pub(super) not_run: usize,
@@ -130,7 +130,7 @@ pub(super) struct Tally {
     pub(super) interrupted: bool,
 }
 
-impl Tally {
+impl Totals {
     /// The exit code, as documented.
     pub(super) fn exit_code(&self) -> u8 {
         let any = |test: fn(&Judgement) -> bool| self.results.iter().any(|result| test(&result.judgement));

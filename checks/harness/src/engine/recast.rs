@@ -65,7 +65,6 @@ impl<M: Model, N: Model> Recast<M, N> {
                 Verdict::Complete { unique_states, depth, collision_odds }
             }
             Verdict::Bounded { limit, frontier } => Verdict::Bounded { limit, frontier },
-            Verdict::Sampled { seeds, steps, faults } => Verdict::Sampled { seeds, steps, faults },
             Verdict::Violated(run) => Verdict::Violated(self.run(run)),
             Verdict::Reached(run) => Verdict::Reached(self.run(run)),
             Verdict::Unreached => Verdict::Unreached,

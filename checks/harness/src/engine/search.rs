@@ -15,7 +15,7 @@ use super::worker::{Field, Level, Worker};
 use super::{clock, report::Ended};
 use crate::guard::panic_message;
 use crate::threads::{Crew, Work, at_once};
-use crate::verdict::{PANIC, Run};
+use crate::verdict::PANIC;
 use quorate_spec::{Claim, Shape};
 use stateright::Model;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -50,21 +50,12 @@ pub(super) struct Standing<T> {
     pub(super) initial: Initial,
 }
 
-/// How the loop over levels ended.
-pub(super) enum Outcome<M: Model> {
-    Complete,
-    Halted(String),
-    Deep(u32),
-    Decided,
-    Panicked {
-        message: String,
-        run: Box<Run<M>>,
-        during: Option<M::Action>,
-    },
-    /// The model panicked, and the run to the panic cannot be replayed because the model's answers change.
-    Lost {
-        message: String,
-    },
+impl<T: Queue> Standing<T> {
+    /// The end of a search that `limit` cuts here.
+    fn cut<M: Model>(&self, limit: String) -> Ended<M> {
+        let produced = self.begun.as_ref().map_or(0, |(chunks, _)| chunks.iter().map(Chunk::len).sum());
+        Ended::Bounded { limit, frontier: (self.frontier.len() + produced) as u64 }
+    }
 }
 
 /// One search.
@@ -137,7 +128,7 @@ where
         standing: &mut Standing<K::Queue>,
         control: &Control<'_>,
         after_level: &mut dyn FnMut(&Standing<K::Queue>),
-    ) -> (Outcome<M>, f64) {
+    ) -> (Ended<M>, f64) {
         let threads = self.options.threads.max(1);
         let tally = Tally::new(self.claims.len(), &self.subject.kinds(self.model));
         let mut workers: Vec<Worker<M, K::Queue>> =
@@ -145,13 +136,13 @@ where
         let mut seconds = 0.0;
         loop {
             if standing.frontier.len() == 0 && standing.begun.is_none() {
-                return (Outcome::Complete, seconds);
+                return (Ended::Complete, seconds);
             }
             let depth = standing.levels.len() as u32;
             let expand = self.options.limits.depth.is_none_or(|most| depth <= most);
             seconds += self.level(standing, control, &mut workers, expand);
-            if let Some(outcome) = self.end_level(standing, control, expand) {
-                return (outcome, seconds);
+            if let Some(ended) = self.end_level(standing, control, expand) {
+                return (ended, seconds);
             }
             after_level(standing);
         }
@@ -263,14 +254,14 @@ where
         }
     }
 
-    /// After a level: records decisions, and returns an outcome if the search ends here. Otherwise prepares the next
+    /// After a level: records decisions, and says why the search ends here, if it does. Otherwise prepares the next
     /// level.
     fn end_level(
         &self,
         standing: &mut Standing<K::Queue>,
         control: &Control<'_>,
         expand: bool,
-    ) -> Option<Outcome<M>> {
+    ) -> Option<Ended<M>> {
         let table = standing.table.get_mut().expect("no model code runs while the table grows");
         if let Some(caught) = control.take_panic() {
             settle(&mut standing.frontier, &mut standing.begun, table);
@@ -278,20 +269,23 @@ where
             let retracer = Retracer { model: self.model, keep: self.keep, table };
             let Retraced { run, odd, .. } = retracer.run(caught.id, None);
             odd.into_iter().for_each(|odd| self.purity.note(odd));
-            let Some(run) = run else { return Some(Outcome::Lost { message }) };
+            // The run to the panic cannot be replayed if the model's answers change.
+            let Some(run) = run else { return Some(standing.cut(format!("{PANIC}: {message}"))) };
             let at = |number| path::action(self.model, run.last(), number);
             // Listing the actions may be what panicked.
             let during =
                 caught.action.and_then(|number| catch_unwind(AssertUnwindSafe(|| at(number))).ok()?);
-            return Some(Outcome::Panicked { message, run: Box::new(run), during });
+            return Some(Ended::Panicked { message, run, during });
         }
         let level = standing.levels.len() as u32;
         let violated = self.decide(level, &mut standing.total, &mut standing.decisions);
         if let Some(reason) = control.reason() {
-            return Some(Outcome::Halted(reason));
+            return Some(standing.cut(reason));
         }
         if !expand {
-            return Some(Outcome::Deep(level - 1));
+            // At the depth limit, states are examined and removed from the frontier without being expanded.
+            let frontier = standing.levels.last().copied().unwrap_or(0);
+            return Some(Ended::Bounded { limit: format!("depth {}", level - 1), frontier });
         }
         settle(&mut standing.frontier, &mut standing.begun, table);
         if standing.frontier.len() > 0 {
@@ -305,7 +299,7 @@ where
         };
         // After a violation the rest of a level is examined and not expanded, so what it leads to is not in the frontier.
         let is_partial = control.only_examine.load(Relaxed);
-        (stop && (is_partial || standing.frontier.len() > 0)).then_some(Outcome::Decided)
+        (stop && (is_partial || standing.frontier.len() > 0)).then_some(Ended::Stopped)
     }
 
     /// Turns the places of a level into decisions. Returns whether any claim has been violated so far.
@@ -340,20 +334,4 @@ fn settle<T: Queue>(frontier: &mut Frontier<T>, begun: &mut Option<(Vec<Chunk<T>
         Keeping::First => Frontier::in_order(produced),
         Keeping::Least { fresh } => Frontier::ranked(produced, table, &frontier.order, fresh),
     };
-}
-
-/// Converts the outcome for the report.
-pub(super) fn ended<M: Model, T: Queue>(outcome: Outcome<M>, standing: &Standing<T>) -> Ended<M> {
-    let produced = standing.begun.as_ref().map_or(0, |(chunks, _)| chunks.iter().map(Chunk::len).sum());
-    let frontier = (standing.frontier.len() + produced) as u64;
-    // At the depth limit, states are examined and removed from the frontier without being expanded.
-    let deepest = standing.levels.last().copied().unwrap_or(0);
-    match outcome {
-        Outcome::Complete => Ended::Complete,
-        Outcome::Halted(limit) => Ended::Bounded { limit, frontier },
-        Outcome::Deep(steps) => Ended::Bounded { limit: format!("depth {steps}"), frontier: deepest },
-        Outcome::Decided => Ended::Stopped,
-        Outcome::Lost { message } => Ended::Bounded { limit: format!("{PANIC}: {message}"), frontier },
-        Outcome::Panicked { message, run, during } => Ended::Panicked { message, run: *run, during },
-    }
 }

@@ -206,7 +206,7 @@ impl PropertyResult {
 
     /// The reason why the result so far is not the expected one, if it is not.
     pub(super) fn unmet(&self, deep: bool) -> Option<String> {
-        match judge(self.expect, &self.conclusion, self.trace_steps, deep) {
+        match self.clone().judge(deep).judgement {
             Judgement::Met => None,
             Judgement::Unmet(reason) | Judgement::Cut(reason) => Some(reason),
         }

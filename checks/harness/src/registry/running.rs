@@ -85,10 +85,10 @@ impl Running<'_> {
             outcome.results.extend(results);
         }
         let is_broken = |finding: &Finding<Untyped>| matches!(finding.verdict, Verdict::Violated(_));
-        let is_sound = !self.is_flawed(report);
+        let is_flawed = self.is_flawed(report);
         for finding in &report.findings {
             let id = finding.claim.id();
-            let is_reported = self.terms.reports(id) || (is_sound && is_broken(finding));
+            let is_reported = self.terms.reports(id) || (!is_flawed && is_broken(finding));
             if is_reported && self.context.wants(id) {
                 outcome.results.push(self.finding(report, finding));
             }
@@ -287,9 +287,6 @@ fn conclusion(verdict: &Verdict<Untyped>) -> Conclusion {
         }
         Verdict::Bounded { limit, frontier } => {
             Conclusion::Bounded { limit: limit.clone(), frontier: *frontier }
-        }
-        Verdict::Sampled { seeds, steps, faults } => {
-            Conclusion::Sampled { seeds: *seeds, steps: *steps, faults: *faults }
         }
         Verdict::Violated(_) => Conclusion::Violated,
         Verdict::Reached(_) => Conclusion::Reached,
