@@ -97,6 +97,19 @@ impl<M: Machine> Driver<M> {
         self.own.shrink_to_fit();
     }
 
+    /// This driver at the node `id`, for a checker that exchanges the ids of nodes. `machine` renames the nodes in the machine, and
+    /// `effect` those in each effect that waits for the disk.
+    #[must_use]
+    pub fn renamed(
+        mut self,
+        id: NodeId,
+        machine: impl FnOnce(M) -> M,
+        effect: impl Fn(&mut Effect<M>),
+    ) -> Self {
+        self.held.iter_mut().for_each(|held| effect(&mut held.effect));
+        Driver { id, machine: machine(self.machine), ..self }
+    }
+
     /// The timers that are armed.
     pub fn armed(&self) -> &Set<M::TimerKind> {
         &self.armed

@@ -6,6 +6,7 @@ use super::erased::{Casts, Typed};
 use super::fingerprint::fingerprint;
 use super::keep::{Encoded, Exact, Packed, Plain};
 use super::options::{Options, Store};
+use super::recast::Recast;
 use super::report::Report;
 use super::shared::search_erased;
 use super::subject::{ByProperties, BySpec, Subject};
@@ -116,5 +117,27 @@ where
     M::Action: Clone + Send + Sync,
     C: Hash,
 {
-    conclude(model, &Quotient::new(model, symmetry), BySpec, options)
+    let mut report = conclude(model, &Quotient::new(model, symmetry), BySpec, options);
+    report.remarks.reductions.push("one state for each symmetry class".to_owned());
+    report
+}
+
+/// As [`search_symmetric`], with the result in the types of another model, as [`search_as`] has it.
+pub(crate) fn search_symmetric_as<M, C, N>(
+    (model, symmetry): (&M, &Symmetry<M, C>),
+    options: &Options,
+    (state, action): Casts<M, N>,
+    claims: &[Claim<N>],
+) -> Report<N>
+where
+    M: Spec + Sync,
+    M::State: Clone + Eq + Send + Sync + 'static,
+    M::Action: Clone + Send + Sync + 'static,
+    C: Hash,
+    N: Model,
+    N::State: 'static,
+    N::Action: 'static,
+{
+    let recast = Recast { state: Box::new(state), action: Box::new(action) };
+    recast.report(search_symmetric(model, symmetry, options), claims)
 }

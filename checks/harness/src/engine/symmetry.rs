@@ -6,8 +6,8 @@
 //!
 //! This is sound only if permuted states have permuted successors, and if claims have the same value in both. Each new
 //! state is compared with its images to check this. A difference becomes a line in
-//! [`Report::asymmetries`](super::Report::asymmetries), and the report is not green. Step claims are not compared this
-//! way, because the image of an action is not known.
+//! [`Report::asymmetries`](super::Report::asymmetries), and the report is not green. The image of an action is not known, so a
+//! claim about steps must have the same values on the steps to each class of successors.
 //!
 //! A canonical form may also merge too much. Images cannot reveal that, because they only use the stated permutations.
 //! So a sample of the states that fall into a known class is compared with the first state of that class: the value of
@@ -59,9 +59,28 @@ struct Facts {
     successors: u128,
 }
 
+/// A step, without the names of interchangeable parts.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Move {
+    /// The class of the successor; `None` outside the boundary.
+    class: Option<u128>,
+    /// The value of each claim over the step; empty outside the boundary.
+    truths: Vec<u8>,
+    is_fault: bool,
+}
+
+/// The classes that the steps lead to, each with the value of the claim at index `claim` if one is given.
+fn successors(moves: &[Move], claim: Option<usize>) -> Vec<(u128, Option<u8>)> {
+    let reached = |step: &Move| Some((step.class?, claim.map(|at| step.truths[at])));
+    let mut all: Vec<_> = moves.iter().filter_map(reached).collect();
+    all.sort_unstable();
+    all
+}
+
 impl<'a, M: Model, C: Hash> Quotient<'a, M, C>
 where
     M::State: Clone + Eq,
+    M::Action: Clone,
 {
     pub(super) fn new(model: &'a M, symmetry: &'a Symmetry<M, C>) -> Self
     where
@@ -82,17 +101,27 @@ where
         fingerprint(&(self.symmetry.canonical)(self.model, state))
     }
 
-    /// Fingerprints of the successors, sorted: equal for symmetric states.
-    fn successors(&self, state: &M::State) -> Vec<u128> {
-        let next = self.model.next_states(state).into_iter().filter(|next| self.model.within_boundary(next));
-        let mut prints: Vec<u128> = next.map(|next| self.print(&next)).collect();
-        prints.sort_unstable();
-        prints
+    /// The steps from a state, sorted by the class of their successor.
+    fn moves(&self, state: &M::State) -> Vec<Move> {
+        let (mut actions, mut moves) = (Vec::new(), Vec::new());
+        self.model.actions(state, &mut actions);
+        for action in actions {
+            let Some(next) = self.model.next_state(state, action.clone()) else { continue };
+            let is_fault = (self.is_fault)(self.model, &action);
+            if self.model.within_boundary(&next) {
+                let over = |claim: &Claim<M>| claim.over_step(self.model, state, &action, &next) as u8;
+                let truths = self.claims.iter().map(over).collect();
+                moves.push(Move { class: Some(self.print(&next)), truths, is_fault });
+            } else {
+                moves.push(Move { class: None, truths: Vec::new(), is_fault });
+            }
+        }
+        moves.sort_unstable();
+        moves
     }
 
     /// Compares a state with other members of its orbit.
     fn compare(&self, state: &M::State) {
-        let (print, successors) = (self.print(state), self.successors(state));
         let mut members = vec![state.clone()];
         let mut next = 0;
         while next < members.len() && members.len() < MEMBERS {
@@ -103,32 +132,37 @@ where
             }
             next += 1;
         }
+        if members.len() == 1 {
+            return;
+        }
+        let (print, moves) = (self.print(state), self.moves(state));
         for member in &members[1..] {
-            if self.print(member) == print && self.successors(member) != successors {
+            let other =
+                (self.print(member) == print).then(|| self.moves(member)).filter(|other| *other != moves);
+            let leads_elsewhere = |other: &Vec<Move>| successors(other, None) != successors(&moves, None);
+            if other.as_ref().is_some_and(leads_elsewhere) {
                 self.note("symmetric states have different successors".to_owned());
             }
-            for claim in self.claims.iter().filter(|claim| differs(self.model, claim, state, member)) {
-                self.note(format!("{}: symmetric states are told apart", claim.id()));
+            let other = other.filter(|other| !leads_elsewhere(other));
+            for (at, claim) in self.claims.iter().enumerate() {
+                if differs(self.model, claim, state, member) {
+                    self.note(format!("{}: symmetric states are told apart", claim.id()));
+                }
+                if other
+                    .as_ref()
+                    .is_some_and(|other| successors(other, Some(at)) != successors(&moves, Some(at)))
+                {
+                    self.note(format!("{}: symmetric steps are told apart", claim.id()));
+                }
             }
         }
     }
 
-    fn facts(&self, state: &M::State) -> Facts
-    where
-        M::Action: Clone,
-    {
-        let (mut actions, mut successors, mut is_end) = (Vec::new(), Vec::new(), true);
-        self.model.actions(state, &mut actions);
-        for action in actions {
-            let Some(next) = self.model.next_state(state, action.clone()) else { continue };
-            is_end &= (self.is_fault)(self.model, &action);
-            if self.model.within_boundary(&next) {
-                let over = |claim: &Claim<M>| claim.over_step(self.model, state, &action, &next) as u8;
-                let truths: Vec<u8> = self.claims.iter().map(over).collect();
-                successors.push(fingerprint(&(self.print(&next), truths)));
-            }
-        }
-        successors.sort_unstable();
+    fn facts(&self, state: &M::State) -> Facts {
+        let moves = self.moves(state);
+        let is_end = moves.iter().all(|step| step.is_fault);
+        let mut successors: Vec<_> =
+            moves.iter().filter_map(|step| Some((step.class?, &step.truths))).collect();
         // A set, because the number of steps to a class does not affect what is reachable.
         successors.dedup();
         let truth = |claim: &Claim<M>| match claim.shape() {
@@ -142,10 +176,7 @@ where
     }
 
     /// Compares a state with the first state of its class.
-    fn compare_with_founder(&self, print: u128, state: &M::State)
-    where
-        M::Action: Clone,
-    {
+    fn compare_with_founder(&self, print: u128, state: &M::State) {
         let mut classes = lock(&self.classes);
         let Some((facts, founder)) = classes.get(print) else {
             if classes.has_room() {
@@ -219,6 +250,7 @@ where
     fn is_quotient(&self) -> bool {
         true
     }
+
     fn arrive(&self, _: &M, print: u128, state: &M::State) {
         self.compare_with_founder(print, state);
     }

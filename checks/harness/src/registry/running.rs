@@ -26,7 +26,7 @@ where
     M::Action: Clone + Debug + Send + Sync + 'static,
 {
     fn from(search: Search<M>) -> Check {
-        let Search { model, form, terms, stop, limits, after, rust } = search;
+        let Search { model, form, terms, stop, limits, after, rust, symmetric } = search;
         let live = Live::with(Arc::clone(&model), form, terms.identity.clone(), rust);
         let replays = live.replays();
         // A panic of the model is ignored here; it occurs again when the check runs, and is reported there.
@@ -44,7 +44,10 @@ where
             live.untyped.model.claims(&mut claims);
             let (options, to) =
                 (running.options(stop, limits), (State::of as fn(_) -> _, Action::of as fn(_) -> _));
-            let report = search_as::<M, Untyped>(&model, &options, to, claims.as_slice());
+            let report = match &symmetric {
+                Some(search) => search(&model, &options, claims.as_slice()),
+                None => search_as::<M, Untyped>(&model, &options, to, claims.as_slice()),
+            };
             running.outcome(&report, after.as_ref().map(|after| caught(|| after(&model))))
         };
         Check { identity, properties, deep, sampled: false, live: Some(replays), run: Box::new(run) }

@@ -4,13 +4,14 @@ use super::identity::Identity;
 use super::live_model::{ClaimInfo, claims_of};
 use super::naming::{must_declare, naming_methods};
 use super::result::Expect;
-use crate::engine::{Limits, Stop};
+use super::untyped::{Action, State, Untyped};
+use crate::engine::{Limits, Options, Report, Stop, Symmetry, search_symmetric_as};
 use crate::refine::{OnWorld, Refinement, Refines};
 use crate::trace::export::RustModel;
 use crate::trace::{Form, MarksFn};
 use crate::world::{Event, World, WorldModel};
 pub use quorate_spec::Remarks;
-use quorate_spec::Spec;
+use quorate_spec::{Claim, Spec};
 use serde::Serialize;
 use stateright::Model;
 use std::collections::BTreeMap;
@@ -19,6 +20,7 @@ use std::hash::Hash;
 use std::sync::Arc;
 
 type AfterFn<M> = Box<dyn Fn(&M) -> Remarks + Send + Sync>;
+type SearchFn<M> = Box<dyn Fn(&M, &Options, &[Claim<Untyped>]) -> Report<Untyped> + Send + Sync>;
 
 /// A search of a model, with the expected results. By default, a claim is expected to hold, and a `sometimes` claim to
 /// be reached. With a planted defect, list every claim that it breaks with [`Search::violated`].
@@ -31,6 +33,8 @@ pub struct Search<M: Spec> {
     pub(super) limits: Limits,
     pub(super) after: Option<AfterFn<M>>,
     pub(super) rust: Option<RustModel>,
+    /// The search of symmetry classes. It is compiled only for the models that have one.
+    pub(super) symmetric: Option<SearchFn<M>>,
 }
 
 /// The names of a search, and what is expected of its result.
@@ -70,6 +74,7 @@ where
             limits: Limits::default(),
             after: None,
             rust: None,
+            symmetric: None,
         }
     }
 
@@ -125,6 +130,15 @@ where
     pub fn only(mut self, properties: &[&str]) -> Self {
         properties.iter().for_each(|property| self.must_have(property));
         self.terms.only = properties.iter().map(|id| (*id).to_owned()).collect();
+        self
+    }
+
+    /// Searches one state of each symmetry class, as [`search_symmetric`](crate::engine::search_symmetric) does. For a world, pass
+    /// [`Symmetry::of_roles`]. The check fails if the model or a claim tells symmetric states apart.
+    pub fn symmetric<C: Hash + 'static>(mut self, symmetry: Symmetry<M, C>) -> Self {
+        self.symmetric = Some(Box::new(move |model, options, claims| {
+            search_symmetric_as((model, &symmetry), options, (State::of, Action::of), claims)
+        }));
         self
     }
 

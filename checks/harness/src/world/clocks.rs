@@ -1,5 +1,6 @@
 //! The one thing that worlds know of time: which timers run out before which.
 
+use super::Renaming;
 use quorate_flat::Set;
 use quorate_machine::NodeId;
 use serde::Serialize;
@@ -22,6 +23,12 @@ impl<K: Copy + Ord> Clocks<K> {
     /// Does this timer wait for a shorter one?
     pub(super) fn holds(&self, node: NodeId, kind: K) -> bool {
         self.0.iter().any(|(longer, _)| *longer == (node, kind))
+    }
+
+    /// The same clocks with other ids of their nodes.
+    pub(super) fn renamed(&self, ids: &Renaming) -> Self {
+        let timer = |(node, kind): Timer<K>| (ids.of(node), kind);
+        Clocks(self.0.iter().map(|(longer, shorter)| (timer(*longer), timer(*shorter))).collect())
     }
 
     /// The clocks after a step of node `id` that set the timers in `set`, in this order. `runs` says which timers run then. The timers

@@ -8,7 +8,7 @@
 //!            to the client: 1st, 2nd
 //! ```
 
-use super::{Checkable, Shared, network::Envelope};
+use super::{Checkable, Renaming, Shared, Symmetric, network::Envelope};
 use quorate_flat::Map;
 use quorate_machine::{Connected, Connection, Machine, NodeId};
 use serde::Serialize;
@@ -291,5 +291,23 @@ impl<M: Checkable> Connections<M> {
     /// Forgets connections from which nobody reads.
     fn tidy(&mut self) {
         self.streams.retain(|stream| stream.to_server.is_some() || stream.to_client.is_some());
+    }
+}
+
+impl<M: Symmetric> Connections<M> {
+    /// The same connections with other ids of their ends.
+    pub(super) fn renamed(&self, ids: &Renaming) -> Self {
+        let queue = |queue: &Queue<M>| queue.iter().map(|sent| Shared::new(sent.renamed::<M>(ids))).collect();
+        let stream = |stream: &Stream<M>| Stream {
+            connection: Connection { client: ids.of(stream.connection.client), ..stream.connection },
+            server: ids.of(stream.server),
+            is_cut: stream.is_cut,
+            to_server: stream.to_server.as_ref().map(queue),
+            to_client: stream.to_client.as_ref().map(queue),
+        };
+        let mut streams: Vec<Stream<M>> = self.streams.iter().map(stream).collect();
+        streams.sort_unstable_by_key(|stream| stream.connection);
+        let numbers = |of: &Map<NodeId, u32>| of.iter().map(|(id, number)| (ids.of(*id), *number)).collect();
+        Connections { streams, latest: numbers(&self.latest), over: numbers(&self.over) }
     }
 }

@@ -1,6 +1,6 @@
 //! Ghost variables: history that the protocol itself overwrites.
 
-use super::Observation;
+use super::{Observation, Renaming};
 use quorate_machine::{Machine, NodeId};
 use serde::Serialize;
 use std::{fmt::Debug, hash::Hash};
@@ -11,6 +11,9 @@ use std::{fmt::Debug, hash::Hash};
 pub trait Ghost<M: Machine>: Clone + Eq + Hash + Debug + Default + Serialize + Send + Sync + 'static {
     /// Replica `at` showed `seen`.
     fn observe(&mut self, at: NodeId, seen: &Observation<M>);
+
+    /// Renames the nodes that the history names. Only a [symmetric](super::Symmetric) search needs it.
+    fn rename(&mut self, _ids: &Renaming) {}
 }
 
 /// No history.

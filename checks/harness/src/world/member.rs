@@ -1,6 +1,6 @@
 //! Two machines in one world: servers and their clients.
 
-use super::Role;
+use super::{Renaming, Role, Symmetric};
 use quorate_machine::{Connected, Connection, Effect, Effects, Input, Machine, NodeId};
 use serde::{Deserialize, Serialize};
 
@@ -66,6 +66,13 @@ impl<S, C> Member<S, C> {
         match self {
             Member::Client(client) => Some(client),
             Member::Server(_) => None,
+        }
+    }
+
+    fn rename_by(&mut self, ids: &Renaming, server: fn(&mut S, &Renaming), client: fn(&mut C, &Renaming)) {
+        match self {
+            Member::Server(part) => server(part, ids),
+            Member::Client(part) => client(part, ids),
         }
     }
 }
@@ -142,6 +149,34 @@ impl<S: Connected, C: Machine<Message = S::Message>> Connected for Member<S, C> 
 
     fn closed(connection: Connection) -> Self::Message {
         S::closed(connection)
+    }
+}
+
+impl<S: Symmetric, C: Symmetric<Message = S::Message>> Symmetric for Member<S, C> {
+    fn rename(&mut self, ids: &Renaming) {
+        self.rename_by(ids, S::rename, C::rename);
+    }
+
+    /// The server's function renames the messages of both.
+    fn rename_message(message: &mut Self::Message, ids: &Renaming) {
+        S::rename_message(message, ids);
+    }
+
+    fn rename_write(write: &mut Self::Write, ids: &Renaming) {
+        write.rename_by(ids, S::rename_write, C::rename_write);
+    }
+
+    fn rename_durable((server, client): &mut Self::Durable, ids: &Renaming) {
+        S::rename_durable(server, ids);
+        C::rename_durable(client, ids);
+    }
+
+    fn rename_response(response: &mut Self::Response, ids: &Renaming) {
+        response.rename_by(ids, S::rename_response, C::rename_response);
+    }
+
+    fn rename_notice(notice: &mut Self::Notice, ids: &Renaming) {
+        notice.rename_by(ids, S::rename_notice, C::rename_notice);
     }
 }
 

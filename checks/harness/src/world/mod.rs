@@ -8,7 +8,8 @@
 //! replicas, and a history that you keep beside them ([`Ghost`]); [`Calls`] is a ready-made one.
 //!
 //! A world may hold servers and their clients ([`Member`]), each with a [`Role`]. Between them run ordered connections that
-//! can be cut ([`Streams`]); all other messages are datagrams ([`NetworkKind`]).
+//! can be cut ([`Streams`]); all other messages are datagrams ([`NetworkKind`]). The nodes of a role may be interchangeable
+//! ([`Symmetric`]).
 //!
 //! ```
 //! use quorate::prelude::*;
@@ -43,11 +44,13 @@ mod network;
 mod node;
 mod of;
 mod offers;
+mod orbits;
 mod out_of_scope;
 mod picture;
 mod possible;
 mod reduce;
 mod reducing;
+mod renaming;
 mod role;
 mod scope;
 pub mod sequencer;
@@ -55,6 +58,7 @@ mod shared;
 mod spec;
 mod state;
 mod step;
+mod symmetry;
 
 pub use calls::Calls;
 pub use calm::Calm;
@@ -69,6 +73,7 @@ pub use member::{Member, Members};
 pub use model::WorldModel;
 pub use network::{Envelope, Links, Network, NetworkKind, Split};
 pub use node::{Checkable, Node};
+pub use renaming::{Renaming, Symmetric};
 pub use role::Role;
 pub use scope::{Ask, Comeback, Disk, Persistence, Scope, Takes, Within};
 pub use sequencer::Sequencer;

@@ -11,6 +11,7 @@ use super::{
     local::{Fate, MOST_STEPS},
     network::Envelope,
     node::{self, Cut, Node, Step, Transition, Writes},
+    orbits::Orbits,
     out_of_scope::OutOfScope,
     reducing::{Reducer, Reducing},
 };
@@ -33,6 +34,7 @@ pub struct WorldModel<M: Checkable, G: Ghost<M> = ()> {
     /// The cached result of each step of a replica; `None` where no state comes twice.
     pub(super) steps: Option<Memo<Transition<M>>>,
     pub(super) reducing: Reducing<M>,
+    pub(super) orbits: Orbits,
     pub(super) asked: Asked,
     pub(super) kept_out: KeptOut,
     pub(super) out_of_scope: OutOfScope<M>,
@@ -55,6 +57,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             claims: Vec::new(),
             steps: Some(Memo::default()),
             reducing: Reducing::default(),
+            orbits: Orbits::default(),
             asked: Asked::default(),
             kept_out: KeptOut::default(),
             out_of_scope: OutOfScope::default(),
@@ -84,6 +87,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// Gives back the memory in which steps are remembered. They are computed again when they are needed.
     pub fn forget(&self) {
         self.steps.iter().for_each(Memo::clear);
+        self.orbits.digests.clear();
     }
 
     /// The observations of `event` in `world`, in order; empty if the event is not possible.

@@ -1,6 +1,6 @@
 //! The network: what was sent and may yet arrive.
 
-use super::Shared;
+use super::{Renaming, Shared, Symmetric};
 use quorate_machine::{Machine, NodeId};
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -16,6 +16,15 @@ pub struct Envelope<T> {
     pub from: NodeId,
     /// The message.
     pub message: T,
+}
+
+impl<T: Clone> Envelope<T> {
+    /// The same message with other ids of its nodes.
+    pub(super) fn renamed<M: Symmetric<Message = T>>(&self, ids: &Renaming) -> Self {
+        let mut message = self.message.clone();
+        M::rename_message(&mut message, ids);
+        Envelope { to: ids.of(self.to), from: ids.of(self.from), message }
+    }
 }
 
 /// How messages travel. Both kinds reorder freely.
@@ -66,6 +75,13 @@ impl Split {
         let side = |id: NodeId| self.0.checked_shr(id.0.into()).unwrap_or(0) & 1;
         side(one) != side(other)
     }
+
+    /// The same split with other ids of its nodes.
+    pub(super) fn renamed(self, ids: &Renaming) -> Split {
+        let first = ids.pairs().find(|(_, new)| new.0 == 0).map_or(NodeId(0), |(old, _)| old);
+        let apart = ids.pairs().filter(|(old, _)| self.parts(first, *old));
+        Split(apart.fold(0, |side, (_, new)| side | 1_u64.checked_shl(new.0.into()).unwrap_or(0)))
+    }
 }
 
 /// The one-way links that have failed: what is sent from one replica to another does not arrive, and the other way it
@@ -102,6 +118,12 @@ impl Links {
     #[must_use]
     pub fn with(self, from: NodeId, to: NodeId) -> Links {
         Links(self.0 | Links::bit(from, to))
+    }
+
+    /// The same links with other ids of their nodes.
+    pub(super) fn renamed(self, ids: &Renaming) -> Links {
+        let down = Links::all(Links::REPLICAS).filter(|(from, to)| self.is_down(*from, *to));
+        down.fold(Links::NONE, |links, (from, to)| links.with(ids.of(from), ids.of(to)))
     }
 
     fn bit(from: NodeId, to: NodeId) -> u64 {

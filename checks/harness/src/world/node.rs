@@ -1,7 +1,9 @@
 //! One replica in a world: its driver, its disk, and what one event does to both.
 
-use super::{Codec, Observation, Persistence, Scope, Shared, network::Envelope, scope::Comeback};
-use quorate_machine::{Driver, Machine, NodeId, Output, RequestId};
+use super::{
+    Codec, Observation, Persistence, Renaming, Scope, Shared, Symmetric, network::Envelope, scope::Comeback,
+};
+use quorate_machine::{Driver, Effect, Machine, NodeId, Output, RequestId};
 use serde::{Serialize, Serializer, ser::SerializeStruct};
 use std::{collections::VecDeque, fmt::Debug, hash::Hash, sync::atomic::AtomicBool};
 
@@ -50,6 +52,37 @@ impl<M: Machine> Node<M> {
     pub(crate) fn next_sync(&self) -> Option<usize> {
         let waited = self.driver.as_ref()?.writes_to_next_release();
         waited.or_else(|| (!self.unsynced.is_empty()).then_some(self.unsynced.len()))
+    }
+}
+
+impl<M: Checkable + Symmetric> Node<M> {
+    /// The same replica with other ids of all nodes, its own included.
+    pub(super) fn renamed<G>(&self, scope: &Scope<M, G>, ids: &Renaming) -> Self {
+        let machine = |mut machine: M| {
+            machine.rename(ids);
+            machine
+        };
+        let effect = |effect: &mut Effect<M>| match effect {
+            Effect::Send { to, message } => {
+                *to = ids.of(*to);
+                M::rename_message(message, ids);
+            }
+            Effect::Reply { response, .. } => M::rename_response(response, ids),
+            Effect::Publish(notice) => M::rename_notice(notice, ids),
+            Effect::Persist(_) | Effect::Barrier | Effect::SetTimer(_) | Effect::CancelTimer(_) => {}
+        };
+        let driver = self.driver.as_ref().map(|old| old.clone().renamed(ids.of(old.id()), machine, effect));
+        let (mut durable, mut unsynced) = (M::Durable::clone(&self.durable), self.unsynced.clone());
+        M::rename_durable(&mut durable, ids);
+        unsynced.iter_mut().for_each(|write| M::rename_write(write, ids));
+        let mut log = Vec::new();
+        if let Some(codec) = &scope.codec {
+            for mut write in codec.recover(&self.log).0 {
+                M::rename_write(&mut write, ids);
+                codec.append(&mut log, &write);
+            }
+        }
+        Node { driver, durable: Shared::new(durable), unsynced, log, lost: self.lost }
     }
 }
 

@@ -11,15 +11,25 @@ pub struct Role {
     pub crashes: bool,
     /// Does it come back after a crash?
     pub comes_back: bool,
+    /// Is it interchangeable with the other nodes of this role? Only a search with
+    /// [`Symmetry::of_roles`](crate::engine::Symmetry::of_roles) relies on that.
+    pub is_symmetric: bool,
 }
 
 impl Role {
     /// One of several equals.
-    pub const REPLICA: Role = Role { name: "replica", is_asked: true, crashes: true, comes_back: true };
+    pub const REPLICA: Role =
+        Role { name: "replica", is_asked: true, crashes: true, comes_back: true, is_symmetric: false };
 
     /// A server of clients that are nodes of the world, too.
     pub const SERVER: Role = Role { name: "server", ..Role::REPLICA };
 
     /// A client that acts of its own accord. Its process does not come back: a new process is another client.
-    pub const CLIENT: Role = Role { name: "client", is_asked: false, crashes: true, comes_back: false };
+    pub const CLIENT: Role = Role { name: "client", is_asked: false, comes_back: false, ..Role::REPLICA };
+
+    /// This role for nodes that are interchangeable: see [`Symmetric`](super::Symmetric).
+    #[must_use]
+    pub const fn symmetric(self) -> Role {
+        Role { is_symmetric: true, ..self }
+    }
 }

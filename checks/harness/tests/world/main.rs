@@ -20,6 +20,7 @@ mod replies;
 mod roles;
 mod sequencer;
 mod streams;
+mod symmetry;
 
 use ledger::{Ledger, Receipts};
 use quorate::{

@@ -1,0 +1,55 @@
+//! The permutations of a scope's interchangeable nodes, and the digests of a world's parts under each of them.
+
+use super::{Memo, Renaming, Role};
+use quorate_machine::NodeId;
+use std::sync::OnceLock;
+
+/// The most permutations: those of seven nodes.
+const MOST: usize = 5_040;
+
+/// The permutations that keep every role.
+pub(super) struct Group {
+    /// All of them.
+    pub(super) members: Vec<Renaming>,
+    /// Exchanges of two nodes, from which all members can be made.
+    pub(super) swaps: Vec<Renaming>,
+}
+
+impl Group {
+    /// The group of nodes with these roles, by id.
+    ///
+    /// # Panics
+    /// If no two nodes are interchangeable, or if there are more than [`MOST`] permutations.
+    pub(super) fn of(scope: &str, roles: &[Role]) -> Group {
+        let identity = Renaming::identity(roles.len() as u16);
+        let mut group = Group { members: vec![identity.clone()], swaps: Vec::new() };
+        let nodes = || (0..).map(NodeId).zip(roles);
+        for (id, role) in nodes().filter(|(_, role)| role.is_symmetric) {
+            let equals = nodes().take(id.0.into()).filter(|(_, other)| *other == role);
+            let equals: Vec<NodeId> = equals.map(|(other, _)| other).collect();
+            let count = group.members.len() * (equals.len() + 1);
+            assert!(
+                count <= MOST,
+                "{scope}: the symmetric nodes have over {MOST} permutations; mark fewer of them"
+            );
+            let placed =
+                equals.iter().flat_map(|other| group.members.iter().map(|ids| ids.swapped(*other, id)));
+            let placed: Vec<Renaming> = placed.collect();
+            group.members.extend(placed);
+            group.swaps.extend(equals.last().map(|other| identity.swapped(*other, id)));
+        }
+        assert!(
+            !group.swaps.is_empty(),
+            "{scope}: no two nodes have the same symmetric role; see `Role::symmetric`"
+        );
+        group
+    }
+}
+
+/// The caches of a symmetric search.
+#[derive(Default)]
+pub(super) struct Orbits {
+    pub(super) group: OnceLock<Group>,
+    /// For each part of a world, such as a node or a message: its digest under each member of the group.
+    pub(super) digests: Memo<Vec<u128>>,
+}

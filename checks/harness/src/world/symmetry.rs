@@ -1,0 +1,101 @@
+//! A world with its nodes renamed, and the class of worlds that differ only in this way.
+
+use super::{
+    Checkable, Crashes, Ghost, Left, Network, Renaming, Shared, Symmetric, World, WorldModel, digest, mix,
+    orbits::Group,
+};
+use crate::engine::Symmetry;
+
+impl<M: Checkable + Symmetric, G: Ghost<M>> Symmetry<WorldModel<M, G>, u128> {
+    /// The symmetry of a world in which nodes with the same [symmetric role](super::Role::symmetric) are interchangeable. [`Symmetric`]
+    /// has an example.
+    ///
+    /// A search with it fails if the scope has no two such nodes, or if they have more permutations than seven nodes have.
+    pub fn of_roles() -> Self {
+        let images = |model: &WorldModel<M, G>, world: &World<M, G>| {
+            model.group().swaps.iter().map(|ids| model.renamed(world, ids)).collect()
+        };
+        Symmetry { canonical: WorldModel::class, images }
+    }
+}
+
+/// The kinds of parts whose digests are cached. Equal values of different kinds must not share an entry.
+#[derive(Clone, Copy)]
+enum Part {
+    Node,
+    Message,
+    Ghost,
+    Connections,
+    Rest,
+}
+
+impl<M: Checkable + Symmetric, G: Ghost<M>> WorldModel<M, G> {
+    fn group(&self) -> &Group {
+        let roles = || self.ids().map(|id| self.scope().role_of(id)).collect::<Vec<_>>();
+        self.orbits.group.get_or_init(|| Group::of(self.scope().name, &roles()))
+    }
+
+    /// The least digest of the world under any permutation. The digest of a world is here the sum of those of its parts, so that each
+    /// part is renamed once in a search, and the order of the messages does not matter.
+    fn class(&self, world: &World<M, G>) -> u128 {
+        let members = &self.group().members;
+        let mut sums = vec![0_u128; members.len()];
+        let mut add = |part: Part, key: u128, renamed: &dyn Fn(&Renaming) -> u128| {
+            let all = || members.iter().map(|ids| mix(part as u128, renamed(ids))).collect();
+            let digests = self.orbits.digests.get_or(mix(part as u128, key), all);
+            sums.iter_mut().zip(digests.iter()).for_each(|(sum, digest)| *sum = sum.wrapping_add(*digest));
+        };
+        for (id, node) in self.ids().zip(&world.nodes) {
+            add(Part::Node, digest(&(id, node)), &|ids| {
+                digest(&(ids.of(id), node.renamed(self.scope(), ids)))
+            });
+        }
+        for sent in world.network.messages() {
+            add(Part::Message, sent.digest(), &|ids| digest(&sent.renamed::<M>(ids)));
+        }
+        add(Part::Ghost, world.ghost.digest(), &|ids| digest(&renamed_ghost::<M, G>(&world.ghost, ids)));
+        if let Some(connections) = &world.connections {
+            add(Part::Connections, connections.digest(), &|ids| digest(&connections.renamed(ids)));
+        }
+        let World { split, down, clocks, left, .. } = world;
+        add(Part::Rest, digest(&(split, down, clocks, left)), &|ids| {
+            let clocks = clocks.as_ref().map(|clocks| clocks.renamed(ids));
+            digest(&(split.renamed(ids), down.renamed(ids), clocks, renamed_left(*left, ids)))
+        });
+        sums.into_iter().min().unwrap_or_default()
+    }
+
+    fn renamed(&self, world: &World<M, G>, ids: &Renaming) -> World<M, G> {
+        let mut nodes = world.nodes.clone();
+        for (old, new) in ids.pairs() {
+            nodes[usize::from(new.0)] = Shared::new(world.node(old).renamed(self.scope(), ids));
+        }
+        let mut network = Network::default();
+        for sent in world.network.messages() {
+            network.add(Shared::new(sent.renamed::<M>(ids)), self.scope().network);
+        }
+        World {
+            nodes,
+            network: Shared::new(network),
+            split: world.split.renamed(ids),
+            down: world.down.renamed(ids),
+            connections: world.connections.as_ref().map(|connections| Shared::new(connections.renamed(ids))),
+            clocks: world.clocks.as_ref().map(|clocks| Shared::new(clocks.renamed(ids))),
+            left: renamed_left(world.left, ids),
+            ghost: Shared::new(renamed_ghost::<M, G>(&world.ghost, ids)),
+        }
+    }
+}
+
+fn renamed_ghost<M: Checkable, G: Ghost<M>>(ghost: &G, ids: &Renaming) -> G {
+    let mut ghost = ghost.clone();
+    ghost.rename(ids);
+    ghost
+}
+
+fn renamed_left(left: Left, ids: &Renaming) -> Left {
+    let Crashes::Foretold(before) = left.crashes else { return left };
+    let mut after = before;
+    ids.pairs().for_each(|(old, new)| after[usize::from(new.0)] = before[usize::from(old.0)]);
+    Left { crashes: Crashes::Foretold(after), ..left }
+}
