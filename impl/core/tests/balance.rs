@@ -363,3 +363,19 @@ fn many_hosts_of_few_weights_take_the_turns_of_nginx() {
         }
     }
 }
+
+#[test]
+fn a_retry_uses_up_no_turn() {
+    for (policy, shares) in [(Policy::RoundRobin, [30, 30]), (Policy::SmoothRoundRobin, [20, 40])] {
+        let (_publisher, mut picker) = balancer(Config { policy, ..Config::default() }, 2);
+        let mut first_tries = [0; 2];
+        for _ in 0..60 {
+            let host = picker.pick(0).expect("there are hosts").host();
+            first_tries[host.0 as usize] += 1;
+            if host == HostId(0) {
+                drop(picker.retry(0, &[host]));
+            }
+        }
+        assert_eq!(first_tries, shares, "{policy:?}");
+    }
+}

@@ -2,7 +2,7 @@
 
 use crate::{
     Classify, Error, Http,
-    shared::{Hosts, Shared, lock},
+    shared::{Hosts, Shared},
     tries::{Call, Serving},
 };
 use quorate_core::balance::{Picker, requests};
@@ -27,10 +27,9 @@ impl<S, C> Balance<S, C> {
 }
 
 impl<S, C: Clone> Clone for Balance<S, C> {
-    /// Another handle, with a picker of its own, which has the next turn. So each request may have a handle of its own.
+    /// Another handle. All handles share their turns, so round robin does not depend on how middleware clones them.
     fn clone(&self) -> Self {
-        let Shared { hosts, picker, bounds, classify } = &self.0;
-        Balance::new(hosts.clone(), lock(picker).fork(fastrand::u64(..)), *bounds, classify.clone())
+        Balance(self.0.clone())
     }
 }
 

@@ -35,7 +35,7 @@ impl<S> Clone for Hosts<S> {
 /// Everything that a request needs.
 pub(crate) struct Shared<S, C> {
     pub(crate) hosts: Hosts<S>,
-    /// That of one handle, for all its requests.
+    /// It is locked for one pick.
     pub(crate) picker: Arc<Mutex<Picker>>,
     pub(crate) bounds: requests::Config,
     pub(crate) classify: C,

@@ -117,6 +117,26 @@ async fn hosts_take_turns_although_each_request_has_a_handle_of_its_own() {
     assert_eq!(counts.iter().map(|count| count.load(Ordering::Relaxed)).collect::<Vec<_>>(), [10; 3]);
 }
 
+/// Tower's documentation tells middleware to keep the clone and call the original. Its `Retry` calls first, and then clones.
+#[tokio::test(start_paused = true)]
+async fn hosts_take_turns_however_middleware_clones_the_handle() {
+    let mut config = config();
+    config.balancer.policy = core::Policy::RoundRobin;
+    for keeps_the_clone in [true, false] {
+        let (mut kept, counts) = over(&[Habit::Answers; 4], config);
+        for _ in 0..40 {
+            let call = kept.call(get());
+            let clone = kept.clone();
+            call.await.expect("it answers");
+            if keeps_the_clone {
+                kept = clone;
+            }
+        }
+        let counts: Vec<u32> = counts.iter().map(|count| count.load(Ordering::Relaxed)).collect();
+        assert_eq!(counts, [10; 4], "the clone is kept: {keeps_the_clone}");
+    }
+}
+
 /// Nothing is known of its latency, and it may hang.
 #[tokio::test(start_paused = true)]
 async fn a_host_that_has_never_answered_gets_one_request_at_a_time() {

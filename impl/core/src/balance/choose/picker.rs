@@ -75,10 +75,11 @@ impl<D: Discipline> Picker<D> {
     /// If the request has failed on every host that takes new requests, or if the budget is spent.
     pub fn retry(&mut self, ask: impl Into<Ask>, tried: &[HostId]) -> Result<Pick<D>, Refused> {
         let ask = ask.into();
-        let draw = self.draw(ask.random, ask.key);
+        self.refresh();
         let snapshot = &*self.held.value;
-        // Not the next turn: the neighbour of a host that fails would get all its requests.
-        let draw = Draw { turn: below(ask.random, snapshot.cycle()), ..draw };
+        // A retry leaves the next turn alone. Otherwise the neighbour of a failing host would get all its requests, or lose its own.
+        let (turn, all) = (below(ask.random, snapshot.cycle()), self.all.load(Ordering::Relaxed));
+        let draw = Draw { random: ask.random, turn, key: ask.key, all };
         let cost = |host: &Candidate<Arc<Load<D>>>| host.load.cost(ask.now_ms);
         let mut found = decide_again(snapshot, &draw, tried, cost).map(|decision| (snapshot, decision));
         if let (None, Some(far)) = (&found, snapshot.far.as_deref()) {
@@ -132,18 +133,6 @@ impl<D: Discipline> Picker<D> {
         let (index, _) = self.choose(random, key, now_ms);
         let host = self.held.value.hosts.get(index);
         host.map(|host| host.id).ok_or_else(|| self.refusal())
-    }
-
-    /// A picker for the next request, or for those of another thread. It goes on after the turn of this one, which passes over it.
-    /// A [clone](Clone) begins anywhere instead.
-    pub fn fork(&mut self, random: u64) -> Self {
-        self.refresh();
-        let snapshot = &self.held.value;
-        let turn = self.turn.unwrap_or_else(|| below(random, snapshot.cycle()));
-        self.turn = Some(snapshot.after(turn));
-        let mut next = self.clone();
-        next.turn = Some(turn);
-        next
     }
 
     /// The newest snapshot. [`Snapshot::explain`](crate::balance::Snapshot::explain) says why a host gets no requests.
