@@ -349,9 +349,7 @@ impl<L: Agreed<State = Store>> Queries<L> {
     /// Answers those whom a change concerns.
     fn tell(&mut self, news: News<'_, Question>, effects: &mut Effects<Self>) {
         let (questions, entry): (Vec<Question>, _) = match news {
-            News::Applied { index, changes } => {
-                (changes.iter().flat_map(|changed| self.waits.touched(changed)).collect(), Some(index))
-            }
+            News::Applied { index, changes } => (self.waits.concerned(changes), Some(index)),
             // The changes in between were never announced.
             News::Installed { .. } => (self.waits.questions(), None),
         };

@@ -38,8 +38,19 @@ impl Waits {
         self.by_question.keys().cloned().collect()
     }
 
-    /// Every question for whose answer somebody waits, and whose answer changes with this one.
-    pub(super) fn touched(&self, changed: &Question) -> Vec<Question> {
+    /// Every question for whose answer somebody waits, and whose answer changes with one of these. Each is listed once, although the
+    /// end of a session may change thousands of keys in one folder.
+    pub(super) fn concerned(&self, changes: &[Question]) -> Vec<Question> {
+        if let [changed] = changes {
+            return self.touched(changed);
+        }
+        let mut listed = BTreeSet::new();
+        let touched = changes.iter().flat_map(|changed| self.touched(changed));
+        touched.filter(|question| listed.insert(question.clone())).collect()
+    }
+
+    /// As [`Waits::concerned`], for one change.
+    fn touched(&self, changed: &Question) -> Vec<Question> {
         let (mut touched, folders) = match changed {
             Question::Keys(keys::Question::Key(key)) => (Vec::new(), self.folders(key)),
             _ => (self.filtered(changed), Vec::new()),
@@ -124,5 +135,22 @@ impl Waits {
         let listed: usize = self.by_question.values().map(BTreeSet::len).sum();
         let timed = self.waits.values().filter(|wait| wait.until_ms.is_some()).count();
         assert_eq!((listed, self.by_time.len()), (self.waits.len(), timed), "somebody is listed for nothing");
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use quorate_machine::NodeId;
+
+    #[test]
+    fn a_folder_is_listed_once_however_many_of_its_keys_change() {
+        let folder = Question::Keys(keys::Question::Below("jobs/".to_owned()));
+        let mut waits = Waits::default();
+        let ask = Ask { question: folder.clone(), after: u64::MAX, wait_ms: None, max_age_ms: None };
+        waits.add(Connection { client: NodeId(1), number: 0 }, ask, None);
+        let changes =
+            ["jobs/1", "other", "jobs/2"].map(|key| Question::Keys(keys::Question::Key(key.to_owned())));
+        assert_eq!(waits.concerned(&changes), [folder]);
     }
 }
