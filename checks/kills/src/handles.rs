@@ -1,12 +1,24 @@
 //! Searches every short sequence of calls to the publisher and a picker.
 
-use quorate_core::balance::Policy;
-use quorate_kills::{balance::refine::choose::handles::Handles, search};
+use quorate_kills::{
+    balance::refine::choose::handles::{Handles, POLICIES},
+    search,
+};
 use quorate_spec::Spec;
 use std::process::ExitCode;
 
-const SMOOTH: Handles = Handles(Policy::SmoothRoundRobin);
-
 fn main() -> ExitCode {
-    search::main(&[("smooth", || (SMOOTH.bounds(), SMOOTH))])
+    search::main(&[
+        ("round-robin", || checked("round-robin")),
+        ("smooth", || checked("smooth")),
+        ("peak-ewma", || checked("peak-ewma")),
+        ("hash", || checked("hash")),
+    ])
+}
+
+/// The scope of this name.
+fn checked(name: &str) -> (String, Handles) {
+    let policy = POLICIES.iter().find(|(scope, _)| *scope == name);
+    let handles = Handles(policy.expect("each of the names above is that of a scope").1);
+    (handles.bounds(), handles)
 }

@@ -33,6 +33,8 @@ fn every_planted_variant_is_caught_by_its_property_in_the_known_number_of_steps(
 fn every_claim_that_must_hold_has_a_variant_that_breaks_it() {
     let broken: Vec<&str> = choose::planted::all().iter().map(|planted| planted.property).collect();
     assert_eq!(unbroken(&choose::scopes::together(), &broken), [""; 0]);
+    let broken: Vec<&str> = turns::planted::all().iter().map(|planted| planted.property).collect();
+    assert_eq!(unbroken(&turns::Turns::new(2, 1), &broken), [""; 0]);
     let broken: Vec<&str> = health::planted::all().iter().map(|planted| planted.property).collect();
     assert_eq!(unbroken(&health::Check::probing(), &broken), [""; 0]);
     let broken: Vec<&str> = requests::planted::all().iter().map(|planted| planted.property).collect();

@@ -12,8 +12,8 @@ fn every_planted_defect_is_refused_by_the_model() {
     assert_eq!(results, planted::all().len() + machines + services);
 }
 
-/// The defects from the literature that can be planted. B01 cannot, and the table says why.
-const KNOWN: &str = "B03 B05 B07 B09 B11 B13 B15 B17 B19 B21 B23 B25 C01 C03 C05";
+/// The defects from the literature.
+const KNOWN: &str = "B01 B03 B05 B07 B09 B11 B13 B15 B17 B19 B21 B23 B25 C01 C03 C05";
 
 #[test]
 fn the_table_of_known_defects_names_a_variant_and_a_patch_that_break_its_properties() {
@@ -25,7 +25,7 @@ fn the_table_of_known_defects_names_a_variant_and_a_patch_that_break_its_propert
     let rows =
         lines.skip_while(|line| !line.starts_with("| id |")).skip(2).take_while(|line| !line.is_empty());
     let mut ids = Vec::new();
-    for row in rows.filter(|row| !row.contains("does not apply: ")) {
+    for row in rows {
         let cells: Vec<&str> = row.split('|').map(|cell| cell.trim().trim_matches('`')).collect();
         let [_, id, _, variant, in_model, patch, in_source, _] = cells[..] else { panic!("{row}") };
         let named = models.checks().iter().filter(|check| check.identity().scope == variant);

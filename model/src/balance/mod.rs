@@ -24,6 +24,7 @@
 //!
 //! | id | what is wrong |
 //! |---|---|
+//! | B01 | the counter of a round robin runs past its end, and no host is found |
 //! | B03 | a pick uses a snapshot that was replaced before it began |
 //! | B05 | a host of weight zero is picked |
 //! | B07 | the total of the weights counts hosts that take no turns |

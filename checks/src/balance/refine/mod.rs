@@ -6,7 +6,9 @@
 //! | `choose/planted.rs` | known defects, planted around them |
 //! | `choose/claim.rs` | they refine the model `choose` |
 //! | `choose/handles.rs` | the publisher and a picker in every short sequence of calls, with claims of their own |
+//! | `choose/choice.rs` | what each policy promises about one of these picks |
 //! | `health.rs` | the health check refines the model `health` |
+//! | `keys.rs` | keys and their sessions refine the model `keys` |
 //! | `lockstep.rs` | long runs of the refinements, for tests |
 //! | `queries.rs` | servers of the registry and their clients refine the model `queries` |
 //! | `registry.rs` | the registry refines the model `registry` |

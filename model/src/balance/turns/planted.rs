@@ -6,10 +6,14 @@ use crate::{Expectation, Scope};
 /// A rule broken on purpose. The ids are those of the table in [`crate::balance`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Defect {
+    /// The count of turns runs past the end of the cycle, where no host has a turn.
+    B01,
     /// Hosts of weight zero take part.
     B05,
     /// The total counts the hosts that are down.
     B07,
+    /// A turn costs no credit, so one host has them all.
+    Unpaid,
 }
 
 /// One defect in the smallest scope in which it shows.
@@ -25,13 +29,20 @@ pub struct Planted {
 /// Every planted variant, in order.
 pub fn all() -> Vec<Planted> {
     vec![
-        plant("B05", Defect::B05, "all weights are zero, and the first host is picked", "RB-S6"),
-        plant("B07", Defect::B07, "the total counts a host that is down", "RB-S7"),
+        plant("B01", Defect::B01, "the count of turns overflows, and no host is found", ("RB-S3", 2)),
+        plant("B05", Defect::B05, "all weights are zero, and the first host is picked", ("RB-S6", 1)),
+        plant("B07", Defect::B07, "the total counts a host that is down", ("RB-S7", 1)),
+        plant("unpaid", Defect::Unpaid, "a turn costs no credit", ("RB-L2", 2)),
     ]
 }
 
-fn plant(id: &'static str, defect: Defect, says: &'static str, property: &'static str) -> Planted {
+fn plant(
+    id: &'static str,
+    defect: Defect,
+    says: &'static str,
+    (property, steps): (&'static str, u32),
+) -> Planted {
     let model = Turns { planted: Some(defect), ..Turns::new(2, 1) };
-    let expect = vec![(property, Expectation::Violated { steps: 1 })];
-    Planted { id, property, scope: Scope { name: id, says, model, depth: Some(1), expect } }
+    let expect = vec![(property, Expectation::Violated { steps })];
+    Planted { id, property, scope: Scope { name: id, says, model, depth: Some(steps), expect } }
 }

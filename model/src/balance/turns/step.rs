@@ -18,13 +18,19 @@ impl Turns {
             Some(Defect::B07) => state.hosts.iter().map(|host| host.weight).sum(),
             _ => hosts.iter().map(weight).sum(),
         };
+        let is_cycle_over = state.turns.iter().sum::<i8>() == total;
+        if is_cycle_over && self.planted == Some(Defect::B01) {
+            return State { last: None, ..next };
+        }
         hosts.iter().for_each(|host| next.credits[*host] += weight(host));
         // The last of the greatest in reversed order is the first one.
         let greatest = hosts.iter().rev().max_by_key(|host| next.credits[**host]).copied();
         next.last = greatest.map(|host| host as u8);
         if let Some(host) = greatest {
-            next.credits[host] -= total;
-            if next.turns.iter().sum::<i8>() == total {
+            if self.planted != Some(Defect::Unpaid) {
+                next.credits[host] -= total;
+            }
+            if is_cycle_over {
                 next.turns.fill(0);
             }
             next.turns[host] += 1;

@@ -3,11 +3,12 @@
 //! `system.rs` interleaves the parts of a pick, and so leaves out the two handles. Here they are used as a user would. They cannot be
 //! copied, so a state is the list of calls, and each step performs them all again.
 //!
-//! A run ends with a rest: all requests end, the ejections pass, and more requests follow, whose random numbers cover the whole range.
+//! A run ends with a rest: all requests end, the ejections pass, and more requests follow, whose random numbers and keys cover the whole range.
 //! That is the fairness under which RB-L2 is decided at the ends.
 
+use super::choice::{Choice, Rival};
 use quorate_core::balance::{
-    Change, Config, Ejection, Host, HostId, Outcome, Passed, Pick, Picker, Policy, Publisher, open,
+    Ask, Change, Config, Ejection, Host, HostId, Outcome, Passed, Pick, Picker, Policy, Publisher, open,
 };
 use quorate_flat::Set;
 use quorate_spec::{Claims, Kind, Spec};
@@ -29,13 +30,18 @@ const VERSIONS: [&[(u64, u32, bool)]; 4] = [
     &[(0, 1, true), (1, 2, true), (2, 3, true)],
 ];
 
-/// The policies that promise every host a request, each with the name of its scope. Keys and latencies decide for the other two.
-pub const POLICIES: [(&str, Policy); 5] = [
+/// The time that each answer takes.
+const LATENCY_US: u32 = 1_000;
+
+/// The policies, each with the name of its scope.
+pub const POLICIES: [(&str, Policy); 7] = [
     ("random", Policy::Random),
     ("round-robin", Policy::RoundRobin),
     ("smooth", Policy::SmoothRoundRobin),
     ("least-requests", Policy::LeastRequests),
     ("two-choices", Policy::TwoChoices),
+    ("peak-ewma", Policy::PeakEwma { decay_ms: 1_000 }),
+    ("hash", Policy::Hash { points: 16, bound: 100 }),
 ];
 
 /// A balancer with this policy.
@@ -76,6 +82,8 @@ pub struct State {
     running: usize,
     /// The hosts that got a request during the rest.
     served: Set<u64>,
+    /// The decision of the last call, if that was a pick.
+    choice: Option<Choice>,
 }
 
 /// The requests of one host.
@@ -99,14 +107,18 @@ struct Balancer {
     /// The requests in flight, each with whether its host has stayed since.
     picks: Vec<(Pick, bool)>,
     served: Set<u64>,
+    /// The hosts that have answered under peak EWMA since they joined.
+    timed: Set<u64>,
+    choice: Option<Choice>,
 }
 
 impl Balancer {
     fn perform(&mut self, call: Call) {
+        self.choice = None;
         match call {
             Call::Publish(version) => self.publish(version, None),
-            Call::Pick => self.picks.extend(self.picker.pick(0).map(|pick| (pick, true))),
-            Call::End(Some(outcome)) => self.picks.remove(0).0.end(outcome),
+            Call::Pick => self.pick(),
+            Call::End(Some(outcome)) => self.end(outcome),
             Call::End(None) => drop(self.picks.remove(0)),
             Call::Tick => _ = self.publisher.tick(),
             Call::Reload => {
@@ -117,6 +129,31 @@ impl Balancer {
         }
     }
 
+    fn pick(&mut self) {
+        let Config { policy, limit, .. } = *self.publisher.members().config();
+        let eligible: Vec<_> =
+            self.picker.snapshot().hosts.iter().map(|host| (host.id, host.weight)).collect();
+        let rival = |(id, weight): (HostId, u64)| {
+            let latency_us = self.timed.contains(&id.0).then_some(LATENCY_US);
+            Rival { id, weight, requests: self.held(id), latency_us }
+        };
+        let (rivals, all) = (eligible.into_iter().map(rival).collect(), self.picks.len() as u64);
+        let pick = self.picker.pick(0).ok();
+        self.choice =
+            Some(Choice { policy, limit: limit.into(), all, rivals, picked: pick.as_ref().map(Pick::host) });
+        self.picks.extend(pick.map(|pick| (pick, true)));
+    }
+
+    fn end(&mut self, outcome: Outcome) {
+        let (pick, has_stayed) = self.picks.remove(0);
+        if outcome == Outcome::Answered {
+            pick.took(LATENCY_US, 0);
+            let is_timed = matches!(self.publisher.members().config().policy, Policy::PeakEwma { .. });
+            self.timed.extend((is_timed && has_stayed).then_some(pick.host().0));
+        }
+        pick.end(outcome);
+    }
+
     fn publish(&mut self, version: usize, further: Option<Host>) {
         let hosts = VERSIONS[version];
         let listed = hosts.iter().map(|(id, weight, _)| Host::new(*id, *weight)).chain(further);
@@ -125,6 +162,7 @@ impl Balancer {
             .extend(hosts.iter().map(|&(id, _, is_healthy)| Change::Health { host: HostId(id), is_healthy }));
         self.publisher.publish(&changes);
         self.version = version;
+        self.timed.retain(|timed| hosts.iter().any(|(id, ..)| id == timed));
         for (pick, has_stayed) in &mut self.picks {
             *has_stayed &= hosts.iter().any(|(id, ..)| *id == pick.host().0);
         }
@@ -139,19 +177,26 @@ impl Balancer {
                 self.publish(self.version, (request % 2 == 0).then(|| Host::new(9, 0)));
             }
             let half = (request << 32).div_ceil(REQUESTS);
-            if let Ok(pick) = self.picker.pick(half << 32 | half) {
+            // A minute has passed, in which the latencies are forgotten.
+            let (random, now_ms) = (half << 32 | half, 60_000);
+            if let Ok(pick) = self.picker.pick(Ask { random, key: random, now_ms }) {
+                pick.took(LATENCY_US, now_ms);
                 self.served.insert(pick.host().0);
                 pick.end(Outcome::Answered);
             }
         }
     }
 
+    /// The requests that have picked a host since it joined, and have not ended.
+    fn held(&self, host: HostId) -> u64 {
+        self.picks.iter().filter(|(pick, has_stayed)| *has_stayed && pick.host() == host).count() as u64
+    }
+
     fn count(&self, host: HostId) -> Option<Count> {
         let load = self.publisher.load(host)?;
-        let held = self.picks.iter().filter(|(pick, has_stayed)| *has_stayed && pick.host() == host).count();
         let counted = load.in_flight();
         let further: Vec<_> = (0..=LIMIT).filter_map(|_| load.begin()).collect();
-        Some(Count { held: held as u64, counted, free: further.len() as u64 })
+        Some(Count { held: self.held(host), counted, free: further.len() as u64 })
     }
 }
 
@@ -163,15 +208,23 @@ impl Handles {
         let (publisher, picker) = open(config).expect("the configuration is valid");
         let later = POLICIES.iter().skip_while(|(_, policy)| *policy != self.0).nth(1);
         let next = Config { policy: later.unwrap_or(&POLICIES[0]).1, limit: LIMIT - 1, ..config };
-        let mut balancer =
-            Balancer { publisher, picker, version: 0, next, picks: Vec::new(), served: Set::new() };
+        let mut balancer = Balancer {
+            publisher,
+            picker,
+            version: 0,
+            next,
+            picks: Vec::new(),
+            served: Set::new(),
+            timed: Set::new(),
+            choice: None,
+        };
         balancer.publish(0, None);
         calls.iter().for_each(|call| balancer.perform(*call));
         let (snapshot, hosts) = (balancer.picker.snapshot(), || (0..3).map(HostId));
         let shown = hosts().map(|id| snapshot.explain(id).map(|host| host.weight)).collect();
         let counts = hosts().filter_map(|id| balancer.count(id)).collect();
-        let Balancer { version, picks, served, .. } = balancer;
-        State { calls, version, shown, counts, running: picks.len(), served }
+        let Balancer { version, picks, served, choice, .. } = balancer;
+        State { calls, version, shown, counts, running: picks.len(), served, choice }
     }
 }
 
@@ -230,7 +283,17 @@ impl Spec for Handles {
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {
+        let compares = |_: &Handles, state: &State| state.choice.as_ref().is_some_and(Choice::compares_loads);
+        if !matches!(self.0, Policy::Random | Policy::RoundRobin | Policy::SmoothRoundRobin) {
+            let says =
+                "the less loaded host is picked: by requests, by latency, or within the bound of a ring";
+            claims
+                .always("RB-S8", says, |_, state| state.choice.iter().all(Choice::follows_the_loads))
+                .when(compares);
+        }
         claims
+            .always("RB-S3", "a pick whenever there is a host: none is refused while an eligible one has room", |_, state| state.choice.iter().all(Choice::is_total))
+            .when(|_, state| state.choice.is_some())
             .always("RB-S9", "requests in flight are conserved: a host counts its requests, and admits others up to its limit", is_conserved)
             .when(|_, state| state.calls.contains(&Call::Pick))
             .always("RB-S18", "a snapshot is of one version: it has the members, health and weights that were published last", is_of_one_version)

@@ -1,5 +1,6 @@
 //! The production code refines the model `choose`, in the same scopes.
 
+mod choice;
 pub mod claim;
 pub mod handles;
 pub mod planted;

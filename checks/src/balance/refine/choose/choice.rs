@@ -1,0 +1,74 @@
+//! One decision of a picker, and what each policy promises about it. The loads are counted beside the production code.
+
+use quorate_core::balance::{HostId, Policy};
+use serde::Serialize;
+
+/// An eligible host just before a pick.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
+pub(super) struct Rival {
+    pub(super) id: HostId,
+    pub(super) weight: u64,
+    /// Its requests in flight.
+    pub(super) requests: u64,
+    /// `None`: it has never answered.
+    pub(super) latency_us: Option<u32>,
+}
+
+/// A pick, with everything that it had to consider.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
+pub(super) struct Choice {
+    pub(super) policy: Policy,
+    /// The most requests that a host may have.
+    pub(super) limit: u64,
+    /// The requests in flight, also those to hosts that are no longer eligible.
+    pub(super) all: u64,
+    pub(super) rivals: Vec<Rival>,
+    /// `None`: the request was refused.
+    pub(super) picked: Option<HostId>,
+}
+
+impl Choice {
+    /// RB-S3. ribbon#259: a counter overflowed, and no server was found any more.
+    pub(super) fn is_total(&self) -> bool {
+        let mut with_room = self.rivals.iter().filter(|rival| rival.requests < self.limit);
+        match self.picked {
+            Some(picked) => with_room.any(|rival| rival.id == picked),
+            None => with_room.next().is_none(),
+        }
+    }
+
+    /// Whether loads decide. If a host is at its limit, any host with room may take its place.
+    pub(super) fn compares_loads(&self) -> bool {
+        let is_blind = matches!(self.policy, Policy::Random | Policy::RoundRobin | Policy::SmoothRoundRobin);
+        !is_blind && self.rivals.len() > 1 && self.rivals.iter().all(|rival| rival.requests < self.limit)
+    }
+
+    /// RB-S8. Sources: Mitzenmacher for two choices, Finagle's `PeakEwma`, and Mirrokni, Thorup and Zadimoghaddam for the ring.
+    pub(super) fn follows_the_loads(&self) -> bool {
+        let Some(picked) = self.rivals.iter().find(|rival| Some(rival.id) == self.picked) else {
+            return false;
+        };
+        let mut others = self.rivals.iter().filter(|rival| rival.id != picked.id);
+        let is_no_better = |other: &Rival| self.cost(picked) <= self.cost(other);
+        match self.policy {
+            Policy::LeastRequests => others.all(is_no_better),
+            Policy::TwoChoices | Policy::PeakEwma { .. } => others.any(is_no_better),
+            Policy::Hash { bound, .. } => {
+                let weights: u64 = self.rivals.iter().map(|rival| rival.weight).sum();
+                picked.requests < ((self.all + 1) * u64::from(bound) * picked.weight).div_ceil(100 * weights)
+            }
+            Policy::Random | Policy::RoundRobin | Policy::SmoothRoundRobin => true,
+        }
+    }
+
+    /// The cost of a host for its weight. Under peak EWMA, a host that has never answered is tried by one request at a time.
+    fn cost(&self, rival: &Rival) -> f64 {
+        let cost = match (self.policy, rival.latency_us, rival.requests) {
+            (Policy::PeakEwma { .. }, Some(us), requests) => (requests + 1) as f64 * f64::from(us),
+            (Policy::PeakEwma { .. }, None, 0) => 1.0,
+            (Policy::PeakEwma { .. }, None, _) => f64::INFINITY,
+            (_, _, requests) => requests as f64,
+        };
+        cost / rival.weight as f64
+    }
+}
