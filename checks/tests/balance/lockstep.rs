@@ -22,3 +22,16 @@ fn the_registry_does_what_the_model_says_in_runs_picked_by_proptest() {
     let choices = Choices { cases: 300, longest: 60, seed: 7 };
     lockstep::registry(choices, &["refines"]).expect("the registry refines the model");
 }
+
+#[test]
+fn keys_do_what_the_model_says_in_runs_picked_by_proptest() {
+    let choices = Choices { cases: 300, longest: 40, seed: 7 };
+    lockstep::keys(choices, &["refines"]).expect("the keys refine the model");
+}
+
+#[test]
+fn servers_and_their_watchers_do_what_the_model_says_in_runs_picked_by_proptest() {
+    let choices = Choices { cases: 300, longest: 120, seed: 7 };
+    let found = lockstep::queries(choices, &["refines", "RB-S17-watch", "RB-S18-watch"]);
+    found.expect("the servers and the watchers refine the model");
+}

@@ -104,6 +104,15 @@ pub fn jump() -> InScope {
     scope
 }
 
+/// Three clients with cuts, snapshots and twelve commands: too large for a search, and meant for lockstep.
+pub fn long() -> InScope {
+    let round = || [register("web"), register("other"), remove("web"), remove("other")];
+    let mut scope = InScope { cuts: 4, ..scope("long", 3, &[1, 2], (0..3).flat_map(|_| round()).collect()) };
+    scope.timers.insert(Member::Client(watch::Timer::Connect), u8::MAX);
+    scope.timers.insert(Member::Server(sequencer::Timer::Snapshot), 3);
+    scope
+}
+
 /// Two clients at a server that lags: one watches a key, and one a folder of keys. Another key changes too.
 pub fn folder() -> InScope {
     let commands = vec![set("leader"), set("jobs/1"), delete("jobs/1"), set("jobs")];

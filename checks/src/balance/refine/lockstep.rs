@@ -1,6 +1,6 @@
 //! Runs of the refinements that proptest picks. They are compiled here, beside the searches, so that no test compiles the worlds again.
 
-use crate::balance::{health, registry, requests};
+use crate::balance::{health, keys, queries, registry, requests};
 use quorate::lockstep::{Choices, choice_driven_for};
 
 /// Runs of a health check, which must trigger the claims in `demanded`.
@@ -29,4 +29,24 @@ pub fn registry(choices: Choices, demanded: &[&str]) -> Result<(), String> {
         choices,
         demanded,
     )
+}
+
+/// Runs of keys and their sessions, which must trigger the claims in `demanded`.
+///
+/// # Errors
+/// As [`choice_driven_for`].
+pub fn keys(choices: Choices, demanded: &[&str]) -> Result<(), String> {
+    choice_driven_for(
+        &super::keys::refining(keys::scopes::requests(choices.longest as u64)),
+        choices,
+        demanded,
+    )
+}
+
+/// Runs of servers with their watchers, which must trigger the claims in `demanded`.
+///
+/// # Errors
+/// As [`choice_driven_for`].
+pub fn queries(choices: Choices, demanded: &[&str]) -> Result<(), String> {
+    choice_driven_for(&super::queries::refining(queries::scopes::long()), choices, demanded)
 }
