@@ -128,3 +128,8 @@ fn main() -> Result<(), Box<dyn Error>> {
     town.apply("Its first registration arrives once more, late.", register("one"));
     Ok(())
 }
+
+#[test]
+fn the_example_runs() {
+    main().expect("it ends well");
+}

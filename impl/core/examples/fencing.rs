@@ -91,3 +91,8 @@ fn main() {
     println!("the first wakes up and writes: refused, because {refusal}");
     assert_eq!(row.value, "from the second");
 }
+
+#[test]
+fn the_example_runs() {
+    main();
+}

@@ -109,3 +109,8 @@ fn main() -> Result<(), Box<dyn Error>> {
     }
     Ok(())
 }
+
+#[test]
+fn the_example_runs() {
+    main().expect("it ends well");
+}

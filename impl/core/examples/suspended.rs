@@ -104,3 +104,8 @@ fn main() {
     town.server.request(RequestId(1), order, &mut town.from_server);
     town.run();
 }
+
+#[test]
+fn the_example_runs() {
+    main();
+}

@@ -89,34 +89,34 @@
 //!     desk.publish(Status::of(driver.machine().replica()));
 //! }
 //!
-//! # fn main() -> Result<(), Box<dyn std::error::Error>> {
-//! let mut config = Config::new(1);
-//! config.clients.residents = 1; // Client 0 needs no `Request::Open`.
-//! config.validate()?;
+//! fn main() -> Result<(), Box<dyn std::error::Error>> {
+//!     let mut config = Config::new(1);
+//!     config.clients.residents = 1; // Client 0 needs no `Request::Open`.
+//!     config.validate()?;
 //!
-//! let mut out = Vec::new();
-//! let mut driver = Driver::<Counters>::start(&config, NodeId(0), &Durable::default(), &mut out);
-//! let (mut desk, handle): (Front, _) = open(Status::of(driver.machine().replica()), 64);
-//! driver.timer(TimerKind::Election, &mut out); // Its clock ran out: nobody leads.
-//! work(&mut driver, &mut desk, &mut out);
+//!     let mut out = Vec::new();
+//!     let mut driver = Driver::<Counters>::start(&config, NodeId(0), &Durable::default(), &mut out);
+//!     let (mut desk, handle): (Front, _) = open(Status::of(driver.machine().replica()), 64);
+//!     driver.timer(TimerKind::Election, &mut out); // Its clock ran out: nobody leads.
+//!     work(&mut driver, &mut desk, &mut out);
 //!
-//! // Any number of client threads do this. The same stamp twice is one command.
-//! let stamp = Stamp { client: ClientId(0), sequence: Sequence(0), acknowledged: Sequence(0) };
-//! let add = || Request::Execute { stamp, command: 5 };
-//! let tickets = [handle.submit(add())?, handle.submit(add())?];
+//!     // Any number of client threads do this. The same stamp twice is one command.
+//!     let stamp = Stamp { client: ClientId(0), sequence: Sequence(0), acknowledged: Sequence(0) };
+//!     let add = || Request::Execute { stamp, command: 5 };
+//!     let tickets = [handle.submit(add())?, handle.submit(add())?];
 //!
-//! // And one thread this.
-//! for (id, request) in desk.take() {
-//!     driver.request(id, request, &mut out);
+//!     // And one thread this.
+//!     for (id, request) in desk.take() {
+//!         driver.request(id, request, &mut out);
+//!     }
+//!     work(&mut driver, &mut desk, &mut out);
+//!
+//!     for ticket in tickets {
+//!         assert_eq!(ticket.wait(), Outcome::Told(Response::Done { output: 5 }));
+//!     }
+//!     assert_eq!(driver.machine().state(), &Counter(5));
+//!     Ok(())
 //! }
-//! work(&mut driver, &mut desk, &mut out);
-//!
-//! for ticket in tickets {
-//!     assert_eq!(ticket.wait(), Outcome::Told(Response::Done { output: 5 }));
-//! }
-//! assert_eq!(driver.machine().state(), &Counter(5));
-//! # Ok(())
-//! # }
 //! ```
 //!
 //! The documentation of [`paxos`] follows a command from `submit` to `wait`, step by step.

@@ -18,6 +18,13 @@ type Server =
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn std::error::Error>> {
+    let listener = TcpListener::bind("127.0.0.1:3000").await?;
+    println!("curl http://{}", listener.local_addr()?);
+    axum::serve(listener, router().await?).await?;
+    Ok(())
+}
+
+async fn router() -> Result<Router, Box<dyn std::error::Error>> {
     // The servers behind it.
     let mut addresses = Vec::new();
     for number in 1..=3 {
@@ -42,12 +49,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     config.requests.try_ms = 500;
     let (balance, discovery) = balance(ServiceList::new::<Request>(servers), config)?;
     tokio::spawn(discovery.run(|never| match never {}));
-
-    // The server in front.
-    let listener = TcpListener::bind("127.0.0.1:3000").await?;
-    println!("curl http://{}", listener.local_addr()?);
-    axum::serve(listener, Router::new().route("/", get(front)).with_state(balance)).await?;
-    Ok(())
+    Ok(Router::new().route("/", get(front)).with_state(balance))
 }
 
 async fn front(State(balance): State<Balance<Server>>) -> Result<Bytes, (StatusCode, String)> {
@@ -55,4 +57,13 @@ async fn front(State(balance): State<Balance<Server>>) -> Result<Bytes, (StatusC
     let response = response.map_err(|error| (StatusCode::BAD_GATEWAY, error.to_string()))?;
     let body = response.into_body().collect().await;
     body.map(|body| body.to_bytes()).map_err(|error| (StatusCode::BAD_GATEWAY, error.to_string()))
+}
+
+#[tokio::test]
+async fn every_request_is_answered() {
+    let router = router().await.expect("the servers start");
+    for _ in 0..6 {
+        let Ok(response) = router.clone().oneshot(Request::default()).await;
+        assert_eq!(response.status(), StatusCode::OK);
+    }
 }

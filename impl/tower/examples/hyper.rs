@@ -54,3 +54,8 @@ async fn serve(listener: TcpListener, number: u8) {
         tokio::spawn(http1::Builder::new().serve_connection(TokioIo::new(stream), answer));
     }
 }
+
+#[test]
+fn the_example_runs() {
+    main().expect("every request is answered");
+}

@@ -115,3 +115,8 @@ impl Decoder for Plain {
         Ok(Some(buffer.copy_to_bytes(buffer.remaining())))
     }
 }
+
+#[test]
+fn the_example_runs() {
+    main().expect("every request is answered");
+}

@@ -8,27 +8,27 @@
 //! use std::{convert::Infallible, io};
 //! use tower::{ServiceExt, discover::ServiceList, service_fn};
 //!
-//! # #[tokio::main(flavor = "current_thread")]
-//! # async fn main() -> Result<(), Box<dyn std::error::Error>> {
-//! // Two hosts. The first one cannot be reached.
-//! let host = |number: u8| {
-//!     service_fn(move |_: http::Request<String>| async move {
-//!         match number {
-//!             1 => Err(io::Error::from(io::ErrorKind::ConnectionRefused)),
-//!             _ => Ok(http::Response::new(format!("this is host {number}"))),
-//!         }
-//!     })
-//! };
-//! let hosts = ServiceList::new::<http::Request<String>>([host(1), host(2)]);
-//! let (balance, discovery) = balance(hosts, Config::default())?;
-//! tokio::spawn(discovery.run(|error| eprintln!("{error}")));
+//! #[tokio::main(flavor = "current_thread")]
+//! async fn main() -> Result<(), Box<dyn std::error::Error>> {
+//!     // Two hosts. The first one cannot be reached.
+//!     let host = |number: u8| {
+//!         service_fn(move |_: http::Request<String>| async move {
+//!             match number {
+//!                 1 => Err(io::Error::from(io::ErrorKind::ConnectionRefused)),
+//!                 _ => Ok(http::Response::new(format!("this is host {number}"))),
+//!             }
+//!         })
+//!     };
+//!     let hosts = ServiceList::new::<http::Request<String>>([host(1), host(2)]);
+//!     let (balance, discovery) = balance(hosts, Config::default())?;
+//!     tokio::spawn(discovery.run(|error| eprintln!("{error}")));
 //!
-//! for _ in 0..10 {
-//!     let response = balance.clone().oneshot(http::Request::new(String::new())).await?;
-//!     assert_eq!(response.body(), "this is host 2");
+//!     for _ in 0..10 {
+//!         let response = balance.clone().oneshot(http::Request::new(String::new())).await?;
+//!         assert_eq!(response.body(), "this is host 2");
+//!     }
+//!     Ok(())
 //! }
-//! # Ok(())
-//! # }
 //! ```
 //!
 //! # What it decides, and what you decide

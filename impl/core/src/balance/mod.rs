@@ -7,29 +7,29 @@
 //! ```
 //! use quorate_core::balance::{self, Change, Config, Host, HostId, Outcome, Policy, Refused};
 //!
-//! # fn main() -> Result<(), Box<dyn std::error::Error>> {
-//! let config = Config { policy: Policy::LeastRequests, panic_threshold: 0, ..Config::default() };
-//! let (mut publisher, mut picker) = balance::open(config)?;
-//! publisher.publish(&[Change::Hosts(vec![Host::new(1, 1), Host::new(2, 1)])]);
+//! fn main() -> Result<(), Box<dyn std::error::Error>> {
+//!     let config = Config { policy: Policy::LeastRequests, panic_threshold: 0, ..Config::default() };
+//!     let (mut publisher, mut picker) = balance::open(config)?;
+//!     publisher.publish(&[Change::Hosts(vec![Host::new(1, 1), Host::new(2, 1)])]);
 //!
-//! // A request picks the less loaded host, and counts for it until it ends.
-//! let random = 0x5EED; // from any generator, anew for each pick
-//! let first = picker.pick(random)?;
-//! let second = picker.pick(random)?;
-//! assert_ne!(first.host(), second.host());
-//! first.end(Outcome::Answered);
-//! drop(second); // the client has gone away: this counts as a failure of the host
+//!     // A request picks the less loaded host, and counts for it until it ends.
+//!     let random = 0x5EED; // from any generator, anew for each pick
+//!     let first = picker.pick(random)?;
+//!     let second = picker.pick(random)?;
+//!     assert_ne!(first.host(), second.host());
+//!     first.end(Outcome::Answered);
+//!     drop(second); // the client has gone away: this counts as a failure of the host
 //!
-//! // A host whose checks fail gets no more requests.
-//! publisher.publish(&[Change::Health { host: HostId(1), is_healthy: false }]);
-//! assert_eq!(picker.peek(random)?, HostId(2));
-//! let why = picker.snapshot().explain(HostId(1)).expect_err("it is down");
-//! assert_eq!(why.to_string(), "its health checks fail");
+//!     // A host whose checks fail gets no more requests.
+//!     publisher.publish(&[Change::Health { host: HostId(1), is_healthy: false }]);
+//!     assert_eq!(picker.peek(random)?, HostId(2));
+//!     let why = picker.snapshot().explain(HostId(1)).expect_err("it is down");
+//!     assert_eq!(why.to_string(), "its health checks fail");
 //!
-//! publisher.publish(&[Change::Health { host: HostId(2), is_healthy: false }]);
-//! assert_eq!(picker.peek(random), Err(Refused::AllDown));
-//! # Ok(())
-//! # }
+//!     publisher.publish(&[Change::Health { host: HostId(2), is_healthy: false }]);
+//!     assert_eq!(picker.peek(random), Err(Refused::AllDown));
+//!     Ok(())
+//! }
 //! ```
 //!
 //! # What it does about hosts in trouble
