@@ -129,7 +129,7 @@ fn every_client_learns_what_became_of_its_command() {
             let handle = handle.clone();
             thread::spawn(move || {
                 let outcome = handle.submit(command).expect("it is open").wait();
-                let Outcome::Told(slot) = outcome else { panic!("{command} came to {outcome:?}") };
+                let Outcome::Answered(slot) = outcome else { panic!("{command} came to {outcome:?}") };
                 assert!(handle.status().chosen > slot, "the status is behind slot {}", slot.0);
                 slot
             })
@@ -177,7 +177,7 @@ fn closing_wakes_the_desk_and_lets_it_finish_what_was_taken() {
         }
         assert_eq!(taken.iter().map(|(_, command)| *command).collect::<Vec<_>>(), [7]);
         taken.into_iter().for_each(|(id, _)| desk.settle(id, Slot(0)));
-        assert_eq!(client.join().expect("it was told"), Outcome::Told(Slot(0)));
+        assert_eq!(client.join().expect("it was told"), Outcome::Answered(Slot(0)));
     });
     assert!(count >= 20, "exhaustive at 2 threads: {count} interleavings");
 }
@@ -196,7 +196,7 @@ fn cancel<D: Discipline>() {
         "a cancelled one is taken"
     );
     taken.into_iter().for_each(|(id, command)| desk.settle(id, Slot(command.into())));
-    assert_eq!(client.join().expect("it was told"), Outcome::Told(Slot(2)));
+    assert_eq!(client.join().expect("it was told"), Outcome::Answered(Slot(2)));
     assert_eq!(desk.waiting(), 0, "nothing is left behind");
 }
 
@@ -224,7 +224,7 @@ fn cancelling_while_the_desk_answers_leaves_nothing_behind() {
                 desk.settle(id, Slot(command.into()));
             }
         }
-        assert_eq!(client.join().expect("it was told"), Outcome::Told(Slot(2)));
+        assert_eq!(client.join().expect("it was told"), Outcome::Answered(Slot(2)));
         assert_eq!(desk.waiting(), 0, "nothing is left behind");
     });
     assert!(count >= 60, "exhaustive at 2 threads: {count} interleavings");
@@ -239,7 +239,7 @@ fn answer_in_the_other_order<D: Discipline>() {
         desk.settle(id, Slot(command.into()));
     }
     let outcomes = clients.map(|client| client.join().expect("it was told"));
-    assert_eq!(outcomes, [Outcome::Told(Slot(1)), Outcome::Told(Slot(2))]);
+    assert_eq!(outcomes, [Outcome::Answered(Slot(1)), Outcome::Answered(Slot(2))]);
 }
 
 #[test]
@@ -267,7 +267,7 @@ fn closing_while_a_client_submits_answers_it_or_turns_it_away() {
         closing.join().expect("it closes");
         match client.join().expect("it is not left waiting") {
             Ok(outcome) => {
-                assert_eq!(outcome, Outcome::Told(Slot(7)));
+                assert_eq!(outcome, Outcome::Answered(Slot(7)));
                 seen.0.fetch_add(1, Ordering::Relaxed);
             }
             Err(error) => {

@@ -51,7 +51,7 @@ fn a_change_of_leader_costs_a_client_no_answer() {
     cluster.deliver_all();
     let told = |cluster: &Cluster<Of<Server>>| -> Vec<Notice> {
         let news = cluster.notices.iter().filter_map(|(_, notice)| match notice {
-            Member::Client(News::Told(told)) => Some(*told),
+            Member::Client(News::Heard(told)) => Some(*told),
             _ => None,
         });
         news.collect()

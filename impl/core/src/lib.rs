@@ -112,7 +112,7 @@
 //!     work(&mut driver, &mut desk, &mut out);
 //!
 //!     for ticket in tickets {
-//!         assert_eq!(ticket.wait(), Outcome::Told(Response::Done { output: 5 }));
+//!         assert_eq!(ticket.wait(), Outcome::Answered(Response::Done { output: 5 }));
 //!     }
 //!     assert_eq!(driver.machine().state(), &Counter(5));
 //!     Ok(())

@@ -65,7 +65,7 @@ pub enum Timer {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum News {
     /// To the user of a lock.
-    Told(Notice),
+    Heard(Notice),
     /// The reader has seen the node as this entry left it.
     Read(Zxid),
 }

@@ -7,8 +7,8 @@ use super::{
 };
 use quorate::world::sequencer::{self, Sequencer};
 use quorate_core::lock::{
-    Answer, Change, Create, Grant, Lifetime, Operation, Operations, Output as Told, Query, Said, Service,
-    SessionId, Zxid,
+    Answer, Change, Create, Grant, Lifetime, Operation, Operations, Output as TreeOutput, Query, Said,
+    Service, SessionId, Zxid,
     door::{Body, Call, Config, Disk, Door, Event as News, Hello, Line, Welcome, Wish},
     watches::Interest,
 };
@@ -85,7 +85,7 @@ impl House {
         let Some(Line::Reply(_, reply)) = self.settle(client, &mut out) else { panic!("there is an answer") };
         self.seen[client] = reply.zxid;
         let error = match reply.body {
-            Body::Answer(Answer::Refused(error)) | Body::Said(Said::Tree(Told::Refused(error))) => {
+            Body::Answer(Answer::Refused(error)) | Body::Said(Said::Tree(TreeOutput::Refused(error))) => {
                 error.code()
             }
             _ => 0,

@@ -203,7 +203,7 @@ impl<S: Status, Q, R, D: Discipline> Desk<S, Q, R, D> {
     pub fn settle(&mut self, id: RequestId, response: R) {
         let place = lock(&self.office.counter).waiting.remove(&id);
         if let Some(place) = place {
-            place.settle(Outcome::Told(response), D::TELLS);
+            place.settle(Outcome::Answered(response), D::TELLS);
         }
     }
 

@@ -34,7 +34,7 @@
 //!     desk.settle(id, request + 1);
 //! }
 //!
-//! assert_eq!(ticket.wait(), Outcome::Told(21));
+//! assert_eq!(ticket.wait(), Outcome::Answered(21));
 //! assert_eq!(handle.status().0, 1);
 //! # Ok::<(), quorate_core::desk::SubmitError>(())
 //! ```
@@ -108,7 +108,7 @@ pub enum SubmitError {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Outcome<R> {
     /// It was answered.
-    Told(R),
+    Answered(R),
     /// The machine stopped before it was: what was asked may be done or not.
     Closed,
 }

@@ -76,7 +76,7 @@ fn client_threads_submit_wait_and_close() {
             let handle = handle.clone();
             threads.spawn(move || {
                 let answer = |sequence| match handle.submit(add(client, sequence, 1)).map(Ticket::wait) {
-                    Ok(Outcome::Told(Response::Done { output })) => {
+                    Ok(Outcome::Answered(Response::Done { output })) => {
                         assert!(handle.status().chosen > paxos::Slot(output), "{output} is chosen");
                         output
                     }
@@ -111,8 +111,8 @@ fn a_full_queue_is_told_to_the_client_who_asks_again() {
     desk.take().into_iter().for_each(|(id, request)| driver.request(id, request, &mut out));
     settle(&mut driver, &mut out, Some(&mut desk));
     let told: Vec<_> = tickets.drain(..).map(|ticket| ticket.try_wait().ok()).collect();
-    let told_done = |sum| Some(Outcome::Told(done(sum)));
-    let full = || Some(Outcome::Told(Response::Full));
+    let told_done = |sum| Some(Outcome::Answered(done(sum)));
+    let full = || Some(Outcome::Answered(Response::Full));
     assert_eq!(told, [told_done(0), told_done(1), full(), full()], "nobody is kept waiting");
     tickets.extend((2..4).map(send));
     desk.take().into_iter().for_each(|(id, request)| driver.request(id, request, &mut out));
@@ -134,7 +134,7 @@ fn clients_at_the_handle_wait_while_the_disk_stalls() {
     drop(handle.try_submit(add(0, 1, 1)).expect("there is room for more"));
     assert_eq!(desk.waiting(), 2);
     settle(&mut driver, &mut out, Some(&mut desk));
-    assert_eq!(tickets.map(Ticket::wait), [0, 1].map(|sum| Outcome::Told(done(sum))));
+    assert_eq!(tickets.map(Ticket::wait), [0, 1].map(|sum| Outcome::Answered(done(sum))));
 }
 
 #[test]
@@ -147,7 +147,7 @@ fn an_answer_that_is_there_needs_no_waiting() {
     let mut out = Vec::new();
     desk.take().into_iter().for_each(|(id, request)| driver.request(id, request, &mut out));
     settle(&mut driver, &mut out, Some(&mut desk));
-    assert_eq!(ticket.try_wait().ok(), Some(Outcome::Told(done(0))));
+    assert_eq!(ticket.try_wait().ok(), Some(Outcome::Answered(done(0))));
     assert!(handle.try_submit(add(1, 0, 5)).is_ok(), "the permit is back");
 }
 

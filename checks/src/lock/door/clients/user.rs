@@ -98,7 +98,7 @@ impl<M: Plain + Ord> User<M> {
     }
 
     fn note(&mut self, told: Notice, effects: &mut Effects<Person<M>>) {
-        effects.publish(News::Told(told));
+        effects.publish(News::Heard(told));
         match told {
             Notice::Holds(_) => effects.set_timer(Timer::Release),
             Notice::Lost | Notice::Free | Notice::Failed => {
