@@ -21,6 +21,7 @@ pub mod balance {
 
         /// The choice of a host.
         pub mod choose {
+            mod choice;
             pub mod claim;
             pub mod handles;
             pub mod planted;
