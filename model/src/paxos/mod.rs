@@ -14,7 +14,8 @@
 //! refines [`log`], and the server that executes it for clients (`Server`) refines [`agreed`].
 //!
 //! Each model lists its properties, with their sources. An id (`PX-S1`, …) stands for one idea in all models and
-//! in all checks; each model states it in its own terms.
+//! in all checks; each model states it in its own terms. `S` marks a safety property, `L` a liveness property, and `R` a
+//! situation that a search must reach.
 //!
 //! # Known defects
 //!

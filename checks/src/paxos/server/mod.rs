@@ -3,6 +3,8 @@
 //! The servers execute a [ledger](quorate::linear::Ledger), on which a command that is executed twice changes the sum.
 //! [`history::History`] records the requests and responses in real time. It also executes the announced log by itself, and
 //! so knows which state a server must have after each slot. The claims in [`property`] compare the servers with it.
+//! This reference execution uses the production client table, so it shares any defect in that table. PX-S14 does not rely on
+//! the reference: it looks for a repeated entry in the server's ledger, and compares each answer with the first.
 //!
 //! | file | what it holds |
 //! |---|---|
@@ -13,6 +15,7 @@
 //! | `history/clients.rs` | the operations of clients, and their possible next requests |
 //! | `history/reference.rs` | the states after each slot of the log |
 //! | `history/counts.rs` | how often each mechanism acted |
+//! | `history/wrong.rs` | responses and notices that a correct server never gives; each breaks PX-S14 |
 //! | `property.rs` | the claims |
 //! | `scopes.rs`, `limits.rs` | the bounds of a world of servers |
 //! | `steer.rs` | the choice of events in random runs |

@@ -28,7 +28,7 @@ pub enum Defect {
 }
 
 impl Defect {
-    /// Its id, the same as in the models.
+    /// Its id. The table in `model/src/paxos/mod.rs` explains the number.
     pub fn id(self) -> &'static str {
         match self {
             Defect::Nothing => "nothing",

@@ -170,8 +170,11 @@ fn server<A: Workload>(world: &World<A>, id: NodeId) -> Option<&Core<A>> {
     world.node(id).driver().map(|driver| driver.machine().inner())
 }
 
-/// PX-S14. `history.rs` compares each answer with a reference that executes every command once, and notes a difference as
-/// `Wrong::Answer`. The claim fails as well if a server says anything else that a correct one never says: no other claim looks at that.
+/// PX-S14. The claim fails in three cases:
+///
+/// * The server's state shows a command twice (`Workload::executed_twice`).
+/// * An answer differs from the first answer to the same command. `history.rs` records that as `Wrong::Answer`.
+/// * A server gives any other response or notice that `history/wrong.rs` lists. No other claim checks those.
 fn takes_effect_once<A: Workload>(step: &Step<A>) -> Result<(), String> {
     if let Some(wrong) = &step.after.ghost().wrong {
         return Err(wrong.to_string());

@@ -50,22 +50,32 @@
 //! 10 wait ends  ◄───────  10  reply                  ─── Commit ────────►  8 9 learn that it is chosen, and execute it
 //! ```
 //!
-//! Every decision on the way is made in the function `handle` of a machine, called once for each input. The handle, the
-//! driver and the program around them carry things to it and from it. The numbers are those of the steps below, which
-//! name every function on the way.
+//! Every decision on the way is made in `Server::handle`, which is called once for each input. Three parts only carry inputs to
+//! it and effects from it: the [desk](crate::desk), where client threads queue requests through a `Handle`; the `Driver`, which
+//! calls the server; and the program around them, which does the I/O. The numbers are those of the steps below.
 //!
-//! These claims are about the steps with the same numbers: PX-S14 (3), PX-S6 and `window` (5), PX-S8 and PX-S9 (6), PX-S16 and
-//! PX-S19 (7), PX-S1 and PX-S3 (8), PX-S13 and PX-S14 (9), PX-S17 (10), and PX-S20 about reads. `quorate list --property PX-S14` says
-//! what it claims, and where it is checked. Steps 1 and 2 are checked with every interleaving of their threads
-//! (`checks/tests/paxos/threads.rs`).
+//! | step | the claims about it |
+//! |---|---|
+//! | 3 | PX-S14: a retry gets the first answer |
+//! | 5 | PX-S6: one value per ballot; `window`: no replica is sent more than a window of proposals |
+//! | 6 | PX-S8: a promise is respected; PX-S9: the accepted ballot never falls |
+//! | 7 | PX-S16: what is acknowledged is durable; PX-S19: no unsynced state is sent |
+//! | 8 | PX-S1: agreement; PX-S3: integrity |
+//! | 9 | PX-S13: all servers execute the same prefix; PX-S14: a command takes effect at most once |
+//! | 10 | PX-S17: client histories are linearizable |
+//! | reads | PX-S20: a read is answered by a round of probes that began after it |
+//!
+//! `quorate list --property PX-S14` says what a claim means, and where it is checked. Steps 1 and 2 are checked with every
+//! interleaving of their threads (`checks/tests/paxos/threads.rs`).
 //!
 //! # The way of a command, step by step
 //!
 //! The *log* is a sequence of *slots*. A few *replicas*, each with a disk, agree on what stands in each slot. One of
 //! them *leads*: it puts commands into slots and asks all of them to *vote*, and a command is *chosen* once a *quorum*,
-//! mostly a majority, has its vote for it on disk. Every leadership has a number of its own, its *ballot*. A replica
+//! usually a majority, has its vote for it on disk. Every leadership has a number of its own, its *ballot*. A replica
 //! that has *promised* a ballot does nothing for a lower one, and a leader is one whom a quorum has promised its
-//! ballot. Chosen is for ever; then each replica executes the command, and the leader answers the client.
+//! ballot. Chosen is for ever; then each replica executes the command, and the leader answers the client. An *observer*
+//! learns the log and never votes. The *weight* of a command is roughly its size in bytes.
 //!
 //! Nothing here waits or calls the network or the disk. A *machine* is told something and says what it wants done, in
 //! order: messages, writes, replies, notices, timers and *barriers*, together its *effects*. The messages, replies and
@@ -94,8 +104,8 @@
 //!    answered right here (`Server::known`) from the *client table*, which holds, by session, the answers that a client
 //!    may still ask for. That is only a shortcut: step 9 decides whether a command takes effect.
 //!    Any other becomes a `Command::Execute`, and `Server::submit` gives it to the replica inside.
-//!    (A `Request::Open` goes the same way, without the table. `TimerKind::Capture` stays in the server. While that lacks the
-//!    state to execute anything, `TimerKind::Election` goes to `prevote.rs`, `Replica::abstain`, and messages that could
+//!    (A `Request::Open` goes the same way, without the table. `TimerKind::Capture` stays in the server. While the server lacks
+//!    the state to execute anything, `TimerKind::Election` goes to `prevote.rs`, `Replica::abstain`, and messages that could
 //!    make it lead are dropped. Every other input goes by `step.rs`, `Replica::handle`, which finds who deals with it.)
 //!    The replica's effects go into a list of their own, which `server.rs`, `Server::perform` goes through afterwards:
 //!    replies go to `Server::respond`, notices to `Server::announce`, and everything else passes unchanged.
@@ -104,12 +114,12 @@
 //!    (`Server::is_blind`).
 //! 4. **The leader takes it.** `leader.rs`, `Replica::admit`: it will have the next free slot. `server.rs`,
 //!    `Server::submit` notes who waits for which slot (`waiters.rs`, `Waiters::add`). Then `leader.rs`,
-//!    `Replica::enqueue`: if nothing waits, there is room (`Replica::room`: slots in flight, and slots that are not on
-//!    the leader's own disk, are limited), and either nothing is under way or batches are of one command, it is proposed
-//!    at once (`Replica::propose_one`). (A log without a server has `Replica::submit` do both, and its client is told
-//!    the slot by `Response::Queued`.) Otherwise it waits for company: until a batch is full, by count or by weight,
-//!    until something more is chosen, or until the leader's own disk has caught up. Then `Replica::flush` proposes as
-//!    much of what waits as there is room for.
+//!    `Replica::enqueue` proposes the command at once (`Replica::propose_one`) if three conditions hold: the queue is empty,
+//!    there is room, and either no slot is in flight or the batch size is 1. (`Replica::room` limits the slots in flight, and
+//!    the slots that are not on the leader's own disk.) Otherwise the command waits in the queue: until a batch is full, by
+//!    count or by weight, until another slot is chosen, or until the leader's own disk has caught up. Then `Replica::flush`
+//!    proposes as much of the queue as there is room for. (Without a server, `Replica::submit` admits and enqueues the
+//!    command, and tells the client the slot by `Response::Queued`.)
 //!    *Refused:* `Response::NotLeader` if this replica does not lead, or is handing over (it names who leads or
 //!    will, if it knows); `Response::Full` if the queue is full, by count or by weight.
 //! 5. **The proposal.** `leader.rs`, `Replica::next_proposal` gives out the slots. `flow.rs`, `Replica::send_to_peers`
@@ -143,8 +153,8 @@
 //! 9. **Executed.** `server.rs`, `Server::announce` leads to `Server::execute` and `Server::execute_all`: on every server that has
 //!    the state before it, slot by slot, `executor.rs`, `Executor::execute` looks into the client table (`clients.rs`,
 //!    `Table::execute`). Only a command that is not there reaches the state machine (`replicated.rs`,
-//!    `Replicated::apply_noting`, which by default calls `apply`). One that is, because it was chosen twice, has the answer of the first time. A no-op is
-//!    skipped.
+//!    `Replicated::apply_noting`, which by default calls `apply`). A command that was chosen twice is found in the table the
+//!    second time, and gets its first answer again. A no-op is skipped.
 //!    *Refused:* `replies.rs`, `Refusal::NoSession` if the client has no session, or no longer; `Refusal::Stale` as
 //!    above, and `Refusal::TooFar` if the client has too much under way, both by `replies.rs`, `Client::reply_of`.
 //! 10. **The reply.** At the server that proposed it somebody may wait for the slot: `executor.rs`, `Executor::execute`

@@ -18,14 +18,17 @@
 //! # What a server guarantees
 //!
 //! * A command takes effect at most once, and every answer to it is that of the first time, across changes of leader,
-//!   restarts and snapshots: the client table is replicated state, and a part of each snapshot.
+//!   restarts and snapshots: the client table is replicated state, and a part of each snapshot. This is claim PX-S14,
+//!   and [`clients::Table::execute`] decides it. Complete searches cover a retry across a change of leader, and that a snapshot
+//!   holds the table (PX-S15). None of them combines a retry with a restart or a snapshot; random runs do.
 //! * An answer is never wrong because leadership was lost: everybody who waits is then told [`Response::NotLeader`] and
 //!   asks again, with the same stamp.
 //! * A read has seen every command that was answered before the read was asked: the replica's log says by a round among
 //!   a quorum which slots that takes, and it is answered from a state that has executed them.
 //! * Nothing waits for a snapshot: its first step shares the state by reference, and each further step makes one chunk,
-//!   when [`TimerKind::Capture`] fires. It is taken after every `compact_every`-th slot, the same on all replicas, so
-//!   what one began before a crash it can go on with after it, and what one sends another may complete. If commands are heavy it is taken sooner, and neither holds.
+//!   when [`TimerKind::Capture`] fires. It is taken after every `compact_every`-th slot, the same on all replicas. So a
+//!   replica can resume its capture after a crash, and can complete a snapshot that another replica began to send. Heavy
+//!   commands trigger a snapshot sooner, and then neither is guaranteed.
 
 pub mod clients;
 mod command;

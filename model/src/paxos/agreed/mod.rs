@@ -36,8 +36,8 @@
 //!
 //! # What refines it
 //!
-//! The Paxos server, and the sequencer of the harness, which orders commands at one node. A service that is searched on
-//! the sequencer therefore meets whatever this model allows and the sequencer does, and nothing that the model forbids.
+//! Two logs refine it: the Paxos server, and the harness's *sequencer*, a stand-in for Paxos that orders commands at one node.
+//! A service that is searched on the sequencer sees only behaviour that this model allows, though not necessarily all of it.
 //!
 //! `checks/src/paxos/refine/agreed` says what each step of the server is here, and `checks/models/src/paxos/agreed/mapping.rs`
 //! has what all logs share.
@@ -55,6 +55,10 @@
 //! | PX-R6 a snapshot is installed | [`property::a_snapshot_is_installed`] | |
 //! | PX-R8 a retry is answered | [`property::a_retry_is_answered`] | |
 //! | PX-R9 a client is refused, although its command stands | [`property::refused_unknowing`] | |
+//!
+//! PX-S14 is called "exactly once", but it claims *at most* once: it does not say that a command ever takes effect.
+//! It rests on two steps in `step.rs`: `Order` gives a stamp at most one place, and `Answer` always returns that place.
+//! In production code `Table::execute` decides both (`impl/core/src/paxos/server/clients.rs`).
 
 pub mod action;
 mod picture;

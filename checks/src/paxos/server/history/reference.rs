@@ -1,4 +1,6 @@
 //! The reference execution of the log: the announced values, and the state that a correct server has after each of them.
+//!
+//! It uses the production client table ([`Table`]), so a comparison with it cannot find a defect inside that table.
 
 use crate::paxos::server::{core::Command, limits::LIMITS};
 use quorate::world::Shared;
