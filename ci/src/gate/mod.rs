@@ -4,6 +4,7 @@
 mod explorer;
 mod kills;
 mod output;
+mod package;
 mod programs;
 mod step;
 
@@ -77,7 +78,7 @@ pub fn fast(root: &Path, only: &[String]) -> bool {
     check_as_tested(&mut gate);
     kills::some(&mut gate);
     gate.run(&benches(&[BENCHES[kills::today() as usize % BENCHES.len()]]));
-    gate.run(&package());
+    package::libraries(&mut gate);
     gate.finish()
 }
 
@@ -135,13 +136,6 @@ fn check_as_tested(gate: &mut Gate<'_>) {
 fn benches(names: &[&str]) -> Step {
     let names: String = names.iter().map(|name| format!(" --bench {name}")).collect();
     Step::new("bench-smoke", &format!("cargo test --workspace --locked{names}"))
-}
-
-/// Packs the libraries that others can depend on, and builds each from its package alone.
-fn package() -> Step {
-    let names = ["", "-core", "-filter", "-flat", "-machine", "-model", "-spec", "-tower", "-wire"];
-    let names = names.map(|name| format!(" -p quorate{name}")).concat();
-    Step::new("package", &format!("cargo package --quiet --locked --allow-dirty{names}"))
 }
 
 fn run_tidy(root: &Path) -> Done {
