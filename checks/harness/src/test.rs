@@ -104,6 +104,7 @@ where
 ///
 /// # Panics
 /// If any result is not green.
+#[track_caller]
 pub fn refines<R: Refines>(
     world: WorldModel<R::Machine, R::Ghost>,
     mapping: R,

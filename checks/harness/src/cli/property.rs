@@ -19,6 +19,8 @@ struct Stated {
     models: BTreeSet<String>,
     /// Where it is stated, and whether it is a model's there, and no claim about production code alone.
     places: BTreeMap<String, bool>,
+    /// Where production code is mapped to a model that has it.
+    mappings: BTreeSet<String>,
     /// Whether a search of production code has it.
     runs_code: bool,
     /// The first check in which a planted defect breaks it: the protocol, the scope, and where the model states it.
@@ -145,11 +147,12 @@ fn named(properties: &[(&Check, Property)], wanted: &str) -> BTreeSet<String> {
 impl Stated {
     fn add(&mut self, check: &Check, property: &Property) {
         let own = check.identity();
-        let place = stated(check, property);
+        let place = stated(check, &property.id);
         if let Some(place) = &place {
             *self.places.entry(place.clone()).or_default() |= !own.runs_code;
         }
-        if own.defect.is_some() && matches!(property.expect, Expect::Violated { .. }) {
+        let is_broken = own.defect.is_some() && matches!(property.expect, Expect::Violated { .. });
+        if is_broken {
             let planted = place.filter(|_| !own.runs_code);
             self.broken.get_or_insert_with(|| (own.protocol.clone(), own.scope.clone(), planted));
         }
@@ -157,7 +160,11 @@ impl Stated {
         self.models.insert(own.model.clone());
         let runs = if own.runs_code { "code" } else { "model" };
         let model = format!("{} {} ({runs})", own.protocol, own.model);
-        self.scopes.entry(model).or_default().insert(scope(check));
+        // A planted defect that is meant for another property says nothing about this one.
+        if own.defect.is_none() || is_broken {
+            self.scopes.entry(model).or_default().insert(scope(check));
+        }
+        self.mappings.extend(stated(check, REFINES).filter(|_| property.id != REFINES));
     }
 
     /// Whether a model of this check's protocol has the sentence.
@@ -178,6 +185,9 @@ impl Stated {
             let model = page.map_or_else(String::new, |page| format!("; the model, step by step: {page}"));
             out.line(paint.faint(&format!("    stated in {place}{model}")));
         }
+        for place in &self.mappings {
+            out.line(paint.faint(&format!("    the code is mapped to the model in {place}")));
+        }
         for (model, scopes) in &self.scopes {
             let scopes: Vec<&str> = scopes.iter().map(String::as_str).collect();
             out.line(paint.faint(&format!("    {model}: {}", scopes.join(", "))));
@@ -194,8 +204,8 @@ impl Stated {
 }
 
 /// The file and the line in which the model of a check states a property.
-fn stated(check: &Check, property: &Property) -> Option<String> {
-    check.live()?.claims().into_iter().find(|claim| claim.id == property.id).map(|claim| claim.place)
+fn stated(check: &Check, id: &str) -> Option<String> {
+    check.live()?.claims().into_iter().find(|claim| claim.id == id).map(|claim| claim.place)
 }
 
 /// The file of this name beside a place, or one folder above it: there a model explains its steps, and lists its defects. `None`

@@ -80,6 +80,8 @@ pub struct Refinement<R: Mapping> {
     /// Whether a step was found that the specification does not allow. A run ends there, so later actions were not
     /// counted.
     refuted: AtomicBool,
+    /// The line that joins the code and the mapping. `refines` counts as stated there.
+    pub(super) place: &'static std::panic::Location<'static>,
 }
 
 impl<R: Mapping> fmt::Debug for Refinement<R> {
@@ -93,6 +95,7 @@ impl<R: Mapping> Refinement<R> {
     ///
     /// # Panics
     /// If an initial state of the concrete model corresponds to no initial state of the specification.
+    #[track_caller]
     pub fn new(concrete: R::Concrete, mapping: R) -> Self {
         let mut claims = Claims::default();
         mapping.specification().claims(&mut claims);
@@ -120,6 +123,7 @@ impl<R: Mapping> Refinement<R> {
             tally,
             tried: AtomicU64::new(0),
             refuted: AtomicBool::new(false),
+            place: std::panic::Location::caller(),
         }
     }
 

@@ -38,11 +38,13 @@ impl<R: Mapping> Spec for Refinement<R> {
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {
-        claims.add(
-            REFINES,
-            "every step of the code is a step of the specification, or none",
-            Shape::AlwaysStep(OfStep::explained(refines, why_not)),
-        );
+        claims
+            .add(
+                REFINES,
+                "every step of the code is a step of the specification, or none",
+                Shape::AlwaysStep(OfStep::explained(refines, why_not)),
+            )
+            .stated_at(self.place);
         lifted::claims(self, claims);
     }
 

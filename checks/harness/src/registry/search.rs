@@ -193,6 +193,7 @@ where
 {
     /// Searches every state of `world`, and whether its machines refine the specification of `mapping`. The scope is the
     /// world's.
+    #[track_caller]
     pub fn refinement(
         protocol: &str,
         name: &str,

@@ -272,7 +272,10 @@ impl<M: Machine, G> Scope<M, G> {
 impl<M: Machine, G> fmt::Display for Scope<M, G> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (replicas, requests) = (self.replicas.into(), self.requests.len());
-        write!(f, "{}, {}", count(replicas, "replica"), count(requests, "request"))?;
+        f.write_str(&count(replicas, "replica"))?;
+        if requests > 0 || self.clients.is_none() {
+            write!(f, ", {}", count(requests, "request"))?;
+        }
         if let Some((words, _)) = self.bound {
             write!(f, ", {words}")?;
         }

@@ -25,7 +25,7 @@ type World = quorate::world::World<Log, History<Notes>>;
 
 /// The Paxos server's scopes.
 pub fn servers() -> Vec<Named<Notes>> {
-    vec![retry(), snapshot(), evictions()]
+    vec![retry(), snapshot(), retry_after_snapshot(), evictions()]
 }
 
 fn waive(kinds: &[&'static str], reason: &'static str) -> Vec<Waiver> {
@@ -75,6 +75,15 @@ fn snapshot() -> Named<Notes> {
         .concat(),
         properties: &["refines", "PX-S13", "PX-S14", "PX-S15", "PX-R6"],
     }
+}
+
+/// A command that is asked again after its slot was compacted, or after its server has crashed.
+fn retry_after_snapshot() -> Named<Notes> {
+    let mut named = snapshot();
+    named.scope.name = "agreed-late-retry";
+    named.scope.clients = Some((2, |_, asks| asks.push(execute(0))));
+    named.says = "a retry is answered from a client table that has come back from a snapshot";
+    named
 }
 
 /// One session too many, and a command of the one that had to go.
