@@ -11,7 +11,7 @@
 use crate::engine::{Ended, Limits, Options, Report, search};
 use crate::escape::{file_name, visible};
 use crate::explorer;
-use crate::guard::hush;
+use crate::guard::{hush, quietly};
 use crate::plural::plural;
 use crate::refine::{OnWorld, Refinement, Refines};
 use crate::registry::{Check, Conclusion, Context, Judgement, Outcome, PropertyResult};
@@ -77,6 +77,9 @@ where
     }
     if limits == LIMITS && matches!(report.ended, Ended::Bounded { .. }) {
         message.push_str("\n  (the limits are those of quorate::test; complete_within takes others)");
+    }
+    if let Some(Ok(Some(why))) = report.is_too_large().then(|| quietly(|| model.growth())) {
+        let _ = write!(message, "\n  {}", visible(&why));
     }
     message.push_str(&doubts(&report));
     for (name, run, panic) in bad_runs(&report) {
@@ -352,10 +355,12 @@ fn look(trace: &Trace, file: &Path) -> String {
     }
 }
 
-/// The folder for traces, in the `target` of the workspace whose test is running.
+/// The folder for traces, in the `target` in which the running program was built. An example in documentation is built elsewhere, and uses
+/// the system's temporary folder.
 fn folder() -> PathBuf {
-    let target = std::env::current_exe().ok().and_then(|exe| Some(exe.ancestors().nth(3)?.to_owned()));
-    target.unwrap_or_else(|| PathBuf::from("target")).join("quorate/traces")
+    let program = std::env::current_exe().unwrap_or_default();
+    let profile = program.ancestors().find(|folder| folder.join(".cargo-lock").exists());
+    profile.and_then(Path::parent).map_or_else(std::env::temp_dir, Path::to_owned).join("quorate/traces")
 }
 
 /// The name of the test that is running, with its modules: each test has traces of its own.

@@ -114,6 +114,11 @@ pub trait Spec: Model + Sized {
         Remarks::default()
     }
 
+    /// Called after a search that was cut for its size: a reason why the states may have no end, if the model finds one.
+    fn growth(&self) -> Option<String> {
+        None
+    }
+
     /// Called before random runs of the model, and before other walks that examine no whole scope.
     fn before_runs(&self) {}
 

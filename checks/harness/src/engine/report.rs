@@ -214,6 +214,11 @@ impl<M: Model> Report<M> {
         }
     }
 
+    /// Whether the search was cut before its end, and not by a limit of depth.
+    pub(crate) fn is_too_large(&self) -> bool {
+        matches!(&self.ended, Ended::Bounded { limit, .. } if !limit.starts_with("depth"))
+    }
+
     /// Whether the search was cut by its depth limit.
     pub(super) fn is_deep(&self) -> bool {
         matches!(&self.ended, Ended::Bounded { limit, .. } if limit.starts_with("depth "))

@@ -103,6 +103,10 @@ impl<R: Mapping> Spec for Refinement<R> {
         self.concrete.is_stutter(before, after)
     }
 
+    fn growth(&self) -> Option<String> {
+        self.concrete.growth()
+    }
+
     fn forget(&self) {
         Refinement::forget(self);
         self.concrete.forget();

@@ -42,6 +42,17 @@ pub struct Outcome {
     pub collision_odds: f64,
 }
 
+impl Outcome {
+    /// Adds a sentence to the first result that the search left undecided.
+    pub(super) fn add_to_cut(&mut self, sentence: Option<String>) {
+        let is_cut =
+            |result: &&mut PropertyResult| matches!(result.judgement, super::result::Judgement::Cut(_));
+        if let Some(result) = self.results.iter_mut().find(is_cut) {
+            result.sentence = result.sentence.take().or(sentence);
+        }
+    }
+}
+
 pub(super) type RunFn = Box<dyn Fn(&Context, &str) -> Outcome + Send + Sync>;
 
 /// A check of one model in one scope.

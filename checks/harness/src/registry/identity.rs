@@ -31,9 +31,11 @@ impl Identity {
         Identity { protocol, kind, model, ..Identity::default() }
     }
 
-    /// As [`Identity::new`]; `model` says whether the check runs production code.
+    /// As [`Identity::new`]; `model` says whether the check runs production code, and names its own bounds.
     pub(super) fn of(protocol: &str, kind: &str, name: &str, model: &impl Spec) -> Identity {
-        Identity { runs_code: model.runs_code(), ..Identity::new(protocol, kind, name) }
+        let identity = Identity { runs_code: model.runs_code(), ..Identity::new(protocol, kind, name) };
+        let bounds = model.bounds();
+        if bounds.is_empty() { identity } else { identity.bound("scope", bounds) }
     }
 
     /// The scope: its name, and what it is in one sentence.
@@ -51,11 +53,15 @@ impl Identity {
         self
     }
 
-    /// A defect is planted in the model; `defect` is its id. The kind of the check becomes `planted`.
+    /// A defect is planted in the model; `defect` is its id. The kind of the check becomes `planted`, and a scope without
+    /// a name is named after the defect.
     #[must_use]
     pub fn planted(mut self, defect: &str) -> Identity {
         "planted".clone_into(&mut self.kind);
         self.defect = Some(defect.to_owned());
+        if self.scope.is_empty() {
+            defect.clone_into(&mut self.scope);
+        }
         self
     }
 

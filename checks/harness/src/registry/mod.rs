@@ -126,7 +126,10 @@ impl Registry {
         let check = check.into();
         let Identity { protocol, kind, model, scope, .. } = &check.identity;
         let known = self.checks.iter().any(|other| other.identity.is(protocol, kind, model, scope));
-        assert!(!known, "{protocol} {model} {kind} {scope} is registered twice");
+        assert!(
+            !known,
+            "{protocol} {model} {kind} {scope} is registered twice: give each check its own `.scope(name, says)`"
+        );
         let named = !protocol.trim().is_empty() && !model.trim().is_empty();
         assert!(named, "a check names its protocol and its model: {:?}", check.identity);
         for (index, property) in check.properties.iter().enumerate() {

@@ -15,7 +15,8 @@ pub(super) const NO_PANIC: &str = "no-panic";
 pub enum Expect {
     /// It holds everywhere, and was triggered.
     Holds,
-    /// It is broken: by a mistake in the original algorithm, or by a defect planted to test the check.
+    /// It is broken: by a mistake in the original algorithm, or by a defect planted to test the check. A `sometimes` claim
+    /// is broken if a complete search never reaches it.
     Violated {
         /// The length of the shortest run that breaks it, if known.
         steps: Option<u32>,

@@ -48,7 +48,11 @@ where
                 Some(search) => search(&model, &options, claims.as_slice()),
                 None => search_as::<M, Untyped>(&model, &options, to, claims.as_slice()),
             };
-            running.outcome(&report, after.as_ref().map(|after| caught(|| after(&model))))
+            let mut outcome = running.outcome(&report, after.as_ref().map(|after| caught(|| after(&model))));
+            if report.is_too_large() {
+                outcome.add_to_cut(quietly(|| model.growth()).ok().flatten());
+            }
+            outcome
         };
         Check { identity, properties, deep, sampled: false, live: Some(replays), run: Box::new(run) }
     }
@@ -139,6 +143,15 @@ impl Running<'_> {
             }
             (_, conclusion) => conclusion,
         };
+        if let (Verdict::Unreached, Expect::Violated { steps }) = (&finding.verdict, expect) {
+            result.sentence = Some(
+                "it is never reached, so no run shows that, and its number of steps is `None`".to_owned(),
+            );
+            if steps.is_none() && report.ended.is_complete() {
+                result.conclusion = Conclusion::Violated;
+                result.sentence = Some(format!("{} is never reached", claim.id()));
+            }
+        }
         if let Some(run) = finding.verdict.run() {
             result.trace_steps = Some(run.len());
             let unmet = result.unmet(self.terms.deep);
@@ -152,7 +165,10 @@ impl Running<'_> {
     /// violations, one of them must have been found. If it expects none, a defect must be planted.
     fn is_flawed(&self, report: &Report<Untyped>) -> bool {
         let expected = |id: &str| matches!(self.terms.expect.get(id), Some(Expect::Violated { .. }));
-        let mut broken = report.findings.iter().filter(|one| matches!(one.verdict, Verdict::Violated(_)));
+        let mut broken = report
+            .findings
+            .iter()
+            .filter(|one| matches!(one.verdict, Verdict::Violated(_) | Verdict::Unreached));
         match self.terms.expect.keys().any(|id| expected(id)) {
             true => broken.any(|finding| expected(finding.claim.id())),
             false => self.terms.identity.defect.is_some(),

@@ -112,7 +112,8 @@ where
         self
     }
 
-    /// The property is expected to be broken, in `steps` steps if given.
+    /// The property is expected to be broken, in `steps` steps if given. For a `sometimes` claim, pass `None`: it is broken if the search
+    /// is complete and never reaches it.
     pub fn violated(self, property: &str, steps: impl Into<Option<u32>>) -> Self {
         self.expect(property, Expect::Violated { steps: steps.into() })
     }

@@ -174,6 +174,9 @@ where
             let new: Vec<&Place> = set.iter().filter(|place| !places.contains(place)).collect();
             if places.is_empty() || places.len() + new.len() <= MOST {
                 places.extend(new.into_iter().take(MOST).cloned());
+            } else if places.len() < MOST {
+                // Of a set that is too large, the history is what a claim most likely reads.
+                places.extend(new.into_iter().find(|place| place.variable() == "ghost").cloned());
             }
         }
         telling(places, trace, at)

@@ -34,6 +34,7 @@ mod codec;
 mod connections;
 mod event;
 mod ghost;
+mod growth;
 mod kept_out;
 mod left;
 mod local;

@@ -95,6 +95,10 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
         remarks
     }
 
+    fn growth(&self) -> Option<String> {
+        self.repeated_message()
+    }
+
     fn before_runs(&self) {
         self.asked.reset();
         self.kept_out.reset();

@@ -5,6 +5,7 @@ mod alternatives;
 mod boundary;
 mod builders;
 mod cut;
+mod first_checks;
 mod invariants;
 mod memory;
 mod names;

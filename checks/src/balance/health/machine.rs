@@ -43,7 +43,7 @@ pub struct Instance {
 pub fn role(_: &Setup, id: NodeId) -> Role {
     match id {
         CHECK => Role { name: "check", ..Role::REPLICA },
-        _ => Role { name: "instance", is_asked: false, crashes: false, comes_back: false },
+        _ => Role { name: "instance", is_asked: false, crashes: false, ..Role::CLIENT },
     }
 }
 

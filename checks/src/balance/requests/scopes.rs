@@ -49,7 +49,7 @@ fn scope(name: &'static str, setup: Setup) -> Scope<Party, Past> {
     }
     scope.role = |_, id| match id {
         PROXY => Role { name: "proxy", crashes: false, comes_back: false, ..Role::REPLICA },
-        _ => Role { name: "hosts", is_asked: false, crashes: false, comes_back: false },
+        _ => Role { name: "hosts", is_asked: false, crashes: false, ..Role::CLIENT },
     };
     scope.call = Some(called);
     scope.ask = Some(asked);

@@ -19,8 +19,8 @@
 //!
 //! * A command takes effect at most once, and every answer to it is that of the first time, across changes of leader,
 //!   restarts and snapshots: the client table is replicated state, and a part of each snapshot. This is claim PX-S14,
-//!   and [`clients::Table::execute`] decides it. Complete searches cover a retry across a change of leader, and that a snapshot
-//!   holds the table (PX-S15). None of them combines a retry with a restart or a snapshot; random runs do.
+//!   and [`clients::Table::execute`] decides it. Complete searches cover a retry across a change of leader (`agreed-retry`), and
+//!   after a snapshot or a restart (`agreed-late-retry`).
 //! * An answer is never wrong because leadership was lost: everybody who waits is then told [`Response::NotLeader`] and
 //!   asks again, with the same stamp.
 //! * A read has seen every command that was answered before the read was asked: the replica's log says by a round among

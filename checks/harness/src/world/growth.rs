@@ -1,0 +1,49 @@
+//! The usual reason why the search of a world has no end: on a monotone network, a message has a new effect each time it arrives.
+
+use super::{Checkable, Event, Ghost, NetworkKind, World, WorldModel, digest};
+use quorate_spec::short;
+use stateright::Model;
+use std::collections::{HashSet, VecDeque};
+
+/// The states in which messages are tried, nearest first.
+const STATES: usize = 5_000;
+
+/// The deliveries in a row that must each lead to a new state.
+const REPEATS: usize = 16;
+
+impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
+    /// Names such a message, with the remedy.
+    pub(super) fn repeated_message(&self) -> Option<String> {
+        if self.scope().network != NetworkKind::Monotone {
+            return None;
+        }
+        let (mut open, mut seen, mut events) =
+            (VecDeque::from(self.init_states()), HashSet::new(), Vec::new());
+        while let Some(world) = open.pop_front() {
+            self.push_events(&world, &mut events);
+            for event in events.drain(..) {
+                if let Event::Deliver(sent) = &event
+                    && !self.scope().is_on_stream(&sent.message)
+                    && self.never_settles(&world, &event)
+                {
+                    let (to, message) = (self.scope().name_of(sent.to), short(&sent.message));
+                    return Some(format!(
+                        "the states may have no end: {message} has a new effect each time that {to} gets it. Let the machine ignore \
+                         a repeated message, or bound the copies with `.lossy(lost, repeated)`"
+                    ));
+                }
+                let next = self.after(&world, &event, None);
+                open.extend(next.filter(|next| seen.len() < STATES && seen.insert(digest(next))));
+            }
+        }
+        None
+    }
+
+    fn never_settles(&self, world: &World<M, G>, delivery: &Event<M>) -> bool {
+        let mut seen = HashSet::from([digest(world)]);
+        let again = |world: World<M, G>, _| {
+            self.after(&world, delivery, None).filter(|next| seen.insert(digest(next)))
+        };
+        (0..REPEATS).try_fold(world.clone(), again).is_some()
+    }
+}

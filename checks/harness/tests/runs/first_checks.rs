@@ -1,0 +1,104 @@
+//! What the first checks of a new protocol say: their scope, their planted defects, and why a search has no end.
+
+use quorate::engine::Limits;
+use quorate::prelude::*;
+use quorate::registry::{Check, Context, Judgement};
+
+/// Node 1 greets node 0, which counts the greetings up to a limit.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, serde::Serialize)]
+struct Host {
+    id: NodeId,
+    greetings: u32,
+    most: u32,
+}
+
+impl Machine for Host {
+    type Config = u32;
+    type Message = String;
+    type Write = ();
+    type Durable = ();
+    type Request = ();
+    type Response = ();
+    type Notice = ();
+    type TimerKind = ();
+
+    fn recover(most: &u32, id: NodeId, (): &()) -> Self {
+        Host { id, greetings: 0, most: *most }
+    }
+
+    fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
+        match input {
+            Input::Start if self.id == NodeId(1) => effects.send(NodeId(0), "hello".to_owned()),
+            Input::Message { .. } => self.greetings = self.most.min(self.greetings + 1),
+            _ => {}
+        }
+    }
+
+    fn persist((): &mut (), (): &()) {}
+}
+
+fn world(most: u32) -> WorldModel<Host> {
+    Scope { reduced: false, ..World::of::<Host>(2).config(most) }.claim(|claims| {
+        claims.always("quiet", "the guest is never greeted", |_, world| {
+            world.machine(NodeId(1)).is_some_and(|guest| guest.greetings == 0)
+        });
+        claims.sometimes("greeted", "the host is greeted", |_, world| {
+            world.machine(NodeId(0)).is_some_and(|host| host.greetings > 0)
+        });
+    })
+}
+
+fn search(most: u32) -> Search<WorldModel<Host>> {
+    Search::new("greetings", "host", world(most), Form::serde())
+}
+
+#[test]
+fn every_kind_of_check_names_the_scope_of_its_world() {
+    let sampling = Sampling::new("greetings", "host", world(1), Form::serde());
+    let choosing = Choosing::new("greetings", "host", world(1), Form::serde());
+    for check in [Check::from(search(1)), sampling.into(), choosing.into()] {
+        let bounds = check.identity().bounds["scope"].to_string();
+        assert!(bounds.contains("2 replicas") && bounds.contains("atomic writes"), "{bounds}");
+    }
+}
+
+#[test]
+fn a_planted_defect_may_keep_a_state_from_being_reached() {
+    let judgement = |most, steps: Option<u32>| {
+        let check = Check::from(search(most).planted("deaf").only(&["greeted"]).violated("greeted", steps));
+        check.run(&Context::default(), "deaf").results[0].judgement.clone()
+    };
+    assert_eq!(judgement(0, None), Judgement::Met);
+    assert!(matches!(judgement(0, Some(1)), Judgement::Unmet(_)), "no run of one step shows it");
+    assert!(matches!(judgement(1, None), Judgement::Unmet(_)), "without the defect the state is reached");
+}
+
+#[test]
+fn planted_checks_of_one_subject_are_named_after_their_defects() {
+    let mut registry = Registry::new("greetings", "hosts and guests");
+    registry.add(search(0).planted("deaf")).add(search(2).planted("twice"));
+    let scopes: Vec<&str> = registry.checks().iter().map(|check| &*check.identity().scope).collect();
+    assert_eq!(scopes, ["deaf", "twice"]);
+}
+
+const FEW: Limits = Limits { states: Some(5), ..quorate::test::LIMITS };
+
+#[test]
+fn a_cut_search_names_the_message_whose_copies_never_end() {
+    let sentence = |most| {
+        let outcome = Check::from(search(most).limits(FEW)).run(&Context::default(), "cut");
+        assert!(matches!(outcome.results[0].judgement, Judgement::Cut(_)));
+        outcome.results[0].sentence.clone()
+    };
+    assert!(
+        sentence(u32::MAX)
+            .is_some_and(|why| why.contains("\"hello\" has a new effect each time that replica 0 gets it"))
+    );
+    assert_eq!(sentence(10), None, "these copies end");
+}
+
+#[test]
+#[should_panic(expected = "has a new effect each time")]
+fn a_test_that_is_cut_names_that_message_too() {
+    quorate::test::complete_within(world(u32::MAX), FEW);
+}
