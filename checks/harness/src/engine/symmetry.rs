@@ -24,7 +24,7 @@ use std::collections::VecDeque;
 use std::hash::Hash;
 use std::sync::Mutex;
 
-/// The most members of an orbit that are compared with each other.
+/// The most members of an orbit that are compared with each other, unless a state has more images of its own.
 const MEMBERS: usize = 24;
 /// The most differences that are recorded.
 const LINES: usize = 20;
@@ -35,7 +35,8 @@ pub struct Symmetry<M: Model, C> {
     /// the other. If it is equal for *all* such states, orbits are merged completely; otherwise the search is still
     /// sound, but larger. Sort the interchangeable parts; do not try all permutations.
     pub canonical: fn(&M, &M::State) -> C,
-    /// Images of a state under permutations that generate all others, for example the swaps of two neighbours.
+    /// Images of a state under permutations that generate all others. List every exchange of two parts: a state is compared with these
+    /// images, but with their images only up to 24 states in all. With swaps of neighbours alone, a claim about a distant part could escape.
     pub images: fn(&M, &M::State) -> Vec<M::State>,
 }
 
@@ -126,7 +127,7 @@ where
         let mut next = 0;
         while next < members.len() && members.len() < MEMBERS {
             for image in (self.symmetry.images)(self.model, &members[next]) {
-                if members.len() < MEMBERS && !members.contains(&image) {
+                if (next == 0 || members.len() < MEMBERS) && !members.contains(&image) {
                     members.push(image);
                 }
             }

@@ -144,9 +144,8 @@ impl Running<'_> {
             (_, conclusion) => conclusion,
         };
         if let (Verdict::Unreached, Expect::Violated { steps }) = (&finding.verdict, expect) {
-            result.sentence = Some(
-                "it is never reached, so no run shows that, and its number of steps is `None`".to_owned(),
-            );
+            result.sentence =
+                Some("it is never reached, so it has no run: pass `None` as the number of steps".to_owned());
             if steps.is_none() && report.ended.is_complete() {
                 result.conclusion = Conclusion::Violated;
                 result.sentence = Some(format!("{} is never reached", claim.id()));

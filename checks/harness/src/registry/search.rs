@@ -135,7 +135,7 @@ where
     }
 
     /// Searches one state of each symmetry class, as [`search_symmetric`](crate::engine::search_symmetric) does. For a world, pass
-    /// [`Symmetry::of_roles`]. The check fails if the model or a claim tells symmetric states apart.
+    /// [`Symmetry::of_roles`]. The check fails if the model or a claim tells the compared members of a class apart.
     pub fn symmetric<C: Hash + 'static>(mut self, symmetry: Symmetry<M, C>) -> Self {
         self.symmetric = Some(Box::new(move |model, options, claims| {
             search_symmetric_as((model, &symmetry), options, (State::of, Action::of), claims)

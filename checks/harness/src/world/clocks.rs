@@ -25,7 +25,7 @@ impl<K: Copy + Ord> Clocks<K> {
         self.0.iter().any(|(longer, _)| *longer == (node, kind))
     }
 
-    /// The same clocks with other ids of their nodes.
+    /// These clocks with their nodes renamed.
     pub(super) fn renamed(&self, ids: &Renaming) -> Self {
         let timer = |(node, kind): Timer<K>| (ids.of(node), kind);
         Clocks(self.0.iter().map(|(longer, shorter)| (timer(*longer), timer(*shorter))).collect())

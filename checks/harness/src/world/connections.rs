@@ -295,7 +295,7 @@ impl<M: Checkable> Connections<M> {
 }
 
 impl<M: Symmetric> Connections<M> {
-    /// The same connections with other ids of their ends.
+    /// These connections with their ends renamed.
     pub(super) fn renamed(&self, ids: &Renaming) -> Self {
         let queue = |queue: &Queue<M>| queue.iter().map(|sent| Shared::new(sent.renamed::<M>(ids))).collect();
         let stream = |stream: &Stream<M>| Stream {

@@ -12,7 +12,7 @@ const STATES: usize = 5_000;
 const REPEATS: usize = 16;
 
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
-    /// Names such a message, with the remedy.
+    /// Names a message that has a new effect on every delivery, and the remedy.
     pub(super) fn repeated_message(&self) -> Option<String> {
         if self.scope().network != NetworkKind::Monotone {
             return None;

@@ -19,7 +19,7 @@ pub struct Envelope<T> {
 }
 
 impl<T: Clone> Envelope<T> {
-    /// The same message with other ids of its nodes.
+    /// This message with its nodes renamed.
     pub(super) fn renamed<M: Symmetric<Message = T>>(&self, ids: &Renaming) -> Self {
         let mut message = self.message.clone();
         M::rename_message(&mut message, ids);
@@ -76,7 +76,7 @@ impl Split {
         side(one) != side(other)
     }
 
-    /// The same split with other ids of its nodes.
+    /// This split with its nodes renamed.
     pub(super) fn renamed(self, ids: &Renaming) -> Split {
         let first = ids.pairs().find(|(_, new)| new.0 == 0).map_or(NodeId(0), |(old, _)| old);
         let apart = ids.pairs().filter(|(old, _)| self.parts(first, *old));
@@ -120,7 +120,7 @@ impl Links {
         Links(self.0 | Links::bit(from, to))
     }
 
-    /// The same links with other ids of their nodes.
+    /// These links with their nodes renamed.
     pub(super) fn renamed(self, ids: &Renaming) -> Links {
         let down = Links::all(Links::REPLICAS).filter(|(from, to)| self.is_down(*from, *to));
         down.fold(Links::NONE, |links, (from, to)| links.with(ids.of(from), ids.of(to)))

@@ -56,7 +56,7 @@ impl<M: Machine> Node<M> {
 }
 
 impl<M: Checkable + Symmetric> Node<M> {
-    /// The same replica with other ids of all nodes, its own included.
+    /// This replica with all nodes renamed, itself included.
     pub(super) fn renamed<G>(&self, scope: &Scope<M, G>, ids: &Renaming) -> Self {
         let machine = |mut machine: M| {
             machine.rename(ids);

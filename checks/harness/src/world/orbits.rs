@@ -11,7 +11,7 @@ const MOST: usize = 5_040;
 pub(super) struct Group {
     /// All of them.
     pub(super) members: Vec<Renaming>,
-    /// Exchanges of two nodes, from which all members can be made.
+    /// Every exchange of two nodes. A large class is compared only in part, and these put each node into each place.
     pub(super) swaps: Vec<Renaming>,
 }
 
@@ -36,7 +36,7 @@ impl Group {
                 equals.iter().flat_map(|other| group.members.iter().map(|ids| ids.swapped(*other, id)));
             let placed: Vec<Renaming> = placed.collect();
             group.members.extend(placed);
-            group.swaps.extend(equals.last().map(|other| identity.swapped(*other, id)));
+            group.swaps.extend(equals.iter().map(|other| identity.swapped(*other, id)));
         }
         assert!(
             !group.swaps.is_empty(),

@@ -94,9 +94,10 @@ impl Renaming {
 /// assert_eq!(quorate::test::check(search).results[0].unique_states, 11); // of 161
 /// ```
 ///
-/// The search relies on none of this unchecked. It compares each class with up to 23 of its other members, and fails if their successors
+/// The search compares each class with up to 23 of its other members, and fails if their successors
 /// or the value of a claim differ. That finds a forgotten id, a machine that prefers the lowest id, and a claim about one particular node.
-/// Ids in timer kinds and in requests are not renamed, so they usually fail the comparison, too.
+/// Ids in timer kinds and in requests are not renamed, so they usually fail the comparison, too. A class of more than 24 members is
+/// compared only in part, so an asymmetry that involves several particular nodes can be missed there.
 ///
 /// The comparison takes as long as a search of those members. So the reduction always saves memory, and saves time from five
 /// interchangeable nodes on. Source: Ip and Dill, *Better Verification Through Symmetry* (1996).

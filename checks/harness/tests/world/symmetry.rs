@@ -26,6 +26,8 @@ enum Defect {
     Partial,
     /// The renaming leaves out the disk.
     Unrenamed,
+    /// The server turns every client away.
+    Dismissive,
 }
 
 /// Grants a lock to the first client that asks, and announces it.
@@ -52,7 +54,9 @@ impl Machine for Server {
 
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
         let Input::Message { from, message: Line::Ask(on) } = input else { return };
-        if self.holder.is_none_or(|holder| self.defect == Defect::Partial && from < holder) {
+        if self.defect == Defect::Dismissive {
+            effects.send(from, Line::Closed(on));
+        } else if self.holder.is_none_or(|holder| self.defect == Defect::Partial && from < holder) {
             self.holder = Some(from);
             effects.persist((from, self.defect == Defect::Unrenamed));
             if self.defect != Defect::Hasty {
@@ -288,6 +292,33 @@ fn a_claim_about_one_particular_node_is_not_green() {
         ["state: symmetric states are told apart", "step: symmetric steps are told apart"]
     );
     assert_eq!(verdicts(&report), [("unsound", None); 2]);
+}
+
+/// The order in which the server has read the clients' requests.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
+struct Arrivals(Vec<NodeId>);
+
+impl Ghost<Party> for Arrivals {
+    fn observe(&mut self, _: NodeId, seen: &Observation<Party>) {
+        if let Observation::Sent { message: Line::Closed(on), .. } = seen {
+            self.0.push(on.client);
+        }
+    }
+
+    fn rename(&mut self, ids: &Renaming) {
+        self.0.iter_mut().for_each(|client| *client = ids.of(*client));
+    }
+}
+
+/// The class has 120 members. Swaps of neighbours would not bring the last client to the front within the 24 that are compared.
+#[test]
+fn a_claim_about_one_particular_node_is_not_green_in_a_class_that_is_compared_in_part() {
+    let world = scope(5, Defect::Dismissive).lossy(0, 0).ghost::<Arrivals>().claim(|claims| {
+        claims.always("order", "client 5 is never the first of all five", |_, world| {
+            !matches!(world.ghost().0[..], [NodeId(5), _, _, _, _])
+        });
+    });
+    assert_eq!(by_classes(&world).asymmetries, ["order: symmetric states are told apart"]);
 }
 
 #[test]
