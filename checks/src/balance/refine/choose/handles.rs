@@ -30,8 +30,10 @@ const VERSIONS: [&[(u64, u32, bool)]; 4] = [
     &[(0, 1, true), (1, 2, true), (2, 3, true)],
 ];
 
-/// The time that each answer takes.
-const LATENCY_US: u32 = 1_000;
+/// The time that each answer of a host takes. The slowest is still faster than two requests to the fastest.
+fn latency_us(host: HostId) -> u32 {
+    1_000 + 400 * host.0 as u32
+}
 
 /// The policies, each with the name of its scope.
 pub const POLICIES: [(&str, Policy); 7] = [
@@ -134,7 +136,7 @@ impl Balancer {
         let eligible: Vec<_> =
             self.picker.snapshot().hosts.iter().map(|host| (host.id, host.weight)).collect();
         let rival = |(id, weight): (HostId, u64)| {
-            let latency_us = self.timed.contains(&id.0).then_some(LATENCY_US);
+            let latency_us = self.timed.contains(&id.0).then(|| latency_us(id));
             Rival { id, weight, requests: self.held(id), latency_us }
         };
         let (rivals, all) = (eligible.into_iter().map(rival).collect(), self.picks.len() as u64);
@@ -147,7 +149,7 @@ impl Balancer {
     fn end(&mut self, outcome: Outcome) {
         let (pick, has_stayed) = self.picks.remove(0);
         if outcome == Outcome::Answered {
-            pick.took(LATENCY_US, 0);
+            pick.took(latency_us(pick.host()), 0);
             let is_timed = matches!(self.publisher.members().config().policy, Policy::PeakEwma { .. });
             self.timed.extend((is_timed && has_stayed).then_some(pick.host().0));
         }
@@ -180,7 +182,7 @@ impl Balancer {
             // A minute has passed, in which the latencies are forgotten.
             let (random, now_ms) = (half << 32 | half, 60_000);
             if let Ok(pick) = self.picker.pick(Ask { random, key: random, now_ms }) {
-                pick.took(LATENCY_US, now_ms);
+                pick.took(latency_us(pick.host()), now_ms);
                 self.served.insert(pick.host().0);
                 pick.end(Outcome::Answered);
             }
@@ -219,6 +221,11 @@ impl Handles {
             choice: None,
         };
         balancer.publish(0, None);
+        if matches!(self.0, Policy::PeakEwma { .. }) {
+            // Both hosts have answered once, so that the few calls of a run compare latencies.
+            let answer = Call::End(Some(Outcome::Answered));
+            [Call::Pick, answer, Call::Pick, answer].into_iter().for_each(|call| balancer.perform(call));
+        }
         calls.iter().for_each(|call| balancer.perform(*call));
         let (snapshot, hosts) = (balancer.picker.snapshot(), || (0..3).map(HostId));
         let shown = hosts().map(|id| snapshot.explain(id).map(|host| host.weight)).collect();

@@ -38,8 +38,8 @@ impl Waits {
         self.by_question.keys().cloned().collect()
     }
 
-    /// Every question for whose answer somebody waits, and whose answer changes with one of these. Each is listed once, although the
-    /// end of a session may change thousands of keys in one folder.
+    /// The waiting questions that these changes affect. Each is listed once, although the end
+    /// of a session may change thousands of keys in one folder.
     pub(super) fn concerned(&self, changes: &[Question]) -> Vec<Question> {
         if let [changed] = changes {
             return self.touched(changed);
