@@ -70,8 +70,8 @@ pub(super) struct CheckArgs {
     #[arg(long)]
     pub(super) deep: bool,
     /// Cut searches and random runs before this process uses this many gigabytes
-    #[arg(long, value_name = "GB", default_value_t = 8, value_parser = clap::value_parser!(u16).range(1..))]
-    pub(super) memory: u16,
+    #[arg(long, value_name = "GB", default_value_t = 8.0, value_parser = gigabytes)]
+    pub(super) memory: f64,
     /// Threads for all checks together [default: all cores]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
     pub(super) threads: Option<u16>,
@@ -156,4 +156,9 @@ pub(super) struct ExploreArgs {
     /// Serve stateright's own Explorer over the model, or that of a trace, instead
     #[arg(long)]
     pub(super) stateright: bool,
+}
+
+fn gigabytes(text: &str) -> Result<f64, String> {
+    let number = text.parse().ok().filter(|number: &f64| number.is_finite() && *number > 0.0);
+    number.ok_or_else(|| "expected a number above 0, such as 8 or 0.5".to_owned())
 }

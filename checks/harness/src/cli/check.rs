@@ -154,7 +154,10 @@ fn in_scope<'a>(named: Vec<&'a Check>, args: &CheckArgs) -> Result<Vec<&'a Check
     if args.seeds.is_some() {
         checks.retain(|check| check.is_sampled());
         if checks.is_empty() {
-            return Err(fail("--seeds: none of the checks selected makes random runs".to_owned()));
+            return Err(fail(
+                "--seeds: none of the checks selected makes random runs; lockstep keeps its own seeds"
+                    .to_owned(),
+            ));
         }
     }
     Ok(checks)
@@ -191,8 +194,8 @@ fn context(registry: &Registry, args: &CheckArgs) -> Context {
 
 /// The number of bytes at which work is cut, so that the process stays within `gigabytes`: it still has to finish the
 /// current states and to write its findings.
-fn cut_at(gigabytes: u16) -> u64 {
-    u64::from(gigabytes) * 1_000_000_000 / 8 * 7
+fn cut_at(gigabytes: f64) -> u64 {
+    (gigabytes * 1e9) as u64 / 8 * 7
 }
 
 fn widths(selected: &[&Check], context: &Context) -> Widths {

@@ -111,8 +111,12 @@ fn a_command_stays_within_its_memory_limit() {
     let (code, text) = run_checks(vec![endless()], &["check", "--memory", "1"]);
     assert_eq!(code, 3, "{text}");
     assert!(text.contains("CUT at 834.47 MiB of memory in this process"), "{text}");
-    let (code, text) = run_checks(vec![endless()], &["check", "--memory", "0"]);
-    assert_eq!(code, 2, "{text}");
+    let (code, text) = run_checks(vec![endless()], &["check", "--memory", "0.1"]);
+    assert!(code == 3 && text.contains("CUT at 83.45 MiB"), "{text}");
+    for wrong in ["0", "NaN", "inf", "much"] {
+        let (code, text) = run_checks(vec![endless()], &["check", "--memory", wrong]);
+        assert_eq!(code, 2, "{text}");
+    }
 }
 
 /// A model with infinitely many large states.

@@ -6,6 +6,7 @@ use super::identity::Identity;
 use super::naming::naming_methods;
 use super::result::{Conclusion, Expect, PropertyResult};
 use crate::lockstep::{Lockstep, Reach, model_driven};
+use crate::plural::plural;
 use crate::refine::{Mapping, Refinement};
 use crate::simulate::Plan;
 use stateright::Model;
@@ -94,7 +95,8 @@ fn outcome(lockstep: &Lockstep, mut result: PropertyResult) -> Outcome {
     let followed: u64 = lockstep.followed.values().map(|(yes, _)| yes).sum();
     (result.triggers, result.transitions) = (followed, lockstep.events);
     result.conclusion = Conclusion::Sampled { seeds: lockstep.walks, steps: followed, faults: 0 };
-    let failures = lockstep.failures();
+    let mut failures = lockstep.failures();
+    failures.extend(advice(lockstep));
     if !failures.is_empty() {
         result.conclusion = Conclusion::Violated;
         let steps = lockstep.steps.iter().zip(1..).map(|(step, number)| format!("\n  {number:>4}  {step}"));
@@ -114,6 +116,21 @@ fn outcome(lockstep: &Lockstep, mut result: PropertyResult) -> Outcome {
     let line = format!("followed: {}; no other claim is evaluated", counts.collect::<Vec<_>>().join(", "));
     let lines = [line].into_iter().chain(unfollowed(lockstep)).collect();
     Outcome { results: vec![result.judge(false)], lines, ..Outcome::default() }
+}
+
+/// The remedies for failures that may come from too few walks, or from walks that are too short.
+fn advice(lockstep: &Lockstep) -> impl Iterator<Item = String> {
+    const FEW: u64 = 10;
+    let tries = lockstep.never.iter().filter(|_| lockstep.broken.is_none());
+    let tries = tries.filter_map(|kind| Some((kind, lockstep.followed.get(kind)?.1)));
+    let rare = tries.filter(|(_, tries)| *tries < FEW).map(|(kind, tries)| {
+        format!(
+            "only {} asked for {kind}, so correct code may fail, too: raise `.seeds(…)`",
+            plural(tries, "step")
+        )
+    });
+    let is_unasked = lockstep.premises.iter().any(|failure| failure.contains("is never asked"));
+    rare.chain(is_unasked.then(|| "raise `.steps(…)`, or shorten `.requests(…)`".to_owned()))
 }
 
 /// The actions that the code never followed. The most frequent ones come first.
@@ -143,6 +160,20 @@ mod tests {
         let actions = [("Lead(0)".to_owned(), (9, 2)), ("Lead(1)".to_owned(), (0, 7))].into_iter().collect();
         let line = unfollowed(&Lockstep { actions, ..Lockstep::default() });
         assert_eq!(line.as_deref(), Some("never followed: Lead(1) 0 of 7"));
+    }
+
+    #[test]
+    fn a_failure_that_rests_on_few_steps_says_so() {
+        let advised = |tries| {
+            let followed = [(Kind("Read"), (0, tries))].into_iter().collect();
+            advice(&Lockstep { never: vec![Kind("Read")], followed, ..Lockstep::default() })
+                .collect::<Vec<_>>()
+        };
+        assert_eq!(
+            advised(1),
+            ["only 1 step asked for Read, so correct code may fail, too: raise `.seeds(…)`"]
+        );
+        assert_eq!(advised(10), [""; 0]);
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! The names of a check: [`Identity`].
 
+use crate::world::UNNAMED;
 use quorate_spec::Spec;
 use serde_json::{Map, Value};
 
@@ -59,7 +60,7 @@ impl Identity {
     pub fn planted(mut self, defect: &str) -> Identity {
         "planted".clone_into(&mut self.kind);
         self.defect = Some(defect.to_owned());
-        if self.scope.is_empty() {
+        if self.scope.is_empty() || self.scope == UNNAMED {
             defect.clone_into(&mut self.scope);
         }
         self

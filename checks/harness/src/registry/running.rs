@@ -151,6 +151,12 @@ impl Running<'_> {
                 result.sentence = Some(format!("{} is never reached", claim.id()));
             }
         }
+        if result.conclusion == Conclusion::Vacuous && self.terms.identity.defect.is_some() {
+            result.sentence = Some(
+                "if the planted defect keeps the trigger away, name the claims to report with `.only(&[…])`"
+                    .to_owned(),
+            );
+        }
         if let Some(run) = finding.verdict.run() {
             result.trace_steps = Some(run.len());
             let unmet = result.unmet(self.terms.deep);

@@ -84,4 +84,5 @@ pub use step::Step;
 
 pub(crate) use clocks::Clocks;
 pub(crate) use memo::Memo;
+pub(crate) use of::UNNAMED;
 pub(crate) use shared::{digest, mix};

@@ -138,6 +138,8 @@ pub(crate) struct Transition<M: Machine> {
     pub(crate) known: AtomicBool,
     /// Is there a message to a node that the scope lacks, or a timer that it never fires, and nobody has noted that yet?
     pub(crate) out_of_scope: AtomicBool,
+    /// Does it show something before a write is synced, in a scope whose crashes never lose a write?
+    pub(crate) is_early: bool,
     /// For each cut after 0, 1, … outputs: how many writes are then unsynced.
     pub(crate) unsynced_at: Vec<usize>,
     /// The timers that it set, again or for the first time, if the scope compares clocks.
@@ -204,6 +206,7 @@ struct Stage<'s, M: Machine, G> {
     is_digested: bool,
     /// Is there an output for which the scope has no place?
     out_of_scope: bool,
+    is_early: bool,
     set: Vec<M::TimerKind>,
 }
 
@@ -221,6 +224,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
             outputs_left,
             is_digested: true,
             out_of_scope: false,
+            is_early: false,
             set: Vec::new(),
         }
     }
@@ -272,6 +276,8 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
             if self.cut_off() {
                 return;
             }
+            let is_shown = matches!(output, Output::Send { .. } | Output::Reply { .. });
+            self.is_early |= is_shown && !self.node.unsynced.is_empty() && self.scope.loses_no_write();
             match output {
                 Output::Send { to, message } => {
                     let message = self.through_bytes(message);
@@ -382,8 +388,8 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
             _ => None,
         });
         let sends = sends.collect();
-        let (known, out_of_scope) = (AtomicBool::new(false), AtomicBool::new(self.out_of_scope));
-        let Stage { seen, unsynced_at, set, .. } = self;
-        Transition { node, seen, sends, idle, known, out_of_scope, unsynced_at, set }
+        let Stage { seen, unsynced_at, set, out_of_scope, is_early, .. } = self;
+        let (known, out_of_scope) = (AtomicBool::new(false), AtomicBool::new(out_of_scope || is_early));
+        Transition { node, seen, sends, idle, known, out_of_scope, is_early, unsynced_at, set }
     }
 }

@@ -4,6 +4,9 @@ use super::{Checkable, Ghost, Scope, World, WorldModel};
 use quorate_machine::{Effects, Input, Machine, NodeId};
 use quorate_spec::Claims;
 
+/// The name of a scope that was given none.
+pub(crate) const UNNAMED: &str = "world";
+
 /// Stands for the machine in `World::of`, which names the real one itself.
 pub struct Unnamed;
 
@@ -30,7 +33,7 @@ impl World<Unnamed> {
     /// The bounds of a world of `replicas` machines in their default configuration, without requests, timers and faults. The methods
     /// of [`Scope`] add them; [the module](super) has an example. For a configuration without a default see [`Scope::new`].
     pub fn of<M: Machine<Config: Default>>(replicas: u16) -> Scope<M> {
-        Scope::new("world", replicas, M::Config::default())
+        Scope::new(UNNAMED, replicas, M::Config::default())
     }
 }
 

@@ -1,5 +1,6 @@
 //! Effects of machines that fall outside their scope: messages to nodes that it lacks, replies to requests that nobody
-//! asked, and timers that it never fires. Nothing comes of any of it, so a search alone would not show it.
+//! asked, and timers that it never fires. Nothing comes of any of it, so a search alone would not show it. The same holds for a message
+//! that leaves before a write is synced, if writes are atomic.
 
 use super::{Checkable, Scope, event::Observation, node::Transition};
 use quorate_machine::{Machine, NodeId, RequestId};
@@ -20,12 +21,14 @@ struct Found<M: Machine> {
     /// Timers that are set, and that the scope does not name.
     /// Each with the role of its node, if the same kind has a budget for another role.
     timers: BTreeSet<(M::TimerKind, Option<&'static str>)>,
+    /// The least node that sends or replies before a write is synced, although no crash can lose one.
+    early: Option<NodeId>,
 }
 
 impl<M: Machine> Default for OutOfScope<M> {
     fn default() -> Self {
         let (messages, replies) = (BTreeMap::new(), BTreeMap::new());
-        OutOfScope(Mutex::new(Found { messages, replies, timers: BTreeSet::new() }))
+        OutOfScope(Mutex::new(Found { messages, replies, timers: BTreeSet::new(), early: None }))
     }
 }
 
@@ -50,6 +53,9 @@ impl<M: Checkable> OutOfScope<M> {
             return;
         }
         let mut found = self.found();
+        if step.is_early {
+            found.early = Some(found.early.map_or(id, |least| least.min(id)));
+        }
         for sent in step.sends.iter().filter(|sent| sent.to.0 >= scope.replicas) {
             let message = (id, sent.message.clone());
             match found.messages.entry(sent.to) {
@@ -91,8 +97,17 @@ impl<M: Checkable> OutOfScope<M> {
         messages.chain(replies).chain(clocks).chain(forgotten).collect()
     }
 
+    /// What the scope cannot find, one line each.
+    pub(super) fn blind_spots<G>(&self, scope: &Scope<M, G>) -> impl Iterator<Item = String> {
+        let early = self.found().early.map(|id| {
+            let node = scope.name_of(id);
+            format!("{node} sends or replies before its write is synced: if a `barrier` is missing there, only `.slow_disk()` finds it")
+        });
+        self.timers().into_iter().chain(early)
+    }
+
     /// The timers that are set and never fire, in one line.
-    pub(super) fn timers(&self) -> Option<String> {
+    fn timers(&self) -> Option<String> {
         let found = self.found();
         let name = |(kind, role): &(M::TimerKind, Option<&str>)| match role {
             Some(role) => format!("{role} {}", short(kind)),

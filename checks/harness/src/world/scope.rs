@@ -242,6 +242,11 @@ impl<M: Machine, G> Scope<M, G> {
         self.reduced && self.network == NetworkKind::Monotone && is_simple
     }
 
+    /// Do replicas crash, although no crash can lose a write? A missing barrier then has no effect.
+    pub(super) fn loses_no_write(&self) -> bool {
+        self.crashes > 0 && self.persistence == Persistence::Atomic && !self.crash_within
+    }
+
     /// The role of this node.
     pub fn role_of(&self, id: NodeId) -> Role {
         (self.role)(&self.config, id)

@@ -85,7 +85,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
 
     fn after_search(&self, complete: bool) -> Remarks {
         let mut remarks = self.end_reduction();
-        remarks.lines.extend(self.out_of_scope.timers());
+        remarks.lines.extend(self.out_of_scope.blind_spots(self.scope()));
         remarks.lines.extend(self.scope().bound.and_then(|(words, _)| self.kept_out.line(words)));
         remarks.failures.extend(self.out_of_scope.failures(self.scope()));
         // Of a search that was cut or stopped nobody knows what the rest would have asked.
@@ -107,7 +107,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
     fn after_runs(&self) -> Remarks {
         let mut remarks =
             Remarks { failures: self.out_of_scope.failures(self.scope()), ..Remarks::default() };
-        remarks.lines.extend(self.out_of_scope.timers());
+        remarks.lines.extend(self.out_of_scope.blind_spots(self.scope()));
         remarks.lines.extend(self.scope().bound.and_then(|(words, _)| self.kept_out.line(words)));
         remarks.failures.extend(self.unasked());
         remarks

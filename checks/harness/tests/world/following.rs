@@ -37,3 +37,26 @@ fn a_walk_counts_the_actions_that_it_asks_for_in_vain() {
     let lines = quorate::test::check(following(scope()).seeds(0..1)).lines;
     assert!(lines[1].starts_with("never followed: ") && lines[1].contains(" 0 of 1,"), "{lines:?}");
 }
+
+#[test]
+#[should_panic(expected = "raise `.steps(…)`, or shorten `.requests(…)`")]
+fn walks_that_are_shorter_than_the_script_name_the_remedy() {
+    quorate::test::check(following(scope().requests(vec![Take; 12])).steps(2));
+}
+
+#[test]
+fn a_scope_that_cannot_find_a_missing_barrier_says_so() {
+    let warns = |scope: Scope<Tickets, Issued>| {
+        let report = quorate::engine::search(&scope.world(), &quorate::engine::Options::single());
+        report.remarks.lines.iter().any(|line| line.contains("only `.slow_disk()` finds it"))
+    };
+    assert!(warns(scope().crashes(1)));
+    assert!(!warns(scope().crashes(1).config(Config::Careful)), "this server has its barrier");
+    assert!(!warns(scope().crashes(1).slow_disk()) && !warns(scope()));
+}
+
+#[test]
+fn a_planted_refinement_is_named_after_its_defect() {
+    let search = Search::refinement("tickets", "server", scope().world(), Mapped).planted("hasty");
+    assert_eq!(quorate::registry::Check::from(search).identity().scope, "hasty");
+}

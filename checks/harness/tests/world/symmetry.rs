@@ -171,6 +171,10 @@ impl Ghost<Party> for Granted {
 type Lock = WorldModel<Party, Granted>;
 
 fn scope(clients: u16, defect: Defect) -> Scope<Party, Granted> {
+    scope_with(clients, defect)
+}
+
+fn scope_with<G: Default>(clients: u16, defect: Defect) -> Scope<Party, G> {
     let roles = |_: &_, id| if id == SERVER { Role::SERVER } else { Role::CLIENT.symmetric() };
     let members = Members { servers: 1, server: defect, client: () };
     Scope::new("lock", clients + 1, members).roles(roles).no_other_timers()
@@ -313,7 +317,7 @@ impl Ghost<Party> for Arrivals {
 /// The class has 120 members. Swaps of neighbours would not bring the last client to the front within the 24 that are compared.
 #[test]
 fn a_claim_about_one_particular_node_is_not_green_in_a_class_that_is_compared_in_part() {
-    let world = scope(5, Defect::Dismissive).lossy(0, 0).ghost::<Arrivals>().claim(|claims| {
+    let world = scope_with::<Arrivals>(5, Defect::Dismissive).lossy(0, 0).claim(|claims| {
         claims.always("order", "client 5 is never the first of all five", |_, world| {
             !matches!(world.ghost().0[..], [NodeId(5), _, _, _, _])
         });
