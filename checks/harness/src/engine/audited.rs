@@ -16,7 +16,8 @@ const SHELVES: usize = 64;
 /// A new state is compared with this many latest states, even if their fingerprints differ.
 const RECENT: usize = 32;
 
-type Shelf<S> = Mutex<HashMap<u128, Vec<S>>>;
+/// The states by their hash, and the number of states that were compared with them.
+type Shelf<S> = Mutex<(HashMap<u128, Vec<S>>, u64)>;
 
 /// Stores every state.
 pub(super) struct Audited<M: Model> {
@@ -37,7 +38,8 @@ impl<M: Model> Audited<M> {
     }
 
     pub(super) fn result(self) -> Audit<M> {
-        into_inner(self.result)
+        let compared = self.shelves.iter().map(|shelf| lock(shelf).1).sum();
+        Audit { compared, ..into_inner(self.result) }
     }
 }
 
@@ -56,9 +58,10 @@ where
 
     /// The index of this state among those with the same hash.
     fn number(&self, print: u128, state: &(impl Like<M::State> + ?Sized)) -> usize {
-        lock(&self.result).compared += 1;
         let mut shelf = lock(&self.shelves[print as usize % SHELVES]);
-        let alike = shelf.entry(print).or_default();
+        shelf.1 += 1;
+        // Unless `Hash` is broken, no second state joins the first.
+        let alike = shelf.0.entry(print).or_insert_with(|| Vec::with_capacity(1));
         if let Some(number) = alike.iter().position(|known| state.is(known)) {
             return number;
         }
