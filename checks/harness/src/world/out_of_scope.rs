@@ -97,7 +97,7 @@ impl<M: Checkable> OutOfScope<M> {
         messages.chain(replies).chain(clocks).chain(forgotten).collect()
     }
 
-    /// What the scope cannot find, one line each.
+    /// The defects that the scope cannot find, one line each.
     pub(super) fn blind_spots<G>(&self, scope: &Scope<M, G>) -> impl Iterator<Item = String> {
         let early = self.found().early.map(|id| {
             let node = scope.name_of(id);

@@ -1,4 +1,4 @@
-//! What the first checks of a new protocol say: their scope, their planted defects, and why a search has no end.
+//! The first checks of a new protocol name their scope, their planted defects, and the reason why a search has no end.
 
 use quorate::engine::Limits;
 use quorate::prelude::*;
