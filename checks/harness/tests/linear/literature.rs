@@ -3,8 +3,11 @@
 //! The histories of the queue follow Figure 1 of Herlihy and Wing, *Linearizability: a correctness condition for
 //! concurrent objects*, TOPLAS 1990: two that are acceptable, and two that are not, for the reasons given there.
 
-use crate::objects::{Access::*, Bag, Bar, FetchAdd, Queue, Register, Reply::*, Turn::*, bar, history, open};
+use crate::objects::{
+    Access::*, Bag, Bar, FetchAdd, Queue, Register, Reply::*, Turn, Turn::*, bar, history, open,
+};
 use quorate::linear::{Linearizability, Sequential, check};
+use std::cell::Cell;
 
 fn is_linearizable<S: Sequential>(object: &S, bars: &[Bar<S::Operation, S::Response>]) -> bool {
     let conclusion = check(object, &history(bars), 100_000);
@@ -73,6 +76,41 @@ fn a_bag_hands_out_in_any_order_and_nothing_twice() {
     };
     assert!(after(Some('x'), Some('y')) && after(Some('y'), Some('x')));
     assert!(!after(Some('y'), Some('y')) && !after(Some('x'), None));
+}
+
+/// A bag that notes the most items that it ever held.
+#[derive(Default)]
+struct Measured(Cell<usize>);
+
+impl Sequential for Measured {
+    type State = Vec<char>;
+    type Operation = Turn;
+    type Response = Option<char>;
+    type Key = ();
+
+    fn init(&self) -> Vec<char> {
+        Bag.init()
+    }
+
+    fn step(
+        &self,
+        state: &Vec<char>,
+        turn: &Turn,
+        reply: Option<&Option<char>>,
+    ) -> impl IntoIterator<Item = Vec<char>> {
+        self.0.set(self.0.get().max(state.len()));
+        Bag.step(state, turn, reply)
+    }
+}
+
+/// The explanation of this history once filled the bag with two thousand items, and took ten seconds.
+#[test]
+fn a_short_history_is_refuted_with_small_states() {
+    let bag = Measured::default();
+    let put = [bar(1, 0, 1, Enqueue('x'), None), bar(2, 2, 3, Enqueue('y'), None)];
+    let took = [bar(1, 4, 5, Dequeue, Some('y')), bar(2, 6, 7, Dequeue, Some('y'))];
+    assert!(!is_linearizable(&bag, &put.into_iter().chain(took).collect::<Vec<_>>()));
+    assert!(bag.0.get() < 50, "{} items", bag.0.get());
 }
 
 #[test]
