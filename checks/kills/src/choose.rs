@@ -13,6 +13,7 @@ fn main() -> ExitCode {
         &[
             ("two-choices", || checked("two-choices")),
             ("least-requests", || checked("least-requests")),
+            ("least-of-three", || checked("least-of-three")),
             ("spread", || checked("spread")),
             ("refuse", || checked("refuse")),
             ("threshold", || checked("threshold")),

@@ -3,7 +3,9 @@
 //! Source: Finagle, `PeakEwma`. It forgets by an exponential function. Here that is a line from each half-life to the next, which
 //! needs no floating point, so that it gives the same on every machine.
 
+use super::message::Policy;
 use serde::{Deserialize, Serialize};
+use std::hint::cold_path;
 use std::num::NonZeroU64;
 
 /// An estimate, and when it was made. Both fit into one word, so that threads can share them.
@@ -15,16 +17,22 @@ pub struct Latency {
     pub at_ms: u32,
 }
 
-/// How fast latencies are forgotten: the part of a half-life that a millisecond is, times 2^63. To divide by the half-life would take
+/// How fast latencies are forgotten: the part of a half-life that a millisecond is, times 2^59. To divide by the half-life would take
 /// as long as the rest of a pick.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Decay(NonZeroU64);
 
 impl Decay {
     /// Half of a latency is forgotten after so many milliseconds. `None` for 0.
     pub fn new(half_life_ms: u32) -> Option<Decay> {
-        let each = (1_u64 << 63).checked_div(half_life_ms.into())?;
+        let each = (1_u64 << 59).checked_div(half_life_ms.into())?;
         NonZeroU64::new(each + u64::from(!half_life_ms.is_power_of_two())).map(Decay)
+    }
+
+    /// The decay of a policy that compares latencies.
+    pub(super) fn of(policy: Policy) -> Option<Decay> {
+        let Policy::PeakEwma { decay_ms } = policy else { return None };
+        Decay::new(decay_ms)
     }
 
     /// The decay as one word, which is not 0.
@@ -51,11 +59,14 @@ impl Latency {
     /// enough even if its last request has failed.
     #[inline]
     pub fn at(self, now_ms: u32, Decay(each): Decay) -> u32 {
-        // The whole half-lives are in the upper half of this word, their part in the lower one.
-        let halves = ((u128::from(self.age_ms(now_ms)) * u128::from(each.get())) >> 31) as u64;
-        let left = u64::from(self.us) >> (halves >> 32).min(32);
+        // The upper five bits count the whole half-lives. After 32 of them nothing is left.
+        let Some(halves) = u64::from(self.age_ms(now_ms)).checked_mul(each.get()) else {
+            cold_path();
+            return 0;
+        };
+        let (whole, part) = (halves >> 59, halves << 5 >> 33);
         // The loss is rounded up, since a part of a microsecond that is never forgotten adds up to all of it.
-        (((left << 32) - left * u64::from(halves as u32 >> 1)) >> 32) as u32
+        ((u64::from(self.us) * ((1 << 32) - part)) >> (32 + whole)) as u32
     }
 
     /// The estimate as one word.
@@ -69,9 +80,14 @@ impl Latency {
     }
 
     /// The clocks of two threads may differ a little, so a time less than a minute ahead is now.
+    #[inline]
     fn age_ms(self, now_ms: u32) -> u32 {
         let age = now_ms.wrapping_sub(self.at_ms);
-        if age > u32::MAX - 60_000 { 0 } else { age }
+        if age > u32::MAX - 60_000 {
+            cold_path();
+            return 0;
+        }
+        age
     }
 }
 

@@ -91,7 +91,7 @@ pub enum Policy {
     },
     /// The same host for the same key, as long as it is not too busy; then the next one on a ring.
     Hash {
-        /// The points of each host on the ring. More spread the keys more evenly, and cost 12 to 16 bytes each.
+        /// The points of each host on the ring. More spread the keys more evenly, and cost 16 bytes each.
         points: u32,
         /// The most requests that a host may have, in percent of its share of all requests in flight: 100 or more.
         bound: u32,

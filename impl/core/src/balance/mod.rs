@@ -54,7 +54,7 @@
 //! | `state.rs`, `step.rs` | what is known of the hosts, and what each change does to it |
 //! | `snapshot.rs` | the hosts that may be picked, with what the policy has prepared |
 //! | `turns.rs`, `ring.rs`, `latency.rs` | round robin, consistent hashing, peak EWMA |
-//! | `policy.rs` | the decision of a pick |
+//! | `policy.rs`, `why.rs` | the decision of a pick, and its reason |
 //! | `health/` | the health check of one instance |
 //! | `requests/` | the tries of one request |
 //! | `registry/` | the instances of all services, kept by a replicated log |
@@ -94,14 +94,16 @@ mod step;
 pub mod store;
 mod turns;
 pub mod watch;
+mod why;
 
 pub use choose::{Ask, Load, Pick, Picker, Publisher, Running, open};
 pub use error::{Invalid, Passed, Refused};
 pub use latency::{Decay, Latency};
 pub use message::{Change, Config, Ejection, Host, HostId, Near, Outcome, Panic, Policy, Retries};
-pub use policy::{Decision, Draw, Why, below, decide, decide_again};
+pub use policy::{Decision, Draw, decide, decide_again};
 pub use reporter::Reporter;
 pub use ring::Ring;
 pub use snapshot::{Candidate, Method, Snapshot};
 pub use state::{Member, Members};
-pub use turns::{Shares, Turns};
+pub use turns::{Shares, Turns, below};
+pub use why::Why;

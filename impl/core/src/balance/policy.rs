@@ -1,8 +1,11 @@
 //! The decision of a pick: a pure function of a snapshot, of the loads that it reads, and of chance.
 
+use super::latency::Decay;
 use super::message::{HostId, Policy};
 use super::ring::Ring;
 use super::snapshot::{Candidate, Comparison, Method, Snapshot};
+use super::turns::below;
+use super::why::{Grounds, Why, shown};
 use serde::{Deserialize, Serialize};
 use std::hint::select_unpredictable;
 
@@ -17,36 +20,6 @@ pub struct Draw {
     pub key: u64,
     /// All requests in flight, for the same policy.
     pub all: u64,
-}
-
-/// The reason why a host was picked.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub enum Why {
-    /// There was no other.
-    Only,
-    /// By chance.
-    Chance,
-    /// It had the next turn.
-    Turn,
-    /// It had the least cost of all, for its weight.
-    Least {
-        /// Its cost, see [`Load::cost`](super::Load::cost); at most `u32::MAX`.
-        cost: u32,
-    },
-    /// It had the least cost for its weight, of so many that were drawn by chance.
-    Sampled {
-        /// The hosts that were compared.
-        of: u8,
-        /// Its cost, see [`Load::cost`](super::Load::cost); at most `u32::MAX`.
-        cost: u32,
-    },
-    /// The others had as many requests as they may have.
-    Room,
-    /// Its point on the ring is the next one after the key.
-    Ring {
-        /// The points before it whose hosts had too much to do.
-        passed: u32,
-    },
 }
 
 /// The decision of a pick.
@@ -73,39 +46,73 @@ pub struct Decision {
 /// let decision = decide(&snapshot, &Draw::default(), |host| costs[host.id.0 as usize - 1]);
 /// assert_eq!(decision.map(|decision| decision.index), Some(2));
 /// ```
+///
+/// # Panics
+/// May panic if [`Snapshot::hosts`] was changed after [`Snapshot::of`], or if the turn is not below [`Snapshot::cycle`].
 #[inline]
 pub fn decide<L>(
     snapshot: &Snapshot<L>,
     draw: &Draw,
     cost: impl FnMut(&Candidate<L>) -> u64,
 ) -> Option<Decision> {
-    let (index, number) = choose(snapshot, draw, cost);
-    (index < snapshot.hosts.len()).then(|| Decision { index, why: why(snapshot, number) })
+    let (index, number) = choose(snapshot, draw.random, Given(draw, cost));
+    let host = snapshot.hosts.get(index)?;
+    Some(Decision { index, why: Grounds::new(snapshot.why, number, host.factor).why() })
 }
 
-/// The place of the host, and the number that [`why`] needs: its cost, or the points that were passed on a ring. Without hosts, no
-/// host has the place.
+/// The inputs of a decision, beside the snapshot and chance. A policy asks only for those that it needs.
+pub(super) trait Inputs<L> {
+    /// See [`Draw::turn`].
+    fn turn(self, snapshot: &Snapshot<L>) -> u64;
+    /// [`Draw::key`] and [`Draw::all`].
+    fn key(&self) -> (u64, u64);
+    /// Reads the requests that a host has.
+    fn requests(self) -> impl FnMut(&Candidate<L>) -> u64;
+    /// Reads the latency that a request can expect of a host.
+    fn latencies(self, decay: Decay) -> impl FnMut(&Candidate<L>) -> u64;
+}
+
+/// The inputs of [`decide`].
+struct Given<'a, C>(&'a Draw, C);
+
+impl<L, C: FnMut(&Candidate<L>) -> u64> Inputs<L> for Given<'_, C> {
+    fn turn(self, _: &Snapshot<L>) -> u64 {
+        self.0.turn
+    }
+
+    fn key(&self) -> (u64, u64) {
+        (self.0.key, self.0.all)
+    }
+
+    fn requests(self) -> impl FnMut(&Candidate<L>) -> u64 {
+        self.1
+    }
+
+    fn latencies(self, _: Decay) -> impl FnMut(&Candidate<L>) -> u64 {
+        self.1
+    }
+}
+
+/// The place of the host, and the number of its [`Grounds`]. Without hosts, no host has the place.
 ///
 /// Two numbers are returned in registers. A [`Decision`] would go through memory, which can take longer than to decide.
 #[inline(always)]
-pub(super) fn choose<L>(
-    snapshot: &Snapshot<L>,
-    draw: &Draw,
-    cost: impl FnMut(&Candidate<L>) -> u64,
-) -> (usize, u64) {
+pub(super) fn choose<L>(snapshot: &Snapshot<L>, random: u64, inputs: impl Inputs<L>) -> (usize, u64) {
     let hosts = &snapshot.hosts;
-    match (&snapshot.method, hosts.len()) {
-        (_, 0 | 1) => (0, 0),
-        (Method::Chance(shares), _) => (shares.host(below(draw.random, shares.total())), 0),
-        (Method::Round, _) => (draw.turn as usize, 0),
-        (Method::Turns(turns), _) => (turns.host(draw.turn), 0),
-        (Method::Least(comparison), count) => match comparison.of {
-            _ if hosts[0].factor == 0 => least_by_weights(hosts, comparison, draw.random, cost),
-            2 => least::<2, L>(hosts, comparison, draw.random, cost),
-            of if of == count => least_of_all(hosts, comparison, draw.random, cost),
-            _ => least::<{ Policy::SAMPLE }, L>(hosts, comparison, draw.random, cost),
-        },
-        (Method::Ring(ring), _) => on_ring(hosts, ring, (draw.key, draw.all), cost),
+    match &snapshot.method {
+        Method::Only => (0, 0),
+        Method::Chance(shares) => (shares.draw(random), 0),
+        Method::Round => (inputs.turn(snapshot) as usize, 0),
+        Method::Turns(turns) => (turns.host(inputs.turn(snapshot)), 0),
+        Method::Two(rule) => least::<2, L>(hosts, rule, random, inputs.requests()),
+        Method::Sample(rule) => least::<{ Policy::SAMPLE }, L>(hosts, rule, random, inputs.requests()),
+        Method::All(rule) => least_of_all(hosts, rule, random, inputs.requests()),
+        Method::Timed(rule, decay) => least::<2, L>(hosts, rule, random, inputs.latencies(*decay)),
+        Method::ByWeights(rule, None) => least_by_weights(hosts, rule, random, inputs.requests()),
+        Method::ByWeights(rule, Some(decay)) => {
+            least_by_weights(hosts, rule, random, inputs.latencies(*decay))
+        }
+        Method::Ring(ring) => on_ring(hosts, ring, inputs.key(), inputs.requests()),
     }
 }
 
@@ -120,20 +127,6 @@ fn on_ring<L>(
 ) -> (usize, u64) {
     let (index, passed) = ring.host(key, all, move |host| (cost(&hosts[host]), hosts[host].weight));
     (index, passed.into())
-}
-
-/// The reason for a choice of [`choose`], from the number that it returned.
-#[inline]
-pub(super) fn why<L>(snapshot: &Snapshot<L>, number: u64) -> Why {
-    let cost = shown(number);
-    match (&snapshot.method, snapshot.hosts.len()) {
-        (_, 0 | 1) => Why::Only,
-        (Method::Chance(_), _) => Why::Chance,
-        (Method::Round | Method::Turns(_), _) => Why::Turn,
-        (Method::Least(Comparison { of, .. }), count) if *of == count => Why::Least { cost },
-        (Method::Least(Comparison { of, .. }), _) => Why::Sampled { of: *of as u8, cost },
-        (Method::Ring(_), _) => Why::Ring { passed: cost },
-    }
 }
 
 /// Picks a host for a request that has failed on the hosts in `tried`: none of these. If the policy gives one of them again, the
@@ -169,7 +162,7 @@ impl Comparison {
     #[inline(always)]
     fn start(&self, random: u64, count: usize) -> usize {
         match &self.first {
-            Some(shares) => shares.host(below(random << 32, shares.total())),
+            Some(shares) => shares.draw(random << 32),
             None => below(random << 32, count as u64) as usize,
         }
     }
@@ -179,11 +172,11 @@ impl Comparison {
     #[inline(always)]
     fn places(&self, random: u64, of: usize, count: usize) -> impl Iterator<Item = usize> {
         let mut next = self.start(random, count);
-        let distance = 1 + below(random >> 32 << 32, self.distances) as usize;
+        let distance = 1 + (((random >> 32) * u64::from(self.distances)) >> 32) as usize;
         (0..of).map(move |_| {
             let place = next;
-            next += distance;
-            next = select_unpredictable(next >= count, next.wrapping_sub(count), next);
+            let (wrapped, is_within) = next.overflowing_sub(count - distance);
+            next = select_unpredictable(is_within, next + distance, wrapped);
             place
         })
     }
@@ -199,12 +192,10 @@ fn least<const OF: usize, L>(
     random: u64,
     mut cost: impl FnMut(&Candidate<L>) -> u64,
 ) -> (usize, u64) {
-    let loads = comparison.places(random, OF, hosts.len()).map(|index| {
-        let cost = cost(&hosts[index]);
-        (index, cost, cost.saturating_mul(hosts[index].factor.into()))
-    });
-    let least = loads.reduce(|best, next| select_unpredictable(next.2 < best.2, next, best));
-    least.map_or((0, 0), |(index, cost, _)| (index, cost))
+    let places = comparison.places(random, OF, hosts.len());
+    let loads = places.map(|index| (index, cost(&hosts[index]).saturating_mul(hosts[index].factor.into())));
+    let least = loads.reduce(|best, next| select_unpredictable(next.1 < best.1, next, best));
+    least.unwrap_or_default()
 }
 
 /// As [`least`], for weights without a small common multiple.
@@ -239,25 +230,10 @@ fn least_of_all<L>(
 ) -> (usize, u64) {
     const { assert!(Policy::EXACT.is_power_of_two(), "distances wrap around with the numbers") };
     let first = comparison.start(random, hosts.len());
-    let costs = (0..).zip(hosts).map(|(index, host): (usize, _)| {
-        let (cost, distance) = (cost(host), index.wrapping_sub(first) % Policy::EXACT);
+    let rank = |(index, host): (usize, &Candidate<L>)| {
         // A factor is at most 2^26, and has the bits of a distance free. No host has 2^37 requests.
-        (cost.min(1 << 37) * u64::from(host.factor) + distance as u64, cost)
-    });
-    let least = costs.reduce(|best, next| select_unpredictable(next.0 < best.0, next, best));
-    let (rank, cost) = least.unwrap_or_default();
-    ((first + rank as usize) % Policy::EXACT, cost)
-}
-
-/// A cost as a reason tells it.
-fn shown(cost: u64) -> u32 {
-    cost.min(u32::MAX.into()) as u32
-}
-
-/// A number below `bound`, in proportion to `random`. Source: Lemire, *Fast Random Integer Generation in an Interval*
-/// (2019), without its last step: the probabilities differ by less than `bound` parts of 2^64, or of 2^32 where half
-/// the bits are used.
-#[inline]
-pub fn below(random: u64, bound: u64) -> u64 {
-    ((u128::from(random) * u128::from(bound)) >> 64) as u64
+        cost(host).min(1 << 37) * u64::from(host.factor) + (index.wrapping_sub(first) % Policy::EXACT) as u64
+    };
+    let least = hosts.iter().enumerate().map(rank).fold(u64::MAX, u64::min);
+    (first.wrapping_add(least as usize) % Policy::EXACT, least)
 }

@@ -7,18 +7,23 @@
 use super::message::HostId;
 use serde::{Deserialize, Serialize};
 
-/// The points that a search compares at once. Few parts of the ring have more.
+/// The slots that a search compares at once. Few keys need more.
 const WINDOW: usize = 4;
+
+/// The parts of the ring for each point. With fewer, more points are pushed out of the slot of their part.
+const PARTS: usize = 2;
 
 /// The points of all hosts, in the order of the ring.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Ring {
-    /// The place of each point, with the index of its host. [`WINDOW`] points at the end of the ring follow, which belong to the host
-    /// of the first one.
-    points: Vec<(u32, u32)>,
-    /// For each of about as many equal parts of the ring, the number of points before it: a key finds its point in a
-    /// step or two.
-    parts: Vec<u32>,
+    /// The place of each point, with the index of its host. The ring has equal parts, and each part has a slot. A point stands in the
+    /// slot of its part, or in the next free one; a slot without a point repeats the next point. So a key finds its point with one look
+    /// at memory. The slots after the last point belong to the host of the first one.
+    slots: Vec<(u32, u32)>,
+    /// The number of parts.
+    parts: usize,
+    /// The number of slots up to the last point.
+    used: usize,
     /// The sum of all weights, times 100.
     total: u64,
     /// The most requests that a host may have, in percent of its share.
@@ -26,7 +31,7 @@ pub struct Ring {
 }
 
 impl Ring {
-    /// A ring with so many points for each host.
+    /// A ring with so many points for each host. Two points of a host at one place are one point.
     pub fn new(hosts: impl Iterator<Item = (HostId, u64)>, each: u32, bound: u32) -> Ring {
         let (mut points, mut total) = (Vec::new(), 0);
         for (index, (host, weight)) in (0..).zip(hosts) {
@@ -34,32 +39,28 @@ impl Ring {
             points.extend((0..u64::from(each)).map(|nth| (place(scatter(host.0) ^ nth), index)));
         }
         points.sort_unstable();
-        let count = points.len().next_power_of_two().max(2);
-        let mut parts = vec![0; count];
-        for (place, _) in &points {
-            parts[part(*place, count)] += 1;
+        points.dedup();
+        let parts = PARTS * points.len();
+        let mut slots = Vec::with_capacity(parts + 2 * WINDOW);
+        for point in &points {
+            slots.resize(part(point.0, parts).max(slots.len()) + 1, *point);
         }
-        let mut before = 0;
-        for points in &mut parts {
-            (*points, before) = (before, before + *points);
-        }
-        let end = (u32::MAX, points.first().map_or(0, |(_, host)| *host));
-        points.extend([end; WINDOW]);
-        Ring { points, parts, total, bound }
+        let (used, end) = (slots.len(), (u32::MAX, points.first().map_or(0, |(_, host)| *host)));
+        slots.resize(used.max(parts) + WINDOW, end);
+        Ring { slots, parts, used, total, bound }
     }
 
     /// The host for a key, and how many points were passed because their hosts had too much to do. `all` is the number
     /// of requests in flight; `load` reads those of one host, and its weight.
     #[inline]
     pub fn host(&self, key: u64, all: u64, mut load: impl FnMut(usize) -> (u64, u64)) -> (usize, u32) {
-        let first = self.next_point(place(key));
+        let (first, host) = self.next_point(place(key));
         // The bound holds with the new request: its host has at most its share, rounded up.
         let share = all.saturating_add(1).saturating_mul(self.bound.into());
         let mut has_room = move |host: usize| {
             let (own, weight) = load(host);
             u128::from(own) * u128::from(self.total) < u128::from(share) * u128::from(weight)
         };
-        let host = self.points[first].1 as usize;
         if has_room(host) {
             return (host, 0);
         }
@@ -67,26 +68,38 @@ impl Ring {
         self.pass_on(first, has_room).unwrap_or((host, 0))
     }
 
-    /// The first point that is not before `place`. The points of a window are counted without a branch, which a processor could not
-    /// predict.
+    /// The first slot whose point is not before `place`, and its host. The points of a window are counted without a branch, which a
+    /// processor could not predict.
     #[inline]
-    fn next_point(&self, place: u32) -> usize {
-        let mut at = self.parts[part(place, self.parts.len())] as usize;
+    fn next_point(&self, place: u32) -> (usize, usize) {
+        let mut at = part(place, self.parts);
         loop {
-            let before = self.points[at..at + WINDOW].iter().filter(|(point, _)| *point < place).count();
-            at += before;
-            if before < WINDOW {
-                return at;
+            let window = &self.slots[at..][..WINDOW];
+            let (last, others) = (window[WINDOW - 1], &window[..WINDOW - 1]);
+            if place <= last.0 {
+                let before = others.iter().filter(|(point, _)| *point < place).count();
+                return (at + before, window[before % WINDOW].1 as usize);
             }
+            at += WINDOW;
         }
+    }
+
+    /// The hosts of all points, from the point of the slot `first` once around the ring.
+    fn around(&self, first: usize) -> impl Iterator<Item = usize> {
+        let (before, after) = self.slots[..self.used].split_at(first.min(self.used));
+        // The point of `first` may begin in the slots before it.
+        let before = &before
+            [..before.len() - before.iter().rev().take_while(|slot| after.first() == Some(slot)).count()];
+        [after, before]
+            .into_iter()
+            .flat_map(|slots| slots.chunk_by(PartialEq::eq))
+            .map(|slots| slots[0].1 as usize)
     }
 
     /// The host of the first point after `first` that has room, and the number of points before it.
     #[inline(never)]
     fn pass_on(&self, first: usize, mut has_room: impl FnMut(usize) -> bool) -> Option<(usize, u32)> {
-        let (before, after) = self.points[..self.points.len() - WINDOW].split_at(first);
-        let around = after.iter().chain(before).map(|(_, host)| *host as usize);
-        around.zip(0..).skip(1).find(|(host, _)| has_room(*host))
+        self.around(first).zip(0..).skip(1).find(|(host, _)| has_room(*host))
     }
 }
 
@@ -117,15 +130,30 @@ mod tests {
 
     #[test]
     fn a_key_goes_to_the_next_point_with_room_also_past_the_end_of_the_ring() {
-        for (hosts, each) in [(2, 1), (3, 2), (64, 16)] {
-            let ring = Ring::new((0..hosts).map(|id| (HostId(id), 1)), each, 100);
-            let points = &ring.points[..ring.points.len() - WINDOW];
+        // Two points of host 956 fall together.
+        for (ids, each) in
+            [(vec![0, 1], 1), (vec![0, 1, 2], 2), ((0..64).collect(), 16), (vec![1, 956], 1_024)]
+        {
+            let ring = Ring::new(ids.iter().map(|id| (HostId(*id), 1)), each, 100);
+            let of = |(host, id): (u32, u64)| {
+                (0..u64::from(each)).map(move |nth| (place(scatter(id) ^ nth), host))
+            };
+            let mut points: Vec<_> = (0..).zip(ids).flat_map(of).collect();
+            points.sort_unstable();
+            points.dedup();
             for key in 0..20_000 {
                 let is_full = |host: usize| (host as u64 + key).is_multiple_of(2);
                 let next = points.partition_point(|(point, _)| *point < place(key));
                 let around = points.iter().cycle().skip(next).map(|(_, host)| *host as usize);
                 let expected = around.zip(0..).find(|(host, _)| !is_full(*host));
                 assert_eq!(Some(ring.host(key, 0, |host| (is_full(host).into(), 1))), expected, "key {key}");
+                if key < 200 {
+                    let around = points.iter().cycle().skip(next).map(|(_, host)| *host as usize);
+                    assert!(
+                        ring.around(ring.next_point(place(key)).0).eq(around.take(points.len())),
+                        "key {key}"
+                    );
+                }
             }
         }
     }

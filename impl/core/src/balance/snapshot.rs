@@ -1,10 +1,12 @@
 //! A snapshot of the hosts: everything that a pick needs, prepared once and never changed.
 
 use super::error::{Passed, Refused};
+use super::latency::Decay;
 use super::message::{HostId, Panic, Policy};
 use super::ring::Ring;
 use super::state::{Member, Members};
 use super::turns::{Shares, Turns, divisor};
+use super::why::Why;
 use serde::{Deserialize, Serialize};
 
 /// The greatest common multiple of weights that is used. Times such a number, costs below 2^44 fit into 64 bits: for
@@ -25,19 +27,51 @@ pub struct Candidate<L = ()> {
     pub load: L,
 }
 
-/// The data that the policy prepares for all picks from one snapshot.
+/// The data that the policy prepares for all picks from one snapshot. Each way to choose has a variant, and the variant has a byte of
+/// its own, so that a pick finds its way with one jump.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+#[repr(u8)]
 pub enum Method {
+    /// There is one host at most.
+    Only,
     /// A random place on the line of shares.
     Chance(Shares),
     /// One host after the other.
     Round,
     /// One turn after the other.
     Turns(Turns),
-    /// The least loaded of some.
-    Least(Comparison),
+    /// The host with the fewest requests, of two.
+    Two(Comparison),
+    /// The host with the fewest requests, of [`Policy::SAMPLE`].
+    Sample(Comparison),
+    /// The host with the fewest requests, of all.
+    All(Comparison),
+    /// The host with the least expected latency, of two.
+    Timed(Comparison, Decay),
+    /// One of the four methods above, for weights without a small common multiple.
+    ByWeights(Comparison, Option<Decay>),
     /// The next point on a ring.
     Ring(Ring),
+}
+
+impl Method {
+    /// The reason that this method gives among `count` hosts, with the number 0.
+    fn why(&self, count: usize) -> Why {
+        match self {
+            Method::Only => Why::Only,
+            Method::Chance(_) => Why::Chance,
+            Method::Round | Method::Turns(_) => Why::Turn,
+            Method::Two(rule)
+            | Method::Sample(rule)
+            | Method::All(rule)
+            | Method::Timed(rule, _)
+            | Method::ByWeights(rule, _) => match rule.of {
+                of if of == count => Why::Least { cost: 0 },
+                of => Why::Sampled { of: of as u8, cost: 0 },
+            },
+            Method::Ring(_) => Why::Ring { passed: 0 },
+        }
+    }
 }
 
 /// The rule that selects the hosts whose loads are compared.
@@ -46,11 +80,9 @@ pub struct Comparison {
     /// The number of hosts that are compared: 2 at least.
     pub(super) of: usize,
     /// The number of distances from one to the next from which chance chooses.
-    pub(super) distances: u64,
+    pub(super) distances: u32,
     /// Chance takes the first one from here, so that idle hosts get requests by their weights. `None`: all weights are equal.
     pub(super) first: Option<Shares>,
-    /// Latencies are compared, not only the requests in flight.
-    is_timed: bool,
 }
 
 /// The hosts as they were at one moment.
@@ -65,6 +97,8 @@ pub struct Snapshot<L = ()> {
     /// The hosts of other zones, while requests stay in one: for those that have failed everywhere there, or find it full.
     pub far: Option<Box<Snapshot<L>>>,
     pub(super) method: Method,
+    /// The reason that the method gives, with the number 0.
+    pub(super) why: Why,
 }
 
 impl<L> Snapshot<L> {
@@ -87,10 +121,11 @@ impl<L> Snapshot<L> {
         }
         let far = (!distant.is_empty()).then(|| {
             let method = prepare(config.policy, &mut distant);
-            Box::new(Snapshot { hosts: distant, passed: Vec::new(), is_panic, far: None, method })
+            let why = method.why(distant.len());
+            Box::new(Snapshot { hosts: distant, passed: Vec::new(), is_panic, far: None, method, why })
         });
         let method = prepare(config.policy, &mut hosts);
-        Snapshot { hosts, passed, is_panic, far, method }
+        Snapshot { why: method.why(hosts.len()), hosts, passed, is_panic, far, method }
     }
 
     /// Whether new requests may go to a host.
@@ -120,6 +155,7 @@ impl<L> Snapshot<L> {
     }
 
     /// The number of different turns, for the policies that take turns.
+    #[inline]
     pub fn cycle(&self) -> u64 {
         match &self.method {
             Method::Turns(turns) => turns.cycle(),
@@ -127,18 +163,8 @@ impl<L> Snapshot<L> {
         }
     }
 
-    /// Whether the policy takes turns.
-    #[inline]
-    pub(super) fn takes_turns(&self) -> bool {
-        matches!(self.method, Method::Round | Method::Turns(_))
-    }
-
-    /// Whether the policy compares latencies.
-    pub(super) fn is_timed(&self) -> bool {
-        matches!(self.method, Method::Least(Comparison { is_timed: true, .. }))
-    }
-
     /// The turn after `turn`.
+    #[inline]
     pub fn after(&self, turn: u64) -> u64 {
         match &self.method {
             Method::Turns(turns) => turns.after(turn),
@@ -165,6 +191,7 @@ fn prepare<L>(policy: Policy, hosts: &mut [Candidate<L>]) -> Method {
     let count = hosts.len();
     let weights = || hosts.iter().map(|host| host.weight).collect::<Vec<u64>>();
     match policy {
+        _ if count < 2 => Method::Only,
         Policy::Random => Method::Chance(Shares::new(&weights())),
         Policy::RoundRobin => Method::Round,
         Policy::SmoothRoundRobin => Method::Turns(Turns::new(&weights())),
@@ -188,9 +215,14 @@ fn compare<L>(of: usize, policy: Policy, hosts: &mut [Candidate<L>]) -> Method {
     for host in hosts.iter_mut() {
         host.factor = multiple.map_or(0, |multiple| (multiple / host.weight * scale) as u32);
     }
-    let (others, spaces) = (hosts.len().saturating_sub(1), of.saturating_sub(1));
     let weights: Vec<u64> = hosts.iter().map(|host| host.weight).collect();
     let first = weights.iter().any(|weight| *weight != weights[0]).then(|| Shares::new(&weights));
-    let is_timed = matches!(policy, Policy::PeakEwma { .. });
-    Method::Least(Comparison { of, distances: (others / spaces.max(1)) as u64, first, is_timed })
+    let comparison = Comparison { of, distances: ((hosts.len() - 1) / (of - 1)) as u32, first };
+    match (multiple, Decay::of(policy)) {
+        (None, decay) => Method::ByWeights(comparison, decay),
+        (_, Some(decay)) => Method::Timed(comparison, decay),
+        _ if of == 2 => Method::Two(comparison),
+        _ if of == hosts.len() => Method::All(comparison),
+        _ => Method::Sample(comparison),
+    }
 }

@@ -42,6 +42,15 @@ impl Shares {
         self.ends.last().copied().unwrap_or(0)
     }
 
+    /// The host at a place of chance. Small weights need no search: each part is one place.
+    #[inline(always)]
+    pub fn draw(&self, random: u64) -> usize {
+        if self.shift == 0 {
+            return self.parts[below(random, self.parts.len() as u64) as usize] as usize;
+        }
+        self.host(below(random, self.total()))
+    }
+
     /// The host at this place, which is below the total.
     #[inline]
     pub fn host(&self, place: u64) -> usize {
@@ -180,4 +189,12 @@ pub(super) fn divisor(mut one: u64, mut other: u64) -> u64 {
         (one, other) = (other, one % other);
     }
     one
+}
+
+/// A number below `bound`, in proportion to `random`. Source: Lemire, *Fast Random Integer Generation in an Interval*
+/// (2019), without its last step: the probabilities differ by less than `bound` parts of 2^64, or of 2^32 where half
+/// the bits are used.
+#[inline]
+pub fn below(random: u64, bound: u64) -> u64 {
+    ((u128::from(random) * u128::from(bound)) >> 64) as u64
 }

@@ -23,6 +23,12 @@ pub fn all() -> Vec<Scope<Choose>> {
             "3 requests compare all hosts, by loads that may have changed since they were read",
             Choose::new(Policy::LeastRequests, &[1, 2], 3),
         ),
+        // The production code compares two hosts in one way, and more in another.
+        scope(
+            "least-of-three",
+            "3 requests compare all of 3 hosts, by loads that may have changed since they were read",
+            Choose::new(Policy::LeastRequests, &[1, 1, 2], 3),
+        ),
         scope(
             "spread",
             "health changes 4 times; in a panic all hosts are used that have a weight",

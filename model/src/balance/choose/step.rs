@@ -302,8 +302,13 @@ fn at(host: Host) -> usize {
     host.0.into()
 }
 
-/// The next host whose load is to be read. One host alone is chosen whatever its load.
+/// The next host whose load is to be read. One host alone is chosen whatever its load. Two are read in the order of the list, and more
+/// in the order of their numbers: the list then only says which of several equal ones is chosen.
 fn unread(candidates: &[Candidate]) -> Option<usize> {
-    let is_compared = candidates.len() > 1;
-    candidates.iter().position(|candidate| is_compared && candidate.load.is_none())
+    let mut unread = (0..candidates.len()).filter(|at| candidates[*at].load.is_none());
+    match candidates.len() {
+        0 | 1 => None,
+        2 => unread.next(),
+        _ => unread.min_by_key(|at| candidates[*at].host.0),
+    }
 }

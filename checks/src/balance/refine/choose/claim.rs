@@ -98,8 +98,8 @@ impl Mapping for RefinesChoose {
         walk.take(match *event {
             Event::Look { request, is_behind, random } => {
                 let members = if is_behind { &before.previous } else { &before.newest };
-                let hosts = considered(&Snapshot::of(members, |_| ()), random);
-                Action::Look { request, is_behind, hosts: hosts.into_iter().map(host).collect() }
+                let hosts = considered(&Snapshot::of(members, |_| ()), random, host);
+                Action::Look { request, is_behind, hosts }
             }
             Event::Read(request) => Action::Read { request },
             Event::Decide(request) => Action::Decide { request },
@@ -134,7 +134,7 @@ fn request(request: &Request) -> choose::state::Request {
             let weight = |id| snapshot.explain(id).map_or(0, |candidate| candidate.weight as u8);
             let mut loads = costs.iter().map(|cost| *cost as i8);
             let candidate = |id| Candidate { host: host(id), weight: weight(id), load: loads.next() };
-            let candidates = considered(snapshot, *random).into_iter().map(candidate).collect();
+            let candidates = considered(snapshot, *random, candidate);
             choose::state::Request::Comparing(candidates)
         }
         Request::Refused => choose::state::Request::Refused,

@@ -127,17 +127,19 @@ fn progress(snapshot: &Snapshot, random: u64, costs: &[u64]) -> Option<Progress>
     Some(asked.map_or(Progress::Made(decision), Progress::Asks))
 }
 
-/// The hosts that a request considers, in order.
-pub fn considered(snapshot: &Snapshot, random: u64) -> Vec<HostId> {
+/// The hosts that a request considers, from the one that it prefers among equals. `each` meets them in the order in which they are read.
+pub fn considered<T>(snapshot: &Snapshot, random: u64, each: impl FnMut(HostId) -> T) -> Vec<T> {
     let mut hosts = Vec::new();
-    let read = |host: &quorate_core::balance::Candidate| {
+    let idle = |host: &quorate_core::balance::Candidate| {
         hosts.push(host.id);
-        1
+        0
     };
-    let decision = decide(snapshot, &Draw { random, ..Draw::default() }, read);
-    if hosts.is_empty() {
-        hosts.extend(decision.map(|decision| snapshot.hosts[decision.index].id));
-    }
+    let decision = decide(snapshot, &Draw { random, ..Draw::default() }, idle);
+    let preferred = decision.map(|decision| snapshot.hosts[decision.index].id);
+    hosts.extend(preferred.filter(|_| hosts.is_empty()));
+    let first = hosts.iter().position(|host| hosts.len() > 2 && Some(*host) == preferred);
+    let mut hosts: Vec<T> = hosts.into_iter().map(each).collect();
+    hosts.rotate_left(first.unwrap_or(0));
     hosts
 }
 
@@ -147,7 +149,7 @@ fn randoms(snapshot: &Snapshot) -> Vec<u64> {
     let half = |part: u64| (part << 32).div_ceil(12);
     let mut found: Vec<(Vec<HostId>, u64)> = Vec::new();
     for random in (0..12).flat_map(|high| (0..12).map(move |low| half(high) << 32 | half(low))) {
-        let hosts = considered(snapshot, random);
+        let hosts = considered(snapshot, random, |host| host);
         if !found.iter().any(|(known, _)| *known == hosts) {
             found.push((hosts, random));
         }

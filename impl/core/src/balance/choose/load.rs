@@ -5,6 +5,7 @@ use crate::balance::latency::{Decay, Latency};
 use crate::balance::message::{Config, Outcome, Policy};
 use crate::balance::snapshot::Snapshot;
 use crate::sync::{Arc, AtomicU64, Ordering};
+use std::hint::cold_path;
 use std::marker::PhantomData;
 
 /// A snapshot as pickers use it: each host with its counters.
@@ -14,12 +15,14 @@ pub(super) type Shown<D> = Snapshot<Arc<Load<D>>>;
 ///
 /// The counters need no order among each other: a pick may use loads that are out of date, and the models say so.
 #[derive(Debug)]
+// A comparison reads the first two fields, which so share a line of the cache.
+#[repr(C)]
 pub struct Load<D = Sound> {
     /// The lower half counts the requests; the upper one may have [`IN_TOTAL`].
     in_flight: AtomicU64,
+    latency: AtomicU64,
     /// The failures since the last answer.
     failures: AtomicU64,
-    latency: AtomicU64,
     /// The [`Decay`] of [`Policy::PeakEwma`] as a word. 0 for other policies.
     decay: AtomicU64,
     /// The most requests at a time. 0: no limit.
@@ -95,25 +98,32 @@ impl<D: Discipline> Load<D> {
     /// latency of one.
     #[inline(always)]
     pub fn cost(&self, now_ms: u32) -> u64 {
+        self.decay().map_or_else(|| self.in_flight(), |decay| self.expected(now_ms, decay))
+    }
+
+    /// The latency that the next request can expect.
+    #[inline(always)]
+    pub(super) fn expected(&self, now_ms: u32, decay: Decay) -> u64 {
         let in_flight = self.in_flight();
-        let Some(decay) = self.decay() else { return in_flight };
         let latency = Latency::from_word(self.latency.load(Ordering::Relaxed));
         // A host that has never answered may be tried, but by one request at a time: it may hang.
         if latency.us == 0 {
+            cold_path();
             return if in_flight == 0 { 1 } else { UNKNOWN + in_flight };
         }
-        (in_flight + 1).saturating_mul(u64::from(latency.at(now_ms, decay)) + 1)
+        (in_flight + 1) * (u64::from(latency.at(now_ms, decay)) + 1)
     }
 
     /// A request goes to the host, unless that has as many as it may have.
     #[inline]
     pub fn begin(self: &Arc<Self>) -> Option<Running<D>> {
+        let all = &*self.all;
         let before = match self.limit.load(Ordering::Relaxed) {
             0 => self.in_flight.fetch_add(1, Ordering::Relaxed),
             limit => take_place::<D>(&self.in_flight, limit)?,
         };
         if before >= IN_TOTAL {
-            self.all.fetch_add(1, Ordering::Relaxed);
+            all.fetch_add(1, Ordering::Relaxed);
         }
         Some(Running(Arc::clone(self)))
     }
@@ -136,8 +146,7 @@ pub(super) fn needs_total(config: &Config) -> bool {
 }
 
 fn decay(config: &Config) -> u64 {
-    let Policy::PeakEwma { decay_ms } = config.policy else { return 0 };
-    Decay::new(decay_ms).map_or(0, Decay::to_word)
+    Decay::of(config.policy).map_or(0, Decay::to_word)
 }
 
 /// Counts a request, if there are fewer than `limit`. Returns the word as it was before.
@@ -196,7 +205,7 @@ impl<D: Discipline> Running<D> {
 impl<D: Discipline> Drop for Running<D> {
     #[inline]
     fn drop(&mut self) {
-        let Load { in_flight, all, .. } = &*self.0;
+        let (in_flight, all) = (&self.0.in_flight, &*self.0.all);
         if in_flight.fetch_sub(D::RETURNS, Ordering::Relaxed) >= IN_TOTAL {
             all.fetch_sub(1, Ordering::Relaxed);
         }

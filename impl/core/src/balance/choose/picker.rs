@@ -5,9 +5,12 @@ use super::load::Shown;
 use super::reserve::Reserve;
 use super::{Discipline, Load, Running, Sound};
 use crate::balance::error::Refused;
+use crate::balance::latency::Decay;
 use crate::balance::message::{HostId, Outcome};
-use crate::balance::policy::{Decision, Draw, Why, around, below, choose, decide_again, why};
-use crate::balance::snapshot::{Candidate, Method};
+use crate::balance::policy::{Decision, Draw, Inputs, around, choose, decide_again};
+use crate::balance::snapshot::Candidate;
+use crate::balance::turns::below;
+use crate::balance::why::{Grounds, Why};
 use crate::sync::{Arc, AtomicU64, Ordering};
 use std::fmt;
 
@@ -22,8 +25,6 @@ pub struct Picker<D: Discipline = Sound> {
     all: Arc<AtomicU64>,
     /// The retries that all pickers share.
     reserve: Arc<Reserve<D>>,
-    /// The policy compares latencies, not only the requests in flight.
-    is_timed: bool,
 }
 
 /// The inputs of a pick. A random number is enough for most policies, and `picker.pick(random)` takes one.
@@ -45,8 +46,7 @@ impl From<u64> for Ask {
 
 impl<D: Discipline> Picker<D> {
     pub(super) fn new(board: Arc<Board<Shown<D>, D>>, all: Arc<AtomicU64>, reserve: Arc<Reserve<D>>) -> Self {
-        let held = board.hold();
-        Picker { is_timed: held.value.is_timed(), held, board, turn: None, all, reserve }
+        Picker { held: board.hold(), board, turn: None, all, reserve }
     }
 
     /// Picks a host for a request, which counts for the host from now on.
@@ -56,15 +56,23 @@ impl<D: Discipline> Picker<D> {
     // Inlined, a pick stays in registers. Returned through memory, it takes twice as long.
     #[inline(always)]
     pub fn pick(&mut self, ask: impl Into<Ask>) -> Result<Pick<D>, Refused> {
-        let Ask { random, key, now_ms } = ask.into();
-        let (index, number) = self.choose(random, key, now_ms);
+        let ask = ask.into();
+        let (index, number) = self.choose(ask);
         let from = &*self.held.value;
         let Some(host) = from.hosts.get(index) else { return Err(self.refusal()) };
-        let Some(running) = host.load.begin() else {
-            return self.find_room(random, &[]).inspect(|_| self.reserve.earn());
+        // All reads come before the request is counted: on some processors a read waits for an atomic write to end.
+        let (id, grounds, can_earn) =
+            (host.id, Grounds::new(from.why, number, host.factor), self.reserve.can_earn());
+        let earn = || {
+            if can_earn {
+                self.reserve.earn();
+            }
         };
-        self.reserve.earn();
-        Ok(Pick { host: host.id, why: why(from, number), running: Some(running) })
+        let Some(running) = host.load.begin() else {
+            return self.find_room(ask.random, &[]).inspect(|_| earn());
+        };
+        earn();
+        Ok(Pick { host: id, grounds, running: Some(running) })
     }
 
     /// Picks another host for a request that has failed on the hosts in `tried`; one of another zone, if it has failed on all that are
@@ -105,7 +113,7 @@ impl<D: Discipline> Picker<D> {
     ) -> Result<Pick<D>, Refused> {
         let host = &from.hosts[index];
         let Some(running) = host.load.begin() else { return self.find_room(random, tried) };
-        Ok(Pick { host: host.id, why, running: Some(running) })
+        Ok(Pick { host: host.id, grounds: why.into(), running: Some(running) })
     }
 
     /// The next host that has room, and counts the request: one that is near, or else any.
@@ -118,7 +126,11 @@ impl<D: Discipline> Picker<D> {
             .flat_map(|from| around(random, from.hosts.len()).map(move |index| &from.hosts[index]));
         let mut others = hosts.filter(|host| !tried.contains(&host.id));
         let begin = |host: &Candidate<Arc<Load<D>>>| {
-            host.load.begin().map(|running| Pick { host: host.id, why: Why::Room, running: Some(running) })
+            host.load.begin().map(|running| Pick {
+                host: host.id,
+                grounds: Why::Room.into(),
+                running: Some(running),
+            })
         };
         others.find_map(begin).ok_or(Refused::Full)
     }
@@ -129,8 +141,7 @@ impl<D: Discipline> Picker<D> {
     /// If no host takes new requests.
     #[inline(always)]
     pub fn peek(&mut self, ask: impl Into<Ask>) -> Result<HostId, Refused> {
-        let Ask { random, key, now_ms } = ask.into();
-        let (index, _) = self.choose(random, key, now_ms);
+        let (index, _) = self.choose(ask.into());
         let host = self.held.value.hosts.get(index);
         host.map(|host| host.id).ok_or_else(|| self.refusal())
     }
@@ -145,19 +156,14 @@ impl<D: Discipline> Picker<D> {
     fn refresh(&mut self) {
         if self.board.refresh(&mut self.held) {
             self.turn = None;
-            self.is_timed = self.held.value.is_timed();
         }
     }
 
-    /// Decides as [`choose`] does.
+    /// Decides as [`choose`] does, from the newest snapshot.
     #[inline(always)]
-    fn choose(&mut self, random: u64, key: u64, now_ms: u32) -> (usize, u64) {
-        let draw = self.draw(random, key);
-        if self.is_timed {
-            choose(&self.held.value, &draw, move |host| host.load.cost(now_ms))
-        } else {
-            choose(&self.held.value, &draw, |host| host.load.in_flight())
-        }
+    fn choose(&mut self, ask: Ask) -> (usize, u64) {
+        self.refresh();
+        choose(&self.held.value, ask.random, Live { ask, turn: &mut self.turn, all: &self.all })
     }
 
     /// Why there is no host.
@@ -165,19 +171,37 @@ impl<D: Discipline> Picker<D> {
     fn refusal(&self) -> Refused {
         self.held.value.refusal().unwrap_or(Refused::NoHosts)
     }
+}
 
-    /// The inputs of a decision from the newest snapshot.
+/// The inputs of a picker's decision: its own turn, and the counters that all threads share.
+struct Live<'a> {
+    ask: Ask,
+    turn: &'a mut Option<u64>,
+    all: &'a Arc<AtomicU64>,
+}
+
+impl<D: Discipline> Inputs<Arc<Load<D>>> for Live<'_> {
     #[inline(always)]
-    fn draw(&mut self, random: u64, key: u64) -> Draw {
-        self.refresh();
-        let snapshot = &*self.held.value;
-        let mut turn = 0;
-        if snapshot.takes_turns() {
-            turn = self.turn.map_or_else(|| below(random, snapshot.cycle()), |turn| snapshot.after(turn));
-            self.turn = Some(turn);
-        }
-        let all = if let Method::Ring(_) = snapshot.method { self.all.load(Ordering::Relaxed) } else { 0 };
-        Draw { random, turn, key, all }
+    fn turn(self, snapshot: &Shown<D>) -> u64 {
+        let first = || below(self.ask.random, snapshot.cycle());
+        *self.turn.insert(self.turn.map_or_else(first, |turn| snapshot.after(turn)))
+    }
+
+    #[inline(always)]
+    fn key(&self) -> (u64, u64) {
+        (self.ask.key, self.all.load(Ordering::Relaxed))
+    }
+
+    #[inline(always)]
+    fn requests(self) -> impl FnMut(&Candidate<Arc<Load<D>>>) -> u64 {
+        |host| host.load.in_flight()
+    }
+
+    #[inline(always)]
+    fn latencies(self, decay: Decay) -> impl FnMut(&Candidate<Arc<Load<D>>>) -> u64 {
+        let now_ms = self.ask.now_ms;
+        #[inline(always)]
+        move |host| host.load.expected(now_ms, decay)
     }
 }
 
@@ -185,7 +209,7 @@ impl<D: Discipline> Clone for Picker<D> {
     /// A picker for another thread. It takes turns of its own.
     fn clone(&self) -> Self {
         let (board, held, reserve) = (Arc::clone(&self.board), self.held.clone(), Arc::clone(&self.reserve));
-        Picker { board, held, turn: None, all: Arc::clone(&self.all), reserve, is_timed: self.is_timed }
+        Picker { board, held, turn: None, all: Arc::clone(&self.all), reserve }
     }
 }
 
@@ -203,7 +227,7 @@ impl<D: Discipline> fmt::Debug for Picker<D> {
 #[must_use = "a pick that is dropped at once counts as an abandoned request"]
 pub struct Pick<D: Discipline = Sound> {
     host: HostId,
-    why: Why,
+    grounds: Grounds,
     running: Option<Running<D>>,
 }
 
@@ -215,7 +239,7 @@ impl<D: Discipline> Pick<D> {
 
     /// The reason why it was picked.
     pub fn why(&self) -> Why {
-        self.why
+        self.grounds.why()
     }
 
     /// The host took so many microseconds to answer, and the caller's clock shows `now_ms`. Only
@@ -246,6 +270,6 @@ impl<D: Discipline> Drop for Pick<D> {
 
 impl<D: Discipline> fmt::Debug for Pick<D> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Pick").field("host", &self.host).field("why", &self.why).finish_non_exhaustive()
+        f.debug_struct("Pick").field("host", &self.host).field("why", &self.why()).finish_non_exhaustive()
     }
 }

@@ -39,17 +39,16 @@ impl<D: Discipline> Reserve<D> {
         Retries { burst: (word >> u32::BITS) as u32, percent: word as u32 }
     }
 
-    /// Adds what a request has earned.
+    /// Whether a request would add to the budget. Mostly that is full.
     #[inline]
-    pub(super) fn earn(&self) {
+    pub(super) fn can_earn(&self) -> bool {
         let left = self.left.load(Ordering::Relaxed);
-        if self.retries().earn(left, 1) != left {
-            self.fill();
-        }
+        self.retries().earn(left, 1) != left
     }
 
+    /// Adds what a request has earned.
     #[cold]
-    fn fill(&self) {
+    pub(super) fn earn(&self) {
         let next = |left| Some(self.retries().earn(left, 1));
         // It always succeeds, because there is a next value for every one.
         let _ = self.left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, next);
