@@ -1,5 +1,7 @@
 //! Checks that our production code agrees with the models of its protocols.
 
+use quorate_allocator as _;
+
 pub mod together;
 
 pub use quorate_checks_balance::balance;

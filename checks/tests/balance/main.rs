@@ -8,7 +8,3 @@ mod planted;
 mod refinement;
 mod simulation;
 mod threads;
-
-/// Searches allocate and free states all the time: see the program `quorate`.
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

@@ -164,8 +164,9 @@ fn few_hosts_are_ejected_whoever_fails() {
         let ejection = Some(Ejection { failures: 1, ticks: 2, percent });
         let config = Config { ejection, ..Config::default() };
         for states in combinations(6) {
+            let before = members(config, &states);
             for failing in 0_u64..1 << states.len() {
-                let mut members = members(config, &states);
+                let mut members = before.clone();
                 let failing = (0..states.len() as u64).filter(|host| failing >> host & 1 == 1).map(HostId);
                 members.apply(&Change::Tick { failing: failing.collect() });
                 let (ejected, (_, up)) = (members.ejected(), members.available());

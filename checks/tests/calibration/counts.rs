@@ -1,6 +1,6 @@
 //! Numbers of states that other tools report too. Each test also compares them with stateright's own.
 
-use quorate::engine::{Options, Report, search, search_packed};
+use quorate::engine::{Options, Report, search};
 use quorate::verdict::Verdict;
 use quorate_checks::calibration::paxos_register::PaxosRegister;
 use quorate_checks::calibration::two_phase_commit::{TwoPhaseCommit, packed::PackedTwoPhaseCommit};
@@ -32,7 +32,7 @@ fn two_phase_commit_has_the_known_counts() {
 fn seven_managers_rich_and_packed_on_one_thread_and_two() {
     for threads in [1, 2] {
         let rich = search(&TwoPhaseCommit::new(7), &options(threads));
-        let packed = search_packed(&PackedTwoPhaseCommit(TwoPhaseCommit::new(7)), &options(threads));
+        let packed = PackedTwoPhaseCommit(TwoPhaseCommit::new(7)).search(&options(threads));
         holds(&rich);
         holds(&packed);
         for (unique, transitions, depth, levels) in [
@@ -47,10 +47,10 @@ fn seven_managers_rich_and_packed_on_one_thread_and_two() {
 
 #[test]
 fn eight_and_nine_managers_on_a_word_of_64_bits() {
-    let eight = search_packed(&PackedTwoPhaseCommit(TwoPhaseCommit::new(8)), &options(1));
+    let eight = PackedTwoPhaseCommit(TwoPhaseCommit::new(8)).search(&options(1));
     holds(&eight);
     assert_eq!((eight.unique_states, eight.transitions + 1, eight.depth), (1_745_408, 18_507_778, 26));
-    let nine = search_packed(&PackedTwoPhaseCommit(TwoPhaseCommit::new(9)), &options(2));
+    let nine = PackedTwoPhaseCommit(TwoPhaseCommit::new(9)).search(&options(2));
     holds(&nine);
     assert_eq!(nine.unique_states, 10_340_352);
 }

@@ -1,7 +1,7 @@
 //! Different stores of a search compared: whole states and fingerprints, encoded and packed states, states and orbits.
 
 use quorate::engine::{
-    Options, Store, Symmetry, graph, search, search_encoded, search_model, search_packed, search_symmetric,
+    Options, Store, Symmetry, graph, search, search_encoded, search_model, search_symmetric,
 };
 use quorate::verdict::Verdict;
 use quorate_checks::calibration::eight_timers::{EightTimers, stateright_version};
@@ -63,7 +63,7 @@ fn states_as_bytes_and_states_in_16_bytes_give_the_same_search() {
         let options = Options { threads, ..Options::default() };
         let plain = search(&TwoPhaseCommit::planted(6), &options);
         let bytes = search_encoded(&TwoPhaseCommit::planted(6), &options);
-        let packed = search_packed(&PackedTwoPhaseCommit(TwoPhaseCommit::planted(6)), &options);
+        let packed = PackedTwoPhaseCommit(TwoPhaseCommit::planted(6)).search(&options);
         assert_eq!(plain.levels, bytes.levels);
         assert_eq!(plain.levels, packed.levels);
         assert_eq!((plain.transitions, plain.coverage), (packed.transitions, packed.coverage));

@@ -2,7 +2,7 @@
 //! crashes, every abstract state is still reached in which nothing waits to be synced.
 
 use quorate::{
-    engine::{Ended, Options, search},
+    engine::{Ended, Options, fingerprint, search},
     world::Persistence,
 };
 use quorate_checks::paxos::{
@@ -49,11 +49,10 @@ fn dropping_dead_messages_leaves_every_abstract_state_reachable() {
 }
 
 /// The reachable abstract states in which nothing waits to be synced.
-#[expect(clippy::mutable_key_type, reason = "a world notes who has looked at its network, beside its value")]
 fn at_rest(scope: Scope) -> HashSet<impl Debug + Eq + Hash> {
     let model = refining(scope);
-    let mut seen: HashSet<World> = model.init_states().into_iter().collect();
-    let mut queue: VecDeque<World> = seen.iter().cloned().collect();
+    let mut queue = VecDeque::<World>::from(model.init_states());
+    let mut seen: HashSet<u128> = queue.iter().map(fingerprint).collect();
     let mut images = HashSet::new();
     while let Some(world) = queue.pop_front() {
         if world.nodes().iter().all(|node| node.unsynced().is_empty()) {
@@ -63,7 +62,7 @@ fn at_rest(scope: Scope) -> HashSet<impl Debug + Eq + Hash> {
         model.actions(&world, &mut events);
         for event in events {
             if let Some(next) = model.next_state(&world, event)
-                && seen.insert(next.clone())
+                && seen.insert(fingerprint(&next))
             {
                 queue.push_back(next);
             }

@@ -21,7 +21,3 @@ mod paper;
 #[path = "../../../impl/core/tests/server/cluster.rs"]
 mod servers;
 mod threads;
-
-/// Searches allocate and free states all the time: see the program `quorate`.
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

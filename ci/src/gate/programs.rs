@@ -5,7 +5,7 @@ use super::{
     output,
     step::{Done, Gate, SHOWN, log_path},
 };
-use cargo_metadata::{Message, MetadataCommand, TargetKind, camino::Utf8Path};
+use cargo_metadata::{Message, MetadataCommand, Target, TargetKind, camino::Utf8Path};
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -103,12 +103,13 @@ fn programs(root: &Path, skipped: &[&str]) -> Result<Vec<Program>, String> {
 }
 
 /// The command that runs the examples in documentation. Cargo runs those of every package that it is given, although a
-/// manifest may say that its package has none.
+/// manifest may say that its package has none. That is wanted, except of a library that has the files of another package.
 fn documented(root: &Path) -> cargo_metadata::Result<Vec<String>> {
     let packages = MetadataCommand::new().current_dir(root).no_deps().exec()?.packages;
+    let is_borrowed = |target: &Target| target.is_lib() && target.src_path.iter().any(|part| part == "..");
     let without = packages
         .iter()
-        .filter(|package| package.targets.iter().any(|target| target.is_lib() && !target.doctest))
+        .filter(|package| package.targets.iter().any(is_borrowed))
         .flat_map(|package| ["--exclude".to_owned(), package.name.to_string()]);
     Ok(["test", "--workspace", "--locked", "--doc"].map(str::to_owned).into_iter().chain(without).collect())
 }

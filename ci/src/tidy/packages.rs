@@ -13,7 +13,8 @@ const RULE: &str = "packages";
 const ARROWS: &str = "the arrows between packages run one way: checks -> model -> spec, harness -> spec, machine, wire; core, wire -> machine; filter, tower -> core; machine, core, model, harness and checks -> flat";
 
 /// The direct dependencies that each of our packages may have on others of ours, outside tests.
-const OWN: [(&str, &[&str]); 17] = [
+const OWN: [(&str, &[&str]); 18] = [
+    ("quorate-allocator", &[]),
     ("quorate-spec", &[]),
     ("quorate-flat", &[]),
     ("quorate-machine", &["quorate-flat"]),
@@ -81,6 +82,9 @@ const NEVER: [(&str, &[&str], &str); 3] = [
     ),
 ];
 
+/// The packages whose code runs in every search.
+const SEARCHING: [&str; 3] = ["quorate", "quorate-core", "quorate-model"];
+
 pub(super) fn check(tree: &Tree) -> Vec<Finding> {
     if tree.get("Cargo.toml").is_none() {
         return Vec::new();
@@ -98,6 +102,7 @@ pub(super) fn check(tree: &Tree) -> Vec<Finding> {
         direct(tree, package, &mut findings);
         reached(tree, &metadata, package, &mut findings);
     }
+    unoptimised(tree, &metadata, &mut findings);
     twin::check(tree, &metadata, &mut findings);
     unused::check(tree, &metadata, &mut findings);
     asleep::check(tree, &metadata, &mut findings);
@@ -153,6 +158,21 @@ fn reached(tree: &Tree, metadata: &Metadata, package: &Package, findings: &mut V
                 format!("reaches {name}: {}", chain.join(" -> ")),
                 why,
             ));
+        }
+    }
+}
+
+/// Finds the dependencies of the searches that the profile of the tests leaves without optimisation.
+fn unoptimised(tree: &Tree, metadata: &Metadata, findings: &mut Vec<Finding>) {
+    let why = "the searches would use its unoptimised instances of generic functions, and run several times as long";
+    let searching =
+        metadata.workspace_packages().into_iter().filter(|p| SEARCHING.contains(&p.name.as_str()));
+    let reached: BTreeMap<_, _> = searching.flat_map(|package| chains(metadata, &package.id)).collect();
+    for (line, text) in (1..).zip(tree.get("Cargo.toml").map_or("", |file| &file.text).lines()) {
+        let name = text.split_once(" = {").filter(|(_, rest)| rest.contains("opt-level = 0"));
+        if let Some(chain) = name.and_then(|(name, _)| reached.get(name)) {
+            let what = format!("opt-level = 0 in {}", chain.join(" -> "));
+            findings.push(Finding { file: "Cargo.toml".into(), line, rule: RULE, what, why });
         }
     }
 }

@@ -94,6 +94,16 @@ fn a_runtime_reached_through_another_package_is_found_with_its_chain() {
 }
 
 #[test]
+fn a_dependency_of_the_searches_without_optimisation_is_found() {
+    let planted = workspace();
+    let manifest = |name| format!("{MEMBERS}[profile.dev.package]\n{name} = {{ opt-level = 0 }}\n");
+    planted.write("Cargo.toml", &manifest("tokio"));
+    planted.expect_clean();
+    planted.write("Cargo.toml", &manifest("quorate-machine"));
+    planted.expect_only("packages", "Cargo.toml:5", "opt-level = 0 in quorate-core -> quorate-machine");
+}
+
+#[test]
 fn a_model_that_depends_on_the_core_is_found() {
     let planted = workspace();
     package(&planted, "model", "quorate-model", "[dependencies]\nquorate-core.path = \"../impl/core\"\n");

@@ -123,7 +123,10 @@ impl Registry {
     /// If a check with the same protocol, kind, model and scope exists; if the check does not name its protocol and
     /// model; if one of its properties has no id, or the same id as another.
     pub fn add(&mut self, check: impl Into<Check>) -> &mut Self {
-        let check = check.into();
+        self.add_check(check.into())
+    }
+
+    fn add_check(&mut self, check: Check) -> &mut Self {
         let Identity { protocol, kind, model, scope, .. } = &check.identity;
         let known = self.checks.iter().any(|other| other.identity.is(protocol, kind, model, scope));
         assert!(

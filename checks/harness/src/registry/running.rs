@@ -13,7 +13,7 @@ use crate::engine::{Ended, Finding, Limits, Options, Report, Stop, search_as};
 use crate::guard::{caught, quietly};
 use crate::trace::CheckInfo;
 use crate::verdict::{PANIC, Run, Verdict};
-use quorate_spec::{Claims, Kind, Spec};
+use quorate_spec::{Claim, Claims, Kind, Spec};
 use std::fmt::Debug;
 use std::hash::Hash;
 use std::path::PathBuf;
@@ -28,34 +28,51 @@ where
     fn from(search: Search<M>) -> Check {
         let Search { model, form, terms, stop, limits, after, rust, symmetric } = search;
         let live = Live::with(Arc::clone(&model), form, terms.identity.clone(), rust);
-        let replays = live.replays();
-        // A panic of the model is ignored here; it occurs again when the check runs, and is reported there.
-        let claims = quietly(|| live.claims()).unwrap_or_default();
-        let claims = claims.into_iter().filter(|claim| terms.reports(&claim.id));
-        let properties = claims.map(|claim| Property {
-            expect: terms.expectation(&claim),
-            id: claim.id,
-            text: claim.text,
-        });
-        let (identity, properties, deep) = (terms.identity.clone(), properties.collect(), terms.deep);
-        let run = move |context: &Context, stem: &str| {
-            let running = Running { terms: &terms, live: &live.untyped, context, stem };
-            let mut claims = Claims::default();
-            live.untyped.model.claims(&mut claims);
-            let (options, to) =
-                (running.options(stop, limits), (State::of as fn(_) -> _, Action::of as fn(_) -> _));
-            let report = match &symmetric {
-                Some(search) => search(&model, &options, claims.as_slice()),
-                None => search_as::<M, Untyped>(&model, &options, to, claims.as_slice()),
-            };
-            let mut outcome = running.outcome(&report, after.as_ref().map(|after| caught(|| after(&model))));
-            if report.is_too_large() {
-                outcome.add_to_cut(quietly(|| model.growth()).ok().flatten());
-            }
-            outcome
+        let grown = Arc::clone(&model);
+        let typed = Typed {
+            after: after.map(|after| {
+                let model = Arc::clone(&model);
+                Box::new(move || after(&model)) as _
+            }),
+            growth: Box::new(move || grown.growth()),
+            search: Box::new(move |options, claims| match &symmetric {
+                Some(search) => search(&model, options, claims),
+                None => search_as::<M, Untyped>(&model, options, (State::of, Action::of), claims),
+            }),
         };
-        Check { identity, properties, deep, sampled: false, live: Some(replays), run: Box::new(run) }
+        check(typed, live.untyped, terms, (stop, limits))
     }
+}
+
+type SearchFn = Box<dyn Fn(&Options, &[Claim<Untyped>]) -> Report<Untyped> + Send + Sync>;
+
+/// The steps of a check that need the types of its model. All else is compiled once for all models.
+struct Typed {
+    search: SearchFn,
+    after: Option<Box<dyn Fn() -> Remarks + Send + Sync>>,
+    growth: Box<dyn Fn() -> Option<String> + Send + Sync>,
+}
+
+fn check(typed: Typed, live: Arc<AnyLive>, terms: Terms, (stop, limits): (Stop, Limits)) -> Check {
+    let replays = Arc::<AnyLive>::clone(&live);
+    // A panic of the model is ignored here; it occurs again when the check runs, and is reported there.
+    let claims = quietly(|| live.claims()).unwrap_or_default();
+    let claims = claims.into_iter().filter(|claim| terms.reports(&claim.id));
+    let properties =
+        claims.map(|claim| Property { expect: terms.expectation(&claim), id: claim.id, text: claim.text });
+    let (identity, properties, deep) = (terms.identity.clone(), properties.collect(), terms.deep);
+    let run = move |context: &Context, stem: &str| {
+        let running = Running { terms: &terms, live: &live, context, stem };
+        let mut claims = Claims::default();
+        live.model.claims(&mut claims);
+        let report = (typed.search)(&running.options(stop, limits), claims.as_slice());
+        let mut outcome = running.outcome(&report, typed.after.as_ref().map(caught));
+        if report.is_too_large() {
+            outcome.add_to_cut(quietly(&typed.growth).ok().flatten());
+        }
+        outcome
+    };
+    Check { identity, properties, deep, sampled: false, live: Some(replays), run: Box::new(run) }
 }
 
 /// One run of the check. The model is without its types, so that this is compiled once.

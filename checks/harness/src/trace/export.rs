@@ -62,7 +62,7 @@ pub fn to_rust(trace: &Trace, model: Option<&RustModel>) -> Result<String, Expor
 /// As [`to_rust`], for runs in which several actions on offer have the same text. Each action is named by its text and
 /// its position among those with the same text.
 ///
-/// [`ExportError`] says what is missing.
+/// # Errors
 /// [`ExportError`] says what is missing.
 pub fn to_rust_by_place(trace: &Trace, model: Option<&RustModel>) -> Result<String, ExportError> {
     let event = |step: &Step| format!("({}, {})", literal(&step.action), super::ordinal(&step.token));

@@ -44,7 +44,7 @@ impl<M: Model> Form<M> {
             names,
             state: |_, state| to_itf(state).unwrap_or_else(|_| from_debug(state)),
             action: |_, action| to_itf(action).unwrap_or_else(|_| from_debug(action)),
-            event: |_, action| serde_json::to_value(action).ok(),
+            event: |_, action| event(action),
             marks: None,
             beside: None,
             fidelity: "serde",
@@ -128,6 +128,11 @@ where
         Ok(text) => (text, None),
         Err(message) => (format!("panics: {message}"), Some(message)),
     }
+}
+
+/// An action as plain JSON. The writer is compiled once for all types.
+fn event(action: &dyn erased_serde::Serialize) -> Option<Value> {
+    serde_json::to_value(action).ok()
 }
 
 fn names<M: Model>(_: &M) -> [&'static str; 3] {

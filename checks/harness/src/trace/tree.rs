@@ -27,9 +27,12 @@ impl ser::Error for Unfit {
 /// # Errors
 /// The error of the value's own `Serialize`; nothing else fails. Values nested deeper than 300 levels are replaced by
 /// `#unserializable`.
-// One copy for each type: copied into every field that has the type, it was a tenth of the checks' machine code.
-#[inline(never)]
 pub fn to_itf<T: Serialize + ?Sized>(value: &T) -> Result<Value, Unfit> {
+    write(&value)
+}
+
+/// Writes a value without its type, so that the writer is compiled once.
+fn write(value: &dyn erased_serde::Serialize) -> Result<Value, Unfit> {
     let Some(_level) = Level::enter() else {
         return Ok(too_deep());
     };

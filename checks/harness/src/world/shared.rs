@@ -15,7 +15,8 @@ struct Both<'s>(FoldHasher<'s>, FoldHasher<'s>);
 /// Forwards a method to both hashers.
 macro_rules! to_both {
     ($($method:ident: $type:ty),*) => {
-        $(fn $method(&mut self, value: $type) {
+        $(#[inline]
+        fn $method(&mut self, value: $type) {
             self.0.$method(value);
             self.1.$method(value);
         })*

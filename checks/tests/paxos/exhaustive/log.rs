@@ -4,16 +4,35 @@ mod histories;
 mod unbounded;
 
 use super::{all_caught, as_expected, orbits, stateright_agrees};
-use quorate::engine::{Options, search};
+use quorate_model::Scope;
 use quorate_model::paxos::log::property::quorums_intersect;
 use quorate_model::paxos::log::{Log, planted, scopes};
 use quorate_spec::{Claims, Spec};
 use std::collections::BTreeSet;
 
+/// One slot, and each thing that a configuration adds.
+const ALSO_BY_STATERIGHT: [&str; 8] = [
+    "one-slot",
+    "durability",
+    "acknowledgements",
+    "exactly-once",
+    "compaction",
+    "snapshots",
+    "reads",
+    "observer",
+];
+
 #[test]
-fn every_claim_holds_in_every_scope() {
-    let counts: Vec<_> =
-        scopes::all().iter().map(|scope| (scope.name, as_expected(scope).unique_states)).collect();
+fn every_claim_holds_in_every_scope_and_stateright_agrees() {
+    let count = |scope: Scope<Log>| {
+        let report = as_expected(&scope);
+        if ALSO_BY_STATERIGHT.contains(&scope.name) {
+            stateright_agrees(scope.model, &report);
+        }
+        (scope.name, report.unique_states)
+    };
+    let counts: Vec<_> = scopes::all().into_iter().map(count).collect();
+    assert!(ALSO_BY_STATERIGHT.iter().all(|name| counts.iter().any(|(scope, _)| scope == name)));
     let expected = [
         ("one-slot", 3_323),
         ("holes", 38_507),
@@ -39,24 +58,6 @@ fn one_slot_has_756_states_up_to_symmetry() {
 #[test]
 fn acceptors_are_not_interchangeable_if_replicas_execute_or_restart() {
     assert_eq!(orbits(&Log::exactly_once(), Log::canonical, Log::images), 16_640);
-}
-
-#[test]
-fn stateright_agrees_on_one_slot_and_on_each_thing_that_a_configuration_adds() {
-    let models = [
-        Log::one_slot(),
-        Log::durability(),
-        Log::acknowledgements(),
-        Log::exactly_once(),
-        Log::compaction(),
-        Log::snapshots(),
-        Log::reads(),
-        Log::observer(),
-    ];
-    for model in models {
-        let report = search(&model, &Options::default());
-        stateright_agrees(model, &report);
-    }
 }
 
 #[test]

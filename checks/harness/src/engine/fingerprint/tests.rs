@@ -180,7 +180,7 @@ proptest! {
     /// One more element, one less, or one with another width.
     #[test]
     fn a_list_differs_from_each_of_its_neighbours(list in vec(write(), 1..14)) {
-        let mut seen = HashMap::from([(print(&list), normal_form(&list))]);
+        let mut seen = HashMap::from([(print(&list), list.clone())]);
         let neighbours = (0..list.len()).flat_map(|at| {
             let (before, after) = (&list[..at], &list[at + 1..]);
             let others = [
@@ -197,12 +197,13 @@ proptest! {
             let without = [before, after].concat();
             let instead = others.clone().map(|other| [before, &[other], after].concat());
             let more = others.map(|other| [before, &[other], &list[at..]].concat());
-            [vec![without], instead.to_vec(), more.to_vec()].concat()
+            [without].into_iter().chain(instead).chain(more)
         });
         for neighbour in neighbours {
-            let normal = normal_form(&neighbour);
-            let known = seen.entry(print(&neighbour)).or_insert_with(|| normal.clone());
-            prop_assert_eq!(&*known, &normal, "of {:?}", list);
+            let print = print(&neighbour);
+            if let Some(known) = seen.insert(print, neighbour) {
+                prop_assert_eq!(normal_form(&known), normal_form(&seen[&print]), "of {:?}", list);
+            }
         }
     }
 }

@@ -6,7 +6,7 @@
 
 use super::Messages;
 use super::model::{Action, RmState, State, TmState, TwoPhaseCommit, kind, kinds};
-use quorate::engine::Packed;
+use quorate::engine::{Options, Packed, Report, search_packed};
 use quorate_spec::{Claims, Kind, Spec};
 use stateright::{Model, Property};
 
@@ -34,6 +34,12 @@ const ONES: u64 = 0x1111_1111_1111_1111;
 pub struct PackedTwoPhaseCommit(pub TwoPhaseCommit);
 
 impl PackedTwoPhaseCommit {
+    /// Searches the model as words. The search is compiled in this package, so it is optimised also for tests that are not.
+    #[inline(never)]
+    pub fn search(&self, options: &Options) -> Report<Self> {
+        search_packed(self, options)
+    }
+
     fn tm_shift(&self) -> usize {
         4 * self.0.managers
     }

@@ -1,0 +1,15 @@
+//! The test that is exported from a run of the article's protocol.
+
+use quorate_model::paxos::naive::{Naive, Variant::*};
+
+#[test]
+#[should_panic(expected = "PX-S2 (validity: a learned value was proposed) is broken at step 3")]
+fn naive_n6_does_not_break_px_s2() {
+    let model = Naive { variant: N6, proposers: 2, learners: 2, crashes: 0, start: None };
+    let events = [
+        r#"{"Propose":{"number":1,"proposer":0}}"#,
+        r#"{"Receive":{"acceptor":0,"proposer":0}}"#,
+        r#"{"Learn":{"acceptor":0,"learner":0,"number":3}}"#,
+    ];
+    quorate::test::replay(&model, "PX-S2", 0, &events);
+}

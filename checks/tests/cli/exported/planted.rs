@@ -1,0 +1,27 @@
+//! The test that is exported from a run of a planted model.
+
+use quorate_checks::calibration::two_phase_commit::TwoPhaseCommit;
+
+#[test]
+#[should_panic(expected = "2PC-1 (no manager has aborted while another has committed) is broken at step 15")]
+fn two_phase_commit_does_not_break_2pc_1() {
+    let model = TwoPhaseCommit::planted(7);
+    let events = [
+        r#"{"RmPrepare":0}"#,
+        r#"{"TmReceivePrepared":0}"#,
+        r#"{"RmPrepare":1}"#,
+        r#"{"TmReceivePrepared":1}"#,
+        r#"{"RmPrepare":2}"#,
+        r#"{"TmReceivePrepared":2}"#,
+        r#"{"RmPrepare":3}"#,
+        r#"{"TmReceivePrepared":3}"#,
+        r#"{"RmPrepare":4}"#,
+        r#"{"TmReceivePrepared":4}"#,
+        r#"{"RmPrepare":5}"#,
+        r#"{"TmReceivePrepared":5}"#,
+        r#""TmCommit""#,
+        r#"{"RmReceiveCommit":0}"#,
+        r#"{"RmChooseToAbort":6}"#,
+    ];
+    quorate::test::replay(&model, "2PC-1", 0, &events);
+}
