@@ -75,6 +75,8 @@ struct Configuration<State> {
     state: State,
     /// Its index in [`Search::trail`]; 0 at the start.
     at: usize,
+    /// The number of operations of unknown outcome since the last answered one.
+    row: usize,
     /// Whether the next answered operations were already tried from here.
     answered: bool,
 }
@@ -116,7 +118,8 @@ struct Search<'a, 'h, S: Sequential> {
 }
 
 /// The search that lets operations of unknown outcome take effect any number of times. It is faster, and what it refutes has no
-/// order. It reaches states that no history has: a specification that panics there is not to blame, and the search counts as cut.
+/// order. It reaches states that no history has: a specification that panics there is not to blame, and the search counts as cut. It
+/// is cut as well where repetitions still lead to new states after as many steps as there are such operations: a queue would grow without end.
 pub(super) fn search_fast<S: Sequential>(
     object: &S,
     part: &Part<'_, S::Operation, S::Response>,
@@ -145,7 +148,8 @@ pub(super) fn search<S: Sequential>(
         open: BTreeMap::new(),
     };
     let taken = vec![0; part.maybe.len().div_ceil(64)].into();
-    search.meet(Configuration { done: Done::default(), taken, state: object.init(), at: 0, answered: false });
+    let (done, state) = (Done::default(), object.init());
+    search.meet(Configuration { done, taken, state, at: 0, row: 0, answered: false });
     let found = search.run(budget);
     (found, search.examined)
 }
@@ -160,7 +164,7 @@ impl<S: Sequential> Search<'_, '_, S> {
                 self.take_unknown(&configuration);
                 continue;
             }
-            if self.examined >= budget {
+            if self.examined >= budget || configuration.row > self.part.maybe.len() {
                 return Found::Cut { longest: self.order(self.longest.1) };
             }
             self.examined += 1;
@@ -204,7 +208,7 @@ impl<S: Sequential> Search<'_, '_, S> {
             for state in self.object.step(&from.state, operation.asked, Some(operation.response)) {
                 self.trail.push((from.at, operation.id));
                 let (done, taken, at) = (from.done.with(index), from.taken.clone(), self.trail.len());
-                self.meet(Configuration { done, taken, state, at, answered: false });
+                self.meet(Configuration { done, taken, state, at, row: 0, answered: false });
             }
         }
     }
@@ -224,7 +228,7 @@ impl<S: Sequential> Search<'_, '_, S> {
                 }
                 self.trail.push((from.at, operation.id));
                 let (done, at) = (from.done.clone(), self.trail.len());
-                self.meet(Configuration { done, taken, state, at, answered: false });
+                self.meet(Configuration { done, taken, state, at, row: from.row + 1, answered: false });
             }
         }
     }

@@ -113,6 +113,16 @@ fn a_short_history_is_refuted_with_small_states() {
     assert!(bag.0.get() < 50, "{} items", bag.0.get());
 }
 
+/// The exact search is cut among the subsets of twelve items. The faster search then once put them into the bag until its budget was used up.
+#[test]
+fn a_history_that_is_not_decided_has_small_states() {
+    let bag = Measured::default();
+    let put = (1..).zip('a'..='l').map(|(client, item)| open(client, 0, Enqueue(item)));
+    let bars: Vec<_> = put.chain([bar(0, 1, 2, Dequeue, Some('z'))]).collect();
+    assert!(matches!(check(&bag, &history(&bars), 200), Linearizability::Unknown { .. }));
+    assert!(bag.0.get() <= 12, "{} items", bag.0.get());
+}
+
 #[test]
 fn a_read_after_a_write_that_returned_sees_it() {
     let reads = |value| {
