@@ -1,4 +1,4 @@
-//! The production code refines the models, in every named scope.
+//! The production code refines the models, in every named scope. The largest scopes are left to `quorate check`.
 
 use quorate::registry::{Check, Context, Judgement, Registry};
 use quorate_checks::balance::{
@@ -34,10 +34,18 @@ fn the_production_code_does_what_the_models_say_in_every_scope() {
     assert!(run(|check| check.identity().kind == "refinement" && check.identity().model != "queries") >= 40);
 }
 
+/// The scopes of servers with more than 200,000 states.
+const LARGE: [&str; 3] = ["aged", "moved", "rerouting"];
+
 #[test]
-fn servers_of_the_registry_and_their_clients_keep_every_promise_in_every_scope() {
-    let results = run(|check| check.identity().kind == "refinement" && check.identity().model == "queries");
-    assert!(results >= 5 * queries::scopes::complete().len(), "{results} results");
+fn servers_of_the_registry_and_their_clients_keep_every_promise_in_every_small_scope() {
+    let results = run(|check| {
+        let own = check.identity();
+        let is_large = LARGE.contains(&own.scope.as_str());
+        assert!(!(is_large && check.is_deep()), "`quorate check` leaves out {} as well", own.scope);
+        own.kind == "refinement" && own.model == "queries" && !is_large
+    });
+    assert!(results >= 5 * (queries::scopes::complete().len() - LARGE.len()), "{results} results");
 }
 
 #[test]

@@ -48,6 +48,8 @@ impl Server {
         let file = folder.path().join("zoo.cfg");
         std::fs::write(&file, config).expect("the folder is ours");
         let process = Command::new("java")
+            // The server lives for seconds: its second compiler would take longer than it saves.
+            .args(["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"])
             // Results do not depend on the disk, and containers are only removed when a test asks for it.
             .args([
                 "-Dzookeeper.forceSync=no",
