@@ -31,6 +31,12 @@ use std::path::{Path, PathBuf};
 pub const LIMITS: Limits =
     Limits { states: Some(5_000_000), depth: None, seconds: None, bytes: Some(4 << 30), process: None };
 
+/// The kind of check in the trace of a test that has no [`Check`].
+pub(crate) const KIND: &str = "test";
+
+/// Only the last so many steps of a run are printed with their changes.
+const DETAILED: usize = 20;
+
 /// Searches the whole of `model`, and returns the report. Panics unless every claim was triggered and holds (or is
 /// reached), every kind of action was taken, and nothing was cut.
 ///
@@ -92,7 +98,7 @@ where
         }
         let file = folder()
             .join(format!("{}.itf.json", file_name(&[&test_name().unwrap_or_else(short_name::<M>), name])));
-        message.push_str(&steps_of(&trace));
+        let _ = write!(message, "\n  {}{}", visible(&trace.description), steps_of(&trace));
         let _ = match trace.save(&file) {
             Ok(()) => write!(message, "{}", look(&trace, &file)),
             Err(error) => write!(message, "\n  the trace was not written: {error}"),
@@ -148,7 +154,7 @@ pub fn check(check: impl Into<Check>) -> Outcome {
             let _ = write!(message, "\n    {}", visible(sentence));
         }
         let _ = match result.trace.as_ref().map(|file| (file, Trace::load(file))) {
-            Some((file, Ok(trace))) => write!(message, "{}", look(&trace, file)),
+            Some((file, Ok(trace))) => write!(message, "{}{}", steps_of(&trace), look(&trace, file)),
             Some((file, Err(error))) => write!(message, "\n  its trace {}: {error}", file.display()),
             None => Ok(()),
         };
@@ -245,7 +251,7 @@ fn replay_with<M, E>(
     if recorder.found_at(property, &run.init, &run.steps).is_some() {
         let about = CheckInfo { property: property.to_owned(), ..about::<M>() };
         let trace = recorder.trace(&run.init, &run.steps, about);
-        panic!("{}", steps_of(&trace).trim_start());
+        panic!("{}{}", visible(&trace.description), steps_of(&trace));
     }
 }
 
@@ -315,7 +321,7 @@ fn bad_runs<M: Spec>(report: &Report<M>) -> Vec<(&'static str, &Run<M>, Option<S
 fn about<M: Spec>() -> CheckInfo {
     CheckInfo {
         protocol: "test".to_owned(),
-        kind: "test".to_owned(),
+        kind: KIND.to_owned(),
         model: short_name::<M>(),
         engine: "quorate search".to_owned(),
         expect: "holds".to_owned(),
@@ -325,7 +331,7 @@ fn about<M: Spec>() -> CheckInfo {
 
 /// The steps of a run as text, with the variables that each step changes.
 fn steps_of(trace: &Trace) -> String {
-    let mut text = format!("\n  {}", visible(&trace.description));
+    let mut text = String::new();
     let Some(harness) = &trace.harness else { return text };
     let mut before = None;
     for (index, (step, state)) in harness.steps.iter().zip(trace.states.iter()).enumerate() {
@@ -335,7 +341,8 @@ fn steps_of(trace: &Trace) -> String {
                 let _ = write!(text, "\n          specification: {}", visible(actions));
             }
         }
-        for change in before.iter().flat_map(|before| changes(before, &state)) {
+        let is_detailed = index + DETAILED >= harness.steps.len();
+        for change in before.iter().filter(|_| is_detailed).flat_map(|before| changes(before, &state)) {
             if !change.path.starts_with("mbt::") {
                 let _ = write!(text, "\n          {}", visible(&change.to_string()));
             }

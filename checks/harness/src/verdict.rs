@@ -173,7 +173,8 @@ impl<M: Model> fmt::Debug for Verdict<M> {
             }
             Verdict::Violated(run) => write!(f, "violated ({})", plural(run.len(), "step")),
             Verdict::Reached(run) => write!(f, "reached ({})", plural(run.len(), "step")),
-            Verdict::Unreached | Verdict::Vacuous => f.write_str(self.word()),
+            Verdict::Unreached => f.write_str("unreached (no state of the scope is such)"),
+            Verdict::Vacuous => f.write_str("vacuous (its trigger never fired, so it was never evaluated)"),
             Verdict::Unsound { why } => write!(f, "unsound ({why})"),
         }
     }

@@ -20,7 +20,10 @@ fn a_ring_that_never_ends_leaves_the_claim_about_ends_vacuous() {
     assert!(report.ended.is_complete());
     assert_eq!((report.unique_states, report.transitions), (101, 100 + 91 + 1));
     assert!(matches!(verdict(&report, "ends full"), Verdict::Vacuous));
-    assert_eq!(report.failures(), ["ends full: vacuous"]);
+    assert_eq!(
+        report.failures(),
+        ["ends full: vacuous (its trigger never fired, so it was never evaluated)"]
+    );
 }
 
 #[test]

@@ -115,6 +115,11 @@ impl<M: Machine> Driver<M> {
         &self.armed
     }
 
+    /// The effects that wait for the disk, oldest first.
+    pub fn held(&self) -> impl Iterator<Item = &Effect<M>> {
+        self.held.iter().map(|held| &held.effect)
+    }
+
     /// Writes handed out and not known to be durable.
     pub fn unsynced(&self) -> usize {
         self.held.iter().map(|held| held.writes).sum::<usize>() + self.writes

@@ -79,7 +79,7 @@ fn conduct(
     let not_run = turns::run(registry, selected, context, |check, outcome| {
         if brief.is_none() {
             out.line("");
-            heading(check, paint).into_iter().for_each(|text| out.line(text));
+            heading(check, context.seeds.as_ref(), paint).into_iter().for_each(|text| out.line(text));
         }
         totals.checks += 1;
         totals.collision_odds += outcome.collision_odds;

@@ -71,7 +71,7 @@ fn the_selected_seeds_are_run() {
     let (code, text) = run_checks(vec![searched(), sound("one")], &["check", "--seeds", "700..703"]);
     assert_eq!(code, 0, "{text}");
     assert!(text.contains("holds in 3 random runs (sampled)"), "{text}");
-    assert!(text.contains("seeds 700..703, "), "{text}");
+    assert!(text.contains("within: seeds 700..703, ") && !text.contains("0..10"), "{text}");
     assert!(!text.contains("searched"), "a search has no seeds: {text}");
     let (_, json) = json(vec![sound("one")], &["check", "--seeds", "700..703"]);
     assert_eq!(json[0]["bounds"]["seeds"], "700..703");
@@ -86,6 +86,29 @@ fn json(checks: Vec<Check>, arguments: &[&str]) -> (u8, Vec<serde_json::Value>) 
     let (code, text) = run_in(folder.path(), checks, &all);
     let results = std::fs::read_to_string(&file).unwrap_or_else(|error| panic!("{error}: {text}"));
     (code, results.lines().map(|line| serde_json::from_str(line).unwrap()).collect())
+}
+
+#[test]
+fn an_unexpected_finding_is_recommended_before_a_known_defect() {
+    let broken = |scope, expect| sampled(scope, |n| n != 7, |_| true, expect);
+    let known = || broken("known", Expect::Violated { steps: None });
+    let first = |checks| {
+        let (_, text) = run_checks(checks, &["check"]);
+        text.lines().find(|line| line.starts_with("Look at this one first")).expect(&text).to_owned()
+    };
+    assert!(first(vec![known(), sound("fine")]).contains("known"));
+    assert!(first(vec![known(), broken("surprise", Expect::Holds)]).contains("surprise"));
+}
+
+#[test]
+fn the_trace_of_a_test_is_shown_although_it_cannot_be_replayed() {
+    let model = Up { claim: |n| n != 7, when: |_| true };
+    let message = crate::guard::quietly(|| drop(crate::test::complete(model))).unwrap_err();
+    let (_, page) = message.split_once("look at it in a browser: ").expect(&message);
+    let file = format!("{}.itf.json", page.split_once(".html").expect(page).0);
+    let (code, text) = run_checks(vec![searched()], &["replay", &file]);
+    assert!(code == 0 && text.contains("✗ U-1") && text.contains("Shown, and not replayed"), "{text}");
+    assert_eq!(run_checks(vec![searched()], &["trace", "verify", &file]).0, 2, "nothing verifies it");
 }
 
 #[test]

@@ -4,6 +4,7 @@
 use super::paint::Paint;
 use crate::plural::plural;
 use crate::registry::{Check, Conclusion, Expect, Judgement, PropertyResult};
+use std::ops::Range;
 
 /// The widths of the columns, computed before any check runs.
 pub(super) struct Widths {
@@ -23,14 +24,17 @@ pub(super) fn name(protocol: &str, model: &str, kind: &str) -> String {
     if kind == "exhaustive" { format!("{protocol} {model}") } else { format!("{protocol} {model} {kind}") }
 }
 
-/// The lines above the results of a check: what it is, and its bounds.
-pub(super) fn heading(check: &Check, paint: Paint) -> Vec<String> {
+/// The lines above the results of a check: what it is, and its bounds. `seeds` are those that replace its own.
+pub(super) fn heading(check: &Check, seeds: Option<&Range<u64>>, paint: Paint) -> Vec<String> {
     let own = check.identity();
     let says = if own.says.is_empty() { &own.scope } else { &own.says };
     let mut lines = vec![format!("{} · {} · {}", paint.strong(&own.model), own.kind, paint.faint(says))];
     let plain = |value: &serde_json::Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-    let bounds: Vec<String> =
-        own.bounds.iter().map(|(name, value)| format!("{name} {}", plain(value))).collect();
+    let bound = |(name, value): (&String, _)| match seeds.filter(|_| name == "seeds") {
+        Some(seeds) => format!("seeds {seeds:?}"),
+        None => format!("{name} {}", plain(value)),
+    };
+    let bounds: Vec<String> = own.bounds.iter().map(bound).collect();
     if !bounds.is_empty() {
         lines.push(paint.faint(&format!("  within: {}", bounds.join(", "))));
     }
@@ -197,7 +201,10 @@ impl Totals {
                 "Every run is on file in {traces}: `{program} explore` shows them, `{program} replay FILE` prints one."
             ));
             let refuted = |result: &&PropertyResult| met(result) && result.conclusion == Conclusion::Violated;
-            let first = self.results.iter().filter(refuted).find_map(|result| result.trace.as_ref());
+            let unmet = self.results.iter().filter(|result| matches!(result.judgement, Judgement::Unmet(_)));
+            // While something is wrong, a known defect is not what the reader looks for.
+            let known = self.results.iter().filter(refuted).filter(|_| self.exit_code() != 1);
+            let first = unmet.chain(known).find_map(|result| result.trace.as_ref());
             if let Some(file) = first {
                 lines.push(format!("Look at this one first: {program} explore {}", file.display()));
             }

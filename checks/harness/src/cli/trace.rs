@@ -23,6 +23,14 @@ pub(super) fn replay(
     print_steps(&trace, out, paint);
     let model = match model_of(registry, &trace) {
         Ok(model) => model,
+        Err(_) if trace.harness.as_ref().is_some_and(|harness| harness.check.kind == crate::test::KIND) => {
+            out.line(
+                paint.warn(
+                    "Shown, and not replayed: a test wrote this trace, and only that test has its model.",
+                ),
+            );
+            return Ok(0);
+        }
         Err(reason) => return Err(fail(format!("{}: {reason}", path.display()))),
     };
     Ok(match model.verify(&trace) {
@@ -34,6 +42,7 @@ pub(super) fn replay(
         }
         Err(divergence) => {
             out.line(paint.bad(&format!("DOES NOT REPLAY: {divergence}")));
+            out.line("The code or the scope has changed since, or a test wrote this trace for another variant of the check.");
             1
         }
     })

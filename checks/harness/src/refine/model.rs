@@ -202,13 +202,13 @@ impl<R: Mapping> Refinement<R> {
         (*walk.state() != found).then(|| Mismatch::Differs { taken, expected: walk.state().clone(), found })
     }
 
-    /// The step of the run since which the specification no longer allows what the last step does, with its states before and after
-    /// that step. `None` if it never did, or if the last step is wrong in another way.
+    /// The step of the run since which the specification no longer allows what the last step does, with its states before that step,
+    /// after it, and before the last step. `None` if it never did, or if the last step is wrong in another way.
     pub(super) fn allowed_until(
         &self,
         states: &[&State<R>],
         action: &Action<R>,
-    ) -> Option<(usize, AbstractState<R>, AbstractState<R>)> {
+    ) -> Option<(usize, [AbstractState<R>; 3])> {
         let [earlier @ .., before, after] = states else { return None };
         let Some(Mismatch::Refused { taken, action: refused, .. }) = self.explain(before, action, after)
         else {
@@ -225,7 +225,7 @@ impl<R: Mapping> Refinement<R> {
         };
         let last = earlier.iter().rposition(is_allowed)?;
         let next = earlier.get(last + 1).unwrap_or(before);
-        Some((last + 1, self.abstraction(earlier[last]), self.abstraction(next)))
+        Some((last + 1, [earlier[last], next, before].map(|state| self.abstraction(state))))
     }
 
     /// The specification's actions that the step names, up to the first that is not allowed.

@@ -2,6 +2,7 @@
 
 use super::model::Refinement;
 use super::{Mapping, lifted, words::turned};
+use crate::trace::from_debug;
 use quorate_spec::{Actor, Again, Claims, Kind, OfStep, Picture, Reason, Remarks, Shape, Spec};
 use stateright::Model;
 use std::fmt;
@@ -113,8 +114,8 @@ impl<R: Mapping> Spec for Refinement<R> {
     }
 
     fn hindsight(&self, claim: &str, states: &[&Self::State], action: &Self::Action) -> Option<String> {
-        let (step, before, after) = self.allowed_until(states, action).filter(|_| claim == REFINES)?;
-        Some(turned(step, &before, &after))
+        let (step, states) = self.allowed_until(states, action).filter(|_| claim == REFINES)?;
+        Some(turned(step, states.map(|state| from_debug(&state))))
     }
 
     fn actors(&self, init: &Self::State) -> Vec<Actor> {

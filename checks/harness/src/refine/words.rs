@@ -2,6 +2,7 @@
 
 use super::Mismatch;
 use crate::trace::{Change, changes, from_debug, show};
+use serde_json::Value;
 use std::fmt::{self, Debug};
 
 /// At most this many differences are told.
@@ -74,16 +75,30 @@ fn instead<A: Debug>(refused: &A, allowed: &A) -> String {
     }
 }
 
-/// The changes of the specification's state after which it no longer allowed what the code does now.
-pub(super) fn turned(step: usize, before: &impl Debug, after: &impl Debug) -> String {
-    let mut differences = changes(&from_debug(before), &from_debug(after));
+/// The changes of the specification's state after which it no longer allowed what the code does now: those of `step`, from
+/// `before` to `after`, which still hold `now`. If later steps have undone them all, the later changes are the cause.
+pub(super) fn turned(step: usize, [before, after, now]: [Value; 3]) -> String {
+    let since = changes(&before, &now);
+    let mut differences = changes(&before, &after);
+    differences.retain(|change| since.iter().any(|lasting| is_related(&lasting.path, &change.path)));
+    let (mut differences, when) = match differences.is_empty() {
+        true => (since, "and since then"),
+        false => (differences, "in which"),
+    };
     // A value that was replaced forbids more often than a new one, which a later step only adds to a set.
     differences.sort_by_key(|change| change.before.is_none() || change.after.is_none());
     let mut told: Vec<String> = differences.iter().take(MOST).map(changed).collect();
     if let more @ 1.. = differences.len().saturating_sub(MOST) {
         told.push(format!("{more} more change"));
     }
-    format!("the same was allowed until step {step}, in which {}", told.join(" and "))
+    format!("the same was allowed until step {step}, {when} {}", told.join(" and "))
+}
+
+/// Whether two paths lead to one value, or one of them into the value of the other.
+fn is_related(one: &str, other: &str) -> bool {
+    one.is_empty()
+        || other.is_empty()
+        || one.split('.').zip(other.split('.')).all(|(one, other)| one == other)
 }
 
 /// The state that the specification expects, and the one for which the code stands.
@@ -136,6 +151,20 @@ mod tests {
         assert_eq!(
             silent.to_string(),
             "to the specification nothing happens, but promised.0 changes from 3 to 2"
+        );
+    }
+
+    #[test]
+    fn a_change_that_was_undone_is_not_blamed() {
+        let told = |states: [[u8; 2]; 3]| turned(9, states.map(|state| from_debug(&promised(state))));
+        let until = "the same was allowed until step 9";
+        assert_eq!(
+            told([[0, 0], [1, 0], [1, 2]]),
+            format!("{until}, in which promised.0 changes from 0 to 1")
+        );
+        assert_eq!(
+            told([[0, 0], [1, 0], [0, 2]]),
+            format!("{until}, and since then promised.1 changes from 0 to 2")
         );
     }
 

@@ -16,7 +16,7 @@ use std::ops::Range;
 use std::time::Instant;
 
 const ID: &str = "follows";
-const TEXT: &str = "every kind of step that the specification can take, the code can be made to take";
+const TEXT: &str = "the code can be made to take every kind of step of the specification, and no other";
 
 /// Random walks of a specification that the code must follow. Refinement does not notice missing behaviour; this does.
 ///
@@ -133,7 +133,7 @@ fn advice(lockstep: &Lockstep) -> impl Iterator<Item = String> {
     rare.chain(is_unasked.then(|| "raise `.steps(…)`, or shorten `.requests(…)`".to_owned()))
 }
 
-/// The actions that the code never followed. The most frequent ones come first.
+/// The actions that the code never followed, the most frequent ones first. Walks that ended at a disagreement were too few to tell.
 fn unfollowed(lockstep: &Lockstep) -> Option<String> {
     const SHOWN: usize = 4;
     let mut all: Vec<_> = lockstep.actions.iter().filter(|(_, (yes, _))| *yes == 0).collect();
@@ -141,7 +141,7 @@ fn unfollowed(lockstep: &Lockstep) -> Option<String> {
     let mut told: Vec<_> =
         all.iter().take(SHOWN).map(|(action, (_, no))| format!("{action} 0 of {no}")).collect();
     told.extend((all.len() > SHOWN).then(|| format!("and {} more", all.len() - SHOWN)));
-    (!told.is_empty()).then(|| format!("never followed: {}", told.join(", ")))
+    (!told.is_empty() && lockstep.broken.is_none()).then(|| format!("never followed: {}", told.join(", ")))
 }
 
 #[cfg(test)]
@@ -158,8 +158,9 @@ mod tests {
     #[test]
     fn an_action_that_is_never_followed_is_named_although_its_kind_is_followed() {
         let actions = [("Lead(0)".to_owned(), (9, 2)), ("Lead(1)".to_owned(), (0, 7))].into_iter().collect();
-        let line = unfollowed(&Lockstep { actions, ..Lockstep::default() });
-        assert_eq!(line.as_deref(), Some("never followed: Lead(1) 0 of 7"));
+        let lockstep = Lockstep { actions, ..Lockstep::default() };
+        assert_eq!(unfollowed(&lockstep).as_deref(), Some("never followed: Lead(1) 0 of 7"));
+        assert_eq!(unfollowed(&Lockstep { broken: Some((0, "they disagree".to_owned())), ..lockstep }), None);
     }
 
     #[test]

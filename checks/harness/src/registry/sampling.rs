@@ -125,7 +125,8 @@ impl<M: Spec> Sampling<M> {
     }
 
     /// The kinds of action that are faults. They are counted, and rare, so that they occur throughout a run. The default is
-    /// every fault that a world has a budget for. Add `timer` if timers use up their budgets before messages arrive.
+    /// every fault that a world has a budget for. Add `timer` if timers use up their budgets before messages arrive, and `request` if
+    /// the requests are used up before the service is ready.
     ///
     /// # Panics
     /// If a name is neither a kind of the model nor a fault of worlds.

@@ -80,6 +80,8 @@ pub struct Sample<M: Model> {
     pub ended: u64,
     /// Runs that ended because every step would have left the boundary.
     pub cornered: u64,
+    /// The steps up to the last one of the kind `request`, summed over the runs.
+    pub until_last_request: u64,
     /// The limit or interrupt that ended the runs before the last seed, if any.
     pub cut: Option<String>,
     /// How often each kind of action was taken.
@@ -89,6 +91,20 @@ pub struct Sample<M: Model> {
 }
 
 impl<M: Model> Sample<M> {
+    fn empty() -> Self {
+        Sample {
+            claims: Vec::new(),
+            runs: 0,
+            steps: 0,
+            ended: 0,
+            cornered: 0,
+            until_last_request: 0,
+            cut: None,
+            coverage: Map::new(),
+            tally: Vec::new(),
+        }
+    }
+
     /// The claims that were broken, each with the seed and the run.
     pub fn broken(&self) -> impl Iterator<Item = (&Claim<M>, u64, &Run<M>)> {
         let broken =
@@ -172,16 +188,7 @@ where
     M::State: Clone,
     M::Action: Clone,
 {
-    let mut sample = Sample {
-        claims: Vec::new(),
-        runs: 0,
-        steps: 0,
-        ended: 0,
-        cornered: 0,
-        cut: None,
-        coverage: Map::new(),
-        tally: Vec::new(),
-    };
+    let mut sample = Sample::empty();
     let begin = || {
         let mut claims = Claims::default();
         model.claims(&mut claims);
@@ -213,6 +220,8 @@ where
         let mut run = Run { init: start, steps: Vec::new() };
         let whole = caught(|| {
             walk(model, &mut run, (seed, &mut dice), (plan.steps, stop), &mut sample);
+            let last = run.steps.iter().rposition(|(action, _)| model.kind(action) == Kind("request"));
+            sample.until_last_request += last.map_or(0, |at| at as u64 + 1);
             steering.tally.iter().for_each(|tally| sample.count(tally(model, run.last())));
         });
         sample.runs += 1;

@@ -173,7 +173,7 @@ fn mermaid(harness: &Harness) -> String {
 
 /// Text without characters that have a meaning in a diagram.
 fn plain(text: &str) -> String {
-    one_line(text).replace([';', '#', ':'], " ")
+    one_line(text).replace([';', '#'], " ")
 }
 
 fn participant(id: &str) -> String {

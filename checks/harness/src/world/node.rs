@@ -1,10 +1,11 @@
 //! One replica in a world: its driver, its disk, and what one event does to both.
 
+mod shown;
+
 use super::{
     Codec, Observation, Persistence, Renaming, Scope, Shared, Symmetric, network::Envelope, scope::Comeback,
 };
 use quorate_machine::{Driver, Effect, Machine, NodeId, Output, RequestId};
-use serde::{Serialize, Serializer, ser::SerializeStruct};
 use std::{collections::VecDeque, fmt::Debug, hash::Hash, sync::atomic::AtomicBool};
 
 /// A [`Machine`] that a world can store and compare.
@@ -12,7 +13,7 @@ pub trait Checkable: Machine + Clone + Eq + Hash + Debug + Send + Sync + 'static
 impl<M: Machine + Clone + Eq + Hash + Debug + Send + Sync + 'static> Checkable for M {}
 
 /// One replica.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Node<M: Machine> {
     /// `None` while it is down.
     driver: Option<Driver<M>>,
@@ -83,20 +84,6 @@ impl<M: Checkable + Symmetric> Node<M> {
             }
         }
         Node { driver, durable: Shared::new(durable), unsynced, log, lost: self.lost }
-    }
-}
-
-impl<M: Machine + Serialize> Serialize for Node<M> {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut node = serializer.serialize_struct("Node", 4 + usize::from(self.lost > 0))?;
-        node.serialize_field("memory", &self.driver.as_ref().map(Driver::machine))?;
-        node.serialize_field("armed", &self.driver.as_ref().map(Driver::armed))?;
-        node.serialize_field("disk", &*self.durable)?;
-        node.serialize_field("unsynced", &self.unsynced)?;
-        if self.lost > 0 {
-            node.serialize_field("disks lost", &self.lost)?;
-        }
-        node.end()
     }
 }
 

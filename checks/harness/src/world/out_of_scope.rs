@@ -85,11 +85,10 @@ impl<M: Checkable> OutOfScope<M> {
         let replies = found.replies.iter().map(|(id, request)| {
             format!("{} replies to request {}, which nobody has asked", scope.name_of(*id), request.0)
         });
-        let is_named = |kind: &&M::TimerKind| {
-            scope.timers.contains_key(*kind) || scope.role_timers.keys().any(|(other, _)| other == *kind)
-        };
+        let totals = scope.timer_totals();
+        let may_fire = |kind: &&M::TimerKind| totals.get(*kind).is_some_and(|times| *times > 0);
         let compared = scope.outlasts.iter().flat_map(|(longer, shorter)| [longer, shorter]);
-        let clocks = compared.filter(|kind| !is_named(kind)).map(|kind| {
+        let clocks = compared.filter(|kind| !may_fire(kind)).map(|kind| {
             format!(
                 "`outlasts` names {kind:?}, which has no budget and never fires: add `.timer({kind:?}, 1)`"
             )

@@ -52,6 +52,10 @@ fn search(most: u32) -> Search<WorldModel<Host>> {
     Search::new("greetings", "host", world(most), Form::serde())
 }
 
+fn untraced() -> Context {
+    Context { traces: None, ..Context::default() }
+}
+
 #[test]
 fn every_kind_of_check_names_the_scope_of_its_world() {
     let sampling = Sampling::new("greetings", "host", world(1), Form::serde());
@@ -66,7 +70,7 @@ fn every_kind_of_check_names_the_scope_of_its_world() {
 fn a_planted_defect_may_keep_a_state_from_being_reached() {
     let judgement = |most, steps: Option<u32>| {
         let check = Check::from(search(most).planted("deaf").only(&["greeted"]).violated("greeted", steps));
-        check.run(&Context::default(), "deaf").results[0].judgement.clone()
+        check.run(&untraced(), "deaf").results[0].judgement.clone()
     };
     assert_eq!(judgement(0, None), Judgement::Met);
     assert!(matches!(judgement(0, Some(1)), Judgement::Unmet(_)), "no run of one step shows it");
@@ -86,7 +90,7 @@ const FEW: Limits = Limits { states: Some(5), ..quorate::test::LIMITS };
 #[test]
 fn a_cut_search_names_the_message_whose_copies_never_end() {
     let sentence = |most| {
-        let outcome = Check::from(search(most).limits(FEW)).run(&Context::default(), "cut");
+        let outcome = Check::from(search(most).limits(FEW)).run(&untraced(), "cut");
         assert!(matches!(outcome.results[0].judgement, Judgement::Cut(_)));
         outcome.results[0].sentence.clone()
     };
@@ -101,4 +105,38 @@ fn a_cut_search_names_the_message_whose_copies_never_end() {
 #[should_panic(expected = "has a new effect each time")]
 fn a_test_that_is_cut_names_that_message_too() {
     quorate::test::complete_within(world(u32::MAX), FEW);
+}
+
+/// A host that is greeted more often than it claims.
+fn crowded() -> WorldModel<Host> {
+    world(3).claim(|claims| {
+        claims.always("few", "the host is greeted once", |_, world| {
+            world.machine(NodeId(0)).is_none_or(|host| host.greetings < 2)
+        });
+    })
+}
+
+#[test]
+#[should_panic(expected = "nodes.0.memory.greetings: 1")]
+fn a_failed_search_shows_the_memory_of_the_machine() {
+    quorate::test::complete(crowded());
+}
+
+#[test]
+#[should_panic(expected = "nodes.0.memory.greetings: 1")]
+fn failed_random_runs_list_their_steps_too() {
+    quorate::test::check(Sampling::new("greetings", "host", crowded(), Form::serde()));
+}
+
+#[test]
+fn random_runs_say_when_their_requests_come_too_early() {
+    let is_advised = |greetings, faults| {
+        let world = WorldModel::new(world(greetings).scope().clone().requests([(), ()]));
+        let world = world.claim(|claims| _ = claims.always("any", "anything", |_, _| true));
+        let check = Check::from(Sampling::new("greetings", "host", world, Form::serde()).faults(faults));
+        check.run(&untraced(), "early").lines.iter().any(|line| line.contains("add \"request\" to `.faults`"))
+    };
+    assert!(is_advised(30, &[]));
+    assert!(!is_advised(30, &["request"]), "the advice was followed");
+    assert!(!is_advised(1, &[]), "the requests are most of the run");
 }

@@ -106,3 +106,12 @@ fn clocks_that_are_compared_need_budgets() {
     let scope = scope.outlasts(Clock::Long, Clock::Short);
     quorate::test::complete(scope.claim(|claims| _ = claims.always("any", "anything", |_, _| true)));
 }
+
+/// The long timer would wait for ever, so nothing that it causes would be searched.
+#[test]
+#[should_panic(expected = "`outlasts` names Short, which has no budget")]
+fn a_clock_that_is_compared_must_be_able_to_fire() {
+    let scope = Scope::<Alarm, Rung>::new("alarms", 1, ()).requests([Clock::Short, Clock::Long]);
+    let scope = scope.timer(Clock::Long, 1).timer(Clock::Short, 0).outlasts(Clock::Long, Clock::Short);
+    quorate::test::complete(scope.claim(|claims| _ = claims.always("any", "anything", |_, _| true)));
+}

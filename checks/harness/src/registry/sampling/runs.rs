@@ -85,14 +85,7 @@ where
         if self.demands.listed.expect == Expect::Holds && known.len() > 1 && sample.steps > 0 {
             lines.push(format!("{id} stands for all {} claims that the runs evaluate", known.len()));
         }
-        if !self.steering.rare.contains(&"timer")
-            && (1..taken(&sample, &["timer"])).contains(&taken(&sample, &["deliver"]))
-        {
-            lines.push(
-                "more timers fired than messages arrived: add \"timer\" to `.faults` to make them rare"
-                    .to_owned(),
-            );
-        }
+        lines.extend(self.advice(&sample));
         lines.extend(self.trigger_counts(&sample));
         lines.extend(self.again(&sample, panicked.as_ref()));
         let mut results = vec![result];
@@ -199,6 +192,19 @@ where
         let step = 1e6 * seconds / sample.steps.max(1) as f64;
         let seeds = &self.plan.seeds;
         format!("seeds {seeds:?}, {each:.1} ms a run, {step:.0} us a step: {}", counted.join(", "))
+    }
+
+    /// The remedies for budgets that the runs use up before the protocol gets anywhere.
+    fn advice(&self, sample: &Sample<M>) -> Vec<String> {
+        let are_timers_early = (1..taken(sample, &["timer"])).contains(&taken(sample, &["deliver"]));
+        let are_requests_early = (1..sample.steps / 2).contains(&sample.until_last_request);
+        let early = [
+            (are_timers_early, "timer", "more timers fired than messages arrived"),
+            (are_requests_early, "request", "the requests were used up in the first half of the runs"),
+        ];
+        let early =
+            early.iter().filter(|(is_early, kind, _)| *is_early && !self.steering.rare.contains(kind));
+        early.map(|(_, kind, sign)| format!("{sign}: add {kind:?} to `.faults` to make them rare")).collect()
     }
 
     fn trigger_counts(&self, sample: &Sample<M>) -> Vec<String> {

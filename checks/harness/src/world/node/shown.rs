@@ -1,0 +1,35 @@
+//! A replica as traces show it, without the driver's own bookkeeping.
+
+use super::Node;
+use quorate_machine::{Driver, Machine};
+use serde::{Serialize, Serializer, ser::SerializeStruct};
+use std::fmt::{self, Debug};
+
+impl<M: Machine + Serialize> Serialize for Node<M> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let mut node = serializer.serialize_struct("Node", 4 + usize::from(self.lost > 0))?;
+        node.serialize_field("memory", &self.driver.as_ref().map(Driver::machine))?;
+        node.serialize_field("armed", &self.driver.as_ref().map(Driver::armed))?;
+        node.serialize_field("disk", &*self.durable)?;
+        node.serialize_field("unsynced", &self.unsynced)?;
+        if self.lost > 0 {
+            node.serialize_field("disks lost", &self.lost)?;
+        }
+        node.end()
+    }
+}
+
+/// The fields of the serialised form, and the effects that wait for the disk.
+impl<M: Machine + Debug> Debug for Node<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let waiting: Vec<_> = self.driver.iter().flat_map(Driver::held).collect();
+        let mut node = f.debug_struct("Node");
+        node.field("memory", &self.driver.as_ref().map(Driver::machine));
+        node.field("armed", &self.driver.as_ref().map(Driver::armed));
+        node.field("disk", &self.durable).field("unsynced", &self.unsynced).field("waiting", &waiting);
+        if self.lost > 0 {
+            node.field("disks_lost", &self.lost);
+        }
+        node.finish()
+    }
+}
