@@ -94,3 +94,12 @@ pub fn is_end<M: Spec>(model: &M, state: &M::State) -> bool {
         |action| model.next_state(state, action).is_some_and(|next| !model.is_stutter(state, &next));
     !offers.into_iter().any(changes)
 }
+
+/// `items`, each converted. It is compiled for every model, and `collect` takes several times as long to compile as a loop.
+pub(crate) fn converted<T, U>(items: Vec<T>, convert: fn(T) -> U) -> Vec<U> {
+    let mut all = Vec::with_capacity(items.len());
+    for item in items {
+        all.push(convert(item));
+    }
+    all
+}

@@ -69,7 +69,10 @@ const SHORT: usize = 60;
 
 /// The Debug text of `value` on one line, cut to 60 characters.
 pub fn short(value: &impl Debug) -> String {
-    let text = format!("{value:?}");
+    cut(format!("{value:?}"))
+}
+
+fn cut(text: String) -> String {
     if text.chars().count() <= SHORT {
         return text;
     }

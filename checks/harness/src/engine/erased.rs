@@ -13,6 +13,7 @@ use super::recast::Recast;
 use super::report::Report;
 use super::subject::Subject;
 use super::table::Seen;
+use crate::steps::converted;
 use quorate_spec::{Claim, Claims, Kind, OfState, OfStep, Reason, Remarks, Shape, Trigger};
 use stateright::Model;
 use std::hash::Hash;
@@ -143,13 +144,13 @@ where
     }
 
     fn init_states(&self) -> Vec<State> {
-        self.model.init_states().into_iter().map(State::new).collect()
+        converted(self.model.init_states(), State::new)
     }
 
     fn actions(&self, state: &State, actions: &mut Vec<Action>) {
         let mut offered = Vec::new();
         self.model.actions(state.typed(), &mut offered);
-        actions.extend(offered.into_iter().map(Action::new));
+        actions.append(&mut converted(offered, Action::new));
     }
 
     fn next_state(&self, state: &State, action: Action) -> Option<State> {

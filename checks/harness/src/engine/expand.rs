@@ -119,8 +119,9 @@ impl<State, Action> Lists<State, Action> {
     /// Empties the batch, and gives `keep` each new state with its identity.
     #[inline]
     pub(super) fn keep_new(&mut self, seen: &[Seen], mut keep: impl FnMut(State, u32)) {
-        for (state, seen) in self.batch.drain(..).zip(seen) {
-            if let Seen::New(id) = seen {
+        let mut seen = seen.iter();
+        for state in self.batch.drain(..) {
+            if let Some(Seen::New(id)) = seen.next() {
                 keep(state, *id);
             }
         }

@@ -9,11 +9,13 @@ const BITS: usize = u64::BITS as usize;
 impl Places {
     /// The indices of the `items` for which `are` holds.
     pub(super) fn of<T>(items: &[T], mut are: impl FnMut(&T) -> bool) -> Places {
-        let word = |items: &[T]| {
-            let bits = items.iter().enumerate().map(|(at, item)| u64::from(are(item)) << at);
-            bits.fold(0, |word, bit| word | bit)
-        };
-        Places(items.chunks(BITS).map(word).collect())
+        Places::below(items.len(), &mut |at| are(&items[at]))
+    }
+
+    fn below(count: usize, are: &mut dyn FnMut(usize) -> bool) -> Places {
+        let mut words = vec![0; count.div_ceil(BITS)];
+        (0..count).for_each(|at| words[at / BITS] |= u64::from(are(at)) << (at % BITS));
+        Places(words.into())
     }
 
     /// Whether `at` is in the set.

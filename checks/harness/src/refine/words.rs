@@ -19,29 +19,37 @@ impl<A: Debug, S: Debug> fmt::Display for Mismatch<A, S> {
                 allowed.as_ref().map_or(Ok(()), |allowed| write!(f, "; {}", instead(action, allowed)))
             }
             Mismatch::Differs { taken, expected, found } => {
-                let differences = changes(&from_debug(expected), &from_debug(found));
-                let actions: Vec<String> = taken.iter().map(action_of).collect();
-                let told: Vec<String> = match actions.as_slice() {
-                    [] => differences.iter().take(MOST).map(changed).collect(),
-                    _ => differences.iter().take(MOST).map(would_be).collect(),
-                };
-                let more = match differences.len().saturating_sub(MOST) {
-                    0 => String::new(),
-                    more => format!("; {more} more differ"),
-                };
-                let told = told.join("; ");
-                match actions.as_slice() {
-                    [] => write!(f, "to the specification nothing happens, but {told}{more}"),
-                    _ => write!(f, "after the specification's {}, {told}{more}", actions.join(" and ")),
+                let mut actions = Vec::new();
+                for action in taken {
+                    actions.push(action_of(action));
                 }
+                f.write_str(&differs(&actions, expected, found))
             }
         }
     }
 }
 
+/// The differences between the state that `actions` lead to and the one for which the code stands.
+fn differs(actions: &[String], expected: &dyn Debug, found: &dyn Debug) -> String {
+    let differences = changes(&from_debug(&expected), &from_debug(&found));
+    let told: Vec<String> = match actions {
+        [] => differences.iter().take(MOST).map(changed).collect(),
+        _ => differences.iter().take(MOST).map(would_be).collect(),
+    };
+    let more = match differences.len().saturating_sub(MOST) {
+        0 => String::new(),
+        more => format!("; {more} more differ"),
+    };
+    let told = told.join("; ");
+    match actions {
+        [] => format!("to the specification nothing happens, but {told}{more}"),
+        _ => format!("after the specification's {}, {told}{more}", actions.join(" and ")),
+    }
+}
+
 /// The action in words: `Accept {acceptor: 0, ballot: 1}` for `Accept { acceptor: Acceptor(0), ballot: Ballot(1) }`.
-fn action_of(action: &impl Debug) -> String {
-    let text = show(&from_debug(action));
+fn action_of(action: &dyn Debug) -> String {
+    let text = show(&from_debug(&action));
     let part = |part: &str| match part.split_once(": ") {
         Some((name, value)) => match value.split_once('(') {
             Some((tag, inner))
@@ -62,8 +70,8 @@ fn action_of(action: &impl Debug) -> String {
 }
 
 /// The part in which the allowed action differs from the `refused` one: `it would allow value 2`.
-fn instead<A: Debug>(refused: &A, allowed: &A) -> String {
-    let differences = changes(&from_debug(refused), &from_debug(allowed));
+fn instead(refused: &dyn Debug, allowed: &dyn Debug) -> String {
+    let differences = changes(&from_debug(&refused), &from_debug(&allowed));
     // The fields of a tuple have no names, so the whole action is shown.
     let part = |change: &Change| {
         let after = change.after.as_deref().filter(|_| change.path.starts_with(char::is_alphabetic))?;

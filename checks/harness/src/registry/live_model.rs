@@ -110,11 +110,14 @@ pub trait LiveModel: Send + Sync {
 pub(crate) fn claims_of<M: Spec>(model: &M) -> Vec<ClaimInfo> {
     let mut claims = Claims::default();
     model.claims(&mut claims);
-    let info = |claim: &quorate_spec::Claim<M>| ClaimInfo {
-        id: claim.id().to_owned(),
-        text: claim.text().to_owned(),
-        kind: shape_name(claim.shape()),
-        place: format!("{}:{}", claim.place().file(), claim.place().line()),
-    };
-    claims.as_slice().iter().map(info).collect()
+    let mut infos = Vec::new();
+    for claim in claims.as_slice() {
+        infos.push(info(claim.id(), claim.text(), shape_name(claim.shape()), claim.place()));
+    }
+    infos
+}
+
+fn info(id: &str, text: &str, kind: &'static str, place: &std::panic::Location<'_>) -> ClaimInfo {
+    let place = format!("{}:{}", place.file(), place.line());
+    ClaimInfo { id: id.to_owned(), text: text.to_owned(), kind, place }
 }

@@ -1,6 +1,7 @@
 //! A check by random runs with seeds, for scopes that are too large to search. A run that breaks a claim is shortened,
 //! and saved as a trace that replays and names its seed.
 
+mod counts;
 mod runs;
 
 use super::check::{Check, Property};

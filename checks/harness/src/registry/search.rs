@@ -97,12 +97,7 @@ where
     }
 
     fn must_have(&self, property: &str) {
-        let ids: Vec<String> = claims_of(&*self.model).into_iter().map(|claim| claim.id).collect();
-        let (model, all) = (&self.terms.identity.model, ids.join(", "));
-        assert!(
-            ids.iter().any(|id| id == property),
-            "model {model} has no property {property}; it has {all}"
-        );
+        self.terms.must_have(&claims_of(&*self.model), property);
     }
 
     /// The planted defect is expected to break no reported claim, because this scope is too small for it. Without this, a search with a planted
@@ -129,8 +124,7 @@ where
     /// # Panics
     /// If the model lacks one of them.
     pub fn only(mut self, properties: &[&str]) -> Self {
-        properties.iter().for_each(|property| self.must_have(property));
-        self.terms.only = properties.iter().map(|id| (*id).to_owned()).collect();
+        self.terms.keep_only(&claims_of(&*self.model), properties);
         self
     }
 
@@ -211,6 +205,17 @@ where
 }
 
 impl Terms {
+    fn must_have(&self, claims: &[ClaimInfo], property: &str) {
+        let ids: Vec<&str> = claims.iter().map(|claim| claim.id.as_str()).collect();
+        let (model, all) = (&self.identity.model, ids.join(", "));
+        assert!(ids.contains(&property), "model {model} has no property {property}; it has {all}");
+    }
+
+    fn keep_only(&mut self, claims: &[ClaimInfo], properties: &[&str]) {
+        properties.iter().for_each(|property| self.must_have(claims, property));
+        self.only = properties.iter().map(|id| (*id).to_owned()).collect();
+    }
+
     pub(super) fn expectation(&self, claim: &ClaimInfo) -> Expect {
         let plain = || match claim.kind {
             "sometimes" => Expect::Reachable { steps: None },

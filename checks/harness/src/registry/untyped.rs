@@ -5,6 +5,7 @@
 mod model;
 
 use crate::engine::fingerprint;
+use crate::steps::converted;
 use crate::trace::{Expected, Form, Mark};
 use crate::verdict::Run;
 use quorate_spec::{
@@ -145,13 +146,13 @@ where
     }
 
     fn init_states(&self) -> Vec<State> {
-        self.model.init_states().into_iter().map(State::of).collect()
+        converted(self.model.init_states(), State::of)
     }
 
     fn actions(&self, state: &State) -> Vec<Action> {
         let mut actions = Vec::new();
         self.model.actions(state.typed(), &mut actions);
-        actions.into_iter().map(Action::of).collect()
+        converted(actions, Action::of)
     }
 
     fn next_state(&self, state: &State, action: &Action) -> Option<State> {
@@ -191,11 +192,18 @@ where
     }
 
     fn listed(&self) -> Vec<Listed> {
-        let list = self.claims().iter().enumerate();
-        list.map(|(at, claim)| {
-            (claim.id(), claim.text(), shape(at, claim.shape()), trigger(at, claim.shape()), claim.place())
-        })
-        .collect()
+        let mut listed = Vec::new();
+        for claim in self.claims() {
+            let (of_state, of_step) = predicates(listed.len());
+            let shape = match claim.shape() {
+                Shape::Always(_) => Shape::Always(of_state),
+                Shape::AtEnd(_) => Shape::AtEnd(of_state),
+                Shape::Sometimes(_) => Shape::Sometimes(of_state),
+                Shape::AlwaysStep(_) => Shape::AlwaysStep(of_step),
+            };
+            listed.push((claim.id(), claim.text(), shape, trigger(listed.len(), shape), claim.place()));
+        }
+        listed
     }
 
     fn says(&self, at: usize, state: &State) -> Says {
@@ -239,8 +247,11 @@ where
     }
 
     fn hindsight(&self, claim: &str, states: &[&State], action: &Action) -> Option<String> {
-        let states: Vec<&M::State> = states.iter().map(|state| state.typed()).collect();
-        self.model.hindsight(claim, &states, action.typed())
+        let mut typed = Vec::new();
+        for state in states {
+            typed.push(state.typed());
+        }
+        self.model.hindsight(claim, &typed, action.typed())
     }
 
     fn picture(&self, before: &State, action: &Action, after: &State) -> Picture {
@@ -280,22 +291,18 @@ fn or_silent(holds: bool) -> Says {
     or_else(holds, || None)
 }
 
-/// The shape of the claim with the index `at`, evaluated through the untyped model.
-fn shape<M: Model>(at: usize, shape: Shape<M>) -> Shape<Untyped> {
-    let says = OfState::at(at, |model: &Untyped, state, at| model.0.says(at, state));
-    match shape {
-        Shape::Always(_) => Shape::Always(says),
-        Shape::AtEnd(_) => Shape::AtEnd(says),
-        Shape::Sometimes(_) => Shape::Sometimes(says),
-        Shape::AlwaysStep(_) => {
-            Shape::AlwaysStep(OfStep::at(at, |model: &Untyped, before, action, after, at| {
-                model.0.says_step(at, before, action, after)
-            }))
-        }
-    }
+/// The claim with the index `at`, evaluated through the untyped model: as one about states, and as one about steps.
+fn predicates(at: usize) -> (OfState<Untyped>, OfStep<Untyped>) {
+    let of_state = OfState::at(at, |model: &Untyped, state, at| model.0.says(at, state));
+    (
+        of_state,
+        OfStep::at(at, |model: &Untyped, before, action, after, at| {
+            model.0.says_step(at, before, action, after)
+        }),
+    )
 }
 
-fn trigger<M: Model>(at: usize, shape: Shape<M>) -> Trigger<Untyped> {
+fn trigger(at: usize, shape: Shape<Untyped>) -> Trigger<Untyped> {
     match shape {
         Shape::AlwaysStep(_) => {
             Trigger::Step(OfStep::at(at, |model: &Untyped, before, action, after, at| {
@@ -318,15 +325,7 @@ impl Untyped {
         M::State: Clone + Hash + Send + Sync + 'static,
         M::Action: Clone + Debug + Send + Sync + 'static,
     {
-        let untyped = Form {
-            names: |model: &Untyped| model.0.names(),
-            state: |model: &Untyped, state| model.0.state_value(state),
-            action: |model: &Untyped, action| model.0.action_value(action),
-            event: |model: &Untyped, action| model.0.event(action),
-            marks: form.marks.map(|_| marks as crate::trace::MarksFn<Untyped>),
-            beside: form.beside.map(|_| beside as crate::trace::BesideFn<Untyped>),
-            fidelity: form.fidelity,
-        };
+        let untyped = untyped_form(form.marks.is_some(), form.beside.is_some(), form.fidelity);
         (Untyped(Arc::new(Typed { model, form, claims: OnceLock::new() })), untyped)
     }
 
@@ -340,6 +339,19 @@ impl Untyped {
         let steps = run.steps.iter();
         let steps = steps.map(|(action, next)| (Action::of(action.clone()), State::of(next.clone())));
         Run { init: State::of(run.init.clone()), steps: steps.collect() }
+    }
+}
+
+/// The format that passes every call on to the model's own.
+fn untyped_form(has_marks: bool, has_beside: bool, fidelity: &'static str) -> Form<Untyped> {
+    Form {
+        names: |model: &Untyped| model.0.names(),
+        state: |model: &Untyped, state| model.0.state_value(state),
+        action: |model: &Untyped, action| model.0.action_value(action),
+        event: |model: &Untyped, action| model.0.event(action),
+        marks: has_marks.then_some(marks),
+        beside: has_beside.then_some(beside),
+        fidelity,
     }
 }
 

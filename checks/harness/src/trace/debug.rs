@@ -14,6 +14,10 @@ const DEPTH: usize = 128;
 
 /// `value` as a tree, parsed from its derived `Debug`, or as text if that cannot be parsed.
 pub fn from_debug(value: &impl Debug) -> Value {
+    tree_of(value)
+}
+
+fn tree_of(value: &dyn Debug) -> Value {
     let text = format!("{value:?}");
     match parse(&text) {
         Some(tree) => tree,

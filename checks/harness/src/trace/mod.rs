@@ -80,7 +80,6 @@ pub use format::{
     ACTION_TAKEN, Alternative, Annotation, CheckInfo, Evidence, Expected, Fate, Harness, Lane, Message,
     Minimised, Operation, PICKS, PropertyRow, SCHEMA, Span, Step, Trace,
 };
-pub(crate) use marks::BesideFn;
 pub use marks::{Mark, MarksFn};
 pub use minimise::minimise;
 pub(crate) use plain::plain_steps;

@@ -53,22 +53,28 @@ impl Left {
         assert!(scope.links == 0 || scope.replicas <= many, "{}: links of over {many} replicas", scope.name);
         let (partitions, links) = (scope.partitions, scope.links);
         let cuts = scope.cuts;
-        let left =
-            |crashes| Left { timers, crashes, drops, duplicates, partitions, links, cuts, next_request: 0 };
+        let crashes = Crashes::Any(scope.crashes);
+        let left = Left { timers, crashes, drops, duplicates, partitions, links, cuts, next_request: 0 };
         if !scope.foretold {
-            return vec![left(Crashes::Any(scope.crashes))];
+            return vec![left];
         }
-        let replicas = usize::from(scope.replicas);
-        assert!(replicas <= FORETOLD, "{}: over {FORETOLD} replicas with foretold crashes", scope.name);
-        let ids: Vec<_> =
-            (0..scope.replicas).filter(|id| scope.may_crash(NodeId(*id))).map(usize::from).collect();
+        let is_few = usize::from(scope.replicas) <= FORETOLD;
+        assert!(is_few, "{}: over {FORETOLD} replicas with foretold crashes", scope.name);
+        left.foretold(scope.crashes, scope.replicas, &|id| scope.may_crash(id))
+    }
+
+    /// These budgets, once for each way to divide `crashes` among the replicas that may crash.
+    fn foretold(self, crashes: u8, replicas: u16, may_crash: &dyn Fn(NodeId) -> bool) -> Vec<Left> {
+        let ids: Vec<_> = (0..replicas).filter(|id| may_crash(NodeId(*id))).map(usize::from).collect();
         let mut ways = vec![[0; FORETOLD]];
-        for _ in 0..scope.crashes {
+        for _ in 0..crashes {
             ways = ways.into_iter().flat_map(|way| ids.iter().map(move |id| one_more(way, *id))).collect();
         }
         ways.sort_unstable();
         ways.dedup();
-        ways.into_iter().map(|way| left(Crashes::Foretold(way))).collect()
+        let mut all = vec![self; ways.len()];
+        all.iter_mut().zip(ways).for_each(|(left, way)| left.crashes = Crashes::Foretold(way));
+        all
     }
 }
 

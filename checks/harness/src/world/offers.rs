@@ -149,19 +149,25 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         if let Some(connections) = world.connections()
             && world.left.cuts > 0
         {
-            events.extend(connections.whole().map(|connection| Event::Cut { connection }));
+            for connection in connections.whole() {
+                events.push(Event::Cut { connection });
+            }
         }
         let is_lossy = self.scope().network != NetworkKind::Monotone;
         if is_lossy && !(world.split.is_none() && world.down.is_none()) {
             events.push(Event::Heal);
         }
         if is_lossy && world.split.is_none() && world.left.partitions > 0 {
-            events.extend(Split::all(self.scope().replicas).map(Event::Partition));
+            for split in Split::all(self.scope().replicas) {
+                events.push(Event::Partition(split));
+            }
         }
         if world.left.links > 0 {
-            let working =
-                Links::all(self.scope().replicas).filter(|(from, to)| !world.down.is_down(*from, *to));
-            events.extend(working.map(|(from, to)| Event::LinkDown { from, to }));
+            for (from, to) in Links::all(self.scope().replicas) {
+                if !world.down.is_down(from, to) {
+                    events.push(Event::LinkDown { from, to });
+                }
+            }
         }
     }
 

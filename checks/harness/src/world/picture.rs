@@ -1,6 +1,8 @@
 //! How an event of a world looks on the board.
 
-use super::{Checkable, Event, Ghost, Observation, Role, Shared, World, WorldModel, network::Envelope};
+use super::{
+    Checkable, Event, Ghost, Observation, Role, Shared, Split, World, WorldModel, network::Envelope,
+};
 use crate::plural::plural;
 use quorate_machine::{Connection, Machine, NodeId};
 use quorate_spec::{Actor, Picture, Said, Spec, short};
@@ -14,14 +16,14 @@ fn actor_id<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, node: NodeId) -
 }
 
 /// The first word of a Debug text: the variant's name.
-fn word(value: &impl Debug) -> String {
+fn word(value: &dyn Debug) -> String {
     let text = format!("{value:?}");
     text.split(|c: char| !c.is_alphanumeric() && c != '_').next().unwrap_or_default().to_owned()
 }
 
 /// `submit 1` for `Submit(1)`; a request with named parts stays as it is.
-fn plain(request: &impl Debug) -> String {
-    let text = short(request);
+fn plain(request: &dyn Debug) -> String {
+    let text = short(&request);
     if text.contains('{') { text } else { text.to_lowercase().replace(['(', ')'], " ").trim().to_owned() }
 }
 
@@ -63,14 +65,17 @@ pub(super) fn picture<M: Checkable, G: Ghost<M>>(
     }
     if let Some(node) = event.node() {
         picture.actor = Some(actor_id(model, node));
-        let sent = model.observations(before, event).into_iter().filter_map(|seen| match seen {
-            Observation::Sent { to, message } => Some(said(model, &Envelope { to, from: node, message })),
-            _ => None,
-        });
-        picture.sends = sent.collect();
+        for seen in model.observations(before, event) {
+            if let Observation::Sent { to, message } = seen {
+                picture.sends.push(said(model, &Envelope { to, from: node, message }));
+            }
+        }
         let (closing, lost) = on_connections(model, before, event, after);
-        picture.sends.extend(closing.iter().map(|sent| said(model, sent)));
-        picture.drops.extend(lost.iter().map(|sent| said(model, sent)));
+        for (list, envelopes) in [(&mut picture.sends, &closing), (&mut picture.drops, &lost)] {
+            for envelope in envelopes {
+                list.push(said(model, envelope));
+            }
+        }
     }
     let is_back = |node| after.node(node).driver().is_some();
     picture.fault = match event {
@@ -104,10 +109,16 @@ fn on_connections<M: Checkable, G: Ghost<M>>(
     let (Some(old), Some(new)) = (before.connections(), after.connections()) else {
         return (Vec::new(), Vec::new());
     };
-    let mut closing = Vec::new();
-    let mut lost: Vec<_> = old.messages().cloned().collect();
+    let (mut closing, mut lost) = (Vec::new(), Vec::new());
+    for sent in old.messages() {
+        lost.push(sent.clone());
+    }
     if let Some(step) = model.transition(before, event) {
-        lost.extend(step.sends.iter().filter(|sent| model.scope().is_on_stream(&sent.message)).cloned());
+        for sent in &step.sends {
+            if model.scope().is_on_stream(&sent.message) {
+                lost.push(sent.clone());
+            }
+        }
     }
     let whole = if let Event::CrashDuring { event, .. } = event { event } else { event };
     let read = if let Event::Deliver(envelope) = whole { Some(envelope) } else { None };
@@ -129,11 +140,7 @@ fn label<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, event: &Event<M>) 
             format!("{} receives a copy of {}", name(&envelope.to), called(envelope))
         }
         Event::Drop(envelope) => format!("the network loses {}", called(envelope)),
-        Event::Partition(split) => {
-            let apart = model.ids().filter(|id| split.parts(*id, NodeId(0))).map(|id| actor_id(model, id));
-            let apart: Vec<_> = apart.collect();
-            format!("the network falls apart: {} cannot reach the others", apart.join(" and "))
-        }
+        Event::Partition(split) => falls_apart(*split, model.scope().replicas, &|id| actor_id(model, id)),
         Event::LinkDown { from, to } => format!("{} cannot hear {} any more", name(to), name(from)),
         Event::Heal => "the network is whole again".to_owned(),
         Event::Timer { node, kind } => format!("{}: {kind:?} timer runs out", name(node)),
@@ -166,4 +173,10 @@ fn label<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, event: &Event<M>) 
         }
         Event::Restart { node } => format!("{} restarts", name(node)),
     }
+}
+
+fn falls_apart(split: Split, replicas: u16, name: &dyn Fn(NodeId) -> String) -> String {
+    let apart: Vec<_> =
+        (0..replicas).map(NodeId).filter(|id| split.parts(*id, NodeId(0))).map(name).collect();
+    format!("the network falls apart: {} cannot reach the others", apart.join(" and "))
 }

@@ -121,8 +121,13 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// Every event of a connection that is on offer: the oldest message of each queue arrives, an end learns of a cut.
     pub(super) fn push_streams(&self, world: &World<M, G>, events: &mut Vec<Event<M>>) {
         let Some(connections) = world.connections() else { return };
-        let arriving = connections.heads().filter(|sent| !world.is_cut(sent.from, sent.to));
-        events.extend(arriving.map(|sent| Event::Deliver(sent.clone())));
-        events.extend(connections.closing().map(|(node, connection)| Event::Close { node, connection }));
+        for sent in connections.heads() {
+            if !world.is_cut(sent.from, sent.to) {
+                events.push(Event::Deliver(sent.clone()));
+            }
+        }
+        for (node, connection) in connections.closing() {
+            events.push(Event::Close { node, connection });
+        }
     }
 }

@@ -36,7 +36,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
             (scope.streams.is_some() && scope.cuts > 0, "cut"),
             (scope.streams.is_some() && scope.cuts.max(scope.crashes) > 0, "close"),
         ];
-        possible.into_iter().filter(|(possible, _)| *possible).map(|(_, kind)| Kind(kind)).collect()
+        among(&possible)
     }
 
     fn kind(&self, event: &Self::Action) -> Kind {
@@ -174,4 +174,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         };
         Some(format!("request {at} of the script, {request}, is never asked{within}{others}"))
     }
+}
+
+/// The kinds that are possible.
+fn among(kinds: &[(bool, &'static str)]) -> Vec<Kind> {
+    kinds.iter().filter(|(is_possible, _)| *is_possible).map(|(_, kind)| Kind(kind)).collect()
 }

@@ -1,17 +1,19 @@
 //! One run of a check by random runs: turns the sample into results and traces.
 
+use super::counts::{Counts, Exercised};
 use crate::engine::{Limits, full, resident_bytes};
 use crate::guard::{caught, quietly};
 use crate::plural::plural;
 use crate::registry::check::{Outcome, Property};
 use crate::registry::context::Context;
 use crate::registry::live::Live;
+use crate::registry::live_model::ClaimInfo;
 use crate::registry::result::{Conclusion, Expect, Judgement, NO_PANIC, PropertyResult};
 use crate::registry::search::Remarks;
-use crate::simulate::{Panicked, Plan, Sample, Spread, Steering, runs_on};
+use crate::simulate::{Panicked, Plan, Sample, Sampled, Spread, Steering, runs_on};
 use crate::trace::CheckInfo;
 use crate::verdict::{PANIC, Run};
-use quorate_spec::{Kind, Shape, Spec};
+use quorate_spec::{Shape, Spec};
 use std::fmt::Debug;
 use std::hash::Hash;
 use std::time::Instant;
@@ -49,11 +51,7 @@ where
         let id = self.demands.listed.id.as_str();
         let known = self.live.claims();
         let mut result = self.result(id, &self.demands.listed.text, self.demands.listed.expect);
-        let named = [id].into_iter().chain(self.demands.triggered.iter().copied());
-        let named = named.chain(self.steering.untested.iter().map(|(claim, _)| *claim));
-        if let Some(unknown) = named.into_iter().find(|id| known.iter().all(|claim| claim.id != *id)) {
-            let known: Vec<&str> = known.iter().map(|claim| claim.id.as_str()).collect();
-            let problem = format!("the model has no property {unknown}; it has {}", known.join(", "));
+        if let Some(problem) = unknown(&known, id, self.demands.triggered, self.steering.untested) {
             (result.judgement, result.sentence) = (Judgement::Unmet(problem), None);
             return Outcome { results: vec![result], ..Outcome::default() };
         }
@@ -65,14 +63,16 @@ where
             &self.steering,
             &self.stopper(),
         );
-        self.count(&mut result, &sample);
+        let counts = self.counts(&sample);
+        (result.triggers, result.transitions, result.conclusion) =
+            (sample.steps, sample.steps, counts.conclusion());
         self.broken(&mut result, &sample);
         let is_found = result.conclusion == Conclusion::Violated || result.sentence.is_some();
         let Remarks { mut lines, failures, .. } = match panicked {
             None => self.after(),
             Some(_) => Remarks::default(),
         };
-        let idle: Vec<String> = self.idle(&sample).into_iter().chain(failures).collect();
+        let idle = [counts.idle(&self.demands.exercised), failures].concat();
         let mut result = match (&panicked, &sample.cut, is_found) {
             (_, _, true) => result.judge(false),
             (Some(_), _, _) => Self::cut(result, PANIC),
@@ -81,12 +81,12 @@ where
         };
         let elapsed = start.elapsed().as_secs_f64();
         (result.wall_seconds, result.cpu_seconds) = (elapsed, cpu_seconds.unwrap_or(elapsed));
-        lines.insert(0, self.summary(&sample, elapsed));
+        lines.insert(0, counts.summary(&self.plan.seeds, elapsed));
         if self.demands.listed.expect == Expect::Holds && known.len() > 1 && sample.steps > 0 {
             lines.push(format!("{id} stands for all {} claims that the runs evaluate", known.len()));
         }
-        lines.extend(self.advice(&sample));
-        lines.extend(self.trigger_counts(&sample));
+        lines.extend(counts.advice());
+        lines.extend(counts.triggers(self.demands.triggered));
         lines.extend(self.again(&sample, panicked.as_ref()));
         let mut results = vec![result];
         results.extend(panicked.map(|panicked| self.panic(panicked)));
@@ -143,18 +143,6 @@ where
         Some(format!("again: {program} check {}{scope} --seeds {seed}..{next}", own.protocol))
     }
 
-    /// The required kinds, events and claims that no run exercised.
-    fn idle(&self, sample: &Sample<M>) -> Vec<String> {
-        let untaken = self.demands.exercised.iter().filter(|kind| taken(sample, &[kind]) == 0).copied();
-        let tallied = sample.tally.iter().filter(|(_, count)| *count == 0).map(|(name, _)| *name);
-        let unexercised: Vec<&str> = untaken.chain(tallied).collect();
-        let waived = |id: &str| self.steering.untested.iter().any(|(claim, _)| *claim == id);
-        let untested: Vec<&str> = sample.vacuous().map(|claim| claim.id()).filter(|id| !waived(id)).collect();
-        let idle = [("never exercised", unexercised), ("never triggered", untested)];
-        let idle = idle.into_iter().filter(|(_, names)| !names.is_empty());
-        idle.map(|(what, names)| format!("{what}: {}", names.join(", "))).collect()
-    }
-
     /// Judges runs that broke nothing. If something was not exercised, the check fails. If the seeds were chosen by the
     /// user, there may be too few of them to conclude this, so the result is undecided instead.
     fn judge(&self, mut result: PropertyResult, idle: &[String]) -> PropertyResult {
@@ -176,53 +164,16 @@ where
         if is_open { PropertyResult { judgement, ..result } } else { result }
     }
 
-    fn count(&self, result: &mut PropertyResult, sample: &Sample<M>) {
-        (result.triggers, result.transitions) = (sample.steps, sample.steps);
-        let (seeds, steps, faults) = (sample.runs, sample.steps, taken(sample, self.steering.rare));
-        result.conclusion = Conclusion::Sampled { seeds, steps, faults };
-    }
-
-    fn summary(&self, sample: &Sample<M>, seconds: f64) -> String {
-        let kinds = sample.coverage.iter().map(|(kind, count)| (kind.0, *count));
-        let counted: Vec<_> = kinds
-            .chain(sample.tally.iter().copied())
-            .map(|(name, count)| format!("{name} {count}"))
-            .collect();
-        let each = 1e3 * seconds / sample.runs.max(1) as f64;
-        let step = 1e6 * seconds / sample.steps.max(1) as f64;
-        let seeds = &self.plan.seeds;
-        format!("seeds {seeds:?}, {each:.1} ms a run, {step:.0} us a step: {}", counted.join(", "))
-    }
-
-    /// The remedies for budgets that the runs use up before the protocol gets anywhere.
-    fn advice(&self, sample: &Sample<M>) -> Vec<String> {
-        let are_timers_early = (1..taken(sample, &["timer"])).contains(&taken(sample, &["deliver"]));
-        let are_requests_early = (1..sample.steps / 2).contains(&sample.until_last_request);
-        let early = [
-            (are_timers_early, "timer", "more timers fired than messages arrived"),
-            (are_requests_early, "request", "the requests were used up in the first half of the runs"),
-        ];
-        let early =
-            early.iter().filter(|(is_early, kind, _)| *is_early && !self.steering.rare.contains(kind));
-        early.map(|(_, kind, sign)| format!("{sign}: add {kind:?} to `.faults` to make them rare")).collect()
-    }
-
-    fn trigger_counts(&self, sample: &Sample<M>) -> Vec<String> {
-        let triggered = self.demands.triggered.iter();
-        let counts =
-            triggered.clone().map(|id| format!("{id} {} in {}", tested(sample, id), runs(sample, id)));
-        let counts: Vec<String> = counts.collect();
-        let head = format!("times triggered, and in how many of {}", plural(sample.runs, "run"));
-        let counts = (!counts.is_empty()).then(|| format!("{head}: {}", counts.join(", ")));
-        let edge: Vec<String> = triggered
-            .filter(|id| runs(sample, id) < EDGE)
-            .map(|id| format!("{id} in {}", runs(sample, id)))
-            .collect();
-        let head = format!("near the edge, exercised by fewer than {EDGE} runs");
-        let edge = (!edge.is_empty()).then(|| format!("{head}: {}", edge.join(", ")));
-        let waived = self.steering.untested.iter().filter(|(id, _)| tested(sample, id) == 0);
-        let waived = waived.map(|(id, why)| format!("{id} need not be triggered: {why}"));
-        counts.into_iter().chain(edge).chain(waived).collect()
+    fn counts<'s>(&self, sample: &'s Sample<M>) -> Counts<'s> {
+        let mut claims = Vec::new();
+        for Sampled { claim, triggers, runs, found, .. } in &sample.claims {
+            let is_sometimes = matches!(claim.shape(), Shape::Sometimes(_));
+            let tested = if is_sometimes { u64::from(found.is_some()) } else { *triggers };
+            claims.push(Exercised { id: claim.id(), tested, runs: *runs });
+        }
+        let Sample { runs, steps, until_last_request, ref coverage, ref tally, .. } = *sample;
+        let Steering { rare, untested, .. } = self.steering;
+        Counts { claims, runs, steps, until_last_request, coverage, tally, rare, untested }
     }
 
     fn about(&self, seed: Option<u64>) -> CheckInfo {
@@ -292,26 +243,15 @@ where
     }
 }
 
-fn taken<M: Spec>(sample: &Sample<M>, kinds: &[&'static str]) -> u64 {
-    kinds.iter().map(|kind| sample.coverage.get(&Kind(kind)).copied().unwrap_or(0)).sum()
-}
-
-/// A claim that fewer runs exercised than this is near the edge: other seeds might not exercise it at all.
-const EDGE: u64 = 5;
-
-/// The number of runs in which the claim `id` was triggered, or reached.
-fn runs<M: Spec>(sample: &Sample<M>, id: &str) -> u64 {
-    let claims = sample.claims.iter().filter(|sampled| sampled.claim.id() == id);
-    claims.map(|sampled| sampled.runs).sum()
-}
-
-/// How often the claim `id` was triggered, or reached.
-fn tested<M: Spec>(sample: &Sample<M>, id: &str) -> u64 {
-    let claims = sample.claims.iter().filter(|sampled| sampled.claim.id() == id);
-    claims
-        .map(|sampled| match sampled.claim.shape() {
-            Shape::Sometimes(_) => u64::from(sampled.found.is_some()),
-            Shape::Always(_) | Shape::AlwaysStep(_) | Shape::AtEnd(_) => sampled.triggers,
-        })
-        .sum()
+/// The problem with the first of the claims that a check names and its model lacks.
+fn unknown(
+    known: &[ClaimInfo],
+    listed: &str,
+    triggered: &[&str],
+    untested: &[(&str, &str)],
+) -> Option<String> {
+    let known: Vec<&str> = known.iter().map(|claim| claim.id.as_str()).collect();
+    let mut named = [&listed].into_iter().chain(triggered).chain(untested.iter().map(|(claim, _)| claim));
+    let unknown = named.find(|id| !known.contains(id))?;
+    Some(format!("the model has no property {unknown}; it has {}", known.join(", ")))
 }

@@ -1,0 +1,95 @@
+//! The numbers of random runs, in words. Nothing here has the type of a model, so it is compiled once.
+
+use crate::plural::plural;
+use crate::registry::result::Conclusion;
+use quorate_flat::Map;
+use quorate_spec::Kind;
+use std::ops::Range;
+
+/// A claim that fewer runs exercised than this is near the edge: other seeds might not exercise it at all.
+const EDGE: u64 = 5;
+
+/// The numbers of a [`Sample`](crate::simulate::Sample), and the two lists of its [`Steering`](crate::simulate::Steering).
+pub(super) struct Counts<'a> {
+    pub(super) claims: Vec<Exercised>,
+    pub(super) runs: u64,
+    pub(super) steps: u64,
+    pub(super) until_last_request: u64,
+    pub(super) coverage: &'a Map<Kind, u64>,
+    pub(super) tally: &'a [(&'static str, u64)],
+    pub(super) rare: &'static [&'static str],
+    pub(super) untested: &'static [(&'static str, &'static str)],
+}
+
+/// The numbers of one claim.
+pub(super) struct Exercised {
+    pub(super) id: &'static str,
+    /// How often it was triggered, or reached.
+    pub(super) tested: u64,
+    /// The runs in which that happened.
+    pub(super) runs: u64,
+}
+
+impl Counts<'_> {
+    /// The conclusion, unless a run has broken a claim.
+    pub(super) fn conclusion(&self) -> Conclusion {
+        Conclusion::Sampled { seeds: self.runs, steps: self.steps, faults: self.taken(self.rare) }
+    }
+
+    /// The kinds in `exercised`, the events and the claims that no run exercised.
+    pub(super) fn idle(&self, exercised: &[&'static str]) -> Vec<String> {
+        let untaken = exercised.iter().filter(|kind| self.taken(&[kind]) == 0).copied();
+        let tallied = self.tally.iter().filter(|(_, count)| *count == 0).map(|(name, _)| *name);
+        let unexercised: Vec<&str> = untaken.chain(tallied).collect();
+        let waived = |id: &str| self.untested.iter().any(|(claim, _)| *claim == id);
+        let vacuous = self.claims.iter().filter(|claim| claim.tested == 0).map(|claim| claim.id);
+        let untested: Vec<&str> = vacuous.filter(|id| !waived(id)).collect();
+        let idle = [("never exercised", unexercised), ("never triggered", untested)];
+        let idle = idle.into_iter().filter(|(_, names)| !names.is_empty());
+        idle.map(|(what, names)| format!("{what}: {}", names.join(", "))).collect()
+    }
+
+    pub(super) fn summary(&self, seeds: &Range<u64>, seconds: f64) -> String {
+        let kinds = self.coverage.iter().map(|(kind, count)| (kind.0, *count));
+        let counted: Vec<_> =
+            kinds.chain(self.tally.iter().copied()).map(|(name, count)| format!("{name} {count}")).collect();
+        let each = 1e3 * seconds / self.runs.max(1) as f64;
+        let step = 1e6 * seconds / self.steps.max(1) as f64;
+        format!("seeds {seeds:?}, {each:.1} ms a run, {step:.0} us a step: {}", counted.join(", "))
+    }
+
+    /// The remedies for budgets that the runs use up before the protocol gets anywhere.
+    pub(super) fn advice(&self) -> Vec<String> {
+        let are_timers_early = (1..self.taken(&["timer"])).contains(&self.taken(&["deliver"]));
+        let are_requests_early = (1..self.steps / 2).contains(&self.until_last_request);
+        let early = [
+            (are_timers_early, "timer", "more timers fired than messages arrived"),
+            (are_requests_early, "request", "the requests were used up in the first half of the runs"),
+        ];
+        let early = early.iter().filter(|(is_early, kind, _)| *is_early && !self.rare.contains(kind));
+        early.map(|(_, kind, sign)| format!("{sign}: add {kind:?} to `.faults` to make them rare")).collect()
+    }
+
+    /// The lines about the claims in `triggered`, and about those that were waived and not triggered.
+    pub(super) fn triggers(&self, triggered: &[&str]) -> Vec<String> {
+        let of = |id: &str, count: fn(&Exercised) -> u64| -> u64 {
+            self.claims.iter().filter(|claim| claim.id == id).map(count).sum()
+        };
+        let (tested, runs) = (|id| of(id, |claim| claim.tested), |id| of(id, |claim| claim.runs));
+        let counts: Vec<String> =
+            triggered.iter().map(|id| format!("{id} {} in {}", tested(id), runs(id))).collect();
+        let head = format!("times triggered, and in how many of {}", plural(self.runs, "run"));
+        let counts = (!counts.is_empty()).then(|| format!("{head}: {}", counts.join(", ")));
+        let edge: Vec<String> =
+            triggered.iter().filter(|id| runs(id) < EDGE).map(|id| format!("{id} in {}", runs(id))).collect();
+        let head = format!("near the edge, exercised by fewer than {EDGE} runs");
+        let edge = (!edge.is_empty()).then(|| format!("{head}: {}", edge.join(", ")));
+        let waived = self.untested.iter().filter(|(id, _)| tested(id) == 0);
+        let waived = waived.map(|(id, why)| format!("{id} need not be triggered: {why}"));
+        counts.into_iter().chain(edge).chain(waived).collect()
+    }
+
+    fn taken(&self, kinds: &[&'static str]) -> u64 {
+        kinds.iter().map(|kind| self.coverage.get(&Kind(kind)).copied().unwrap_or(0)).sum()
+    }
+}
