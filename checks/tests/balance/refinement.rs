@@ -29,23 +29,27 @@ pub(crate) fn run(wanted: impl Fn(&Check) -> bool) -> usize {
     results
 }
 
-#[test]
-fn the_production_code_does_what_the_models_say_in_every_scope() {
-    assert!(run(|check| check.identity().kind == "refinement" && check.identity().model != "queries") >= 40);
+/// The scopes of more than 200,000 states.
+const LARGE: [&str; 5] = ["aged", "moved", "probes", "rerouting", "together"];
+
+/// Whether a check is a refinement in a scope that is not large.
+fn is_small(check: &Check) -> bool {
+    let own = check.identity();
+    let is_large = LARGE.contains(&own.scope.as_str());
+    assert!(!(is_large && check.is_deep()), "`quorate check` leaves out {} as well", own.scope);
+    own.kind == "refinement" && !is_large
 }
 
-/// The scopes of servers with more than 200,000 states.
-const LARGE: [&str; 3] = ["aged", "moved", "rerouting"];
+#[test]
+fn the_production_code_does_what_the_models_say_in_every_small_scope() {
+    assert!(run(|check| is_small(check) && check.identity().model != "queries") >= 40);
+}
 
 #[test]
 fn servers_of_the_registry_and_their_clients_keep_every_promise_in_every_small_scope() {
-    let results = run(|check| {
-        let own = check.identity();
-        let is_large = LARGE.contains(&own.scope.as_str());
-        assert!(!(is_large && check.is_deep()), "`quorate check` leaves out {} as well", own.scope);
-        own.kind == "refinement" && own.model == "queries" && !is_large
-    });
-    assert!(results >= 5 * (queries::scopes::complete().len() - LARGE.len()), "{results} results");
+    let results = run(|check| is_small(check) && check.identity().model == "queries");
+    let small = queries::scopes::complete().iter().filter(|(scope, _)| !LARGE.contains(&scope.name)).count();
+    assert!(small > 0 && results >= 5 * small, "{results} results of {small} scopes");
 }
 
 #[test]

@@ -22,10 +22,11 @@ pub(crate) fn run(wanted: impl Fn(&Check) -> bool) -> usize {
     results
 }
 
+/// The scope `lagging` has more than 400,000 states, and is left to `quorate check`.
 #[test]
-fn servers_and_their_clients_keep_every_promise_in_every_scope() {
-    let results = run(|check| check.identity().kind == "exhaustive");
-    assert!(results >= 7 * door::all().len(), "{results} results");
+fn servers_and_their_clients_keep_every_promise_in_every_small_scope() {
+    let results = run(|check| check.identity().kind == "exhaustive" && check.identity().scope != "lagging");
+    assert!(results >= 7 * (door::all().len() - 1), "{results} results");
 }
 
 /// The scope `reign` has more than a million states, and is left to `quorate check`.

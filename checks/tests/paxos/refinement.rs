@@ -30,10 +30,12 @@ pub(crate) fn run(wanted: impl Fn(&Check) -> bool) -> usize {
 }
 
 /// The scopes of more than 70,000 states.
-const LARGE: [&str; 11] = [
+const LARGE: [&str; 13] = [
     "crash",
     "duel",
     "install-crash",
+    "late-vote",
+    "lost-chunk",
     "new-disks",
     "one-way-links",
     "parts",

@@ -53,7 +53,9 @@ fn untested(tree: &Tree, metadata: &Metadata, findings: &mut Vec<Finding>) {
     }) {
         let (manifest, _) = manifest_line(tree, package, "test");
         let sources = manifest.replace("Cargo.toml", "src/");
-        for file in tree.rust().filter(|file| file.path.starts_with(&sources)) {
+        // A file that needs nothing of its crate can be a test by itself.
+        let is_asleep = |path: &str| path.starts_with(&sources) && !is_among(&tested, &tree.root.join(path));
+        for file in tree.rust().filter(|file| is_asleep(&file.path)) {
             for mark in ["#[test]", "#[cfg(test)]"] {
                 let Some(at) = file.code.find(mark) else { continue };
                 let what = format!("{mark} in {}", package.name);

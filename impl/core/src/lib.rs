@@ -125,6 +125,8 @@ pub mod balance;
 pub mod batch;
 pub mod desk;
 pub mod lives;
+// The lock service shares nothing between threads, so the twin for loom need not compile it.
+#[cfg(not(feature = "loom"))]
 pub mod lock;
 pub mod pages;
 pub mod paxos;

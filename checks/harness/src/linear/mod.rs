@@ -80,7 +80,7 @@ pub trait Sequential {
     /// that, one if the object is deterministic. Without a response: the possible states for any response.
     ///
     /// It is also called for states that no history reaches, because a refutation is explained by a search that repeats operations
-    /// without a response.
+    /// without a response. Keep the state small: a counter that such a search raises for ever takes time.
     fn step(
         &self,
         state: &Self::State,

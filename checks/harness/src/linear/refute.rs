@@ -8,10 +8,17 @@ use super::search::{Found, Unknowns, search, search_fast};
 use crate::trace::minimise;
 use quorate_flat::Set;
 
-/// The budget of an attempt with the faster search.
+/// The greatest budget of an attempt with the faster search.
 const TRY: u64 = 2_000;
 /// One attempt may use at most this fraction of the budget.
 const SHARE: u64 = 16;
+
+/// The budget of an attempt with the faster search. That search may repeat an operation without end, and a state such as a queue grows
+/// with each step. So a short history gets a small budget: the exact search is quick there.
+fn attempt<O, R>(part: &Part<'_, O, R>) -> u64 {
+    let operations = (part.answered.len() + part.maybe.len()) as u64;
+    TRY.min(operations.saturating_pow(2).saturating_mul(2))
+}
 
 /// Explains why `ids` have no order, in at most `budget` configurations.
 pub(super) fn refute<S: Sequential>(
@@ -32,7 +39,7 @@ pub(super) fn refute<S: Sequential>(
         let set: Set<OperationId> = believed.iter().copied().collect();
         let part = Part::weakened(history, ids, until, |id| set.contains(&id));
         // The faster search often suffices, but only the other one is exact.
-        let (found, examined) = search_fast(object, &part, left.min(TRY));
+        let (found, examined) = search_fast(object, &part, left.min(attempt(&part)));
         left -= examined;
         if matches!(found, Found::Nothing { .. }) {
             return true;
