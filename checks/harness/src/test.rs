@@ -34,7 +34,7 @@ pub const LIMITS: Limits =
 /// The kind of check in the trace of a test that has no [`Check`].
 pub(crate) const KIND: &str = "test";
 
-/// Only the last so many steps of a run are printed with their changes.
+/// The run of a [`Check`] may be a long random one, so only its last steps are printed with their changes.
 const DETAILED: usize = 20;
 
 /// Searches the whole of `model`, and returns the report. Panics unless every claim was triggered and holds (or is
@@ -98,7 +98,7 @@ where
         }
         let file = folder()
             .join(format!("{}.itf.json", file_name(&[&test_name().unwrap_or_else(short_name::<M>), name])));
-        let _ = write!(message, "\n  {}{}", visible(&trace.description), steps_of(&trace));
+        let _ = write!(message, "\n  {}{}", visible(&trace.description), steps_of(&trace, usize::MAX));
         let _ = match trace.save(&file) {
             Ok(()) => write!(message, "{}", look(&trace, &file)),
             Err(error) => write!(message, "\n  the trace was not written: {error}"),
@@ -154,7 +154,9 @@ pub fn check(check: impl Into<Check>) -> Outcome {
             let _ = write!(message, "\n    {}", visible(sentence));
         }
         let _ = match result.trace.as_ref().map(|file| (file, Trace::load(file))) {
-            Some((file, Ok(trace))) => write!(message, "{}{}", steps_of(&trace), look(&trace, file)),
+            Some((file, Ok(trace))) => {
+                write!(message, "{}{}", steps_of(&trace, DETAILED), look(&trace, file))
+            }
             Some((file, Err(error))) => write!(message, "\n  its trace {}: {error}", file.display()),
             None => Ok(()),
         };
@@ -251,7 +253,7 @@ fn replay_with<M, E>(
     if recorder.found_at(property, &run.init, &run.steps).is_some() {
         let about = CheckInfo { property: property.to_owned(), ..about::<M>() };
         let trace = recorder.trace(&run.init, &run.steps, about);
-        panic!("{}{}", visible(&trace.description), steps_of(&trace));
+        panic!("{}{}", visible(&trace.description), steps_of(&trace, usize::MAX));
     }
 }
 
@@ -330,9 +332,13 @@ fn about<M: Spec>() -> CheckInfo {
 }
 
 /// The steps of a run as text, with the variables that each step changes.
-fn steps_of(trace: &Trace) -> String {
+fn steps_of(trace: &Trace, detailed: usize) -> String {
     let mut text = String::new();
     let Some(harness) = &trace.harness else { return text };
+    let first_detailed = harness.steps.len().saturating_sub(detailed);
+    if first_detailed > 1 {
+        let _ = write!(text, "\n  (the changes are shown from step {first_detailed} on)");
+    }
     let mut before = None;
     for (index, (step, state)) in harness.steps.iter().zip(trace.states.iter()).enumerate() {
         if index > 0 {
@@ -341,7 +347,7 @@ fn steps_of(trace: &Trace) -> String {
                 let _ = write!(text, "\n          specification: {}", visible(actions));
             }
         }
-        let is_detailed = index + DETAILED >= harness.steps.len();
+        let is_detailed = index >= first_detailed;
         for change in before.iter().filter(|_| is_detailed).flat_map(|before| changes(before, &state)) {
             if !change.path.starts_with("mbt::") {
                 let _ = write!(text, "\n          {}", visible(&change.to_string()));

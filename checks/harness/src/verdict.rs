@@ -173,8 +173,10 @@ impl<M: Model> fmt::Debug for Verdict<M> {
             }
             Verdict::Violated(run) => write!(f, "violated ({})", plural(run.len(), "step")),
             Verdict::Reached(run) => write!(f, "reached ({})", plural(run.len(), "step")),
-            Verdict::Unreached => f.write_str("unreached (no state of the scope is such)"),
-            Verdict::Vacuous => f.write_str("vacuous (its trigger never fired, so it was never evaluated)"),
+            Verdict::Unreached => f.write_str("unreached (no reachable state satisfies it)"),
+            Verdict::Vacuous => {
+                f.write_str("vacuous (it speaks of no state, step or end that the search met)")
+            }
             Verdict::Unsound { why } => write!(f, "unsound ({why})"),
         }
     }

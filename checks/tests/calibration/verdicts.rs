@@ -22,7 +22,7 @@ fn a_ring_that_never_ends_leaves_the_claim_about_ends_vacuous() {
     assert!(matches!(verdict(&report, "ends full"), Verdict::Vacuous));
     assert_eq!(
         report.failures(),
-        ["ends full: vacuous (its trigger never fired, so it was never evaluated)"]
+        ["ends full: vacuous (it speaks of no state, step or end that the search met)"]
     );
 }
 

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 /// Exit codes, as `--help` lists them.
 pub(super) const EXIT_CODES: &str = "\
 Exit codes:
-  0  every expectation is met
+  0  every expectation is met; `replay` only shows the trace of `test::complete`
   1  an expectation is not met, or a trace does not replay
   2  bad usage, an unknown name, or a file that cannot be used
   3  interrupted, or cut where complete was meant";

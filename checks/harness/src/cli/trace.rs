@@ -31,7 +31,7 @@ pub(super) fn replay(
             );
             return Ok(0);
         }
-        Err(reason) => return Err(fail(format!("{}: {reason}", path.display()))),
+        Err(reason) => return Err(fail(format!("{}: shown, and not replayed: {reason}", path.display()))),
     };
     Ok(match model.verify(&trace) {
         Ok(verified) => {
@@ -42,7 +42,7 @@ pub(super) fn replay(
         }
         Err(divergence) => {
             out.line(paint.bad(&format!("DOES NOT REPLAY: {divergence}")));
-            out.line("The code or the scope has changed since, or a test wrote this trace for another variant of the check.");
+            out.line("Perhaps the code or the scope has changed, or a test wrote this trace for another variant of the check.");
             1
         }
     })

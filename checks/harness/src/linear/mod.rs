@@ -96,8 +96,8 @@ pub trait Sequential {
 }
 
 /// Checks whether `history` is linearizable with respect to `object`. At most `budget` configurations are examined for
-/// each key. If they do not decide, up to `budget` more are examined in a faster search that can only refute; a key
-/// that is still open yields [`Linearizability::Unknown`]. Reducing a refutation takes up to `budget` more.
+/// each key. If they do not decide, up to `budget` more are examined in a faster search that can only refute, and that gives up
+/// after a thousand operations of unknown outcome in a row; a key that is still open yields [`Linearizability::Unknown`]. Reducing a refutation takes up to `budget` more.
 pub fn check<S: Sequential>(
     object: &S,
     history: &History<S::Operation, S::Response>,

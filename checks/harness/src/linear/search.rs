@@ -9,6 +9,9 @@ use hashbrown::HashMap;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+/// The most operations of unknown outcome that the faster search takes in a row, unless the history has more.
+const ROW: usize = 1_000;
+
 /// The result of a search.
 pub(super) enum Found {
     /// An order that explains every response. It contains the operations of unknown outcome that took effect.
@@ -119,7 +122,7 @@ struct Search<'a, 'h, S: Sequential> {
 
 /// The search that lets operations of unknown outcome take effect any number of times. It is faster, and what it refutes has no
 /// order. It reaches states that no history has: a specification that panics there is not to blame, and the search counts as cut. It
-/// is cut as well where repetitions still lead to new states after as many steps as there are such operations: a queue would grow without end.
+/// is cut as well after [`ROW`] such operations in a row, because a queue would grow without end.
 pub(super) fn search_fast<S: Sequential>(
     object: &S,
     part: &Part<'_, S::Operation, S::Response>,
@@ -164,7 +167,7 @@ impl<S: Sequential> Search<'_, '_, S> {
                 self.take_unknown(&configuration);
                 continue;
             }
-            if self.examined >= budget || configuration.row > self.part.maybe.len() {
+            if self.examined >= budget || configuration.row > ROW.max(self.part.maybe.len()) {
                 return Found::Cut { longest: self.order(self.longest.1) };
             }
             self.examined += 1;

@@ -84,14 +84,12 @@ fn instead(refused: &dyn Debug, allowed: &dyn Debug) -> String {
 }
 
 /// The changes of the specification's state after which it no longer allowed what the code does now: those of `step`, from
-/// `before` to `after`, which still hold `now`. If later steps have undone them all, the later changes are the cause.
+/// `before` to `after`. If later steps have undone one of them, the cause is among all changes until `now`.
 pub(super) fn turned(step: usize, [before, after, now]: [Value; 3]) -> String {
-    let since = changes(&before, &now);
-    let mut differences = changes(&before, &after);
-    differences.retain(|change| since.iter().any(|lasting| is_related(&lasting.path, &change.path)));
-    let (mut differences, when) = match differences.is_empty() {
-        true => (since, "and since then"),
-        false => (differences, "in which"),
+    let (of_step, since) = (changes(&before, &after), changes(&before, &now));
+    let (mut differences, when) = match of_step.iter().all(|change| lasts(change, &since)) {
+        true => (of_step, "in which"),
+        false => (since, "and since then"),
     };
     // A value that was replaced forbids more often than a new one, which a later step only adds to a set.
     differences.sort_by_key(|change| change.before.is_none() || change.after.is_none());
@@ -102,11 +100,10 @@ pub(super) fn turned(step: usize, [before, after, now]: [Value; 3]) -> String {
     format!("the same was allowed until step {step}, {when} {}", told.join(" and "))
 }
 
-/// Whether two paths lead to one value, or one of them into the value of the other.
-fn is_related(one: &str, other: &str) -> bool {
-    one.is_empty()
-        || other.is_empty()
-        || one.split('.').zip(other.split('.')).all(|(one, other)| one == other)
+/// Whether `change` is among the lasting ones. A value that was replaced may have been replaced again.
+fn lasts(change: &Change, lasting: &[Change]) -> bool {
+    let is_replaced = change.before.is_some() && change.after.is_some();
+    lasting.iter().any(|other| other == change || (is_replaced && other.path == change.path))
 }
 
 /// The state that the specification expects, and the one for which the code stands.
@@ -140,7 +137,7 @@ fn cut(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::collections::BTreeMap;
+    use std::collections::{BTreeMap, BTreeSet};
 
     #[derive(Debug)]
     struct Promise;
@@ -174,6 +171,10 @@ mod tests {
             told([[0, 0], [1, 0], [0, 2]]),
             format!("{until}, and since then promised.1 changes from 0 to 2")
         );
+        let holders =
+            |holders: &[u8]| from_debug(&BTreeMap::from([("holders", BTreeSet::from_iter(holders))]));
+        let told = turned(9, [holders(&[0]), holders(&[0, 1]), holders(&[0, 2])]);
+        assert_eq!(told, format!("{until}, and since then holders gets 2"));
     }
 
     #[test]

@@ -16,7 +16,8 @@ use std::ops::Range;
 use std::time::Instant;
 
 const ID: &str = "follows";
-const TEXT: &str = "the code can be made to take every kind of step of the specification, and no other";
+const TEXT: &str =
+    "the code can be made to take every kind of step of the specification, and agrees with it on the way";
 
 /// Random walks of a specification that the code must follow. Refinement does not notice missing behaviour; this does.
 ///

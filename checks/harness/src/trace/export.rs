@@ -208,3 +208,11 @@ fn literal(text: &str) -> String {
     }
     format!("r{fence}\"{text}\"{fence}")
 }
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn the_text_of_a_diagram_keeps_its_colons() {
+        assert_eq!(super::plain("Grant { epoch: 1 };#"), "Grant { epoch: 1 }  ");
+    }
+}

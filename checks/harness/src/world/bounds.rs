@@ -116,8 +116,8 @@ impl<M: Machine, G> Scope<M, G> {
     ///
     /// A check fails unless both kinds have a budget above 0 ([`Scope::timer`](Scope#method.timer)).
     /// The shorter kind needs one firing for each replica that sets it: where it may fire
-    /// no more, the longer one never does. All replicas start together, so their first timers fire in any order. One that has
-    /// crashed stays down for a while, as with
+    /// no more, the longer one never does. All replicas start together, so the first timers of different replicas fire in any order.
+    /// A replica that has crashed stays down for a while, as with
     /// [`Scope::restarts_later`](Scope#method.restarts_later), because the clocks of the others run on.
     pub fn outlasts(mut self, longer: M::TimerKind, shorter: M::TimerKind) -> Self {
         self.outlasts.push((longer, shorter));

@@ -11,6 +11,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError, atomic::Ordering::Relaxed};
 /// Everything of this kind that a step of the world has shown. It is the same for any number of threads.
 pub(super) struct OutOfScope<M: Machine> {
     found: Mutex<Found>,
+    /// By the receiver that the scope lacks: the least sender and message.
+    messages: Mutex<Map<NodeId, (NodeId, M::Message)>>,
     /// Timers that are set, and that the scope does not name.
     timers: Mutex<Set<Timer<M>>>,
 }
@@ -21,8 +23,6 @@ type Timer<M> = (<M as Machine>::TimerKind, Option<&'static str>);
 /// The findings that need no type of the machine, so that their code is compiled once.
 #[derive(Default)]
 struct Found {
-    /// By the receiver that the scope lacks: the least sender and text of a message.
-    messages: Map<NodeId, (NodeId, String)>,
     /// By replica: the least request that it replied to before anybody asked it.
     replies: Map<NodeId, RequestId>,
     /// The least node that sends or replies before a write is synced, although no crash can lose one.
@@ -31,7 +31,11 @@ struct Found {
 
 impl<M: Machine> Default for OutOfScope<M> {
     fn default() -> Self {
-        OutOfScope { found: Mutex::default(), timers: Mutex::new(Set::new()) }
+        OutOfScope {
+            found: Mutex::default(),
+            messages: Mutex::new(Map::new()),
+            timers: Mutex::new(Set::new()),
+        }
     }
 }
 
@@ -55,8 +59,7 @@ impl<M: Checkable> OutOfScope<M> {
         }
         for sent in &step.sends {
             if sent.to.0 >= scope.replicas {
-                let message = (id, short(&sent.message));
-                keep_least(&mut lock(&self.found).messages, sent.to, message);
+                keep_least(&mut lock(&self.messages), sent.to, (id, sent.message.clone()));
             }
         }
         let Some(driver) = step.node.driver() else { return };
@@ -70,15 +73,23 @@ impl<M: Checkable> OutOfScope<M> {
 
     /// Messages that cannot arrive, replies that nobody waits for, and timers without a budget: one sentence each.
     pub(super) fn failures<G>(&self, scope: &Scope<M, G>) -> Vec<String> {
-        let mut failures = lock(&self.found).failures(scope.replicas, &|id| scope.name_of(id));
-        let totals = scope.timer_totals();
+        let (mut failures, last) = (Vec::new(), scope.replicas.saturating_sub(1));
+        for (to, (from, message)) in &*lock(&self.messages) {
+            let (from, message) = (scope.name_of(*from), short(message));
+            failures.push(format!(
+                "{from} sends {message} to node {to}, and the scope has only nodes 0 to {last}"
+            ));
+        }
+        for (id, request) in &lock(&self.found).replies {
+            failures.push(format!(
+                "{} replies to request {}, which nobody has asked",
+                scope.name_of(*id),
+                request.0
+            ));
+        }
         for (longer, shorter) in &scope.outlasts {
             for kind in [longer, shorter] {
-                if !matches!(totals.get(kind), Some(1..)) {
-                    failures.push(format!(
-                        "`outlasts` names {kind:?}, which has no budget and never fires: add `.timer({kind:?}, 1)`"
-                    ));
-                }
+                failures.extend(stopped(scope, *kind));
             }
         }
         if let (Some(line), false) = (self.timers(), scope.omits_timers) {
@@ -110,17 +121,20 @@ impl<M: Checkable> OutOfScope<M> {
     }
 }
 
-impl Found {
-    fn failures(&self, replicas: u16, name: &dyn Fn(NodeId) -> String) -> Vec<String> {
-        let last = replicas.saturating_sub(1);
-        let messages = self.messages.iter().map(|(to, (from, message))| {
-            format!("{} sends {message} to node {to}, and the scope has only nodes 0 to {last}", name(*from))
-        });
-        let replies = self.replies.iter().map(|(id, request)| {
-            format!("{} replies to request {}, which nobody has asked", name(*id), request.0)
-        });
-        messages.chain(replies).collect()
+/// The problem if a kind of timer that `outlasts` names cannot fire, at all or in one role: the longer one might wait for ever.
+fn stopped<M: Machine, G>(scope: &Scope<M, G>, kind: M::TimerKind) -> Option<String> {
+    let mut has_budget = scope.timers.get(&kind).is_some_and(|times| *times > 0);
+    for ((of, role), times) in &scope.role_timers {
+        if (*of, *times) == (kind, 0) {
+            return Some(format!(
+                "`outlasts` names {kind:?}, which never fires at a {role}: give `.timer_of` a budget above 0"
+            ));
+        }
+        has_budget |= *of == kind;
     }
+    (!has_budget).then(|| {
+        format!("`outlasts` names {kind:?}, which needs a budget above 0: write `.timer({kind:?}, 1)`")
+    })
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {

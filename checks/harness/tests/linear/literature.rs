@@ -113,14 +113,40 @@ fn a_short_history_is_refuted_with_small_states() {
     assert!(bag.0.get() < 50, "{} items", bag.0.get());
 }
 
-/// The exact search is cut among the subsets of twelve items. The faster search then once put them into the bag until its budget was used up.
+/// The exact search is cut among the subsets of twelve items. The faster search used to put them into the bag until its budget was used up.
 #[test]
 fn a_history_that_is_not_decided_has_small_states() {
     let bag = Measured::default();
     let put = (1..).zip('a'..='l').map(|(client, item)| open(client, 0, Enqueue(item)));
     let bars: Vec<_> = put.chain([bar(0, 1, 2, Dequeue, Some('z'))]).collect();
-    assert!(matches!(check(&bag, &history(&bars), 200), Linearizability::Unknown { .. }));
-    assert!(bag.0.get() <= 12, "{} items", bag.0.get());
+    assert!(matches!(check(&bag, &history(&bars), 3_000), Linearizability::Unknown { .. }));
+    assert!(bag.0.get() <= 1_000, "{} items", bag.0.get());
+}
+
+/// An account of 500 that cannot be overdrawn. An operation takes out an amount, and returns the balance before it.
+struct Account;
+
+impl Sequential for Account {
+    type State = u32;
+    type Operation = u32;
+    type Response = u32;
+    type Key = ();
+
+    fn init(&self) -> u32 {
+        500
+    }
+
+    fn step(&self, balance: &u32, amount: &u32, reply: Option<&u32>) -> impl IntoIterator<Item = u32> {
+        balance.checked_sub(*amount).filter(|_| reply.is_none_or(|reply| reply == balance))
+    }
+}
+
+/// The exact search is cut among the subsets of twenty amounts. The faster one has to repeat them until the account is empty.
+#[test]
+fn the_faster_search_refutes_where_the_exact_one_is_cut() {
+    let taken = (1..=20).map(|amount| open(amount.into(), 0, amount));
+    let bars: Vec<_> = taken.chain([bar(0, 1, 2, 0, 501)]).collect();
+    assert!(matches!(check(&Account, &history(&bars), 2_000), Linearizability::NotLinearizable(_)));
 }
 
 #[test]

@@ -100,7 +100,7 @@ fn no_timer_waits_for_itself() {
 }
 
 #[test]
-#[should_panic(expected = "`outlasts` names Short, which has no budget")]
+#[should_panic(expected = "`outlasts` names Short, which needs a budget above 0")]
 fn clocks_that_are_compared_need_budgets() {
     let scope = Scope::<Alarm, Rung>::new("alarms", 1, ()).requests([Clock::Long]).timer(Clock::Long, 1);
     let scope = scope.outlasts(Clock::Long, Clock::Short);
@@ -109,9 +109,18 @@ fn clocks_that_are_compared_need_budgets() {
 
 /// The long timer would wait for ever, so nothing that it causes would be searched.
 #[test]
-#[should_panic(expected = "`outlasts` names Short, which has no budget")]
+#[should_panic(expected = "`outlasts` names Short, which needs a budget above 0")]
 fn a_clock_that_is_compared_must_be_able_to_fire() {
     let scope = Scope::<Alarm, Rung>::new("alarms", 1, ()).requests([Clock::Short, Clock::Long]);
     let scope = scope.timer(Clock::Long, 1).timer(Clock::Short, 0).outlasts(Clock::Long, Clock::Short);
+    quorate::test::complete(scope.claim(|claims| _ = claims.always("any", "anything", |_, _| true)));
+}
+
+#[test]
+#[should_panic(expected = "`outlasts` names Short, which never fires at a replica")]
+fn a_clock_that_is_compared_must_be_able_to_fire_in_every_role() {
+    let scope = Scope::<Alarm, Rung>::new("alarms", 1, ()).requests([Clock::Short, Clock::Long]);
+    let scope = scope.timer(Clock::Long, 1).timer(Clock::Short, 1).outlasts(Clock::Long, Clock::Short);
+    let scope = scope.timer_of(Role::REPLICA, Clock::Short, 0);
     quorate::test::complete(scope.claim(|claims| _ = claims.always("any", "anything", |_, _| true)));
 }

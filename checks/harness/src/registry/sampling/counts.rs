@@ -58,13 +58,13 @@ impl Counts<'_> {
         format!("seeds {seeds:?}, {each:.1} ms a run, {step:.0} us a step: {}", counted.join(", "))
     }
 
-    /// The remedies for budgets that the runs use up before the protocol gets anywhere.
+    /// The remedies for budgets that the runs use up before the protocol gets anywhere. They help only runs that pick their own steps.
     pub(super) fn advice(&self) -> Vec<String> {
         let are_timers_early = (1..self.taken(&["timer"])).contains(&self.taken(&["deliver"]));
         let are_requests_early = (1..self.steps / 2).contains(&self.until_last_request);
         let early = [
             (are_timers_early, "timer", "more timers fired than messages arrived"),
-            (are_requests_early, "request", "the requests were used up in the first half of the runs"),
+            (are_requests_early, "request", "on average the last request came before the middle of a run"),
         ];
         let early = early.iter().filter(|(is_early, kind, _)| *is_early && !self.rare.contains(kind));
         early.map(|(_, kind, sign)| format!("{sign}: add {kind:?} to `.faults` to make them rare")).collect()

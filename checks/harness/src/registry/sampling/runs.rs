@@ -85,7 +85,9 @@ where
         if self.demands.listed.expect == Expect::Holds && known.len() > 1 && sample.steps > 0 {
             lines.push(format!("{id} stands for all {} claims that the runs evaluate", known.len()));
         }
-        lines.extend(counts.advice());
+        if self.steering.pick.is_none() {
+            lines.extend(counts.advice());
+        }
         lines.extend(counts.triggers(self.demands.triggered));
         lines.extend(self.again(&sample, panicked.as_ref()));
         let mut results = vec![result];

@@ -19,7 +19,7 @@ impl<M: Machine + Serialize> Serialize for Node<M> {
     }
 }
 
-/// The fields of the serialised form, and the effects that wait for the disk.
+/// The fields of the serialised form, the effects that wait for the disk, and the bytes of the log.
 impl<M: Machine + Debug> Debug for Node<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let waiting: Vec<_> = self.driver.iter().flat_map(Driver::held).collect();
@@ -29,6 +29,9 @@ impl<M: Machine + Debug> Debug for Node<M> {
         node.field("disk", &self.durable).field("unsynced", &self.unsynced).field("waiting", &waiting);
         if self.lost > 0 {
             node.field("disks_lost", &self.lost);
+        }
+        if !self.log.is_empty() {
+            node.field("log", &self.log);
         }
         node.finish()
     }
