@@ -14,13 +14,13 @@ fn following(scope: Scope<Tickets, Issued>) -> Following<OnWorld<Mapped>> {
 }
 
 #[test]
-#[should_panic(expected = "has no budget")]
+#[should_panic(expected = "needs a budget above 0")]
 fn lockstep_demands_budgets_for_timers() {
     quorate::test::check(following(scope().outlasts((), ())));
 }
 
 #[test]
-#[should_panic(expected = "has no budget")]
+#[should_panic(expected = "needs a budget above 0")]
 fn a_missing_budget_catches_no_planted_defect() {
     quorate::test::check(following(scope().outlasts((), ())).planted("none"));
 }
