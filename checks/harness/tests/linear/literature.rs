@@ -113,18 +113,20 @@ fn a_short_history_is_refuted_with_small_states() {
     assert!(bag.0.get() < 50, "{} items", bag.0.get());
 }
 
-/// The exact search is cut among the subsets of twelve items. The faster search used to put them into the bag until its budget was used up.
-#[test]
-fn a_history_that_is_not_decided_has_small_states() {
-    let bag = Measured::default();
-    let put = (1..).zip('a'..='l').map(|(client, item)| open(client, 0, Enqueue(item)));
-    let bars: Vec<_> = put.chain([bar(0, 1, 2, Dequeue, Some('z'))]).collect();
-    assert!(matches!(check(&bag, &history(&bars), 3_000), Linearizability::Unknown { .. }));
-    assert!(bag.0.get() <= 1_000, "{} items", bag.0.get());
+/// An account that cannot be overdrawn. An operation takes out an amount, and returns the balance before it.
+struct Account {
+    first: u32,
+    /// The most that was missing in any state.
+    missing: Cell<u32>,
 }
 
-/// An account of 500 that cannot be overdrawn. An operation takes out an amount, and returns the balance before it.
-struct Account;
+impl Account {
+    /// The verdict on withdrawals of unknown outcome, followed by a balance above the first one.
+    fn check(&self, amounts: impl Iterator<Item = u32>, budget: u64) -> Linearizability<()> {
+        let taken = amounts.map(|amount| open(amount.into(), 0, amount));
+        check(self, &history(&taken.chain([bar(0, 1, 2, 0, self.first + 1)]).collect::<Vec<_>>()), budget)
+    }
+}
 
 impl Sequential for Account {
     type State = u32;
@@ -133,10 +135,11 @@ impl Sequential for Account {
     type Key = ();
 
     fn init(&self) -> u32 {
-        500
+        self.first
     }
 
     fn step(&self, balance: &u32, amount: &u32, reply: Option<&u32>) -> impl IntoIterator<Item = u32> {
+        self.missing.set(self.missing.get().max(self.first - balance));
         balance.checked_sub(*amount).filter(|_| reply.is_none_or(|reply| reply == balance))
     }
 }
@@ -144,9 +147,17 @@ impl Sequential for Account {
 /// The exact search is cut among the subsets of twenty amounts. The faster one has to repeat them until the account is empty.
 #[test]
 fn the_faster_search_refutes_where_the_exact_one_is_cut() {
-    let taken = (1..=20).map(|amount| open(amount.into(), 0, amount));
-    let bars: Vec<_> = taken.chain([bar(0, 1, 2, 0, 501)]).collect();
-    assert!(matches!(check(&Account, &history(&bars), 2_000), Linearizability::NotLinearizable(_)));
+    let account = Account { first: 500, missing: Cell::new(0) };
+    assert!(matches!(account.check(1..=20, 2_000), Linearizability::NotLinearizable(_)));
+}
+
+/// The faster search used to repeat operations until its budget was used up. A queue in place of the account grew all that time.
+#[test]
+fn the_faster_search_gives_up_after_a_thousand_repetitions() {
+    let account = Account { first: 1 << 30, missing: Cell::new(0) };
+    let verdict = account.check((0..15).rev().map(|power| 1 << power), 20_000);
+    assert!(matches!(verdict, Linearizability::Unknown { .. }));
+    assert!(account.missing.get() <= 1_000 << 14, "{} are missing", account.missing.get());
 }
 
 #[test]

@@ -137,6 +137,7 @@ fn random_runs_say_when_their_requests_come_too_early() {
         check.run(&untraced(), "early").lines.iter().any(|line| line.contains("add \"request\" to `.faults`"))
     };
     assert!(is_advised(30, &[]));
+    assert!(is_advised(3, &[]), "the last request comes shortly after the middle");
     assert!(!is_advised(30, &["request"]), "the advice was followed");
     assert!(!is_advised(1, &[]), "the requests are most of the run");
 }

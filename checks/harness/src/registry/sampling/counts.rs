@@ -61,10 +61,10 @@ impl Counts<'_> {
     /// The remedies for budgets that the runs use up before the protocol gets anywhere. They help only runs that pick their own steps.
     pub(super) fn advice(&self) -> Vec<String> {
         let are_timers_early = (1..self.taken(&["timer"])).contains(&self.taken(&["deliver"]));
-        let are_requests_early = (1..self.steps / 2).contains(&self.until_last_request);
+        let are_requests_early = (1..self.steps / 3 * 2).contains(&self.until_last_request);
         let early = [
             (are_timers_early, "timer", "more timers fired than messages arrived"),
-            (are_requests_early, "request", "on average the last request came before the middle of a run"),
+            (are_requests_early, "request", "on average no request came in the last third of a run"),
         ];
         let early = early.iter().filter(|(is_early, kind, _)| *is_early && !self.rare.contains(kind));
         early.map(|(_, kind, sign)| format!("{sign}: add {kind:?} to `.faults` to make them rare")).collect()
