@@ -66,10 +66,8 @@ broken!(
 
 #[test]
 fn a_campaign_without_pre_votes_is_caught() {
-    // `quorate check` searches the sound core with three campaigns.
-    let scope = scopes::campaigns(scopes::pre_vote(), 2);
-    assert_eq!(violated(scopes::planted(&Unasked, scope.clone())), ["pre-vote"]);
-    assert_eq!(violated(scope), [""; 0]);
+    assert_eq!(violated(scopes::planted(&Unasked, scopes::pre_vote())), ["pre-vote"]);
+    assert_eq!(violated(scopes::pre_vote()), [""; 0]);
 }
 
 #[test]
