@@ -1,32 +1,34 @@
 //! The demonstration run is found, is as short as removing single events can make it, and is the same every time.
 
 use quorate::registry::{Kept, find};
-use quorate::simulate::Plan;
 use quorate::trace::{CheckInfo, Recorder, Trace, verify};
 use quorate_checks::paxos::log::demonstration::{COMPARED, ID, RUNS, wild};
-use quorate_checks::paxos::refine::claim::form;
+use quorate_checks::paxos::refine::claim::{Refining, form};
 use quorate_spec::{Kind, Spec};
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, sync::LazyLock};
+
+/// Both tests look at one run, which takes seconds to find.
+static KEPT: LazyLock<Kept<Refining>> =
+    LazyLock::new(|| find(&wild(), ID, &RUNS, COMPARED).expect("some seed shows it"));
 
 #[test]
 fn the_wild_run_shows_every_fault_and_is_found_again() {
     let model = wild();
-    let Kept { seed, from, run } = &find(&model, ID, &RUNS, COMPARED).expect("some seed shows it");
+    let Kept { seed, from, run } = &*KEPT;
     println!("seed {seed}: {from} events, shortened to {}", run.len());
     let kinds: BTreeSet<Kind> = run.actions().map(|event| model.kind(event)).collect();
     for kind in ["drop", "duplicate", "restart", "request"].map(Kind) {
         assert!(kinds.contains(&kind), "no {kind} among {kinds:?}");
     }
     assert!(run.len() < *from, "seed {seed}: {} of {from} events are left", run.len());
-    let again =
-        find(&wild(), ID, &Plan { seeds: *seed..seed + 1, ..RUNS }, 1).expect("the same seed shows it");
+    let again = find(&wild(), ID, &RUNS, COMPARED).expect("the same seed shows it");
     assert_eq!((&again.seed, &again.run.steps), (seed, &run.steps));
 }
 
 #[test]
 fn the_intervals_and_specification_states_of_its_trace_are_verified() {
     let model = wild();
-    let run = find(&model, ID, &RUNS, 1).expect("some seed shows it").run;
+    let run = &KEPT.run;
     let form = form();
     let trace = Recorder::new(&model, form).trace(&run.init, &run.steps, CheckInfo::default());
     let harness = trace.harness.as_ref().expect("our own traces have it");
