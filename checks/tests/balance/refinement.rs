@@ -1,4 +1,4 @@
-//! The production code refines the models, in every named scope. The largest scopes are left to `quorate check`.
+//! The production code refines the models in the named scopes. The largest ones are left to `quorate check`.
 
 use quorate::registry::{Check, Context, Judgement, Registry};
 use quorate_checks::balance::{
