@@ -1,6 +1,6 @@
 //! The one place that chooses between the standard library's primitives and loom's.
 //!
-//! The package `quorate-core-loom` compiles these same files with its feature `loom` on, so that a test can look at
+//! The package `quorate-core-loom` compiles these same files, except `lock`, with its feature `loom` on, so that a test can look at
 //! every interleaving of what is built on them.
 
 // Counting references is not what is looked at, and loom's own count cannot unwind through a deadlock that it found.

@@ -58,7 +58,7 @@ impl Counts<'_> {
         format!("seeds {seeds:?}, {each:.1} ms a run, {step:.0} us a step: {}", counted.join(", "))
     }
 
-    /// The remedies for budgets that the runs use up before the protocol gets anywhere. They help only runs that pick their own steps.
+    /// The remedies for budgets that the runs use up before the protocol gets anywhere. They do not help a check that has `.pick(…)`.
     pub(super) fn advice(&self) -> Vec<String> {
         let are_timers_early = (1..self.taken(&["timer"])).contains(&self.taken(&["deliver"]));
         let are_requests_early = (1..self.steps / 3 * 2).contains(&self.until_last_request);
