@@ -51,8 +51,13 @@ pub enum Attempt<S> {
 
 /// The initial states, each with its index in the model's own list.
 pub fn initial<M: Model>(model: &M) -> Vec<(usize, M::State)> {
-    let all = model.init_states().into_iter().enumerate();
-    all.filter(|(_, state)| model.within_boundary(state)).collect()
+    let mut within = Vec::new();
+    for (place, state) in model.init_states().into_iter().enumerate() {
+        if model.within_boundary(&state) {
+            within.push((place, state));
+        }
+    }
+    within
 }
 
 /// The initial state at index `place` of the model's own list; `None` if there is none, or if it lies outside the

@@ -17,7 +17,7 @@ struct Held<M: Machine> {
 /// of armed timers, and checks the invariants after each input if asked.
 ///
 /// A panic of the machine or the shell leaves an input half performed. Treat it as a crash: drop the driver, and start from the disk.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+#[derive(PartialEq, Eq, Hash, Debug)]
 pub struct Driver<M: Machine> {
     id: NodeId,
     machine: M,
@@ -31,6 +31,28 @@ pub struct Driver<M: Machine> {
     /// Effects of one step. Empty between steps, and kept for its memory.
     effects: Effects<M>,
     checked: bool,
+}
+
+impl<M: Machine + Clone> Clone for Driver<M> {
+    fn clone(&self) -> Self {
+        Driver {
+            machine: self.machine.clone(),
+            armed: self.armed.clone(),
+            held: copy(&self.held),
+            own: copy(&self.own),
+            effects: self.effects.clone(),
+            ..*self
+        }
+    }
+}
+
+/// As `clone`, with less code to compile for each machine.
+fn copy<T: Clone>(queue: &VecDeque<T>) -> VecDeque<T> {
+    let mut copy = VecDeque::with_capacity(queue.len());
+    for item in queue {
+        copy.push_back(item.clone());
+    }
+    copy
 }
 
 /// Own messages handled in one call, beyond which the machine is taken to be talking to itself for ever.

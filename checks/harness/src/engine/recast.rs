@@ -24,13 +24,17 @@ impl<M: Model, N: Model> Recast<M, N> {
     pub(super) fn report(&self, report: Report<M>, claims: &[Claim<N>]) -> Report<N> {
         let counts = (report.findings.len(), claims.len());
         assert_eq!(counts.0, counts.1, "the model lists other claims than in its search");
-        let findings = report.findings.into_iter().zip(claims).map(|(finding, claim)| Finding {
-            claim: *claim,
-            verdict: self.verdict(finding.verdict),
-            triggers: finding.triggers,
-        });
+        let mut findings = Vec::new();
+        for finding in report.findings {
+            let (claim, verdict) = (claims[findings.len()], self.verdict(finding.verdict));
+            findings.push(Finding { claim, verdict, triggers: finding.triggers });
+        }
+        let mut impure = Vec::new();
+        for impurity in report.impure {
+            impure.push(self.impurity(impurity));
+        }
         Report {
-            findings: findings.collect(),
+            findings,
             unique_states: report.unique_states,
             transitions: report.transitions,
             outside: report.outside,
@@ -46,7 +50,7 @@ impl<M: Model, N: Model> Recast<M, N> {
             sample: self.audit(report.sample),
             asymmetries: report.asymmetries,
             merged: self.pair(report.merged),
-            impure: report.impure.into_iter().map(|impurity| self.impurity(impurity)).collect(),
+            impure,
             looks: report.looks,
             endless: report.endless,
             remarks: report.remarks,
@@ -55,8 +59,11 @@ impl<M: Model, N: Model> Recast<M, N> {
     }
 
     fn run(&self, run: Run<M>) -> Run<N> {
-        let steps = run.steps.into_iter().map(|(action, next)| ((self.action)(action), (self.state)(next)));
-        Run { init: (self.state)(run.init), steps: steps.collect() }
+        let mut steps = Vec::new();
+        for (action, next) in run.steps {
+            steps.push(((self.action)(action), (self.state)(next)));
+        }
+        Run { init: (self.state)(run.init), steps }
     }
 
     fn verdict(&self, verdict: Verdict<M>) -> Verdict<N> {

@@ -116,11 +116,7 @@ impl<M: Model> Report<M> {
 
     /// Declared kinds of action that were never taken.
     pub fn unhit(&self) -> Vec<Kind> {
-        self.coverage[..self.declared]
-            .iter()
-            .filter(|(_, count)| *count == 0)
-            .map(|(kind, _)| *kind)
-            .collect()
+        unhit(&self.coverage[..self.declared])
     }
 
     /// Kinds that were taken without being declared.
@@ -134,20 +130,21 @@ impl<M: Model> Report<M> {
         if self.findings.is_empty() {
             list.push("the model claims nothing".to_owned());
         }
-        for finding in self.findings.iter().filter(|finding| !finding.verdict.is_green()) {
-            list.push(format!("{}: {:?}", finding.claim.id(), finding.verdict));
+        for finding in &self.findings {
+            if !finding.verdict.is_green() {
+                list.push(format!("{}: {:?}", finding.claim.id(), finding.verdict));
+            }
         }
-        list.extend(self.unhit().iter().map(|kind| format!("no step of kind {kind} was ever taken")));
-        if self.declared > 0 {
-            list.extend(
-                self.undeclared().iter().map(|kind| format!("steps of kind {kind}, which is not declared")),
-            );
+        list.append(&mut uncovered(&self.coverage, self.declared));
+        for impurity in &self.impure {
+            list.push(format!("{IMPURE}: {}", impurity.says));
         }
-        list.extend(self.impure.iter().map(|impurity| format!("{IMPURE}: {}", impurity.says)));
-        list.extend(self.audit.iter().flat_map(Audit::failures));
-        list.extend(self.sample.failures());
-        list.extend(self.asymmetries.iter().cloned());
-        list.extend(self.remarks.failures.iter().cloned());
+        if let Some(audit) = &self.audit {
+            list.append(&mut audit.failures());
+        }
+        list.append(&mut self.sample.failures());
+        list.extend_from_slice(&self.asymmetries);
+        list.extend_from_slice(&self.remarks.failures);
         list
     }
 
@@ -236,4 +233,16 @@ impl<M: Model> Report<M> {
             Ended::Empty => vec!["the model has no initial state".to_owned()],
         }
     }
+}
+
+fn unhit(coverage: &[(Kind, u64)]) -> Vec<Kind> {
+    coverage.iter().filter(|(_, count)| *count == 0).map(|(kind, _)| *kind).collect()
+}
+
+/// The declared kinds that were never taken, and the kinds that were taken without being declared: one sentence each.
+fn uncovered(coverage: &[(Kind, u64)], declared: usize) -> Vec<String> {
+    let (declared, others) = coverage.split_at(declared);
+    let unhit = unhit(declared).into_iter().map(|kind| format!("no step of kind {kind} was ever taken"));
+    let others = others.iter().filter(|_| !declared.is_empty());
+    unhit.chain(others.map(|(kind, _)| format!("steps of kind {kind}, which is not declared"))).collect()
 }

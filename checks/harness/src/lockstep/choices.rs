@@ -171,36 +171,28 @@ where
     };
     let triggers = RefCell::new(vec![0; claims.len()]);
     let (steps, faults) = (Cell::new(0), Cell::new(0));
-    let lists = proptest::collection::vec(0..=u16::MAX, 1..=choices.longest);
     let go = |list: &[u16], run: &mut Run<M>| {
         quietly(|| walk(model, claims, list, run, &mut triggers.borrow_mut()))
     };
     model.before_runs();
-    let tried = runner(choices).run(&lists, |list| {
-        let mut run = start(&list);
-        let walked = go(&list, &mut run);
+    let tried = try_lists(choices, &|list| {
+        let mut run = start(list);
+        let walked = go(list, &mut run);
         steps.set(steps.get() + run.len() as u64);
         faults.set(faults.get() + run.actions().filter(|action| model.is_fault(action)).count() as u64);
         model.forget();
-        match walked {
-            Ok(None) => Ok(()),
-            Ok(Some(claim)) => Err(TestCaseError::fail(format!("{claim} is broken"))),
-            Err(message) => Err(TestCaseError::fail(format!("the model panics: {message}"))),
-        }
+        walked
     });
     match tried {
         Ok(()) => {
-            let triggers = triggers.borrow();
-            let untested = claims.iter().zip(&*triggers).filter(|(_, count)| **count == 0);
-            let untested = untested.map(|(claim, _)| claim.id()).filter(|id| demanded.contains(id));
-            let untested: Vec<&str> = untested.collect();
-            let untested =
-                (!untested.is_empty()).then(|| format!("never triggered: {}", untested.join(", ")));
-            let missing: Vec<String> = untested.into_iter().chain(model.after_runs().failures).collect();
-            if missing.is_empty() {
-                return Ok((steps.get(), faults.get()));
+            let mut untested = Vec::new();
+            for (claim, count) in claims.iter().zip(&*triggers.borrow()) {
+                if *count == 0 && demanded.contains(&claim.id()) {
+                    untested.push(claim.id());
+                }
             }
-            Err(format!("seed {seed}: {}", missing.join("; ")).into())
+            nothing_missing(seed, &untested, model.after_runs().failures)?;
+            Ok((steps.get(), faults.get()))
         }
         Err(TestError::Abort(reason)) => Err(format!("seed {seed}: {reason}").into()),
         Err(TestError::Fail(found, list)) => {
@@ -213,6 +205,26 @@ where
             Err(Failure { text, broken: broken.map(|claim| (claim, run)) })
         }
     }
+}
+
+fn nothing_missing(seed: u64, untested: &[&str], mut missing: Vec<String>) -> Result<(), String> {
+    if !untested.is_empty() {
+        missing.insert(0, format!("never triggered: {}", untested.join(", ")));
+    }
+    if missing.is_empty() { Ok(()) } else { Err(format!("seed {seed}: {}", missing.join("; "))) }
+}
+
+/// The claim that a list of choices breaks, if any; or the message of a panic.
+type Walked = Result<Option<&'static str>, String>;
+
+/// Tries random lists, and shrinks one that fails. Without the type of the model, proptest's runner is compiled once.
+fn try_lists(choices: Choices, walk: &dyn Fn(&[u16]) -> Walked) -> Result<(), TestError<Vec<u16>>> {
+    let lists = proptest::collection::vec(0..=u16::MAX, 1..=choices.longest);
+    runner(choices).run(&lists, |list| match walk(&list) {
+        Ok(None) => Ok(()),
+        Ok(Some(claim)) => Err(TestCaseError::fail(format!("{claim} is broken"))),
+        Err(message) => Err(TestCaseError::fail(format!("the model panics: {message}"))),
+    })
 }
 
 fn runner(choices: Choices) -> TestRunner {

@@ -200,14 +200,9 @@ where
         Ok(begun) => begun,
         Err(message) => return (sample, Some(Panicked { seed: None, run: None, message })),
     };
-    let claims = claims.as_slice().iter();
-    sample.claims.extend(claims.map(|claim| Sampled {
-        claim: *claim,
-        triggers: 0,
-        runs: 0,
-        spoke: false,
-        found: None,
-    }));
+    for claim in claims.as_slice() {
+        sample.claims.push(Sampled { claim: *claim, triggers: 0, runs: 0, spoke: false, found: None });
+    }
     for seed in plan.seeds.clone() {
         sample.cut = stop();
         if sample.cut.is_some() {
@@ -215,14 +210,18 @@ where
         }
         let mut random = Random::new(seed);
         let start = init[random.below(init.len())].1.clone();
-        let claims = sample.claims.iter().map(|own| (own.claim, 0)).collect();
-        let mut dice = Dice { random, led: steering.pick, rare: steering.rare, claims };
+        let mut dice = Dice { random, led: steering.pick, rare: steering.rare, claims: Vec::new() };
+        for claim in claims.as_slice() {
+            dice.claims.push((*claim, 0));
+        }
         let mut run = Run { init: start, steps: Vec::new() };
         let whole = caught(|| {
             walk(model, &mut run, (seed, &mut dice), (plan.steps, stop), &mut sample);
             let last = run.steps.iter().rposition(|(action, _)| model.kind(action) == Kind("request"));
             sample.until_last_request += last.map_or(0, |at| at as u64 + 1);
-            steering.tally.iter().for_each(|tally| sample.count(tally(model, run.last())));
+            if let Some(tally) = steering.tally {
+                sample.count(tally(model, run.last()));
+            }
         });
         sample.runs += 1;
         for (sampled, (_, heard)) in sample.claims.iter_mut().zip(&dice.claims) {
@@ -256,7 +255,7 @@ fn walk<M>(
     M::State: Clone,
     M::Action: Clone,
 {
-    if judge(|claim| claim.at_state(model, run.last()), (seed, run), sample) {
+    if judge(&|claim| claim.at_state(model, run.last()), (seed, run), sample) {
         return;
     }
     let about_ends = sample.claims.iter().any(|own| matches!(own.claim.shape(), Shape::AtEnd(_)));
@@ -265,14 +264,14 @@ fn walk<M>(
             Next::Step(action, next) => {
                 // Without this fault the run might have ended here.
                 let is_end = about_ends && model.is_fault(&action) && steps::is_end(model, run.last());
-                if is_end && judge(|claim| claim.at_end(model, run.last()), (seed, run), sample) {
+                if is_end && judge(&|claim| claim.at_end(model, run.last()), (seed, run), sample) {
                     return;
                 }
                 (action, next)
             }
             Next::End => {
                 sample.ended += 1;
-                judge(|claim| claim.at_end(model, run.last()), (seed, run), sample);
+                judge(&|claim| claim.at_end(model, run.last()), (seed, run), sample);
                 return;
             }
             Next::Cornered => {
@@ -285,8 +284,8 @@ fn walk<M>(
         run.steps.push((action, next));
         let [.., (action, next)] = run.steps.as_slice() else { return };
         let before = run.steps.iter().nth_back(1).map_or(&run.init, |(_, state)| state);
-        if judge(|claim| claim.over_step(model, before, action, next), (seed, run), sample)
-            || judge(|claim| claim.at_state(model, next), (seed, run), sample)
+        if judge(&|claim| claim.over_step(model, before, action, next), (seed, run), sample)
+            || judge(&|claim| claim.at_state(model, next), (seed, run), sample)
         {
             return;
         }
@@ -301,7 +300,7 @@ fn walk<M>(
 
 /// Records the values of the claims at one point of the run. Returns whether one of them is broken there.
 fn judge<M: Model>(
-    says: impl Fn(&Claim<M>) -> Truth,
+    says: &dyn Fn(&Claim<M>) -> Truth,
     (seed, run): (u64, &Run<M>),
     sample: &mut Sample<M>,
 ) -> bool

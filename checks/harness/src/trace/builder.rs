@@ -6,7 +6,7 @@ use super::format::{
     ACTION_TAKEN, Alternative, Annotation, CheckInfo, Expected, Harness, Lane, PICKS, PropertyRow, SCHEMA,
     Step, Trace,
 };
-use super::marks::Intervals;
+use super::marks::{Intervals, Mark};
 use super::messages::Messages;
 use super::record::Recorder;
 use super::signature::signature;
@@ -16,7 +16,7 @@ use super::write::fingerprint;
 use crate::guard::quietly;
 use crate::steps;
 use crate::verdict::Run;
-use quorate_spec::{Shape, Spec};
+use quorate_spec::{Actor, Picture, Shape, Spec};
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -50,6 +50,11 @@ where
 pub(crate) struct Builder<'r, 'm, M: Spec> {
     recorder: &'r Recorder<'m, M>,
     now: M::State,
+    written: Written,
+}
+
+/// The trace so far. It has no type of the model, so that its code is compiled once.
+struct Written {
     vars: Vec<String>,
     states: States,
     steps: Vec<Step>,
@@ -72,32 +77,13 @@ where
     M::State: Clone,
 {
     pub(crate) fn new(recorder: &'r Recorder<'m, M>, init: &M::State, length: usize) -> Self {
-        let lanes = recorder.guarded("who acts", || recorder.model.actors(init), |_| Vec::new()).into_iter();
-        let mut builder = Builder {
-            recorder,
-            now: init.clone(),
-            vars: Vec::new(),
-            states: States::default(),
-            steps: Vec::new(),
-            messages: Messages::default(),
-            lanes: lanes.map(|a| Lane { id: a.id, name: a.name, role: a.role }).collect(),
-            values: vec![String::new(); recorder.claims.as_slice().len()],
-            whys: vec![BTreeMap::new(); recorder.claims.as_slice().len()],
-            alternatives: (length <= WITH_ALTERNATIVES).then(Vec::new),
-            annotations: Vec::new(),
-            intervals: Intervals::default(),
-            expected: Vec::new(),
-            last_of: BTreeMap::new(),
-        };
+        let actors = recorder.guarded("who acts", || recorder.model.actors(init), |_| Vec::new());
+        let written = Written::new(actors, recorder.claims.as_slice().len(), length);
+        let mut builder = Builder { recorder, now: init.clone(), written };
         builder.note_beside(None, init);
-        let mut vars = recorder.vars(init);
-        builder.vars = vars.keys().cloned().chain([ACTION_TAKEN.to_owned(), PICKS.to_owned()]).collect();
-        let fp = fingerprint(&vars);
-        vars.insert(ACTION_TAKEN.to_owned(), Value::from("init"));
-        vars.insert(PICKS.to_owned(), Value::Object(Map::new()));
+        let fp = builder.written.state(recorder.vars(init), Value::from("init"), Map::new());
         let token = init_token(builder.init_position(init, &fp));
-        builder.states.push(Value::Object(vars));
-        builder.steps.push(Step { token, kind: "init".to_owned(), fp, ..Step::default() });
+        builder.written.steps.push(Step { token, kind: "init".to_owned(), fp, ..Step::default() });
         builder.note_values(None, init);
         builder
     }
@@ -105,8 +91,139 @@ where
     /// Adds the step over `action` to `after`.
     pub(crate) fn step(&mut self, action: &M::Action, after: &M::State) {
         let recorder = self.recorder;
-        let index = self.steps.len();
+        let index = self.written.steps.len();
         let picture = recorder.picture(&self.now, action, after);
+        let text = recorder.text(action);
+        let token = self.token(action, &text);
+        let (vars, kind) = (recorder.vars(after), Value::from(recorder.kind(action)));
+        let picks = || recorder.form.picks(recorder.model, action);
+        let picks = recorder.guarded("the form of an action", picks, |_| Map::new());
+        let fp = self.written.state(vars, kind, picks);
+        self.written.step(
+            picture,
+            Step { token, action: text, event: recorder.event(action), fp, ..Step::default() },
+        );
+        let now = self.now.clone();
+        self.note_values(Some((&now, action)), after);
+        let marks = || recorder.form.marks.map(|marks| marks(recorder.model, &self.now, action, after));
+        let marks = recorder.guarded("what begins and ends with a step", marks, |_| None);
+        self.written.mark(marks, index);
+        self.note_beside(Some((&now, action)), after);
+        self.now = after.clone();
+    }
+
+    /// The trace, with the results of the run filled into `about`. It is not explained yet, and has no description.
+    fn finish(mut self, mut about: CheckInfo) -> Trace {
+        let recorder = self.recorder;
+        if let Some(list) = &mut self.written.alternatives {
+            list.push(recorder.offers(&self.now, None).0);
+        }
+        let mut claims = Vec::new();
+        for claim in recorder.claims.as_slice() {
+            claims.push([claim.id(), claim.text(), shape_name(claim.shape())]);
+        }
+        about.during = about.panic.as_ref().and_then(|message| recorder.panicking_action(&self.now, message));
+        about.model_hash = model_hash(recorder.model, &recorder.form);
+        about.fidelity = recorder.form.fidelity.to_owned();
+        self.written.finish(about, &claims, (recorder.form.names)(recorder.model)[0])
+    }
+
+    /// The index of the initial state. If several have the same text, their fingerprints decide.
+    fn init_position(&self, init: &M::State, fp: &str) -> usize {
+        let recorder = self.recorder;
+        let states =
+            recorder.guarded("the initial states", || steps::initial(recorder.model), |_| Vec::new());
+        let mut alike = Vec::new();
+        for (place, state) in &states {
+            if fingerprint(&recorder.vars(state)) == fp {
+                alike.push((*place, state));
+            }
+        }
+        let print = |state: &M::State| quietly(|| (recorder.print)(state)).ok();
+        let own = if alike.len() > 1 { print(init) } else { None };
+        for (place, state) in &alike {
+            if own.is_some() && print(state) == own {
+                return *place;
+            }
+        }
+        alike.first().map_or(0, |(place, _)| *place)
+    }
+
+    /// The token of the action taken. Also records the alternatives.
+    fn token(&mut self, action: &M::Action, text: &str) -> String {
+        let recorder = self.recorder;
+        let token = match &mut self.written.alternatives {
+            Some(list) => {
+                let (offers, token) = recorder.offers(&self.now, Some(action));
+                list.push(offers);
+                token
+            }
+            None => {
+                let (actions, texts) = recorder.on_offer(&self.now);
+                let place = recorder.find(&self.now, &actions, &texts, action);
+                place.map(|place| token_at(&texts, place))
+            }
+        };
+        token.unwrap_or_else(|| token_at(&[text.to_owned()], 0))
+    }
+
+    fn note_beside(&mut self, step: Option<(&M::State, &M::Action)>, state: &M::State) {
+        let recorder = self.recorder;
+        let Some(beside) = recorder.form.beside else { return };
+        let look = || beside(recorder.model, step, state);
+        self.written.expected.push(recorder.guarded("the specification's side of a state", look, |_| None));
+    }
+
+    fn note_values(&mut self, step: Option<(&M::State, &M::Action)>, state: &M::State) {
+        let recorder = self.recorder;
+        let at = self.written.values.first().map_or(0, String::len);
+        let values = recorder.values(step, state);
+        for (place, claim) in recorder.claims.as_slice().iter().enumerate() {
+            self.written.values[place].push(values[place]);
+            if values[place] == 'F'
+                && let Some(why) = recorder.why(claim, step, state)
+                && !why.text.is_empty()
+            {
+                self.written.whys[place].insert(at, why.text);
+            }
+        }
+    }
+}
+
+impl Written {
+    /// An empty trace, for a run of `length` steps.
+    fn new(actors: Vec<Actor>, claims: usize, length: usize) -> Self {
+        Written {
+            vars: Vec::new(),
+            states: States::default(),
+            steps: Vec::new(),
+            messages: Messages::default(),
+            lanes: actors.into_iter().map(|a| Lane { id: a.id, name: a.name, role: a.role }).collect(),
+            values: vec![String::new(); claims],
+            whys: vec![BTreeMap::new(); claims],
+            alternatives: (length <= WITH_ALTERNATIVES).then(Vec::new),
+            annotations: Vec::new(),
+            intervals: Intervals::default(),
+            expected: Vec::new(),
+            last_of: BTreeMap::new(),
+        }
+    }
+
+    /// Adds a state, with the kind and the parts of the action that led to it. Returns its fingerprint.
+    fn state(&mut self, mut vars: Map<String, Value>, kind: Value, picks: Map<String, Value>) -> String {
+        if self.steps.is_empty() {
+            self.vars = vars.keys().cloned().chain([ACTION_TAKEN.to_owned(), PICKS.to_owned()]).collect();
+        }
+        let fp = fingerprint(&vars);
+        vars.insert(ACTION_TAKEN.to_owned(), kind);
+        vars.insert(PICKS.to_owned(), Value::Object(picks));
+        self.states.push(Value::Object(vars));
+        fp
+    }
+
+    /// Adds `step`, completed by its picture.
+    fn step(&mut self, picture: Picture, step: Step) {
+        let index = self.steps.len();
         let recv = picture.receives.as_ref().map(|message| self.messages.receive(message, index));
         let read: Vec<usize> =
             picture.reads.iter().filter_map(|message| self.messages.read(message, index)).collect();
@@ -117,72 +234,25 @@ where
         let mut causes: Vec<usize> = previous.into_iter().chain(sent).chain(read).collect();
         causes.sort_unstable();
         causes.dedup();
-        if let Some(fault) = &picture.fault {
-            self.annotations.push(Annotation {
-                at: index,
-                actor: picture.actor.clone(),
-                text: fault.clone(),
-            });
+        let Picture { kind, label, actor, fault, refines, .. } = picture;
+        if let Some(fault) = &fault {
+            self.annotations.push(Annotation { at: index, actor: actor.clone(), text: fault.clone() });
         }
-        let text = recorder.text(action);
-        let token = self.token(action, &text);
-        let mut vars = recorder.vars(after);
-        let fp = fingerprint(&vars);
-        vars.insert(ACTION_TAKEN.to_owned(), Value::from(recorder.kind(action)));
-        let picks = recorder.guarded(
-            "the form of an action",
-            || recorder.form.picks(recorder.model, action),
-            |_| Map::new(),
-        );
-        vars.insert(PICKS.to_owned(), Value::Object(picks));
-        self.states.push(Value::Object(vars));
-        self.steps.push(Step {
-            token,
-            kind: picture.kind,
-            label: picture.label,
-            action: text,
-            actor: picture.actor,
-            recv,
-            sends,
-            drops,
-            fault: picture.fault,
-            refines: picture.refines,
-            causes,
-            event: recorder.event(action),
-            fp,
-            ..Step::default()
-        });
-        let now = self.now.clone();
-        self.note_values(Some((&now, action)), after);
-        let marks = || recorder.form.marks.map(|marks| marks(recorder.model, &self.now, action, after));
-        let marks = recorder.guarded("what begins and ends with a step", marks, |_| None);
-        marks.into_iter().flatten().for_each(|mark| self.intervals.note(mark, index));
-        self.note_beside(Some((&now, action)), after);
-        self.now = after.clone();
+        self.steps.push(Step { kind, label, actor, recv, sends, drops, fault, refines, causes, ..step });
     }
 
-    /// The trace, with the results of the run filled into `about`. It is not explained yet, and has no description.
-    fn finish(mut self, mut about: CheckInfo) -> Trace {
-        let recorder = self.recorder;
-        if let Some(list) = &mut self.alternatives {
-            list.push(recorder.offers(&self.now, None).0);
-        }
-        let claims = recorder.claims.as_slice();
-        let properties: Vec<PropertyRow> = claims
-            .iter()
-            .zip(self.values.iter().zip(&self.whys))
-            .map(|(claim, (values, why))| PropertyRow {
-                name: claim.id().to_owned(),
-                text: claim.text().to_owned(),
-                kind: shape_name(claim.shape()).to_owned(),
-                values: values.clone(),
-                why: why.clone(),
-            })
-            .collect();
-        about.during = about.panic.as_ref().and_then(|message| recorder.panicking_action(&self.now, message));
+    fn mark(&mut self, marks: Option<Vec<Mark>>, index: usize) {
+        marks.into_iter().flatten().for_each(|mark| self.intervals.note(mark, index));
+    }
+
+    /// The trace of the model `source`. Each of the `claims` is an id, a text and the name of a shape.
+    fn finish(self, mut about: CheckInfo, claims: &[[&str; 3]], source: &str) -> Trace {
+        let rows = claims.iter().zip(self.values.into_iter().zip(self.whys)).map(|(claim, (values, why))| {
+            let [name, text, kind] = claim.map(str::to_owned);
+            PropertyRow { name, text, kind, values, why }
+        });
+        let properties: Vec<PropertyRow> = rows.collect();
         settle(&mut about, &properties);
-        about.model_hash = model_hash(recorder.model, &recorder.form);
-        about.fidelity = recorder.form.fidelity.to_owned();
         let status = match about.verdict.as_str() {
             "violated" | "panicked" => "violation",
             _ => "example",
@@ -204,65 +274,12 @@ where
         };
         harness.check.signature = signature(&harness);
         Trace {
-            source: (recorder.form.names)(recorder.model)[0].to_owned(),
+            source: source.to_owned(),
             status: status.to_owned(),
             vars: self.vars,
             states: self.states,
             harness: Some(harness),
             ..Trace::default()
-        }
-    }
-
-    /// The index of the initial state. If several have the same text, their fingerprints decide.
-    fn init_position(&self, init: &M::State, fp: &str) -> usize {
-        let recorder = self.recorder;
-        let states =
-            recorder.guarded("the initial states", || steps::initial(recorder.model), |_| Vec::new());
-        let reads = |state: &M::State| fingerprint(&recorder.vars(state)) == fp;
-        let alike: Vec<_> = states.into_iter().filter(|(_, state)| reads(state)).collect();
-        let print = |state: &M::State| quietly(|| (recorder.print)(state)).ok();
-        let own = (alike.len() > 1).then(|| print(init)).flatten();
-        let same = alike.iter().find(|(_, state)| own.is_some() && print(state) == own);
-        same.or_else(|| alike.first()).map_or(0, |(place, _)| *place)
-    }
-
-    /// The token of the action taken. Also records the alternatives.
-    fn token(&mut self, action: &M::Action, text: &str) -> String {
-        let recorder = self.recorder;
-        let token = match &mut self.alternatives {
-            Some(list) => {
-                let (offers, token) = recorder.offers(&self.now, Some(action));
-                list.push(offers);
-                token
-            }
-            None => {
-                let (actions, texts) = recorder.on_offer(&self.now);
-                let place = recorder.find(&self.now, &actions, &texts, action);
-                place.map(|place| token_at(&texts, place))
-            }
-        };
-        token.unwrap_or_else(|| token_at(&[text.to_owned()], 0))
-    }
-
-    fn note_beside(&mut self, step: Option<(&M::State, &M::Action)>, state: &M::State) {
-        let recorder = self.recorder;
-        let Some(beside) = recorder.form.beside else { return };
-        let look = || beside(recorder.model, step, state);
-        self.expected.push(recorder.guarded("the specification's side of a state", look, |_| None));
-    }
-
-    fn note_values(&mut self, step: Option<(&M::State, &M::Action)>, state: &M::State) {
-        let recorder = self.recorder;
-        let at = self.values.first().map_or(0, String::len);
-        let values = recorder.values(step, state);
-        for (place, claim) in recorder.claims.as_slice().iter().enumerate() {
-            self.values[place].push(values[place]);
-            if values[place] == 'F'
-                && let Some(why) = recorder.why(claim, step, state)
-                && !why.text.is_empty()
-            {
-                self.whys[place].insert(at, why.text);
-            }
         }
     }
 }

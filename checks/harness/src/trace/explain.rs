@@ -12,9 +12,9 @@ use crate::guard::quietly;
 use crate::plural::plural;
 use crate::steps;
 use crate::verdict::Run;
+use quorate_flat::Set;
 use quorate_spec::{Again, Reason, Spec};
 use serde_json::{Map, Value};
-use std::collections::BTreeSet;
 use std::fmt::Debug;
 
 /// Findings that come later in a run are explained only on request.
@@ -59,15 +59,7 @@ where
         } else {
             Vec::new()
         };
-        let Some(harness) = &mut trace.harness else { return };
-        for (index, step) in harness.steps.iter_mut().enumerate().take(at + 1).skip(1) {
-            step.necessary = Some(needed.contains(&(index - 1)));
-        }
-        let refused = reason.map(|reason| reason.operations).unwrap_or_default();
-        for operation in harness.ops.iter_mut().filter(|operation| refused.contains(&operation.id)) {
-            operation.refused = Some(true);
-        }
-        harness.evidence = evidence;
+        mark(trace, at, &needed, reason, evidence);
     }
 
     fn evidence(
@@ -78,16 +70,7 @@ where
         least: &M::State,
         without: &[Without<M>],
     ) -> Vec<Evidence> {
-        let property = trace.harness.as_ref().map_or("", |harness| &harness.check.property);
-        let reads = reason.iter().flat_map(|reason| &reason.reads);
-        let places: Vec<Place> = reads.map(|path| Place::at(path)).collect();
-        let state = trace.states.get(at).unwrap_or_default();
-        for place in places.iter().filter(|place| state.get(place.variable()).is_none()) {
-            let variable = place.variable();
-            self.note_problem(format!("{property} rests on {variable}, which the state does not have"));
-        }
-        let evidence = in_states(&places, trace, at);
-        let evidence = if evidence.is_empty() { in_specification(trace, at) } else { evidence };
+        let evidence = named(reason, trace, at, &|problem| self.note_problem(problem));
         match reason {
             None if evidence.is_empty() => in_states(&self.differences(trace, at, least, without), trace, at),
             _ => evidence,
@@ -143,43 +126,13 @@ where
     /// The places in which `least`, the failing state of the run with the needed steps alone, differs from the states that are
     /// reached without one of them. The fewest are taken that some step accounts for alone.
     fn differences(&self, trace: &Trace, at: usize, least: &M::State, without: &[Without<M>]) -> Vec<Place> {
-        let own = |mut vars: Map<String, Value>| {
-            vars.retain(|name, _| !name.starts_with("mbt::") && name != "#meta");
-            Value::Object(vars)
-        };
-        let failing = own(self.vars(least));
-        let written = |without: &Without<M>| {
-            let other = own(self.vars(without.run.last()));
-            let changes = changes(&other, &failing);
-            let is_there = changes.iter().any(|change| change.after.is_some());
-            let changes = changes.iter().filter(|change| !is_there || change.after.is_some());
-            let places: BTreeSet<Place> = changes.map(|change| Place::written(change, &failing)).collect();
-            let inner = |place: &&Place| !AROUND.contains(&place.variable());
-            let inside: BTreeSet<Place> = places.iter().filter(inner).cloned().collect();
-            if inside.is_empty() { places } else { inside }
-        };
-        let sets: Vec<BTreeSet<Place>> = without
-            .iter()
-            .filter(|without| !without.shows)
-            .map(written)
-            .filter(|set| !set.is_empty())
-            .collect();
-        let is_least =
-            |set: &&BTreeSet<Place>| !sets.iter().any(|other| other != *set && other.is_subset(set));
-        let mut least: Vec<&BTreeSet<Place>> = sets.iter().filter(is_least).collect();
-        least.sort_by_key(|set| set.len());
-        least.dedup();
-        let mut places: Vec<Place> = Vec::new();
-        for set in least {
-            let new: Vec<&Place> = set.iter().filter(|place| !places.contains(place)).collect();
-            if places.is_empty() || places.len() + new.len() <= MOST {
-                places.extend(new.into_iter().take(MOST).cloned());
-            } else if places.len() < MOST {
-                // Of a set that is too large, the history is what a claim most likely reads.
-                places.extend(new.into_iter().find(|place| place.variable() == "ghost").cloned());
+        let mut others = Vec::new();
+        for without in without {
+            if !without.shows {
+                others.push(self.vars(without.run.last()));
             }
         }
-        telling(places, trace, at)
+        telling(differing(self.vars(least), others), trace, at)
     }
 
     /// The run that takes as many of `actions` as possible, in order. Actions that are not on offer, or that leave the
@@ -204,6 +157,67 @@ where
         }
         run
     }
+}
+
+/// The fewest places in which the state `failing` differs from one of the `others`.
+fn differing(failing: Map<String, Value>, others: Vec<Map<String, Value>>) -> Vec<Place> {
+    let own = |mut vars: Map<String, Value>| {
+        vars.retain(|name, _| !name.starts_with("mbt::") && name != "#meta");
+        Value::Object(vars)
+    };
+    let failing = own(failing);
+    let written = |other: Map<String, Value>| {
+        let changes = changes(&own(other), &failing);
+        let is_there = changes.iter().any(|change| change.after.is_some());
+        let changes = changes.iter().filter(|change| !is_there || change.after.is_some());
+        let places: Set<Place> = changes.map(|change| Place::written(change, &failing)).collect();
+        let inner = |place: &&Place| !AROUND.contains(&place.variable());
+        let inside: Set<Place> = places.iter().filter(inner).cloned().collect();
+        if inside.is_empty() { places } else { inside }
+    };
+    let sets: Vec<Set<Place>> = others.into_iter().map(written).filter(|set| !set.is_empty()).collect();
+    let is_least = |set: &&Set<Place>| !sets.iter().any(|other| other != *set && other.is_subset(set));
+    let mut least: Vec<&Set<Place>> = sets.iter().filter(is_least).collect();
+    least.sort_by_key(|set| set.len());
+    least.dedup();
+    let mut places: Vec<Place> = Vec::new();
+    for set in least {
+        let new: Vec<&Place> = set.iter().filter(|place| !places.contains(place)).collect();
+        if places.is_empty() || places.len() + new.len() <= MOST {
+            places.extend(new.into_iter().take(MOST).cloned());
+        } else if places.len() < MOST {
+            // Of a set that is too large, the history is what a claim most likely reads.
+            places.extend(new.into_iter().find(|place| place.variable() == "ghost").cloned());
+        }
+    }
+    places
+}
+
+/// Writes into `trace` which steps up to `at` are `needed`, and what the violation rests on.
+fn mark(trace: &mut Trace, at: usize, needed: &[usize], reason: Option<Reason>, evidence: Vec<Evidence>) {
+    let Some(harness) = &mut trace.harness else { return };
+    for (index, step) in harness.steps.iter_mut().enumerate().take(at + 1).skip(1) {
+        step.necessary = Some(needed.contains(&(index - 1)));
+    }
+    let refused = reason.map(|reason| reason.operations).unwrap_or_default();
+    for operation in harness.ops.iter_mut().filter(|operation| refused.contains(&operation.id)) {
+        operation.refused = Some(true);
+    }
+    harness.evidence = evidence;
+}
+
+/// The values that `reason` names, or else those of the specification. Names that the state lacks go to `problem`.
+fn named(reason: Option<&Reason>, trace: &Trace, at: usize, problem: &dyn Fn(String)) -> Vec<Evidence> {
+    let property = trace.harness.as_ref().map_or("", |harness| &harness.check.property);
+    let reads = reason.iter().flat_map(|reason| &reason.reads);
+    let places: Vec<Place> = reads.map(|path| Place::at(path)).collect();
+    let state = trace.states.get(at).unwrap_or_default();
+    for place in places.iter().filter(|place| state.get(place.variable()).is_none()) {
+        let variable = place.variable();
+        problem(format!("{property} rests on {variable}, which the state does not have"));
+    }
+    let evidence = in_states(&places, trace, at);
+    if evidence.is_empty() { in_specification(trace, at) } else { evidence }
 }
 
 /// `places` without those that say little, unless nothing else remains: a value of which a part is listed too, a count that

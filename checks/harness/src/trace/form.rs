@@ -1,8 +1,9 @@
 //! Converts the states and actions of a model to data.
 
+use super::captured::{Captured, Unfit, capture};
 use super::debug::from_debug;
 use super::marks::{BesideFn, MarksFn};
-use super::tree::to_itf;
+use super::tree::{record, tree_of, variant};
 use super::write::digest;
 use crate::guard::quietly;
 use serde::Serialize;
@@ -42,9 +43,9 @@ impl<M: Model> Form<M> {
     {
         Form {
             names,
-            state: |_, state| to_itf(state).unwrap_or_else(|_| from_debug(state)),
-            action: |_, action| to_itf(action).unwrap_or_else(|_| from_debug(action)),
-            event: |_, action| event(action),
+            state: |_, state| tree_or_debug(capture(state), state),
+            action: |_, action| tree_or_debug(capture(action), action),
+            event: |_, action| event(capture(action)),
             marks: None,
             beside: None,
             fidelity: "serde",
@@ -59,13 +60,7 @@ impl<M: Model> Form<M> {
     {
         Form {
             names,
-            state: |_, state| match from_debug(state) {
-                // The name of the state's type is dropped: its fields are the variables.
-                Value::Object(mut whole) if whole.contains_key("tag") && whole["value"].is_object() => {
-                    whole.remove("value").unwrap_or_default()
-                }
-                other => other,
-            },
+            state: |_, state| without_name(from_debug(state)),
             action: |_, action| from_debug(action),
             event: |_, _| None,
             marks: None,
@@ -82,40 +77,63 @@ impl<M: Model> Form<M> {
 
     /// The state as the variables of a trace: its fields, or the one variable `state`.
     pub fn vars(&self, model: &M, state: &M::State) -> Map<String, Value> {
-        match (self.state)(model, state) {
-            Value::Object(fields) if is_record(&fields) => fields,
-            other => Map::from_iter([("state".to_owned(), other)]),
-        }
+        variables((self.state)(model, state))
     }
 
     /// As [`Form::vars`]. If the state's own code panics, the panic is written instead and returned.
     pub(crate) fn vars_or_panic(&self, model: &M, state: &M::State) -> (Map<String, Value>, Option<String>) {
-        match quietly(|| self.vars(model, state)) {
-            Ok(vars) => (vars, None),
-            Err(message) => {
-                (Map::from_iter([("state".to_owned(), format!("panics: {message}").into())]), Some(message))
-            }
-        }
+        variables_or_panic(&|| self.vars(model, state))
     }
 
     /// The parts of an action, by name, in the form that Quint's tools read.
     pub(crate) fn picks(&self, model: &M, action: &M::Action) -> Map<String, Value> {
-        let some = |value: Value| super::tree::variant("Some", value);
-        let tree = (self.action)(model, action);
-        let inner = match &tree {
-            Value::Object(fields) if !is_record(fields) && fields.contains_key("tag") => &fields["value"],
-            whole => whole,
-        };
-        match inner {
-            Value::Object(fields) if is_record(fields) => {
-                fields.iter().map(|(name, value)| (name.clone(), some(value.clone()))).collect()
-            }
-            Value::Object(fields) if fields.contains_key("#tup") => {
-                let items = fields["#tup"].as_array().into_iter().flatten().enumerate();
-                items.map(|(index, value)| (format!("arg{index}"), some(value.clone()))).collect()
-            }
-            other => Map::from_iter([("arg0".to_owned(), some(other.clone()))]),
+        picks(&(self.action)(model, action))
+    }
+}
+
+fn tree_or_debug(captured: Result<Captured, Unfit>, value: &dyn Debug) -> Value {
+    captured.map_or_else(|_| from_debug(&value), tree_of)
+}
+
+/// Drops the name of a state's type: its fields are the variables.
+fn without_name(state: Value) -> Value {
+    match state {
+        Value::Object(mut whole) if whole.contains_key("tag") && whole["value"].is_object() => {
+            whole.remove("value").unwrap_or_default()
         }
+        other => other,
+    }
+}
+
+fn variables(state: Value) -> Map<String, Value> {
+    match state {
+        Value::Object(fields) if is_record(&fields) => fields,
+        other => record([("state".to_owned(), other)]),
+    }
+}
+
+fn variables_or_panic(variables: &dyn Fn() -> Map<String, Value>) -> (Map<String, Value>, Option<String>) {
+    match quietly(variables) {
+        Ok(vars) => (vars, None),
+        Err(message) => (record([("state".to_owned(), format!("panics: {message}").into())]), Some(message)),
+    }
+}
+
+fn picks(action: &Value) -> Map<String, Value> {
+    let some = |value: &Value| variant("Some", value.clone());
+    let inner = match action {
+        Value::Object(fields) if !is_record(fields) && fields.contains_key("tag") => &fields["value"],
+        whole => whole,
+    };
+    match inner {
+        Value::Object(fields) if is_record(fields) => {
+            record(fields.iter().map(|(name, value)| (name.clone(), some(value))))
+        }
+        Value::Object(fields) if fields.contains_key("#tup") => {
+            let items = fields["#tup"].as_array().into_iter().flatten().enumerate();
+            record(items.map(|(index, value)| (format!("arg{index}"), some(value))))
+        }
+        other => record([("arg0".to_owned(), some(other))]),
     }
 }
 
@@ -130,9 +148,9 @@ where
     }
 }
 
-/// An action as plain JSON. The writer is compiled once for all types.
-fn event(action: &dyn erased_serde::Serialize) -> Option<Value> {
-    serde_json::to_value(action).ok()
+/// An action as plain JSON.
+fn event(action: Result<Captured, Unfit>) -> Option<Value> {
+    serde_json::to_value(action.ok()?).ok()
 }
 
 fn names<M: Model>(_: &M) -> [&'static str; 3] {

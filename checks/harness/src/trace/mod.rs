@@ -44,6 +44,7 @@
 
 mod beside;
 mod builder;
+mod captured;
 mod debug;
 mod diff;
 mod error;
@@ -72,6 +73,7 @@ mod verify;
 mod write;
 
 pub(crate) use builder::shape_name;
+pub use captured::Unfit;
 pub use debug::{from_debug, parse as parse_debug};
 pub use diff::{Change, changes, show};
 pub use error::TraceError;
@@ -86,7 +88,7 @@ pub(crate) use plain::plain_steps;
 pub use record::Recorder;
 pub use signature::{cone, signature};
 pub(crate) use tokens::{init_index, init_token, named, ordinal, tokens};
-pub use tree::{Unfit, canonical, to_itf};
+pub use tree::{canonical, to_itf};
 pub use verify::{Divergence, Verified, replay, verify};
 pub(crate) use verify::{Named, is_named_by_value, offered};
 pub(crate) use write::digest;

@@ -116,7 +116,7 @@ impl<M: Machine, G> Scope<M, G> {
     ///
     /// A check fails unless both kinds have a budget above 0 ([`Scope::timer`](Scope#method.timer)).
     /// The shorter kind needs one firing for each replica that sets it: where it may fire
-    /// no more, the longer one never does. All replicas start together, so the first timers of different replicas fire in any order.
+    /// no more, the longer one never does, and the result has a line that says so. All replicas start together, so the first timers of different replicas fire in any order.
     /// A replica that has crashed stays down for a while, as with
     /// [`Scope::restarts_later`](Scope#method.restarts_later), because the clocks of the others run on.
     pub fn outlasts(mut self, longer: M::TimerKind, shorter: M::TimerKind) -> Self {

@@ -8,23 +8,45 @@ use quorate_machine::{Machine, NodeId};
 impl<M: Machine, G> Scope<M, G> {
     /// The index in [`Left::timers`] of the budget for this timer of node `id`: that of its role, or else the common one.
     pub(super) fn timer_budget(&self, id: NodeId, kind: M::TimerKind) -> Option<usize> {
-        let is_own = |(of, role): &(M::TimerKind, &str)| *of == kind && *role == self.role_of(id).name;
-        match self.role_timers.keys().position(is_own) {
-            Some(at) => Some(self.timers.len() + at),
-            None => self.timers.keys().position(|known| *known == kind),
+        for (at, (of, role)) in self.role_timers.keys().enumerate() {
+            if *of == kind && *role == self.role_of(id).name {
+                return Some(self.timers.len() + at);
+            }
         }
+        place_of(&self.timers, kind)
+    }
+
+    /// The budgets of timers, in the order of [`Left::timers`].
+    pub(super) fn timer_budgets(&self) -> Vec<u8> {
+        in_order(&self.timers, &self.role_timers)
     }
 
     /// How often each kind of timer may fire at all nodes together. The local graph uses these sums: it may allow more steps
     /// than the search takes, but never fewer.
     pub(super) fn timer_totals(&self) -> Map<M::TimerKind, u32> {
-        let mut totals = Map::new();
-        let of_roles = self.role_timers.iter().map(|((kind, _), budget)| (kind, budget));
-        for (kind, budget) in self.timers.iter().chain(of_roles) {
-            *totals.entry(*kind).or_default() += u32::from(*budget);
-        }
-        totals
+        totals(&self.timers, &self.role_timers)
     }
+}
+
+// These three need only the kinds of timers, which many machines and all ghosts share.
+fn place_of<K: Copy + Ord>(timers: &Map<K, u8>, kind: K) -> Option<usize> {
+    timers.keys().position(|known| *known == kind)
+}
+
+fn in_order<K>(timers: &Map<K, u8>, of_roles: &Map<(K, &'static str), u8>) -> Vec<u8> {
+    let mut budgets = Vec::new();
+    for budget in timers.values().chain(of_roles.values()) {
+        budgets.push(*budget);
+    }
+    budgets
+}
+
+fn totals<K: Copy + Ord>(timers: &Map<K, u8>, of_roles: &Map<(K, &'static str), u8>) -> Map<K, u32> {
+    let mut totals = Map::new();
+    for (kind, budget) in timers.iter().chain(of_roles.iter().map(|((kind, _), budget)| (kind, budget))) {
+        *totals.entry(*kind).or_default() += u32::from(*budget);
+    }
+    totals
 }
 
 impl Left {
@@ -34,17 +56,15 @@ impl Left {
     /// If the scope has more budgets of timers than [`TIMER_KINDS`], one for a role that no node has, more than 255 requests,
     /// foretold crashes of more than [`FORETOLD`] replicas, or failing links of more than [`Links::REPLICAS`].
     pub fn of<M: Machine, G>(scope: &Scope<M, G>) -> Vec<Left> {
-        let budgets = scope.timers.len() + scope.role_timers.len();
-        assert!(budgets <= TIMER_KINDS, "{}: over {TIMER_KINDS} budgets of timers", scope.name);
+        let budgets = scope.timer_budgets();
+        assert!(budgets.len() <= TIMER_KINDS, "{}: over {TIMER_KINDS} budgets of timers", scope.name);
         for (_, role) in scope.role_timers.keys() {
             let exists = (0..scope.replicas).any(|id| scope.role_of(NodeId(id)).name == *role);
             assert!(exists, "{}: a timer has a budget for the role {role}, which no node has", scope.name);
         }
         assert!(scope.requests.len() <= 255, "{}: over 255 requests", scope.name);
         let mut timers = [0; TIMER_KINDS];
-        for (slot, budget) in timers.iter_mut().zip(scope.timers.values().chain(scope.role_timers.values())) {
-            *slot = *budget;
-        }
+        timers[..budgets.len()].copy_from_slice(&budgets);
         let (drops, duplicates) = match scope.network {
             NetworkKind::Monotone => (0, 0),
             NetworkKind::Lossy { drops, duplicates } => (drops, duplicates),

@@ -25,6 +25,11 @@ impl<K: Copy + Ord> Clocks<K> {
         self.0.iter().any(|(longer, _)| *longer == (node, kind))
     }
 
+    /// Each timer that waits, with the shorter one that it waits for.
+    pub(super) fn pairs(&self) -> std::slice::Iter<'_, (Timer<K>, Timer<K>)> {
+        self.0.iter()
+    }
+
     /// These clocks with their nodes renamed.
     pub(super) fn renamed(&self, ids: &Renaming) -> Self {
         let timer = |(node, kind): Timer<K>| (ids.of(node), kind);
@@ -37,20 +42,27 @@ impl<K: Copy + Ord> Clocks<K> {
         &self,
         (id, set): (NodeId, &[K]),
         nodes: std::ops::Range<u16>,
-        runs: impl Fn(NodeId, K) -> bool,
+        runs: &dyn Fn(NodeId, K) -> bool,
         outlasts: &[(K, K)],
     ) -> Self {
         let begins = |kind| set.iter().rposition(|begun| *begun == kind);
         let runs_on = |(node, kind): Timer<K>| runs(node, kind) && !(node == id && begins(kind).is_some());
-        let kept = self.0.iter().filter(|(longer, shorter)| runs_on(*longer) && runs_on(*shorter));
-        let mut after: Set<_> = kept.copied().collect();
+        let mut after = Set::new();
+        for (longer, shorter) in &self.0 {
+            if runs_on(*longer) && runs_on(*shorter) {
+                after.insert((*longer, *shorter));
+            }
+        }
         for (longer, shorter) in outlasts {
             let Some(begun) = begins(*longer).filter(|_| runs(id, *longer)) else { continue };
             // A timer waits for those that the same step sets before it. So none waits for itself, or in a circle.
             let is_before = |node| node != id || begins(*shorter).is_none_or(|at| at < begun);
-            let others = nodes.clone().map(NodeId).filter(|node| runs(*node, *shorter) && is_before(*node));
-            let is_other = |node: &NodeId| (*node, *shorter) != (id, *longer);
-            after.extend(others.filter(is_other).map(|node| ((id, *longer), (node, *shorter))));
+            for node in nodes.clone() {
+                let (own, other) = ((id, *longer), (NodeId(node), *shorter));
+                if runs(other.0, other.1) && is_before(other.0) && own != other {
+                    after.insert((own, other));
+                }
+            }
         }
         Clocks(after)
     }

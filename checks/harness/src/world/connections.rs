@@ -100,14 +100,26 @@ impl<M: Machine> Stream<M> {
     /// so only one of the two is kept.
     fn cut(&mut self, closed: &M::Message) {
         self.is_cut = true;
-        for queue in [&mut self.to_server, &mut self.to_client].into_iter().flatten() {
+        for end in self.ends() {
+            let Some(queue) = self.queue(end) else { continue };
             queue.retain(|sent| sent.message != *closed);
         }
     }
 
-    /// Is there something that a cut could take away?
-    fn has_something_to_lose(&self) -> bool {
+    /// The message that `end` reads next.
+    pub(super) fn head(&self, end: NodeId) -> Option<&Shared<Envelope<M::Message>>> {
+        self.under_way_to(end)?.front()
+    }
+
+    /// May `end` learn now that the connection was cut?
+    pub(super) fn may_close(&self, end: NodeId) -> bool {
+        self.is_cut && self.ends().contains(&end) && self.under_way_to(end).is_some()
+    }
+
+    /// Is it whole, and is there something that a cut could take away?
+    pub(super) fn may_be_cut(&self) -> bool {
         match (&self.to_server, &self.to_client) {
+            _ if self.is_cut => false,
             (Some(_), Some(_)) => true,
             // The last message says that the peer has closed the connection, as a cut would.
             (Some(queue), None) | (None, Some(queue)) => queue.len() > 1,
@@ -144,30 +156,18 @@ impl<M: Machine> Connections<M> {
         self.streams.iter().find(|stream| stream.connection == connection)
     }
 
-    /// The messages that can be delivered: the oldest of each queue.
-    pub(super) fn heads(&self) -> impl Iterator<Item = &Shared<Envelope<M::Message>>> {
-        let queues = self.streams.iter().flat_map(|stream| [&stream.to_server, &stream.to_client]);
-        queues.flatten().filter_map(VecDeque::front)
-    }
-
     /// Every message that is under way.
-    pub(super) fn messages(&self) -> impl Iterator<Item = &Shared<Envelope<M::Message>>> {
-        let queues = self.streams.iter().flat_map(|stream| [&stream.to_server, &stream.to_client]);
-        queues.flatten().flatten()
-    }
-
-    /// The ends that may learn now that their connection was cut.
-    pub(super) fn closing(&self) -> impl Iterator<Item = (NodeId, Connection)> {
-        let cut = self.streams.iter().filter(|stream| stream.is_cut);
-        let ends = cut.flat_map(|stream| stream.ends().map(|end| (end, stream)));
-        let reading = ends.filter(|(end, stream)| stream.under_way_to(*end).is_some());
-        reading.map(|(end, stream)| (end, stream.connection))
-    }
-
-    /// The connections that can be cut.
-    pub(super) fn whole(&self) -> impl Iterator<Item = Connection> {
-        let whole = self.streams.iter().filter(|stream| !stream.is_cut && stream.has_something_to_lose());
-        whole.map(|stream| stream.connection)
+    pub(super) fn messages(&self) -> Vec<&Shared<Envelope<M::Message>>> {
+        let mut messages = Vec::new();
+        for stream in &self.streams {
+            for end in [stream.server, stream.connection.client] {
+                let Some(queue) = stream.under_way_to(end) else { continue };
+                for sent in queue {
+                    messages.push(sent);
+                }
+            }
+        }
+        messages
     }
 
     /// The node at the other end of a connection.
@@ -196,7 +196,7 @@ impl<M: Checkable> Connections<M> {
 
     /// The connections once `end` was told that this one was cut; `None` if it cannot be told so.
     pub(super) fn close(&self, end: NodeId, connection: Connection) -> Option<Connections<M>> {
-        self.closing().find(|closing| *closing == (end, connection))?;
+        self.stream(connection)?.may_close(end).then_some(())?;
         let mut next = self.clone();
         *next.stream_mut(connection)?.queue(end) = None;
         next.tidy();
@@ -205,7 +205,7 @@ impl<M: Checkable> Connections<M> {
 
     /// The connections once this one was cut; `None` if it cannot be.
     pub(super) fn cut(&self, connection: Connection, streams: Streams<M>) -> Option<Connections<M>> {
-        self.whole().find(|whole| *whole == connection)?;
+        self.stream(connection)?.may_be_cut().then_some(())?;
         let mut next = self.clone();
         next.stream_mut(connection)?.cut(&(streams.closed)(connection));
         Some(next)

@@ -32,8 +32,12 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                          a repeated message, or bound the copies with `.lossy(lost, repeated)`"
                     ));
                 }
-                let next = self.after(&world, &event, None);
-                open.extend(next.filter(|next| seen.len() < STATES && seen.insert(digest(next))));
+                if let Some(next) = self.after(&world, &event, None)
+                    && seen.len() < STATES
+                    && seen.insert(digest(&next))
+                {
+                    open.push_back(next);
+                }
             }
         }
         None

@@ -255,7 +255,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 let runs =
                     |id, kind| next.node(id).driver().is_some_and(|driver| driver.armed().contains(&kind));
                 let clocks =
-                    clocks.after((*id, &step.set), 0..self.scope.replicas, runs, &self.scope.outlasts);
+                    clocks.after((*id, &step.set), 0..self.scope.replicas, &runs, &self.scope.outlasts);
+                self.out_of_scope.note_clocks(&self.scope, &clocks, &left);
                 next.clocks = Some(Shared::wrap(clocks, self.steps.is_some()));
             }
         }
@@ -301,7 +302,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             return ghost.clone();
         }
         let mut next = G::clone(ghost);
-        step.seen.iter().for_each(|seen| next.observe(id, seen));
+        for seen in &step.seen {
+            next.observe(id, seen);
+        }
         if next == **ghost { ghost.clone() } else { Shared::wrap(next, self.steps.is_some()) }
     }
 }
@@ -328,7 +331,9 @@ impl<M: Checkable, G: Ghost<M>> Model for WorldModel<M, G> {
         for id in self.ids() {
             let booted = node::boot(&self.scope, id);
             self.out_of_scope.note(&self.scope, id, &booted, 0);
-            booted.seen.iter().for_each(|seen| ghost.observe(id, seen));
+            for seen in &booted.seen {
+                ghost.observe(id, seen);
+            }
             for sent in &booted.sends {
                 match self.scope.streams {
                     Some(streams) if self.scope.is_on_stream(&sent.message) => {
@@ -342,7 +347,7 @@ impl<M: Checkable, G: Ghost<M>> Model for WorldModel<M, G> {
                 let node = if node == id { &booted.node } else { &nodes[usize::from(node.0)] };
                 node.driver().is_some_and(|driver: &Driver<M>| driver.armed().contains(&kind))
             };
-            clocks = clocks.after((id, &booted.set), id.0..id.0 + 1, runs, &self.scope.outlasts);
+            clocks = clocks.after((id, &booted.set), id.0..id.0 + 1, &runs, &self.scope.outlasts);
             nodes.push(booted.node);
         }
         let connections = self.scope.streams.is_some().then(|| Shared::new(connections));
@@ -357,7 +362,11 @@ impl<M: Checkable, G: Ghost<M>> Model for WorldModel<M, G> {
             left,
             ghost: Shared::new(ghost.clone()),
         };
-        Left::of(&self.scope).into_iter().map(world).collect()
+        let mut worlds = Vec::new();
+        for left in Left::of(&self.scope) {
+            worlds.push(world(left));
+        }
+        worlds
     }
 
     fn actions(&self, world: &Self::State, events: &mut Vec<Self::Action>) {

@@ -277,7 +277,9 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
                 // The driver keeps the table of armed timers; in a world no clock runs.
                 Output::SetTimer(kind) => {
                     self.out_of_scope |= self.scope.timer_budget(self.id, kind).is_none();
-                    self.set.extend(Some(kind).filter(|_| !self.scope.outlasts.is_empty()));
+                    if !self.scope.outlasts.is_empty() {
+                        self.set.push(kind);
+                    }
                 }
                 Output::CancelTimer(_) => {}
             }
@@ -367,14 +369,13 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
         let may_be_idle = self.is_digested || self.seen.is_empty();
         let node = if may_be_idle && node == *before { before.clone() } else { node };
         let idle = node.same(before) && self.seen.is_empty() && self.set.is_empty();
-        let sends = self.seen.iter().filter_map(|seen| match seen {
-            Observation::Sent { to, message } => {
+        let mut sends = Vec::new();
+        for seen in &self.seen {
+            if let Observation::Sent { to, message } = seen {
                 let envelope = Envelope { to: *to, from: self.id, message: message.clone() };
-                Some(Shared::wrap(envelope, self.is_digested))
+                sends.push(Shared::wrap(envelope, self.is_digested));
             }
-            _ => None,
-        });
-        let sends = sends.collect();
+        }
         let Stage { seen, unsynced_at, set, out_of_scope, is_early, .. } = self;
         let (known, out_of_scope) = (AtomicBool::new(false), AtomicBool::new(out_of_scope || is_early));
         Transition { node, seen, sends, idle, known, out_of_scope, is_early, unsynced_at, set }

@@ -13,7 +13,10 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// of that request.
     pub fn asks(&self, world: &World<M, G>) -> (RequestId, Vec<M::Request>) {
         let (scope, next) = (self.scope(), world.left.next_request);
-        let mut requests: Vec<_> = scope.requests.get(usize::from(next)).cloned().into_iter().collect();
+        let mut requests = Vec::new();
+        if let Some(request) = scope.requests.get(usize::from(next)) {
+            requests.push(request.clone());
+        }
         let asked = usize::from(next).saturating_sub(scope.requests.len());
         if let Some((asks, ask)) = scope.clients
             && requests.is_empty()
@@ -110,8 +113,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
         if self.scope().role_of(id).is_asked {
             let (number, requests) = self.asks(world);
-            let asked = |request| Event::Request { node: id, id: number, request };
-            events.extend(requests.into_iter().map(asked));
+            for request in requests {
+                events.push(Event::Request { node: id, id: number, request });
+            }
         }
         if node.next_sync().is_some() {
             events.push(Event::Sync { node: id });
@@ -149,8 +153,10 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         if let Some(connections) = world.connections()
             && world.left.cuts > 0
         {
-            for connection in connections.whole() {
-                events.push(Event::Cut { connection });
+            for stream in connections.streams() {
+                if stream.may_be_cut() {
+                    events.push(Event::Cut { connection: stream.connection() });
+                }
             }
         }
         let is_lossy = self.scope().network != NetworkKind::Monotone;
@@ -176,9 +182,11 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         for id in self.ids() {
             let node = world.node(id);
             if node.driver().is_some() && world.left.crashes.of(id) > 0 && self.scope().may_crash(id) {
-                let survivors = 0..=node.unsynced().len();
-                let crashes = survivors.map(|keep| Event::Crash { node: id, keep });
-                events.extend(crashes.filter(|_| self.scope().crash_takes != Takes::Disk));
+                if self.scope().crash_takes != Takes::Disk {
+                    for keep in 0..=node.unsynced().len() {
+                        events.push(Event::Crash { node: id, keep });
+                    }
+                }
                 if self.scope().crash_takes != Takes::Memory {
                     events.push(Event::Wipe { node: id });
                 }

@@ -2,7 +2,7 @@
 //! asked, and timers that it never fires. Nothing comes of any of it, so a search alone would not show it. The same holds for a message
 //! that leaves before a write is synced, if writes are atomic.
 
-use super::{Checkable, Scope, event::Observation, node::Transition};
+use super::{Checkable, Left, Scope, clocks::Clocks, event::Observation, node::Transition};
 use quorate_flat::{Map, Set};
 use quorate_machine::{Machine, NodeId, RequestId};
 use quorate_spec::short;
@@ -15,6 +15,8 @@ pub(super) struct OutOfScope<M: Machine> {
     messages: Mutex<Map<NodeId, (NodeId, M::Message)>>,
     /// Timers that are set, and that the scope does not name.
     timers: Mutex<Set<Timer<M>>>,
+    /// Kinds of timers that may still fire, each with a shorter kind that it waits for and that may not.
+    stuck: Mutex<Set<(M::TimerKind, M::TimerKind)>>,
 }
 
 /// A kind of timer, with the role of its node if the same kind has a budget for another role.
@@ -35,6 +37,7 @@ impl<M: Machine> Default for OutOfScope<M> {
             found: Mutex::default(),
             messages: Mutex::new(Map::new()),
             timers: Mutex::new(Set::new()),
+            stuck: Mutex::new(Set::new()),
         }
     }
 }
@@ -71,6 +74,16 @@ impl<M: Checkable> OutOfScope<M> {
         }
     }
 
+    /// Examines the timers that wait for shorter ones after a step. `left` has the budgets after it.
+    pub(super) fn note_clocks<G>(&self, scope: &Scope<M, G>, clocks: &Clocks<M::TimerKind>, left: &Left) {
+        let may_fire = |(id, kind)| scope.timer_budget(id, kind).is_some_and(|at| left.timers[at] > 0);
+        for (longer, shorter) in clocks.pairs() {
+            if may_fire(*longer) && !may_fire(*shorter) {
+                lock(&self.stuck).insert((longer.1, shorter.1));
+            }
+        }
+    }
+
     /// Messages that cannot arrive, replies that nobody waits for, and timers without a budget: one sentence each.
     pub(super) fn failures<G>(&self, scope: &Scope<M, G>) -> Vec<String> {
         let (mut failures, last) = (Vec::new(), scope.replicas.saturating_sub(1));
@@ -101,6 +114,12 @@ impl<M: Checkable> OutOfScope<M> {
     /// The defects that the scope cannot find, one line each.
     pub(super) fn blind_spots<G>(&self, scope: &Scope<M, G>) -> Vec<String> {
         let mut lines = Vec::from_iter(self.timers());
+        for (longer, shorter) in &*lock(&self.stuck) {
+            lines.push(format!(
+                "in some states {longer:?} cannot fire, because it waits for a {shorter:?} whose budget is used up: a larger budget for \
+                 {shorter:?} lets the runs go on from there"
+            ));
+        }
         if let Some(id) = lock(&self.found).early {
             let early = " sends or replies before its write is synced: if a `barrier` is missing there, only `.slow_disk()` finds it";
             lines.push(scope.name_of(id) + early);

@@ -44,8 +44,11 @@ fn said<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, envelope: &Envelope
 /// One lane for each node.
 pub(super) fn actors<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>) -> Vec<Actor> {
     let scope = model.scope();
-    let lane = |id| Actor::new(actor_id(model, id), scope.role_of(id).name, scope.number_of(id));
-    model.ids().map(lane).collect()
+    let mut lanes = Vec::new();
+    for id in model.ids() {
+        lanes.push(Actor::new(actor_id(model, id), scope.role_of(id).name, scope.number_of(id)));
+    }
+    lanes
 }
 
 /// The step `event` from `before`.
@@ -121,8 +124,11 @@ fn on_connections<M: Checkable, G: Ghost<M>>(
         }
     }
     let whole = if let Event::CrashDuring { event, .. } = event { event } else { event };
-    let read = if let Event::Deliver(envelope) = whole { Some(envelope) } else { None };
-    for left in new.messages().chain(read) {
+    let mut remaining = new.messages();
+    if let Event::Deliver(read) = whole {
+        remaining.push(read);
+    }
+    for left in remaining {
         match lost.iter().position(|sent| sent == left) {
             Some(at) => drop(lost.remove(at)),
             None => closing.push(left.clone()),

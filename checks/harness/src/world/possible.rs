@@ -1,7 +1,7 @@
 //! Whether an event is possible in a world, and what it uses up: budgets and messages.
 
 use super::{
-    Checkable, Event, Ghost, Links, NetworkKind, Shared, World, WorldModel, left::Spent, network::Envelope,
+    Checkable, Event, Ghost, NetworkKind, Shared, World, WorldModel, left::Spent, network::Envelope,
     scope::Takes,
 };
 
@@ -77,8 +77,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 Event::Partition(split) => world.split.is_none() && split.is_of(scope.replicas),
                 Event::Heal => lossy && !(world.split.is_none() && world.down.is_none()),
                 Event::LinkDown { from, to } => {
-                    Links::all(scope.replicas).any(|link| link == (*from, *to))
-                        && !world.down.is_down(*from, *to)
+                    from != to && from.0.max(to.0) < scope.replicas && !world.down.is_down(*from, *to)
                 }
                 Event::Drop(_) => lossy,
                 _ => true,
@@ -121,13 +120,21 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// Every event of a connection that is on offer: the oldest message of each queue arrives, an end learns of a cut.
     pub(super) fn push_streams(&self, world: &World<M, G>, events: &mut Vec<Event<M>>) {
         let Some(connections) = world.connections() else { return };
-        for sent in connections.heads() {
-            if !world.is_cut(sent.from, sent.to) {
-                events.push(Event::Deliver(sent.clone()));
+        for stream in connections.streams() {
+            for end in [stream.server(), stream.connection().client] {
+                if let Some(sent) = stream.head(end)
+                    && !world.is_cut(sent.from, sent.to)
+                {
+                    events.push(Event::Deliver(sent.clone()));
+                }
             }
         }
-        for (node, connection) in connections.closing() {
-            events.push(Event::Close { node, connection });
+        for stream in connections.streams() {
+            for node in [stream.connection().client, stream.server()] {
+                if stream.may_close(node) {
+                    events.push(Event::Close { node, connection: stream.connection() });
+                }
+            }
         }
     }
 }

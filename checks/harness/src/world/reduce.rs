@@ -33,7 +33,10 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             return;
         }
         let refuted = self.reducing.refuted.lock().unwrap_or_else(PoisonError::into_inner);
-        let kept = refuted.iter().map(|(variant, _)| *variant).collect();
+        let mut kept = Vec::new();
+        for (variant, _) in &*refuted {
+            kept.push(*variant);
+        }
         drop(refuted);
         self.reducing.dropped.store(0, Relaxed);
         self.reducing.tried.store(0, Relaxed);
@@ -56,19 +59,21 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         };
         match self.reducing.current().as_deref() {
             Some(Reducer::Graph(graph)) => {
-                let surprises = graph.surprises();
+                let mut surprises = graph.surprises();
                 remarks.again = !surprises.is_empty();
                 remarks.reductions.push(told(graph.told()));
-                self.reducing.learned.lock().unwrap_or_else(PoisonError::into_inner).extend(surprises);
+                self.reducing.learned.lock().unwrap_or_else(PoisonError::into_inner).append(&mut surprises);
             }
             Some(Reducer::Stated(checked)) => {
                 let (places, pairs) = checked.tried();
                 remarks.again = checked.is_refuted();
                 let mut refuted = self.reducing.refuted.lock().unwrap_or_else(PoisonError::into_inner);
-                remarks.lines.extend(refuted.iter().map(|(_, shown)| {
-                    format!("stated to be dead, and acts, so that its kind is kept: {shown}")
-                }));
-                refuted.extend(checked.refuted());
+                for (_, shown) in &*refuted {
+                    remarks
+                        .lines
+                        .push(format!("stated to be dead, and acts, so that its kind is kept: {shown}"));
+                }
+                refuted.append(&mut checked.refuted());
                 let by = format!(
                     "by a statement, each tried in all that follows ({}, {})",
                     plural(pairs, "pair"),
@@ -90,7 +95,10 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let scope = self.scope();
         let learned = self.reducing.learned.lock().unwrap_or_else(PoisonError::into_inner).clone();
         let requests = self.requests(&learned);
-        let asked = requests.iter().map(|(id, _)| id.0 as usize + 1).max().unwrap_or(0);
+        let mut asked = 0;
+        for (id, _) in &requests {
+            asked = asked.max(id.0 as usize + 1);
+        }
         let budgets = Budgets::of(scope, asked)?;
         let worlds = self.init_states();
         let first = worlds.first()?;
@@ -100,7 +108,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         };
         let within = |id, transition: &_| self.is_within_alone(first, id, transition);
         let mut builder = Builder::new(budgets, scope.replicas, &perform, &within);
-        builder.timers = scope.timer_totals().keys().copied().collect();
+        builder.timers = scope.timer_totals();
         builder.requests = requests;
         builder.crash_within = scope.crash_within;
         builder.crash_takes = scope.crash_takes;
@@ -110,20 +118,27 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             for (id, node) in self.ids().zip(world.nodes()) {
                 builder.root(id, node, world.left());
             }
-            let arriving = world.network.messages().iter().filter(|sent| sent.to.0 < scope.replicas);
-            arriving.for_each(|sent| builder.sent_at_start(sent));
+            for sent in world.network.messages() {
+                if sent.to.0 < scope.replicas {
+                    builder.sent_at_start(sent);
+                }
+            }
         }
         // The step is no surprise again, however many crashes are left then.
         for surprise in &learned {
-            (0..=scope.crashes).for_each(|crashes| builder.force(&Surprise { crashes, ..surprise.clone() }));
+            for crashes in 0..=scope.crashes {
+                builder.force(&Surprise { crashes, ..surprise.clone() });
+            }
         }
         Some(builder.close())
     }
 
     /// The possible requests: the script, and those that clients sent in an earlier search.
     fn requests(&self, learned: &[Surprise<M>]) -> Vec<(RequestId, M::Request)> {
-        let script = self.scope().requests.iter().cloned().enumerate();
-        let mut requests: Vec<_> = script.map(|(at, request)| (RequestId(at as u64), request)).collect();
+        let mut requests = Vec::new();
+        for request in &self.scope().requests {
+            requests.push((RequestId(requests.len() as u64), request.clone()));
+        }
         for surprise in learned {
             if let Step::Request { id, request } = &surprise.step
                 && !requests.contains(&(*id, request.clone()))
@@ -142,11 +157,15 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let judge = || {
             let mut world = first.clone();
             let mut network = Network::default();
-            step.sends.iter().for_each(|sent| network.add(sent.clone(), NetworkKind::Monotone));
+            for sent in &step.sends {
+                network.add(sent.clone(), NetworkKind::Monotone);
+            }
             world.network = Shared::new(network);
             world.nodes[usize::from(id.0)] = step.node.clone();
             let mut ghost = G::clone(&world.ghost);
-            step.seen.iter().for_each(|seen| ghost.observe(id, seen));
+            for seen in &step.seen {
+                ghost.observe(id, seen);
+            }
             world.ghost = Shared::new(ghost);
             within(&world)
         };
@@ -237,7 +256,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let mut network = Network::clone(&next.network);
         network.retain(|envelope| !dead.contains(envelope));
         next.network = Shared::new(network);
-        dropped.extend(dead);
+        dropped.append(&mut dead);
     }
 
     /// Claims, bounds and clients must not depend on what was dropped: tried on a sample, with a message put back.

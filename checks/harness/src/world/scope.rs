@@ -259,8 +259,7 @@ impl<M: Machine, G> Scope<M, G> {
 
     /// The place of a node among those of its role.
     pub(super) fn number_of(&self, id: NodeId) -> usize {
-        let name = self.role_of(id).name;
-        (0..id.0).filter(|before| self.role_of(NodeId(*before)).name == name).count()
+        number_of(id, &|id| self.role_of(id))
     }
 
     /// "client 0".
@@ -333,8 +332,17 @@ impl<M: Machine, G> fmt::Display for Scope<M, G> {
             (self.reduced && self.streams.is_some(), "dead messages kept, as there are connections"),
             (self.reduced && !self.outlasts.is_empty(), "dead messages kept, as clocks are compared"),
         ];
-        modes.iter().filter(|(on, _)| *on).try_for_each(|(_, mode)| write!(f, ", {mode}"))
+        list(f, &modes)
     }
+}
+
+/// Writes the modes that are on.
+fn list(f: &mut fmt::Formatter<'_>, modes: &[(bool, &str)]) -> fmt::Result {
+    modes.iter().filter(|(on, _)| *on).try_for_each(|(_, mode)| write!(f, ", {mode}"))
+}
+
+fn number_of(id: NodeId, role_of: &dyn Fn(NodeId) -> Role) -> usize {
+    (0..id.0).filter(|before| role_of(NodeId(*before)).name == role_of(id).name).count()
 }
 
 /// A number of things in words.

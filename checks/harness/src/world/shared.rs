@@ -13,6 +13,18 @@ use std::{
 struct Both<'s>(FoldHasher<'s>, FoldHasher<'s>);
 
 /// Forwards a method to both hashers.
+impl Both<'static> {
+    fn new() -> Self {
+        static SEEDS: [FixedState; 2] =
+            [FixedState::with_seed(0x51_0e_52_7f), FixedState::with_seed(0x9b_05_68_8c)];
+        Both(SEEDS[0].build_hasher(), SEEDS[1].build_hasher())
+    }
+
+    fn digest(&self) -> u128 {
+        u128::from(self.1.finish()) << 64 | u128::from(self.0.finish())
+    }
+}
+
 macro_rules! to_both {
     ($($method:ident: $type:ty),*) => {
         $(#[inline]
@@ -33,10 +45,9 @@ impl Hasher for Both<'_> {
 
 /// A 128-bit digest from `Hash`, the same in every run and on every thread.
 pub(crate) fn digest<T: Hash + ?Sized>(value: &T) -> u128 {
-    let (one, other) = (FixedState::with_seed(0x51_0e_52_7f), FixedState::with_seed(0x9b_05_68_8c));
-    let mut both = Both(one.build_hasher(), other.build_hasher());
+    let mut both = Both::new();
     value.hash(&mut both);
-    u128::from(both.1.finish()) << 64 | u128::from(both.0.finish())
+    both.digest()
 }
 
 /// Combines two digests. The order matters.

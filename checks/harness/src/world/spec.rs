@@ -26,7 +26,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
             (scope.partitions > 0 && scope.network != NetworkKind::Monotone, "partition"),
             (scope.links > 0, "link-down"),
             (falls_apart, "heal"),
-            (scope.timers.values().chain(scope.role_timers.values()).any(|budget| *budget > 0), "timer"),
+            (scope.timer_budgets().into_iter().max() > Some(0), "timer"),
             (!scope.requests.is_empty() || scope.clients.is_some(), "request"),
             (scope.persistence == Persistence::Asynchronous, "sync"),
             (scope.crashes > 0 && scope.crash_takes != Takes::Disk, "crash"),

@@ -124,3 +124,17 @@ fn a_clock_that_is_compared_must_be_able_to_fire_in_every_role() {
     let scope = scope.timer_of(Role::REPLICA, Clock::Short, 0);
     quorate::test::complete(scope.claim(|claims| _ = claims.always("any", "anything", |_, _| true)));
 }
+
+#[test]
+fn a_longer_timer_that_a_used_up_budget_holds_back_is_named() {
+    use Clock::{Long, Short};
+    let warns = |short| {
+        let scope = Scope::<Alarm, Rung>::new("alarms", 1, ()).requests([Short, Short, Long]);
+        let scope = scope.timer(Short, short).timer(Long, 1).outlasts(Long, Short);
+        let world = scope.claim(|claims| _ = claims.always("any", "anything", |_, _| true));
+        let named = "in some states Long cannot fire, because it waits for a Short whose budget is used up";
+        quorate::test::complete(world).remarks.lines.iter().any(|line| line.starts_with(named))
+    };
+    assert!(warns(1), "the first short timer has fired, and the second one runs for ever");
+    assert!(!warns(2), "each short timer may fire");
+}

@@ -5,12 +5,12 @@ use super::super::{
     node::{Cut, Step, Transition},
     scope::Takes,
 };
-use super::alive::{Acting, alive};
-use super::label::{Budgets, Label, Used};
-use super::parts::{Edge, Incoming, Local, Surprise, is_idle};
-use super::{Place, Reduction, bit};
+use super::Reduction;
+use super::label::{Budgets, Used};
+use super::parts::{Surprise, is_idle};
+use super::web::{Dirty, Edge, Local, Web};
+use quorate_flat::Map;
 use quorate_machine::{Driver, Machine, NodeId, RequestId};
-use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 
@@ -28,7 +28,7 @@ pub(in super::super) type Within<'a, M> = &'a dyn Fn(NodeId, &Transition<M>) -> 
 pub(crate) struct Builder<'a, M: Machine> {
     pub(in super::super) perform: Perform<'a, M>,
     pub(in super::super) within: Within<'a, M>,
-    pub(in super::super) timers: Vec<M::TimerKind>,
+    pub(in super::super) timers: Map<M::TimerKind, u32>,
     /// The requests that clients may send.
     pub(in super::super) requests: Vec<(RequestId, M::Request)>,
     /// May a crash fall between two outputs?
@@ -39,23 +39,11 @@ pub(crate) struct Builder<'a, M: Machine> {
     pub(in super::super) shares_crashes: bool,
     /// Local steps after which the graph is cut.
     pub(in super::super) most: usize,
-    budgets: Budgets,
-    places: Vec<Local<M>>,
-    index: HashMap<Place, u32, foldhash::fast::FixedState>,
-    of: Vec<Vec<u32>>,
-    inboxes: Vec<Vec<Incoming<M>>>,
-    message_index: HashMap<u128, u32, foldhash::fast::FixedState>,
-    dirty_places: VecDeque<u32>,
-    dirty_messages: VecDeque<(NodeId, u32)>,
+    web: Web,
+    /// The local states, and the messages to each replica, by their numbers in the web.
+    nodes: Vec<Shared<Node<M>>>,
+    inboxes: Vec<Vec<Shared<Envelope<M::Message>>>>,
     steps: usize,
-}
-
-fn set(bits: &mut Vec<u64>, at: u32) {
-    let word = at as usize / 64;
-    if bits.len() <= word {
-        bits.resize(word + 1, 0);
-    }
-    bits[word] |= 1 << (at % 64);
 }
 
 impl<'a, M: Checkable> Builder<'a, M> {
@@ -65,47 +53,45 @@ impl<'a, M: Checkable> Builder<'a, M> {
         perform: Perform<'a, M>,
         within: Within<'a, M>,
     ) -> Self {
-        let replicas = usize::from(replicas);
+        let (replicas, mut inboxes) = (usize::from(replicas), Vec::new());
+        for _ in 0..replicas {
+            inboxes.push(Vec::new());
+        }
         Builder {
             perform,
             within,
-            timers: Vec::new(),
+            timers: Map::new(),
             requests: Vec::new(),
             crash_within: false,
             crash_takes: Takes::Memory,
             shares_crashes: false,
             most: MOST_STEPS,
-            budgets,
-            places: Vec::new(),
-            index: HashMap::default(),
-            of: vec![Vec::new(); replicas],
-            inboxes: std::iter::repeat_with(Vec::new).take(replicas).collect(),
-            message_index: HashMap::default(),
-            dirty_places: VecDeque::new(),
-            dirty_messages: VecDeque::new(),
+            web: Web::new(budgets, replicas),
+            nodes: Vec::new(),
+            inboxes,
             steps: 0,
         }
     }
 
     /// A replica starts like this.
     pub(in super::super) fn root(&mut self, id: NodeId, node: &Shared<Node<M>>, left: &super::super::Left) {
-        let label = self.budgets.start(id, left);
+        let label = self.web.budgets.start(id, left);
         let place = self.place(id, node, left.crashes.of(id));
-        self.reach(place, label);
+        self.web.reach(place, label);
     }
 
     /// This message is on its way from the start.
     pub(in super::super) fn sent_at_start(&mut self, envelope: &Shared<Envelope<M::Message>>) {
-        let nothing = self.budgets.nothing();
+        let nothing = self.web.budgets.nothing();
         let number = self.letter(envelope);
-        self.send(envelope.to, number, nothing);
+        self.web.send(envelope.to, number, nothing);
     }
 
     /// A search took this step, whatever labels say.
     pub(in super::super) fn force(&mut self, surprise: &Surprise<M>) {
-        let nothing = self.budgets.nothing();
+        let nothing = self.web.budgets.nothing();
         let place = self.place(surprise.id, &surprise.node, surprise.crashes);
-        self.reach(place, nothing);
+        self.web.reach(place, nothing);
         let message = match &surprise.step {
             Step::Message(envelope) => {
                 self.sent_at_start(envelope);
@@ -119,100 +105,65 @@ impl<'a, M: Checkable> Builder<'a, M> {
     /// Goes on until nothing new can happen, or the graph is too large.
     pub(in super::super) fn close(mut self) -> Reduction<M> {
         while self.steps < self.most {
-            if let Some(place) = self.dirty_places.pop_front() {
-                self.places[place as usize].is_dirty = false;
-                self.visit(place);
-            } else if let Some((to, number)) = self.dirty_messages.pop_front() {
-                self.inboxes[usize::from(to.0)][number as usize].is_dirty = false;
-                self.deliver_everywhere(to, number);
-            } else {
-                break;
+            match self.web.next_dirty() {
+                Some(Dirty::Place(place)) => self.visit(place),
+                Some(Dirty::Message(to, number)) => self.deliver_everywhere(to, number),
+                None => break,
             }
         }
-        self.finish()
+        let (surprises, since_surprise) = Default::default();
+        Reduction { graph: self.web.finish(), steps: self.steps, surprises, since_surprise }
     }
 
     fn place(&mut self, id: NodeId, node: &Shared<Node<M>>, crashes: u8) -> u32 {
-        let number = self.places.len() as u32;
-        let place = *self.index.entry((id.0, node.digest(), crashes)).or_insert(number);
-        if place == number {
-            self.of[usize::from(id.0)].push(number);
-            self.places.push(Local {
-                id,
-                node: node.clone(),
-                crashes,
-                labels: Vec::new(),
-                is_dirty: false,
-                is_begun: false,
-                tried: Vec::new(),
-                acts: Vec::new(),
-                edges: Vec::new(),
-            });
+        let place = self.web.place(id, node.digest(), crashes);
+        if place as usize == self.nodes.len() {
+            self.nodes.push(node.clone());
         }
         place
     }
 
     fn letter(&mut self, envelope: &Shared<Envelope<M::Message>>) -> u32 {
+        let number = self.web.letter(envelope.to, envelope.digest());
         let inbox = &mut self.inboxes[usize::from(envelope.to.0)];
-        let number = inbox.len() as u32;
-        let known = *self.message_index.entry(envelope.digest()).or_insert(number);
-        if known == number {
-            inbox.push(Incoming {
-                envelope: envelope.clone(),
-                labels: Vec::new(),
-                is_dirty: false,
-                acts_at: Vec::new(),
-            });
+        if number as usize == inbox.len() {
+            inbox.push(envelope.clone());
         }
-        known
+        number
     }
 
-    fn reach(&mut self, place: u32, label: Label) {
-        let local = &mut self.places[place as usize];
-        if self.budgets.add(&mut local.labels, label) && !local.is_dirty {
-            local.is_dirty = true;
-            self.dirty_places.push_back(place);
-        }
-    }
-
-    fn send(&mut self, to: NodeId, number: u32, label: Label) {
-        let incoming = &mut self.inboxes[usize::from(to.0)][number as usize];
-        if self.budgets.add(&mut incoming.labels, label) && !incoming.is_dirty {
-            incoming.is_dirty = true;
-            self.dirty_messages.push_back((to, number));
-        }
+    /// The replica of a local state, its node, and the crashes that it may still suffer.
+    fn local(&self, place: u32) -> (NodeId, Shared<Node<M>>, u8) {
+        let Local { id, crashes, .. } = self.web.places[place as usize];
+        (id, self.nodes[place as usize].clone(), crashes)
     }
 
     fn visit(&mut self, place: u32) {
-        if !self.places[place as usize].is_begun {
-            self.places[place as usize].is_begun = true;
+        if !std::mem::replace(&mut self.web.places[place as usize].is_begun, true) {
             self.begin(place);
         }
-        let Local { id, node, .. } = &self.places[place as usize];
-        let (id, mut scratch) = (*id, node.driver().cloned());
+        let (id, node, _) = self.local(place);
+        let mut scratch = node.driver().cloned();
         for number in 0..self.inboxes[usize::from(id.0)].len() as u32 {
             self.deliver(place, number, &mut scratch);
         }
-        for edge in 0..self.places[place as usize].edges.len() {
-            self.follow(place, edge);
-        }
+        self.web.follow_from(place);
     }
 
     /// Takes every local step that is not a delivery.
     fn begin(&mut self, place: u32) {
-        let Local { id, node, crashes, .. } = &self.places[place as usize];
-        let (id, node, crashes) = (*id, node.clone(), *crashes);
+        let (id, node, crashes) = self.local(place);
         if self.shares_crashes && crashes > 0 {
             let to = self.place(id, &node, crashes - 1);
             let edge =
                 Edge { message: None, used: Used::default(), to, sends: Box::default(), is_forced: false };
-            self.places[place as usize].edges.push(edge);
+            self.web.add(place, edge);
         }
         let Some(driver) = node.driver() else {
             self.take(place, &Step::Restart, Used::default(), None, None, false);
             return;
         };
-        for (at, kind) in self.timers.clone().into_iter().enumerate() {
+        for (at, (kind, _)) in self.timers.clone().into_iter().enumerate() {
             if driver.armed().contains(&kind) {
                 let used = Used { timer: Some(at), ..Used::default() };
                 self.take(place, &Step::Timer(kind), used, None, None, false);
@@ -239,34 +190,25 @@ impl<'a, M: Checkable> Builder<'a, M> {
     }
 
     fn deliver_everywhere(&mut self, to: NodeId, number: u32) {
-        for at in 0..self.of[usize::from(to.0)].len() {
-            let place = self.of[usize::from(to.0)][at];
+        for at in 0..self.web.of[usize::from(to.0)].len() {
+            let place = self.web.of[usize::from(to.0)][at];
             self.deliver(place, number, &mut None);
         }
-        for at in 0..self.inboxes[usize::from(to.0)][number as usize].acts_at.len() {
-            let (place, edge) = self.inboxes[usize::from(to.0)][number as usize].acts_at[at];
-            self.follow(place, edge as usize);
-        }
+        self.web.follow_message(to, number);
     }
 
     /// Delivers a message in a local state for the first time, if the two can meet. `scratch` is a copy of the driver
     /// there, or nothing yet.
     fn deliver(&mut self, place: u32, number: u32, scratch: &mut Option<Driver<M>>) {
-        let Local { id, node, crashes, labels, tried, .. } = &self.places[place as usize];
-        if bit(tried, number) || node.driver().is_none() {
+        let node = &self.nodes[place as usize];
+        if !self.web.is_due(place, number) || node.driver().is_none() {
             return;
         }
-        let incoming = &self.inboxes[usize::from(id.0)][number as usize];
-        let meets = |here: &Label| {
-            incoming.labels.iter().any(|sent| self.budgets.join(here, sent, *crashes).is_some())
-        };
-        if !labels.iter().any(meets) {
-            return;
-        }
-        let envelope = incoming.envelope.clone();
+        let id = self.web.places[place as usize].id;
+        let envelope = self.inboxes[usize::from(id.0)][number as usize].clone();
         if is_idle(node, &envelope, scratch) {
             self.steps += 1;
-            set(&mut self.places[place as usize].tried, number);
+            self.web.tried(place, number);
         } else {
             self.take(place, &Step::Message(envelope), Used::default(), Some(number), None, false);
         }
@@ -283,17 +225,16 @@ impl<'a, M: Checkable> Builder<'a, M> {
         is_forced: bool,
     ) {
         self.steps += 1;
-        let Local { id, node, crashes, .. } = &self.places[place as usize];
-        let (id, node, crashes) = (*id, node.clone(), *crashes);
+        let (id, node, crashes) = self.local(place);
         if let Some(number) = message {
-            set(&mut self.places[place as usize].tried, number);
+            self.web.tried(place, number);
         }
         let transition = (self.perform)(id, &node, step, crashes, cut);
         let possible = transition.filter(|transition| is_forced || (self.within)(id, transition));
         let Some(transition) = possible else {
             // It panics, or leads outside: not idle, and nothing follows. A search that takes it all the same says so.
             if let Some(number) = message {
-                set(&mut self.places[place as usize].acts, number);
+                self.web.acts(place, number);
             }
             return;
         };
@@ -303,20 +244,18 @@ impl<'a, M: Checkable> Builder<'a, M> {
         }
         let crashes_after = crashes - u8::from(used.crash || cut.is_some()).min(crashes);
         let to = self.place(id, &transition.node, crashes_after);
-        let nodes = self.inboxes.len();
-        // A message to a node that the scope lacks arrives nowhere.
-        let sends = transition.sends.iter().filter(|sent| usize::from(sent.to.0) < nodes);
-        let sends = sends.map(|sent| (sent.to, self.letter(sent))).collect();
-        let local = &mut self.places[place as usize];
-        let edge = local.edges.len() as u32;
-        local.edges.push(Edge { message, used, to, sends, is_forced });
-        if let Some(number) = message {
-            if !transition.idle {
-                set(&mut local.acts, number);
+        let mut sends = Vec::new();
+        for sent in &transition.sends {
+            // A message to a node that the scope lacks arrives nowhere.
+            if usize::from(sent.to.0) < self.inboxes.len() {
+                sends.push((sent.to, self.letter(sent)));
             }
-            self.inboxes[usize::from(id.0)][number as usize].acts_at.push((place, edge));
         }
-        self.follow(place, edge as usize);
+        let edge = self.web.add(place, Edge { message, used, to, sends: sends.into(), is_forced });
+        if let (Some(number), false) = (message, transition.idle) {
+            self.web.acts(place, number);
+        }
+        self.web.follow(place, edge);
         if self.crash_within && crashes > 0 && cut.is_none() && !used.crash {
             let used = Used { crash: true, ..used };
             for (outputs, unsynced) in transition.unsynced_at.iter().enumerate().skip(1) {
@@ -324,70 +263,6 @@ impl<'a, M: Checkable> Builder<'a, M> {
                     self.take(place, step, used, message, Some(Cut { outputs, keep }), false);
                 }
             }
-        }
-    }
-
-    /// Carries the pasts of a local state over one of its steps.
-    fn follow(&mut self, place: u32, edge: usize) {
-        let Local { id, crashes, labels, edges, .. } = &self.places[place as usize];
-        let Edge { message, used, to, is_forced, .. } = &edges[edge];
-        let (id, to, crashes) = (*id, *to, *crashes);
-        let after = self.places[to as usize].crashes;
-        let mut pasts = Vec::new();
-        let mut add = |past: &Label| {
-            pasts.extend(self.budgets.spend(past, id, used, after));
-        };
-        match message {
-            _ if *is_forced => add(&self.budgets.nothing()),
-            None => labels.iter().for_each(add),
-            Some(number) => {
-                let sent = &self.inboxes[usize::from(id.0)][*number as usize].labels;
-                for here in labels {
-                    let joins = sent.iter().filter_map(|sent| self.budgets.join(here, sent, crashes));
-                    joins.for_each(|past| add(&past));
-                }
-            }
-        }
-        for past in pasts {
-            if to != place {
-                self.reach(to, past);
-            }
-            for at in 0..self.places[place as usize].edges[edge].sends.len() {
-                let (to, number) = self.places[place as usize].edges[edge].sends[at];
-                self.send(to, number, past);
-            }
-        }
-    }
-
-    fn finish(self) -> Reduction<M> {
-        // States that were not followed may send messages that no place has been tried with, so a cut graph says nothing of any.
-        let is_cut = !self.dirty_places.is_empty() || !self.dirty_messages.is_empty();
-        let open = vec![is_cut; self.places.len()];
-        let widths: Vec<usize> = self.inboxes.iter().map(|inbox| inbox.len().div_ceil(64)).collect();
-        let wide = |mut bits: Vec<u64>, id: NodeId| -> Box<[u64]> {
-            bits.resize(widths[usize::from(id.0)], 0);
-            bits.into()
-        };
-        let (mut acts, mut successors, mut tried) = (Vec::new(), Vec::new(), Vec::new());
-        for (local, open) in self.places.into_iter().zip(&open) {
-            let bits = if *open { vec![u64::MAX; widths[usize::from(local.id.0)]] } else { local.acts };
-            acts.push(wide(bits, local.id));
-            tried.push(wide(local.tried, local.id));
-            let mut next: Vec<u32> = local.edges.iter().map(|edge| edge.to).collect();
-            next.sort_unstable();
-            next.dedup();
-            successors.push(next);
-        }
-        let alive = alive(Acting { acts, successors });
-        Reduction {
-            places: self.index,
-            messages: self.message_index,
-            alive,
-            open,
-            tried,
-            steps: self.steps,
-            surprises: Default::default(),
-            since_surprise: Default::default(),
         }
     }
 }

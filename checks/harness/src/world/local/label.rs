@@ -24,6 +24,8 @@ pub(in super::super) struct Budgets {
     timers: Vec<u32>,
     crashes: u8,
     foretold: bool,
+    /// The fields that are in use. The others are 0 in every label.
+    fields: usize,
 }
 
 impl Budgets {
@@ -31,8 +33,10 @@ impl Budgets {
     pub(in super::super) fn of<M: Machine, G>(scope: &Scope<M, G>, requests: usize) -> Option<Budgets> {
         let timers: Vec<u32> = scope.timer_totals().values().copied().collect();
         let replicas = usize::from(scope.replicas);
-        let budgets = Budgets { replicas, timers, crashes: scope.crashes, foretold: scope.foretold };
-        (budgets.fixed() + replicas + requests <= FIELDS && replicas < 255).then_some(budgets)
+        let mut budgets =
+            Budgets { replicas, timers, crashes: scope.crashes, foretold: scope.foretold, fields: 0 };
+        budgets.fields = budgets.fixed() + replicas + requests;
+        (budgets.fields <= FIELDS && replicas < 255).then_some(budgets)
     }
 
     /// Where the fields begin that are equal in all pasts or not set: foretold crashes, and who was asked what.
@@ -56,15 +60,15 @@ impl Budgets {
 
     /// Joins two pasts of a replica that may crash `crashes_left` more times; `None` if they exclude each other.
     pub(super) fn join(&self, one: &Label, other: &Label, crashes_left: u8) -> Option<Label> {
-        let mut both = *one;
-        let fixed = self.fixed();
-        for (mine, theirs) in both.0[..fixed].iter_mut().zip(&other.0[..fixed]) {
-            *mine = (*mine).max(*theirs);
-        }
-        for (mine, theirs) in both.0[fixed..].iter_mut().zip(&other.0[fixed..]) {
-            if *mine != 0 && *theirs != 0 && mine != theirs {
+        let (mut both, fixed) = (*one, self.fixed());
+        for at in fixed..self.fields {
+            let (mine, theirs) = (one.0[at], other.0[at]);
+            if mine != 0 && theirs != 0 && mine != theirs {
                 return None;
             }
+            both.0[at] = mine.max(theirs);
+        }
+        for (mine, theirs) in both.0[..fixed].iter_mut().zip(&other.0) {
             *mine = (*mine).max(*theirs);
         }
         self.fits(&both, crashes_left).then_some(both)
@@ -80,7 +84,7 @@ impl Budgets {
             label.0[self.replicas * kinds + id] += 1;
         }
         if let Some(request) = used.request {
-            let asked = label.0.get_mut(self.fixed() + self.replicas + request)?;
+            let asked = label.0[..self.fields].get_mut(self.fixed() + self.replicas + request)?;
             if *asked != 0 {
                 return None;
             }
@@ -133,7 +137,11 @@ impl Budgets {
     fn allows(&self, one: &Label, other: &Label) -> bool {
         let fixed = self.fixed();
         let fewer = one.0[..fixed].iter().zip(&other.0[..fixed]).all(|(one, other)| one <= other);
-        fewer && one.0[fixed..].iter().zip(&other.0[fixed..]).all(|(one, other)| *one == 0 || one == other)
+        fewer
+            && one.0[fixed..self.fields]
+                .iter()
+                .zip(&other.0[fixed..])
+                .all(|(one, other)| *one == 0 || one == other)
     }
 }
 

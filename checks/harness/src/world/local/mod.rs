@@ -25,6 +25,7 @@ mod cut;
 mod graph;
 mod label;
 mod parts;
+mod web;
 
 pub(super) use checked::{Checked, Refuted};
 pub(super) use graph::{Builder, MOST_STEPS};
@@ -48,8 +49,16 @@ type Place = (u16, u128, u8);
 /// Steps that a search may still take once its result is void, so that it collects more than one surprise.
 const AFTER_SURPRISE: u64 = 5_000;
 
-/// The local graph of one search, ready for look-ups.
+/// The local graph of one search, and the steps of the search that it lacks.
 pub(crate) struct Reduction<M: Machine> {
+    graph: Closed,
+    steps: usize,
+    surprises: Mutex<Vec<Surprise<M>>>,
+    since_surprise: AtomicU64,
+}
+
+/// A local graph that is ready for look-ups.
+struct Closed {
     places: HashMap<Place, u32, FixedState>,
     messages: HashMap<u128, u32, FixedState>,
     /// For each local state, one bit for each message to its replica: is the message alive there?
@@ -58,9 +67,6 @@ pub(crate) struct Reduction<M: Machine> {
     open: Vec<bool>,
     /// Was each message tried in each local state where the budgets allow it?
     tried: Vec<Box<[u64]>>,
-    steps: usize,
-    surprises: Mutex<Vec<Surprise<M>>>,
-    since_surprise: AtomicU64,
 }
 
 /// The status of a message in a local state, according to the graph.
@@ -86,24 +92,12 @@ impl<M: Checkable> Reduction<M> {
         crashes: u8,
         envelope: &Shared<Envelope<M::Message>>,
     ) -> Fate {
-        let Some(&place) = self.places.get(&(envelope.to.0, node.digest(), crashes)) else {
-            return Fate::Alive;
-        };
-        let at = place as usize;
-        if self.open[at] {
-            return Fate::Alive;
-        }
-        match self.messages.get(&envelope.digest()) {
-            Some(&message) if bit(&self.alive[at], message) => Fate::Alive,
-            Some(&message) if node.driver().is_none() || bit(&self.tried[at], message) => Fate::Dead,
-            _ => Fate::Unforeseen,
-        }
+        self.graph.fate((envelope.to.0, node.digest(), crashes), envelope.digest(), node.driver().is_none())
     }
 
     /// Are the successors of this local state all known?
     pub(crate) fn is_closed(&self, id: NodeId, node: &Shared<Node<M>>, crashes: u8) -> bool {
-        let place = self.places.get(&(id.0, node.digest(), crashes));
-        place.is_some_and(|place| !self.open[*place as usize])
+        self.graph.closed((id.0, node.digest(), crashes)).is_some()
     }
 
     /// Notes a step that the graph does not have. The result of this search is void from here on.
@@ -135,6 +129,27 @@ impl<M: Checkable> Reduction<M> {
 
     /// The reduction as verdicts name it.
     pub(crate) fn told(&self) -> String {
+        self.graph.told(self.steps)
+    }
+}
+
+impl Closed {
+    /// The number of a local state, if its successors are all known.
+    fn closed(&self, place: Place) -> Option<usize> {
+        self.places.get(&place).map(|at| *at as usize).filter(|at| !self.open[*at])
+    }
+
+    /// The fate of the message with this digest in a local state, in which the replica may be down.
+    fn fate(&self, place: Place, message: u128, is_down: bool) -> Fate {
+        let Some(at) = self.closed(place) else { return Fate::Alive };
+        match self.messages.get(&message) {
+            Some(&message) if bit(&self.alive[at], message) => Fate::Alive,
+            Some(&message) if is_down || bit(&self.tried[at], message) => Fate::Dead,
+            _ => Fate::Unforeseen,
+        }
+    }
+
+    fn told(&self, steps: usize) -> String {
         let open = self.open.iter().filter(|open| **open).count();
         let cut = if open > 0 {
             format!(" ({open} of them open, where nothing is dropped)")
@@ -144,7 +159,7 @@ impl<M: Checkable> Reduction<M> {
         format!(
             "by a local graph of {}{cut} and {}",
             plural(self.places.len(), "state"),
-            plural(self.steps, "step")
+            plural(steps, "step")
         )
     }
 }

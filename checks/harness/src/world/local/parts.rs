@@ -1,10 +1,9 @@
-//! The parts of a local graph.
+//! The steps that a local graph lacks, and the deliveries that it need not keep.
 
 use super::super::{
     Checkable, Envelope, Node, Shared,
     node::{Cut, Step},
 };
-use super::label::{Label, Used};
 use quorate_machine::{Driver, Machine, NodeId, Output};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -16,39 +15,6 @@ pub(crate) struct Surprise<M: Machine> {
     pub(crate) crashes: u8,
     pub(crate) step: Step<M>,
     pub(crate) cut: Option<Cut>,
-}
-
-/// A local state under construction.
-pub(super) struct Local<M: Machine> {
-    pub(super) id: NodeId,
-    pub(super) node: Shared<Node<M>>,
-    pub(super) crashes: u8,
-    pub(super) labels: Vec<Label>,
-    pub(super) is_dirty: bool,
-    pub(super) is_begun: bool,
-    /// Messages that were delivered here, one bit each, and those whose delivery did something.
-    pub(super) tried: Vec<u64>,
-    pub(super) acts: Vec<u64>,
-    pub(super) edges: Vec<Edge>,
-}
-
-/// A local step that does something.
-pub(super) struct Edge {
-    pub(super) message: Option<u32>,
-    pub(super) used: Used,
-    pub(super) to: u32,
-    pub(super) sends: Box<[(NodeId, u32)]>,
-    /// A search took it: no label is asked.
-    pub(super) is_forced: bool,
-}
-
-/// A message that may be sent.
-pub(super) struct Incoming<M: Machine> {
-    pub(super) envelope: Shared<Envelope<M::Message>>,
-    pub(super) labels: Vec<Label>,
-    pub(super) is_dirty: bool,
-    /// Where its delivery does something: local states, and the edge in each.
-    pub(super) acts_at: Vec<(u32, u32)>,
 }
 
 /// Does nothing at all come of this delivery? Most deliveries of a local graph are of this kind, and nothing is hashed

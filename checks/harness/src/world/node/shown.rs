@@ -22,7 +22,12 @@ impl<M: Machine + Serialize> Serialize for Node<M> {
 /// The fields of the serialised form, the effects that wait for the disk, and the bytes of the log.
 impl<M: Machine + Debug> Debug for Node<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let waiting: Vec<_> = self.driver.iter().flat_map(Driver::held).collect();
+        let mut waiting: Vec<&dyn Debug> = Vec::new();
+        if let Some(driver) = &self.driver {
+            for effect in driver.held() {
+                waiting.push(effect);
+            }
+        }
         let mut node = f.debug_struct("Node");
         node.field("memory", &self.driver.as_ref().map(Driver::machine));
         node.field("armed", &self.driver.as_ref().map(Driver::armed));

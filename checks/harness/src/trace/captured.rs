@@ -1,0 +1,313 @@
+//! Any serde value without its type.
+//!
+//! A state has hundreds of types, and serde compiles each of them once for each writer. So there is one writer, which does next to
+//! nothing. The forms of a trace are made from what it has captured, by code that is compiled once.
+
+use serde::ser::{self, Serialize, Serializer};
+use std::fmt::Display;
+
+/// The deepest nesting that is captured. Each level takes at most three levels of JSON, so the reader accepts the
+/// result; and a linked list of a hundred thousand cells does not overflow the stack.
+pub(super) const LEVELS: usize = 300;
+
+/// The reason why a value cannot be written to a trace.
+#[derive(Debug, thiserror::Error, PartialEq, Eq)]
+#[error("{0}")]
+pub struct Unfit(String);
+
+impl ser::Error for Box<Unfit> {
+    fn custom<T: Display>(message: T) -> Self {
+        Box::new(Unfit(message.to_string()))
+    }
+}
+
+/// A value in serde's data model. Source: <https://serde.rs/data-model.html>.
+pub(super) enum Captured {
+    Bool(bool),
+    Signed(i128),
+    Unsigned(u128),
+    Single(f32),
+    Double(f64),
+    Text(String),
+    Bytes(Vec<u8>),
+    None,
+    Unit,
+    /// A variant without content.
+    Tag(&'static str),
+    /// A value below [`LEVELS`] levels.
+    TooDeep,
+    Whole(Whole),
+}
+
+/// A value that has parts.
+pub(super) struct Whole {
+    pub(super) shape: Shape,
+    /// The variant, if the value is one of an enum.
+    pub(super) tag: Option<&'static str>,
+    /// The names of the parts, if it is a record.
+    pub(super) names: Vec<&'static str>,
+    pub(super) parts: Vec<Captured>,
+}
+
+/// How the parts of a value belong together.
+#[derive(Clone, Copy)]
+pub(super) enum Shape {
+    /// One part.
+    Some,
+    /// One part, in a type of this name.
+    Newtype(&'static str),
+    List,
+    Tuple,
+    /// Keys and values in turn.
+    Map,
+    Record,
+}
+
+/// `value` without its type.
+pub(super) fn capture<T: Serialize + ?Sized>(value: &T) -> Result<Captured, Unfit> {
+    capture_by(&|writer| value.serialize(writer))
+}
+
+fn capture_by(write: &dyn Fn(&mut Writer) -> Done) -> Result<Captured, Unfit> {
+    let mut writer = Writer { open: Vec::new(), root: None };
+    write(&mut writer).map_err(|unfit| *unfit)?;
+    writer.root.ok_or_else(unbalanced)
+}
+
+/// The `Serialize` of a value has gone on after the error of a part.
+fn unbalanced() -> Unfit {
+    Unfit("a value lacks a part that it has begun".to_owned())
+}
+
+/// The error is one pointer, so that little code passes it on.
+type Done = Result<(), Box<Unfit>>;
+
+struct Writer {
+    /// The values that have begun and not ended, the outermost first.
+    open: Vec<Whole>,
+    root: Option<Captured>,
+}
+
+impl Writer {
+    #[inline(never)]
+    fn put(&mut self, value: Captured) -> Done {
+        match self.open.last_mut() {
+            Some(whole) => whole.parts.push(value),
+            None => self.root = Some(value),
+        }
+        Ok(())
+    }
+
+    #[inline(never)]
+    fn begin(&mut self, shape: Shape, tag: Option<&'static str>) -> &mut Self {
+        self.open.push(Whole { shape, tag, names: Vec::new(), parts: Vec::new() });
+        self
+    }
+
+    /// Begins a part. Returns whether it is to be written, or lies too deep.
+    #[inline(never)]
+    fn enters(&mut self, name: Option<&'static str>) -> bool {
+        let has_room = self.open.len() < LEVELS;
+        if let Some(whole) = self.open.last_mut() {
+            whole.names.extend(name);
+            whole.parts.extend((!has_room).then_some(Captured::TooDeep));
+        }
+        has_room
+    }
+
+    #[inline(never)]
+    fn finish(&mut self) -> Done {
+        let is_balanced = |whole: &Whole| match whole.shape {
+            Shape::Some | Shape::Newtype(_) => whole.parts.len() == 1,
+            Shape::List | Shape::Tuple => true,
+            Shape::Map => whole.parts.len().is_multiple_of(2),
+            Shape::Record => whole.parts.len() == whole.names.len(),
+        };
+        let whole = self.open.pop().filter(is_balanced).ok_or_else(unbalanced)?;
+        self.put(Captured::Whole(whole))
+    }
+
+    /// Writes a value of one part.
+    fn around<T: Serialize + ?Sized>(&mut self, shape: Shape, tag: Option<&'static str>, part: &T) -> Done {
+        if self.begin(shape, tag).enters(None) {
+            match part.serialize(&mut *self) {
+                Ok(()) => {}
+                failed => return failed,
+            }
+        }
+        self.finish()
+    }
+}
+
+macro_rules! leaves {
+    ($($method:ident: $type:ty => $variant:ident),* $(,)?) => {
+        $(fn $method(self, value: $type) -> Done {
+            self.put(Captured::$variant(value.into()))
+        })*
+    };
+}
+
+impl Serializer for &mut Writer {
+    type Ok = ();
+    type Error = Box<Unfit>;
+    type SerializeSeq = Self;
+    type SerializeTuple = Self;
+    type SerializeTupleStruct = Self;
+    type SerializeTupleVariant = Self;
+    type SerializeMap = Self;
+    type SerializeStruct = Self;
+    type SerializeStructVariant = Self;
+
+    leaves! {
+        serialize_i8: i8 => Signed, serialize_i16: i16 => Signed, serialize_i32: i32 => Signed,
+        serialize_i64: i64 => Signed, serialize_i128: i128 => Signed,
+        serialize_u8: u8 => Unsigned, serialize_u16: u16 => Unsigned, serialize_u32: u32 => Unsigned,
+        serialize_u64: u64 => Unsigned, serialize_u128: u128 => Unsigned,
+        serialize_f32: f32 => Single, serialize_f64: f64 => Double, serialize_bool: bool => Bool,
+        serialize_char: char => Text, serialize_str: &str => Text, serialize_bytes: &[u8] => Bytes,
+    }
+
+    fn serialize_none(self) -> Done {
+        self.put(Captured::None)
+    }
+
+    fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Done {
+        self.around(Shape::Some, None, value)
+    }
+
+    fn serialize_unit(self) -> Done {
+        self.put(Captured::Unit)
+    }
+
+    fn serialize_unit_struct(self, _: &'static str) -> Done {
+        self.put(Captured::Unit)
+    }
+
+    fn serialize_unit_variant(self, _: &'static str, _: u32, tag: &'static str) -> Done {
+        self.put(Captured::Tag(tag))
+    }
+
+    fn serialize_newtype_struct<T: Serialize + ?Sized>(self, name: &'static str, value: &T) -> Done {
+        self.around(Shape::Newtype(name), None, value)
+    }
+
+    fn serialize_newtype_variant<T>(self, _: &'static str, _: u32, tag: &'static str, value: &T) -> Done
+    where
+        T: Serialize + ?Sized,
+    {
+        self.around(Shape::Newtype(""), Some(tag), value)
+    }
+
+    fn serialize_seq(self, _: Option<usize>) -> Begun<Self> {
+        Ok(self.begin(Shape::List, None))
+    }
+
+    fn serialize_tuple(self, _: usize) -> Begun<Self> {
+        Ok(self.begin(Shape::Tuple, None))
+    }
+
+    fn serialize_tuple_struct(self, _: &'static str, _: usize) -> Begun<Self> {
+        Ok(self.begin(Shape::Tuple, None))
+    }
+
+    fn serialize_tuple_variant(self, _: &'static str, _: u32, tag: &'static str, _: usize) -> Begun<Self> {
+        Ok(self.begin(Shape::Tuple, Some(tag)))
+    }
+
+    fn serialize_map(self, _: Option<usize>) -> Begun<Self> {
+        Ok(self.begin(Shape::Map, None))
+    }
+
+    fn serialize_struct(self, _: &'static str, _: usize) -> Begun<Self> {
+        Ok(self.begin(Shape::Record, None))
+    }
+
+    fn serialize_struct_variant(self, _: &'static str, _: u32, tag: &'static str, _: usize) -> Begun<Self> {
+        Ok(self.begin(Shape::Record, Some(tag)))
+    }
+
+    // Plain loops compile faster than the folds that serde provides.
+    fn collect_seq<I: IntoIterator<Item: Serialize>>(mut self, items: I) -> Done {
+        self.begin(Shape::List, None);
+        for item in items {
+            ser::SerializeSeq::serialize_element(&mut self, &item)?;
+        }
+        self.finish()
+    }
+
+    fn collect_map<K: Serialize, V: Serialize, I: IntoIterator<Item = (K, V)>>(mut self, pairs: I) -> Done {
+        self.begin(Shape::Map, None);
+        for (key, value) in pairs {
+            ser::SerializeSeq::serialize_element(&mut self, &key)?;
+            ser::SerializeSeq::serialize_element(&mut self, &value)?;
+        }
+        self.finish()
+    }
+}
+
+type Begun<W> = Result<W, Box<Unfit>>;
+
+macro_rules! parts {
+    ($($kind:ident: $($method:ident($($name:ident)?))*;)*) => {
+        $(impl ser::$kind for &mut Writer {
+            type Ok = ();
+            type Error = Box<Unfit>;
+
+            $(fn $method<T: Serialize + ?Sized>(&mut self, $($name: &'static str,)? part: &T) -> Done {
+                if self.enters(parts!(@name $($name)?)) { part.serialize(&mut **self) } else { Ok(()) }
+            })*
+
+            fn end(self) -> Done {
+                self.finish()
+            }
+        })*
+    };
+    (@name) => { None };
+    (@name $name:ident) => { Some($name) };
+}
+
+parts! {
+    SerializeSeq: serialize_element();
+    SerializeTuple: serialize_element();
+    SerializeTupleStruct: serialize_field();
+    SerializeTupleVariant: serialize_field();
+    SerializeMap: serialize_key() serialize_value();
+    SerializeStruct: serialize_field(name);
+    SerializeStructVariant: serialize_field(name);
+}
+
+/// Writes as much as JSON tells of the original: not the names of types, and not the numbers of variants.
+impl Serialize for Captured {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        match self {
+            Captured::Bool(value) => to.serialize_bool(*value),
+            Captured::Signed(number) => to.serialize_i128(*number),
+            Captured::Unsigned(number) => to.serialize_u128(*number),
+            Captured::Single(number) => to.serialize_f32(*number),
+            Captured::Double(number) => to.serialize_f64(*number),
+            Captured::Text(text) => to.serialize_str(text),
+            Captured::Bytes(bytes) => to.serialize_bytes(bytes),
+            Captured::None => to.serialize_none(),
+            Captured::Unit => to.serialize_unit(),
+            Captured::Tag(tag) => to.serialize_unit_variant("", 0, tag),
+            Captured::TooDeep => Err(ser::Error::custom("the value is nested too deeply")),
+            Captured::Whole(whole) => match whole.tag {
+                Some(tag) => to.serialize_newtype_variant("", 0, tag, whole),
+                None => whole.serialize(to),
+            },
+        }
+    }
+}
+
+/// Writes the parts, without the tag.
+impl Serialize for Whole {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        match self.shape {
+            Shape::Some => to.serialize_some(&self.parts[0]),
+            Shape::Newtype(name) => to.serialize_newtype_struct(name, &self.parts[0]),
+            Shape::List | Shape::Tuple => to.collect_seq(&self.parts),
+            Shape::Map => to.collect_map(self.parts.as_chunks().0.iter().map(|[key, value]| (key, value))),
+            Shape::Record => to.collect_map(self.names.iter().zip(&self.parts)),
+        }
+    }
+}
