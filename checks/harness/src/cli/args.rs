@@ -90,7 +90,7 @@ pub(super) struct CheckArgs {
 }
 
 /// Parses `FROM..TO`.
-pub(super) fn seeds(text: &str) -> Result<Range<u64>, String> {
+fn seeds(text: &str) -> Result<Range<u64>, String> {
     let form = "seeds are FROM..TO, two whole numbers, TO not among them: 300..400";
     let (from, to) = text.split_once("..").ok_or(form)?;
     let number = |text: &str| text.parse().map_err(|error| format!("{text:?}: {error}; {form}"));
@@ -161,4 +161,18 @@ pub(super) struct ExploreArgs {
 fn gigabytes(text: &str) -> Result<f64, String> {
     let number = text.parse().ok().filter(|number: &f64| number.is_finite() && *number > 0.0);
     number.ok_or_else(|| "expected a number above 0, such as 8 or 0.5".to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::seeds;
+
+    #[test]
+    fn a_range_of_seeds_that_is_refused_says_why() {
+        let problem = |range: &str| seeds(range).unwrap_err();
+        assert!(problem("9..5").contains("there is no seed from 9 to below 5"), "{}", problem("9..5"));
+        assert!(problem("a..5").contains("\"a\""), "{}", problem("a..5"));
+        assert!(problem("5").contains("FROM..TO"), "{}", problem("5"));
+        assert_eq!(seeds("3592..3593"), Ok(3592..3593));
+    }
 }

@@ -20,17 +20,11 @@ mod brief;
 mod check;
 mod defects;
 mod explore;
-#[cfg(test)]
-mod hostile;
 mod list;
 mod out;
 mod paint;
 mod property;
 mod renew;
-#[cfg(test)]
-mod sampled_tests;
-#[cfg(test)]
-mod tests;
 mod text;
 mod trace;
 mod turns;
@@ -68,16 +62,39 @@ pub fn main(mut registry: Registry) -> ExitCode {
             }
         }
     }));
-    ExitCode::from(run(&registry, std::env::args_os(), &mut std::io::stdout(), Paint::for_stdout()))
+    ExitCode::from(painted(
+        &registry,
+        std::env::args_os().collect(),
+        &mut std::io::stdout(),
+        Paint::for_stdout(),
+    ))
 }
 
-/// Runs `arguments` (the program's name first), writes to `stdout`, and returns the exit code.
-fn run(
+/// Runs a command within this process, as a test of your own program may. `arguments` begin with the program's name. The output goes to
+/// `stdout`, with or without `colours`; errors and help go to the streams of the process. Returns the exit code.
+///
+/// ```
+/// use quorate::prelude::*;
+///
+#[doc = include_str!("../../snippets/count.rs")]
+///
+/// let mut registry = Registry::new("my-checks", "The checks of my protocol");
+/// registry.add(Search::new("counting", "count", Count, Form::serde()));
+/// let mut text = Vec::new();
+/// assert_eq!(quorate::cli::run(&registry, ["my-checks", "list"], &mut text, false), 0);
+/// assert!(String::from_utf8_lossy(&text).contains("counting"));
+/// ```
+pub fn run(
     registry: &Registry,
-    arguments: impl IntoIterator<Item = OsString>,
+    arguments: impl IntoIterator<Item: Into<OsString>>,
     stdout: &mut dyn Write,
-    paint: Paint,
+    colours: bool,
 ) -> u8 {
+    let paint = if colours { Paint::on() } else { Paint::off() };
+    painted(registry, arguments.into_iter().map(Into::into).collect(), stdout, paint)
+}
+
+fn painted(registry: &Registry, arguments: Vec<OsString>, stdout: &mut dyn Write, paint: Paint) -> u8 {
     let program = registry.program();
     let name = std::path::Path::new(program).file_stem().and_then(|stem| stem.to_str()).unwrap_or(program);
     let command = Cli::command().name(name).bin_name(program).about(registry.about());

@@ -38,7 +38,6 @@ impl Paint {
     }
 
     /// Always colours.
-    #[cfg(test)]
     pub(super) fn on() -> Self {
         Paint { on: true }
     }

@@ -136,7 +136,6 @@ impl Fingerprinter {
     }
 }
 
-// An optimised build inlines these methods anyway. To force it would make each `Hash` in a test build several times as large.
 impl Hasher for Fingerprinter {
     fn write(&mut self, bytes: &[u8]) {
         // The length is not part of the stream: `Hash` writes it where it matters.
@@ -149,33 +148,33 @@ impl Hasher for Fingerprinter {
         }
     }
 
-    #[inline]
+    #[inline(always)]
     fn write_u8(&mut self, value: u8) {
         self.pack(Part::U8, u64::from(value));
     }
 
-    #[inline]
+    #[inline(always)]
     fn write_u16(&mut self, value: u16) {
         self.pack(Part::U16, u64::from(value));
     }
 
-    #[inline]
+    #[inline(always)]
     fn write_u32(&mut self, value: u32) {
         self.pack(Part::U32, u64::from(value));
     }
 
-    #[inline]
+    #[inline(always)]
     fn write_u64(&mut self, value: u64) {
         self.whole(value, 0);
     }
 
-    #[inline]
+    #[inline(always)]
     fn write_u128(&mut self, value: u128) {
         self.whole(value as u64, 0);
         self.whole((value >> 64) as u64, HALF);
     }
 
-    #[inline]
+    #[inline(always)]
     fn write_usize(&mut self, value: usize) {
         if value < WIDE as usize {
             self.pack(Part::Small, value as u64);
@@ -185,7 +184,7 @@ impl Hasher for Fingerprinter {
         }
     }
 
-    #[inline]
+    #[inline(always)]
     fn write_isize(&mut self, value: isize) {
         self.write_usize(value as usize);
     }

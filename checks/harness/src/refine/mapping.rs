@@ -12,7 +12,8 @@ pub trait Mapping: Sync {
     type Concrete: Spec<State: Clone + Eq + Hash + Send + Sync, Action: Clone + Send + Sync> + Sync;
     /// The specification that it must refine.
     type Abstract: Spec<State: Clone + Eq + Hash + Debug + Send + Sync, Action: Clone + Debug + Send + Sync>
-        + Sync;
+        + Sync
+        + 'static;
 
     /// The specification, as configured for this scope.
     fn specification(&self) -> &Self::Abstract;

@@ -17,7 +17,8 @@ pub trait Refines: Sync {
     type Ghost: Ghost<Self::Machine>;
     /// The specification.
     type Abstract: Spec<State: Clone + Eq + Hash + Debug + Send + Sync, Action: Clone + Debug + Send + Sync>
-        + Sync;
+        + Sync
+        + 'static;
 
     /// The specification, as configured for this scope.
     fn specification(&self) -> &Self::Abstract;

@@ -2,7 +2,7 @@
 //! detected.
 
 use super::states::{States, WHOLE};
-use super::toy::{Action, Toy, broken, run};
+use super::toy::{Action, State, Toy};
 use super::*;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -357,4 +357,23 @@ fn a_trace_exports_as_a_rust_test_and_as_markdown() {
     assert!(text.contains("s->>c1: 7. Grant 1"), "{text}");
     assert!(text.contains("7. client 1 receives Grant **T-S1 fails**"), "{text}");
     assert!(text.contains("`holds.1: false → true`"), "{text}");
+}
+
+/// The run that takes `actions` from the initial state.
+fn run(model: &Toy, actions: &[Action]) -> crate::verdict::Run<Toy> {
+    let init = stateright::Model::init_states(model).remove(0);
+    let mut steps: Vec<(Action, State)> = Vec::new();
+    for action in actions {
+        let now = steps.last().map_or(&init, |(_, state)| state);
+        let next = stateright::Model::next_state(model, now, action.clone()).expect("the run is possible");
+        steps.push((action.clone(), next));
+    }
+    crate::verdict::Run { init, steps }
+}
+
+/// The shortest run in which both clients hold the lock.
+fn broken() -> Vec<Action> {
+    let (first, second) = (Action::Grant { client: 0 }, Action::Grant { client: 1 });
+    let arrive = |client| Action::Deliver { client };
+    vec![Action::Ask(0), Action::Ask(1), first, arrive(0), Action::Crash, second, arrive(1)]
 }

@@ -148,22 +148,3 @@ impl Spec for Toy {
         }
     }
 }
-
-/// The run that takes `actions` from the initial state.
-pub(crate) fn run(model: &Toy, actions: &[Action]) -> crate::verdict::Run<Toy> {
-    let init = model.init_states().remove(0);
-    let mut steps: Vec<(Action, State)> = Vec::new();
-    for action in actions {
-        let now = steps.last().map_or(&init, |(_, state)| state);
-        let next = model.next_state(now, action.clone()).expect("the run is possible");
-        steps.push((action.clone(), next));
-    }
-    crate::verdict::Run { init, steps }
-}
-
-/// The shortest run in which both clients hold the lock.
-pub(crate) fn broken() -> Vec<Action> {
-    let (first, second) = (Action::Grant { client: 0 }, Action::Grant { client: 1 });
-    let arrive = |client| Action::Deliver { client };
-    vec![Action::Ask(0), Action::Ask(1), first, arrive(0), Action::Crash, second, arrive(1)]
-}

@@ -25,9 +25,10 @@ impl Both<'static> {
     }
 }
 
+// The methods are not inlined: each type in a world has a `Hash`, which would be several times as large.
 macro_rules! to_both {
     ($($method:ident: $type:ty),*) => {
-        $(#[inline]
+        $(#[inline(never)]
         fn $method(&mut self, value: $type) {
             self.0.$method(value);
             self.1.$method(value);

@@ -1,11 +1,10 @@
 //! Tests of the command line's output and exit codes for unexpected results.
 
-use super::paint::Paint;
-use super::run;
-use crate::engine::Limits;
-use crate::registry::{Check, Registry, Search, Untraced};
-use crate::trace::Form;
-use crate::trace::toy::Toy;
+use super::toy::Toy;
+use quorate::cli::run;
+use quorate::engine::Limits;
+use quorate::registry::{Check, Registry, Search, Untraced};
+use quorate::trace::Form;
 use quorate_spec::{Claims, Kind, Spec};
 use stateright::Model;
 use std::path::Path;
@@ -30,7 +29,7 @@ pub(super) fn run_in(folder: &Path, checks: Vec<Check>, arguments: &[&str]) -> (
         _ => {}
     }
     let mut out = Vec::new();
-    let code = run(&registry, all.into_iter().map(Into::into), &mut out, Paint::off());
+    let code = run(&registry, all, &mut out, false);
     (code, String::from_utf8(out).unwrap())
 }
 
@@ -64,7 +63,10 @@ fn a_sentence_leads_to_the_property_the_place_that_states_it_and_a_defect_that_b
         text.contains("T-S1 has the most, and not \"live\":\nT-S1  at most one client holds the lock\n"),
         "{text}"
     );
-    assert!(text.contains("stated in checks/unoptimised/../harness/src/trace/toy.rs:"), "{text}");
+    assert!(
+        text.contains("stated in checks/unoptimised/../harness/tests/commands/../../src/trace/toy.rs:"),
+        "{text}"
+    );
     assert!(text.contains("see a defect break it: `toys check toy --scope lossy`"), "{text}");
     let (code, text) = run_checks(checks(), &["list", "--property", "nothing alike"]);
     assert_eq!(code, 2, "{text}");
@@ -103,7 +105,7 @@ fn a_truncated_run_exits_3_and_is_never_called_holding() {
 #[test]
 #[cfg(target_os = "linux")]
 fn a_command_stays_within_its_memory_limit() {
-    use crate::registry::Expect;
+    use quorate::registry::Expect;
     let endless = || {
         let counter = Search::new("toy", "endless", Endless, Form::debug()).scope("all", "it counts");
         Check::from(counter.expect("any", Expect::Holds))
@@ -323,7 +325,7 @@ fn nothing_registered_is_an_error() {
 fn remarks_of_a_check_are_printed_and_can_fail_it() {
     let remarks = |failures: &[&str]| {
         let failures: Vec<String> = failures.iter().map(|text| (*text).to_owned()).collect();
-        let remarks = crate::registry::Remarks {
+        let remarks = quorate::registry::Remarks {
             lines: vec!["4 of 5 actions hit".to_owned()],
             failures,
             ..Default::default()

@@ -1,10 +1,9 @@
 //! Tests with names and texts that could come from a malicious file: none may write outside the traces folder, and none
 //! may control the terminal.
 
-use super::paint::Paint;
-use super::run;
-use crate::registry::{Check, Registry, Search};
-use crate::trace::{Form, Trace};
+use quorate::cli::run;
+use quorate::registry::{Check, Registry, Search};
+use quorate::trace::{Form, Trace};
 use quorate_spec::{Claims, Kind, Picture, Spec};
 use stateright::Model;
 use std::ffi::OsString;
@@ -75,13 +74,13 @@ fn hostile() -> Check {
 }
 
 /// The output of a command, with or without colours.
-fn printed(folder: &Path, arguments: &[&str], paint: Paint) -> String {
+fn printed(folder: &Path, arguments: &[&str], colours: bool) -> String {
     let mut registry = Registry::new("quorate", "hostile");
     registry.protocol("../proto", EVIL).add(hostile());
     let mut stdout = Vec::new();
     let traces = folder.join("traces").into_os_string();
     let words = ["quorate"].iter().chain(arguments).map(OsString::from);
-    run(&registry, words.chain(["--traces".into(), traces]), &mut stdout, paint);
+    run(&registry, words.chain(["--traces".into(), traces]), &mut stdout, colours);
     String::from_utf8(stdout).expect("text")
 }
 
@@ -102,7 +101,7 @@ fn no_name_writes_outside_the_traces_folder() {
     let folder = tempfile::tempdir().unwrap();
     let root = folder.path().join("a/b/c/d");
     std::fs::create_dir_all(&root).unwrap();
-    printed(&root, &["check"], Paint::off());
+    printed(&root, &["check"], false);
     let written = files(folder.path());
     let traces = written.iter().filter(|path| path.to_string_lossy().ends_with(".itf.json"));
     assert_eq!(traces.clone().count(), 2, "{written:?}");
@@ -111,7 +110,7 @@ fn no_name_writes_outside_the_traces_folder() {
         assert!(Trace::load(file).is_ok(), "{file:?}");
     }
     // A second run removes the traces of the first, because the names are the same.
-    printed(&root, &["check"], Paint::off());
+    printed(&root, &["check"], false);
     assert_eq!(files(folder.path()).len(), written.len());
 }
 
@@ -136,29 +135,33 @@ fn a_check_without_a_name_is_refused() {
 #[test]
 fn no_text_controls_the_terminal() {
     let folder = tempfile::tempdir().unwrap();
-    let check = printed(folder.path(), &["check"], Paint::off());
+    let check = printed(folder.path(), &["check"], false);
     assert!(check.contains("VIOLATED in 1 step") && check.contains("no-panic"), "{check}");
     assert!(check.contains(r"\u{1b}[2J"), "it is shown, and not obeyed: {check}");
     let file = files(&folder.path().join("traces"))
         .into_iter()
         .find(|path| path.to_string_lossy().contains("escaped"));
     let file = file.expect("a trace").to_string_lossy().into_owned();
-    let all = |paint| {
+    let all = |colours| {
         let list = {
             let mut registry = Registry::new("quorate", "hostile");
             registry.protocol("../proto", EVIL).add(hostile());
             let mut stdout = Vec::new();
-            run(&registry, ["quorate", "list"].map(OsString::from), &mut stdout, paint);
+            run(&registry, ["quorate", "list"].map(OsString::from), &mut stdout, colours);
             String::from_utf8(stdout).expect("text")
         };
-        [list, printed(folder.path(), &["check"], paint), printed(folder.path(), &["replay", &file], paint)]
+        [
+            list,
+            printed(folder.path(), &["check"], colours),
+            printed(folder.path(), &["replay", &file], colours),
+        ]
     };
-    for text in all(Paint::off()) {
+    for text in all(false) {
         let bad = text.chars().find(|c| (c.is_control() && *c != '\n') || *c == '\u{202e}');
         assert_eq!(bad, None, "{text:?}");
         assert!(!text.lines().any(|line| line.starts_with("✓ everything")), "{text}");
     }
-    for text in all(Paint::on()) {
+    for text in all(true) {
         let plain = uncoloured(&text);
         assert!(plain.len() < text.len(), "there are colours");
         let bad =
@@ -169,7 +172,7 @@ fn no_text_controls_the_terminal() {
 
 #[test]
 fn the_message_of_a_failed_test_is_escaped() {
-    let failed = std::panic::catch_unwind(|| crate::test::complete(Hostile)).expect_err("it does not hold");
+    let failed = std::panic::catch_unwind(|| quorate::test::complete(Hostile)).expect_err("it does not hold");
     let message = failed.downcast_ref::<String>().expect("a text");
     let bad = message.chars().find(|c| (c.is_control() && *c != '\n') || *c == '\u{202e}');
     assert_eq!(bad, None, "{message:?}");
@@ -179,13 +182,13 @@ fn the_message_of_a_failed_test_is_escaped() {
 #[test]
 fn exported_text_is_escaped() {
     let folder = tempfile::tempdir().unwrap();
-    printed(folder.path(), &["check"], Paint::off());
+    printed(folder.path(), &["check"], false);
     let all = files(&folder.path().join("traces"));
     let file = all.iter().find(|path| path.to_string_lossy().contains("escaped")).expect("a trace");
     let trace = Trace::load(file).unwrap();
-    let source = crate::trace::export::RustModel { uses: String::new(), expression: "Hostile".to_owned() };
-    let rust = crate::trace::export::to_rust(&trace, Some(&source)).unwrap();
-    let markdown = crate::trace::export::to_markdown(&trace);
+    let source = quorate::trace::export::RustModel { uses: String::new(), expression: "Hostile".to_owned() };
+    let rust = quorate::trace::export::to_rust(&trace, Some(&source)).unwrap();
+    let markdown = quorate::trace::export::to_markdown(&trace);
     for text in [rust, markdown] {
         assert!(
             !text.lines().any(|line| line.contains("everything holds") && line.starts_with('✓')),

@@ -1,8 +1,8 @@
 //! Tests of random runs on the command line: selected seeds, and models that panic.
 
-use super::tests::{run_checks, run_in};
-use crate::registry::{Check, Expect, Sampling, Search};
-use crate::trace::Form;
+use super::searched::{run_checks, run_in};
+use quorate::registry::{Check, Expect, Sampling, Search};
+use quorate::trace::Form;
 use quorate_spec::{Claims, Kind, Spec};
 use stateright::Model;
 
@@ -103,7 +103,7 @@ fn an_unexpected_finding_is_recommended_before_a_known_defect() {
 #[test]
 fn the_trace_of_a_test_is_shown_although_it_cannot_be_replayed() {
     let model = Up { claim: |n| n != 7, when: |_| true };
-    let message = crate::guard::quietly(|| drop(crate::test::complete(model))).unwrap_err();
+    let message = quorate::foreign::caught(|| drop(quorate::test::complete(model))).unwrap_err();
     let (_, page) = message.split_once("look at it in a browser: ").expect(&message);
     let file = format!("{}.itf.json", page.split_once(".html").expect(page).0);
     let (code, text) = run_checks(vec![searched()], &["replay", &file]);
@@ -133,11 +133,6 @@ fn an_invalid_range_is_bad_usage() {
         let (code, text) = run_checks(vec![sound("one")], &["check", "--seeds", range]);
         assert_eq!(code, 2, "{range:?}: {text}");
     }
-    let problem = |range: &str| super::args::seeds(range).unwrap_err();
-    assert!(problem("9..5").contains("there is no seed from 9 to below 5"), "{}", problem("9..5"));
-    assert!(problem("a..5").contains("\"a\""), "{}", problem("a..5"));
-    assert!(problem("5").contains("FROM..TO"), "{}", problem("5"));
-    assert_eq!(super::args::seeds("3592..3593"), Ok(3592..3593));
 }
 
 #[test]
