@@ -22,16 +22,23 @@ pub(crate) fn run(wanted: impl Fn(&Check) -> bool) -> usize {
     results
 }
 
+/// Whether `check` is in the scope `large`, which `quorate check` must then run without `--deep`.
+fn is_left_to_check(check: &Check, large: &str) -> bool {
+    let is_large = check.identity().scope == large;
+    assert!(!(is_large && check.is_deep()), "`quorate check` leaves out {large} as well");
+    is_large
+}
+
 /// The scope `lagging` has more than 400,000 states, and is left to `quorate check`.
 #[test]
 fn servers_and_their_clients_keep_every_promise_in_every_small_scope() {
-    let results = run(|check| check.identity().kind == "exhaustive" && check.identity().scope != "lagging");
+    let results = run(|check| check.identity().kind == "exhaustive" && !is_left_to_check(check, "lagging"));
     assert!(results >= 7 * (door::all().len() - 1), "{results} results");
 }
 
 /// The scope `reign` has more than a million states, and is left to `quorate check`.
 #[test]
 fn the_production_code_does_what_the_models_say_in_every_small_scope() {
-    let is_small = |check: &Check| check.identity().kind == "refinement" && check.identity().scope != "reign";
+    let is_small = |check: &Check| check.identity().kind == "refinement" && !is_left_to_check(check, "reign");
     assert!(run(is_small) >= 18);
 }

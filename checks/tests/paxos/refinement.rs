@@ -50,7 +50,9 @@ const LARGE: [&str; 13] = [
 fn the_core_refines_the_model_in_every_small_scope() {
     let results = run(|check| {
         let identity = check.identity();
-        identity.kind == "refinement" && !check.is_deep() && !LARGE.contains(&identity.scope.as_str())
+        let is_large = LARGE.contains(&identity.scope.as_str());
+        assert!(!(is_large && check.is_deep()), "`quorate check` leaves out {} as well", identity.scope);
+        identity.kind == "refinement" && !check.is_deep() && !is_large
     });
     assert!(results > 20, "only {results} properties were judged");
 }

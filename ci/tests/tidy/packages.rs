@@ -57,6 +57,17 @@ fn a_test_that_is_never_compiled_is_found() {
 }
 
 #[test]
+fn a_file_of_a_library_may_be_a_test_by_itself() {
+    let planted = workspace();
+    package(&planted, "model", "quorate-model", "[lib]\ntest = false\n");
+    planted.write("model/src/alone.rs", "//! A thing.\n#[test]\nfn a_test() {}\n");
+    planted.expect("asleep", "model/src/alone.rs:2", "#[test] in quorate-model");
+    let listed = "[lib]\ntest = false\n[[test]]\nname = \"alone\"\npath = \"src/alone.rs\"\n";
+    package(&planted, "model", "quorate-model", listed);
+    planted.expect_clean();
+}
+
+#[test]
 fn a_test_that_no_package_lists_is_found() {
     let planted = workspace();
     planted.write("model/tests/guards.rs", "//! A test.\n");

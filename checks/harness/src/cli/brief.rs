@@ -92,6 +92,8 @@ fn line((protocol, model): &Name, sum: &Sum, width: usize, paint: Paint) -> Stri
     let count = |count: &usize| format!("{:>9}", if *count == 0 { String::new() } else { count.to_string() });
     let counts: String = sum.counts.iter().map(count).collect();
     let name = format!("{:<width$}", format!("{protocol} {model}"));
-    let effort = format!("{:>13}{:>9}", grouped(sum.states), seconds(sum.seconds));
+    // Random runs count no states.
+    let states = if sum.states == 0 { String::new() } else { grouped(sum.states) };
+    let effort = format!("{states:>13}{:>9}", seconds(sum.seconds));
     format!("{mark} {}{counts}{}", paint.strong(&name), paint.faint(&effort))
 }

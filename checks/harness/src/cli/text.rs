@@ -228,7 +228,9 @@ impl Totals {
         for result in &self.results {
             if let Judgement::Unmet(reason) = &result.judgement {
                 let name = name(&result.protocol, &result.model, &result.check);
-                lines.push(format!("  {name} {} ({}): {}", result.property, result.scope, first(reason)));
+                let scope =
+                    if result.scope.is_empty() { String::new() } else { format!(" ({})", result.scope) };
+                lines.push(format!("  {name} {}{scope}: {}", result.property, first(reason)));
                 if let Some(file) = &result.trace {
                     lines.push(format!("    look at it: {program} explore {}", file.display()));
                 }

@@ -6,7 +6,7 @@ use crate::{
     simulate::{Plan, Random},
     steps,
 };
-use quorate_flat::Map;
+use quorate_flat::{Map, Set};
 use quorate_spec::{Kind, Spec};
 use stateright::Model;
 use std::collections::{HashSet, VecDeque};
@@ -44,6 +44,8 @@ pub struct Lockstep {
     pub panicked: bool,
     /// The kinds of action that the code never followed and that the mapping does not waive.
     pub never: Vec<Kind>,
+    /// The kinds of action that the code performed behind another action of the same step. Only the first one counts as followed.
+    pub behind: Set<Kind>,
     /// The faults of the scope, as in random runs: a timer without a budget, for example.
     pub premises: Vec<String>,
 }
@@ -169,7 +171,7 @@ where
         let counts = lockstep.followed.entry(spec.kind(&action)).or_default();
         let own = lockstep.actions.entry(format!("{action:?}")).or_default();
         let before = events.len();
-        match realise(refinement, (state, events), &action, reach)? {
+        match realise(refinement, (state, events), &action, reach, &mut lockstep.behind)? {
             Some(next) => {
                 (counts.0, own.0) = (counts.0 + 1, own.0 + 1);
                 lockstep.events += (events.len() - before) as u64;
@@ -188,6 +190,7 @@ fn realise<R>(
     (from, events): (&State<R>, &mut Vec<Event<R>>),
     wanted: &AbstractAction<R>,
     reach: Reach,
+    behind: &mut Set<Kind>,
 ) -> Result<Option<State<R>>, String>
 where
     R: Mapping,
@@ -205,6 +208,9 @@ where
                 return Err(mismatch.to_string());
             }
             let witness = refinement.witness(&state, &event, &next);
+            for action in witness.iter().skip(1) {
+                behind.insert(refinement.mapping().specification().kind(action));
+            }
             if witness.first().is_some_and(|named| refinement.mapping().same(wanted, named)) {
                 events.extend(longer());
                 return Ok(Some(next));

@@ -130,8 +130,11 @@ fn advice(lockstep: &Lockstep) -> impl Iterator<Item = String> {
             plural(tries, "step")
         )
     });
+    let behind = lockstep.never.iter().filter(|kind| lockstep.behind.contains(kind)).map(|kind| {
+        format!("the code performs {kind} only behind another action of the same step: make them one action of the model")
+    });
     let is_unasked = lockstep.premises.iter().any(|failure| failure.contains("is never asked"));
-    rare.chain(is_unasked.then(|| "raise `.steps(…)`, or shorten `.requests(…)`".to_owned()))
+    rare.chain(behind).chain(is_unasked.then(|| "raise `.steps(…)`, or shorten `.requests(…)`".to_owned()))
 }
 
 /// The actions that the code never followed, the most frequent ones first. Walks that ended at a disagreement were too few to tell.

@@ -311,3 +311,6 @@ impl Serialize for Whole {
         }
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -187,7 +187,8 @@ fn differing(failing: Map<String, Value>, others: Vec<Map<String, Value>>) -> Ve
             places.extend(new.into_iter().take(MOST).cloned());
         } else if places.len() < MOST {
             // Of a set that is too large, the history is what a claim most likely reads.
-            places.extend(new.into_iter().find(|place| place.variable() == "ghost").cloned());
+            let room = MOST - places.len();
+            places.extend(new.into_iter().filter(|place| place.variable() == "ghost").take(room).cloned());
         }
     }
     places

@@ -116,8 +116,7 @@ impl<M: Checkable> OutOfScope<M> {
         let mut lines = Vec::from_iter(self.timers());
         for (longer, shorter) in &*lock(&self.stuck) {
             lines.push(format!(
-                "in some states {longer:?} cannot fire, because it waits for a {shorter:?} whose budget is used up: a larger budget for \
-                 {shorter:?} lets the runs go on from there"
+                "a bound: once the budget of {shorter:?} is used up, a {longer:?} that waits for one never fires"
             ));
         }
         if let Some(id) = lock(&self.found).early {

@@ -6,7 +6,7 @@ mod premises;
 use quorate::engine::{Limits, Options, Stop, search};
 use quorate::lockstep::{Choices, Reach, choice_driven, model_driven};
 use quorate::refine::{Mapping, Refinement, Waiver, Walk};
-use quorate::registry::{Check, Context, Expect, Judgement, Sampling, Search};
+use quorate::registry::{Check, Context, Expect, Following, Judgement, Sampling, Search};
 use quorate::simulate::Plan;
 use quorate::trace::Form;
 use quorate_spec::{Claims, Kind, Spec};
@@ -260,11 +260,61 @@ fn lockstep_is_not_green_if_the_code_never_follows_an_action() {
 
 #[test]
 fn lockstep_shows_the_events_that_lead_to_a_disagreement() {
-    let following = quorate::registry::Following::new("toy", "lock", server(true, true, false));
+    let following = Following::new("toy", "lock", server(true, true, false));
     let outcome = Check::from(following).run(&Context::default(), "stolen");
     let sentence = outcome.results[0].sentence.as_deref().unwrap();
     let steps: Vec<_> = sentence.lines().skip(1).map(str::trim).collect();
     assert_eq!(steps.len(), 2, "{sentence}");
     assert!(steps[0].starts_with("1  Grant(") && steps[0].contains("; specification: [Grant("), "{sentence}");
     assert!(steps[1].starts_with("2  Grant(1)"), "{sentence}");
+}
+
+#[test]
+#[should_panic(expected = "the same was allowed until step 1, in which")]
+fn a_refused_step_is_told_with_the_step_since_which_it_is_forbidden() {
+    quorate::test::complete(server(true, true, false));
+}
+
+/// Reads each grant as a grant, a release and the grant again.
+struct Twice;
+
+impl Mapping for Twice {
+    type Concrete = Server;
+    type Abstract = Lock;
+
+    fn specification(&self) -> &Lock {
+        &Lock
+    }
+
+    fn abstraction(&self, _: &Server, (owner, _): &(Option<u8>, u8)) -> Option<u8> {
+        *owner
+    }
+
+    fn view(&self, server: &Server, state: &(Option<u8>, u8)) -> u128 {
+        AsLock { waived: false }.view(server, state)
+    }
+
+    fn witness(
+        &self,
+        _: &Server,
+        _: &(Option<u8>, u8),
+        step: &Step,
+        _: &(Option<u8>, u8),
+        walk: &mut Walk<'_, Lock>,
+    ) {
+        for step in [*step, Step::Release, *step] {
+            walk.take(step);
+        }
+    }
+
+    fn same(&self, wanted: &Step, named: &Step) -> bool {
+        wanted == named
+    }
+}
+
+#[test]
+#[should_panic(expected = "the code performs Release only behind another action of the same step")]
+fn lockstep_says_why_it_cannot_follow_the_second_action_of_a_step() {
+    let refinement = Refinement::new(Server { releases: false, steals: false }, Twice);
+    quorate::test::check(Following::new("lock", "twice", refinement));
 }

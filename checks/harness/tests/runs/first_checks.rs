@@ -141,3 +141,19 @@ fn random_runs_say_when_their_requests_come_too_early() {
     assert!(!is_advised(30, &["request"]), "the advice was followed");
     assert!(!is_advised(1, &[]), "the requests are most of the run");
 }
+
+#[test]
+fn failed_random_runs_are_named_after_the_claim_that_broke() {
+    let world = world(3).claim(|claims| {
+        claims.always("any", "anything", |_, _| true);
+        claims.always("few", "the host is greeted once", |_, world| {
+            world.machine(NodeId(0)).is_none_or(|host| host.greetings < 2)
+        });
+    });
+    let outcome =
+        Check::from(Sampling::new("greetings", "host", world, Form::serde())).run(&untraced(), "named");
+    assert_eq!(
+        (&*outcome.results[0].property, &*outcome.results[0].text),
+        ("few", "the host is greeted once")
+    );
+}

@@ -82,7 +82,7 @@ where
         let elapsed = start.elapsed().as_secs_f64();
         (result.wall_seconds, result.cpu_seconds) = (elapsed, cpu_seconds.unwrap_or(elapsed));
         lines.insert(0, counts.summary(&self.plan.seeds, elapsed));
-        if self.demands.listed.expect == Expect::Holds && known.len() > 1 && sample.steps > 0 {
+        if result.expect == Expect::Holds && result.property == id && known.len() > 1 && sample.steps > 0 {
             lines.push(format!("{id} stands for all {} claims that the runs evaluate", known.len()));
         }
         if self.steering.pick.is_none() {
@@ -199,6 +199,10 @@ where
             let hint = format!("if that is the defect, add `.violated({first:?})`");
             result.sentence = Some(format!("seed {seed} breaks {first}, and not {own}: {hint}"));
             return;
+        }
+        if claim.id() != result.property {
+            // One result stands for all claims while they hold. A failure has the name of the one that broke.
+            (result.property, result.text) = (claim.id().to_owned(), claim.text().to_owned());
         }
         result.conclusion = Conclusion::Violated;
         let about = CheckInfo {
