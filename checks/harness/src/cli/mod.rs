@@ -71,7 +71,8 @@ pub fn main(mut registry: Registry) -> ExitCode {
 }
 
 /// Runs a command within this process, as a test of your own program may. `arguments` begin with the program's name. The output goes to
-/// `stdout`, with or without `colours`; errors and help go to the streams of the process. Returns the exit code.
+/// `stdout`, with or without `colours`; errors, help and `--json -` go to the streams of the process. `check` and `defects` take
+/// over Ctrl-C for the process. Returns the exit code.
 ///
 /// ```
 /// use quorate::prelude::*;

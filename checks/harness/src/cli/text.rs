@@ -56,7 +56,9 @@ pub(super) fn line(result: &PropertyResult, widths: &Widths, paint: Paint) -> St
     let property = format!("{:<w$}", result.property, w = widths.property);
     let scope = format!("{:<w$}", result.scope, w = widths.scope);
     let size = match (result.unique_states, result.transitions) {
-        (0, steps @ 1..) => format!("{:>10} {:<16}", grouped(steps), "steps"),
+        (0, steps) if steps > 0 || result.check == "lockstep" => {
+            format!("{:>10} {:<16}", grouped(steps), "steps")
+        }
         (states, _) => format!("{:>10} states  depth {:>2}", grouped(states), result.depth),
     };
     let effort = format!("{size}  {}", seconds(result.wall_seconds));

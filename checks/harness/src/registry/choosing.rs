@@ -139,6 +139,9 @@ where
         result.sentence = (!steps.is_empty()).then(|| steps.to_owned());
         return result;
     };
+    if let Some(claim) = live.claims().into_iter().find(|claim| claim.id == id && id != result.property) {
+        (result.property, result.text) = (claim.id, claim.text);
+    }
     result.conclusion = Conclusion::Violated;
     let about = CheckInfo {
         property: id.to_owned(),

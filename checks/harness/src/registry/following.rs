@@ -130,8 +130,8 @@ fn advice(lockstep: &Lockstep) -> impl Iterator<Item = String> {
             plural(tries, "step")
         )
     });
-    let behind = lockstep.never.iter().filter(|kind| lockstep.behind.contains(kind)).map(|kind| {
-        format!("the code performs {kind} only behind another action of the same step: make them one action of the model")
+    let behind = lockstep.never.iter().filter(|kind| lockstep.broken.is_none() && lockstep.behind.contains(kind)).map(|kind| {
+        format!("the code performs {kind} behind another action of the same step, which does not count: make them one action of the model")
     });
     let is_unasked = lockstep.premises.iter().any(|failure| failure.contains("is never asked"));
     rare.chain(behind).chain(is_unasked.then(|| "raise `.steps(…)`, or shorten `.requests(…)`".to_owned()))

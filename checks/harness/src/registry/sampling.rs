@@ -54,7 +54,8 @@ const FAULTS: [&str; 8] =
 /// quorate::test::check(runs().violated("lucky"));
 /// ```
 ///
-/// Every claim is evaluated, and the result is listed under one of them ([`Sampling::property`]). By default, the runs must
+/// Every claim is evaluated, and the result is listed under one of them ([`Sampling::property`]). An unexpected violation has the name of the
+/// claim that broke. By default, the runs must
 /// trigger every claim and take every kind of action. With a planted defect, some run must break the listed claim, and the
 /// check stops at that run.
 #[must_use = "a check runs only in a registry, or in `quorate::test::check`"]

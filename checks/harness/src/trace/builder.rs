@@ -41,8 +41,8 @@ where
         let mut trace = builder.finish(about);
         let run = Run { init: init.clone(), steps: steps.to_vec() };
         self.look_back(&run, &mut trace);
-        self.explain(&run, &mut trace, SOON);
-        trace.description = describe(&trace);
+        let is_guess = self.explain(&run, &mut trace, SOON);
+        trace.description = describe(&trace, is_guess);
         trace
     }
 }

@@ -34,7 +34,7 @@ pub(super) enum Captured {
     Unit,
     /// A variant without content.
     Tag(&'static str),
-    /// A value below [`LEVELS`] levels.
+    /// A value that is nested deeper than [`LEVELS`].
     TooDeep,
     Whole(Whole),
 }
@@ -44,7 +44,7 @@ pub(super) struct Whole {
     pub(super) shape: Shape,
     /// The variant, if the value is one of an enum.
     pub(super) tag: Option<&'static str>,
-    /// The names of the parts, if it is a record.
+    /// The names of the parts, if it is a record. A map has an empty name for each key.
     pub(super) names: Vec<&'static str>,
     pub(super) parts: Vec<Captured>,
 }
@@ -120,7 +120,7 @@ impl Writer {
         let is_balanced = |whole: &Whole| match whole.shape {
             Shape::Some | Shape::Newtype(_) => whole.parts.len() == 1,
             Shape::List | Shape::Tuple => true,
-            Shape::Map => whole.parts.len().is_multiple_of(2),
+            Shape::Map => whole.parts.len() == 2 * whole.names.len(),
             Shape::Record => whole.parts.len() == whole.names.len(),
         };
         let whole = self.open.pop().filter(is_balanced).ok_or_else(unbalanced)?;
@@ -238,8 +238,8 @@ impl Serializer for &mut Writer {
     fn collect_map<K: Serialize, V: Serialize, I: IntoIterator<Item = (K, V)>>(mut self, pairs: I) -> Done {
         self.begin(Shape::Map, None);
         for (key, value) in pairs {
-            ser::SerializeSeq::serialize_element(&mut self, &key)?;
-            ser::SerializeSeq::serialize_element(&mut self, &value)?;
+            ser::SerializeMap::serialize_key(&mut self, &key)?;
+            ser::SerializeMap::serialize_value(&mut self, &value)?;
         }
         self.finish()
     }
@@ -248,14 +248,14 @@ impl Serializer for &mut Writer {
 type Begun<W> = Result<W, Box<Unfit>>;
 
 macro_rules! parts {
-    ($($kind:ident: $($method:ident($($name:ident)?))*;)*) => {
+    ($($kind:ident: $method:ident($($name:ident)?);)*) => {
         $(impl ser::$kind for &mut Writer {
             type Ok = ();
             type Error = Box<Unfit>;
 
-            $(fn $method<T: Serialize + ?Sized>(&mut self, $($name: &'static str,)? part: &T) -> Done {
+            fn $method<T: Serialize + ?Sized>(&mut self, $($name: &'static str,)? part: &T) -> Done {
                 if self.enters(parts!(@name $($name)?)) { part.serialize(&mut **self) } else { Ok(()) }
-            })*
+            }
 
             fn end(self) -> Done {
                 self.finish()
@@ -271,9 +271,25 @@ parts! {
     SerializeTuple: serialize_element();
     SerializeTupleStruct: serialize_field();
     SerializeTupleVariant: serialize_field();
-    SerializeMap: serialize_key() serialize_value();
     SerializeStruct: serialize_field(name);
     SerializeStructVariant: serialize_field(name);
+}
+
+impl ser::SerializeMap for &mut Writer {
+    type Ok = ();
+    type Error = Box<Unfit>;
+
+    fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> Done {
+        ser::SerializeStruct::serialize_field(self, "", key)
+    }
+
+    fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> Done {
+        ser::SerializeSeq::serialize_element(self, value)
+    }
+
+    fn end(self) -> Done {
+        self.finish()
+    }
 }
 
 /// Writes as much as JSON tells of the original: not the names of types, and not the numbers of variants.

@@ -37,10 +37,10 @@ where
     M::State: Clone,
 {
     /// Marks the steps that the finding of `trace` needs, and names the values on which a violation rests. Does nothing if
-    /// nothing was found, or only after more than `most` steps.
-    pub(crate) fn explain(&self, run: &Run<M>, trace: &mut Trace, most: usize) {
-        let Some(check) = trace.harness.as_ref().map(|harness| harness.check.clone()) else { return };
-        let Some(at) = check.at.filter(|at| *at <= most) else { return };
+    /// nothing was found, or only after more than `most` steps. Returns whether the claim gave no reason, so that the values are a guess.
+    pub(crate) fn explain(&self, run: &Run<M>, trace: &mut Trace, most: usize) -> bool {
+        let Some(check) = trace.harness.as_ref().map(|harness| harness.check.clone()) else { return false };
+        let Some(at) = check.at.filter(|at| *at <= most) else { return false };
         let actions: Vec<M::Action> = run.actions().take(at).cloned().collect();
         let all: Vec<usize> = (0..at).collect();
         let mut needed = all.clone();
@@ -59,7 +59,9 @@ where
         } else {
             Vec::new()
         };
+        let is_guess = reason.is_none();
         mark(trace, at, &needed, reason, evidence);
+        is_guess
     }
 
     fn evidence(
@@ -233,8 +235,8 @@ fn telling(places: Vec<Place>, trace: &Trace, at: usize) -> Vec<Place> {
     if telling.is_empty() { places } else { telling }
 }
 
-/// The finding in one sentence.
-pub(super) fn describe(trace: &Trace) -> String {
+/// The finding in one sentence. `is_guess` says that the claim has not named the evidence.
+pub(super) fn describe(trace: &Trace, is_guess: bool) -> String {
     let Some(harness) = &trace.harness else { return String::new() };
     let (check, steps) = (&harness.check, &harness.steps);
     let step = |at: usize| match steps.get(at) {
@@ -246,7 +248,8 @@ pub(super) fn describe(trace: &Trace) -> String {
         ("violated", Some(at)) => {
             let row = harness.properties.iter().find(|row| row.name == *property);
             let why = row.and_then(|row| row.why.get(&at)).cloned();
-            let why = why.unwrap_or_else(|| in_words(&harness.evidence));
+            let doubt = if is_guess && !harness.evidence.is_empty() { "perhaps because " } else { "" };
+            let why = why.unwrap_or_else(|| doubt.to_owned() + &in_words(&harness.evidence));
             let why = if why.is_empty() { why } else { format!(": {why}") };
             format!("{property} ({text}) is broken at {}{why}", step(at))
         }

@@ -43,7 +43,7 @@ fn a_trace_records_verdict_values_messages_and_alternatives() {
     assert_eq!(
         trace.description,
         "T-S1 (at most one client holds the lock) is broken at step 7, client 1 receives Grant: \
-         holds.0 is true since step 4, and holds.1 is true since step 7"
+         perhaps because holds.0 is true since step 4, and holds.1 is true since step 7"
     );
     let rows: Vec<_> = harness.properties.iter().map(|row| row.values.as_str()).collect();
     assert_eq!(rows, ["TTTTTTTF", "?TTTTTTT", ".......T", "....TTTT"]);

@@ -50,56 +50,8 @@ impl<M: Machine, G> Scope<M, G> {
     /// ```
     /// use quorate::engine::{Options, search};
     /// use quorate::prelude::*;
-    /// use serde::{Deserialize, Serialize};
     ///
-    /// const OWNER: NodeId = NodeId(0);
-    /// const GUEST: NodeId = NodeId(1);
-    ///
-    /// /// The owner of a thing, or a guest who borrows it until the lease is over.
-    /// #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-    /// struct Party { id: NodeId, has_it: bool, may_have_it: bool }
-    ///
-    /// #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-    /// enum Clock { Lease, Patience }
-    ///
-    /// #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-    /// enum Word { Ask, Yours }
-    ///
-    /// impl Machine for Party {
-    ///     type Config = ();
-    ///     type Message = Word;
-    ///     type Write = ();
-    ///     type Durable = ();
-    ///     type Request = ();
-    ///     type Response = ();
-    ///     type Notice = ();
-    ///     type TimerKind = Clock;
-    ///
-    ///     fn recover((): &(), id: NodeId, (): &()) -> Self {
-    ///         Party { id, has_it: id == OWNER, may_have_it: true }
-    ///     }
-    ///
-    ///     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
-    ///         match input {
-    ///             Input::Start if self.id == GUEST => {
-    ///                 // The lease begins before anybody grants it, so it is over here before it is over there.
-    ///                 effects.set_timer(Clock::Lease);
-    ///                 effects.send(OWNER, Word::Ask);
-    ///             }
-    ///             Input::Message { message: Word::Ask, .. } => {
-    ///                 self.has_it = false;
-    ///                 effects.set_timer(Clock::Patience);
-    ///                 effects.send(GUEST, Word::Yours);
-    ///             }
-    ///             Input::Message { message: Word::Yours, .. } => self.has_it = self.may_have_it,
-    ///             Input::Timer(Clock::Lease) => (self.has_it, self.may_have_it) = (false, false),
-    ///             Input::Timer(Clock::Patience) => self.has_it = true,
-    ///             Input::Start | Input::Request { .. } => {}
-    ///         }
-    ///     }
-    ///
-    ///     fn persist((): &mut (), (): &()) {}
-    /// }
+    #[doc = include_str!("../../snippets/lease.rs")]
     ///
     /// let scope = Scope::<Party>::new("lend", 2, ()).timer(Clock::Lease, 1).timer(Clock::Patience, 1);
     /// let world = |scope: Scope<Party>| scope.world().claim(|claims| {

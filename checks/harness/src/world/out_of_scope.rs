@@ -2,11 +2,14 @@
 //! asked, and timers that it never fires. Nothing comes of any of it, so a search alone would not show it. The same holds for a message
 //! that leaves before a write is synced, if writes are atomic.
 
-use super::{Checkable, Left, Scope, clocks::Clocks, event::Observation, node::Transition};
+use super::{Checkable, Left, Scope, TIMER_KINDS, clocks::Clocks, event::Observation, node::Transition};
 use quorate_flat::{Map, Set};
 use quorate_machine::{Machine, NodeId, RequestId};
 use quorate_spec::short;
-use std::sync::{Mutex, MutexGuard, PoisonError, atomic::Ordering::Relaxed};
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+const _: () = assert!(TIMER_KINDS * TIMER_KINDS <= 64, "each pair of budgets needs a bit");
 
 /// Everything of this kind that a step of the world has shown. It is the same for any number of threads.
 pub(super) struct OutOfScope<M: Machine> {
@@ -17,6 +20,8 @@ pub(super) struct OutOfScope<M: Machine> {
     timers: Mutex<Set<Timer<M>>>,
     /// Kinds of timers that may still fire, each with a shorter kind that it waits for and that may not.
     stuck: Mutex<Set<(M::TimerKind, M::TimerKind)>>,
+    /// One bit for each pair of budgets in `stuck`, so that a pair takes the lock once.
+    stuck_budgets: AtomicU64,
 }
 
 /// A kind of timer, with the role of its node if the same kind has a budget for another role.
@@ -38,6 +43,7 @@ impl<M: Machine> Default for OutOfScope<M> {
             messages: Mutex::new(Map::new()),
             timers: Mutex::new(Set::new()),
             stuck: Mutex::new(Set::new()),
+            stuck_budgets: AtomicU64::new(0),
         }
     }
 }
@@ -76,10 +82,16 @@ impl<M: Checkable> OutOfScope<M> {
 
     /// Examines the timers that wait for shorter ones after a step. `left` has the budgets after it.
     pub(super) fn note_clocks<G>(&self, scope: &Scope<M, G>, clocks: &Clocks<M::TimerKind>, left: &Left) {
-        let may_fire = |(id, kind)| scope.timer_budget(id, kind).is_some_and(|at| left.timers[at] > 0);
-        for (longer, shorter) in clocks.pairs() {
-            if may_fire(*longer) && !may_fire(*shorter) {
-                lock(&self.stuck).insert((longer.1, shorter.1));
+        for ((node, longer), (other, shorter)) in clocks.pairs() {
+            let budgets = (scope.timer_budget(*node, *longer), scope.timer_budget(*other, *shorter));
+            let (Some(own), Some(awaited)) = budgets else { continue };
+            let bit = 1 << (own * TIMER_KINDS + awaited);
+            if left.timers[own] > 0
+                && left.timers[awaited] == 0
+                && self.stuck_budgets.load(Relaxed) & bit == 0
+            {
+                lock(&self.stuck).insert((*longer, *shorter));
+                self.stuck_budgets.fetch_or(bit, Relaxed);
             }
         }
     }
@@ -116,7 +128,7 @@ impl<M: Checkable> OutOfScope<M> {
         let mut lines = Vec::from_iter(self.timers());
         for (longer, shorter) in &*lock(&self.stuck) {
             lines.push(format!(
-                "a bound: once the budget of {shorter:?} is used up, a {longer:?} that waits for one never fires"
+                "a bound: once the budget of {shorter:?} is used up, a {longer:?} cannot fire while it waits for a {shorter:?}"
             ));
         }
         if let Some(id) = lock(&self.found).early {

@@ -12,7 +12,6 @@ use std::{
 /// Two hashers with different seeds, fed in one pass over the value.
 struct Both<'s>(FoldHasher<'s>, FoldHasher<'s>);
 
-/// Forwards a method to both hashers.
 impl Both<'static> {
     fn new() -> Self {
         static SEEDS: [FixedState; 2] =
@@ -25,7 +24,7 @@ impl Both<'static> {
     }
 }
 
-// The methods are not inlined: each type in a world has a `Hash`, which would be several times as large.
+/// Forwards a method to both hashers. It is not inlined: each type in a world has a `Hash`, which would be several times as large.
 macro_rules! to_both {
     ($($method:ident: $type:ty),*) => {
         $(#[inline(never)]

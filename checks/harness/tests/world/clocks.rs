@@ -132,7 +132,8 @@ fn a_longer_timer_that_a_used_up_budget_holds_back_is_named() {
         let scope = Scope::<Alarm, Rung>::new("alarms", 1, ()).requests([Short, Short, Long]);
         let scope = scope.timer(Short, short).timer(Long, 1).outlasts(Long, Short);
         let world = scope.claim(|claims| _ = claims.always("any", "anything", |_, _| true));
-        let named = "a bound: once the budget of Short is used up, a Long that waits for one never fires";
+        let named =
+            "a bound: once the budget of Short is used up, a Long cannot fire while it waits for a Short";
         quorate::test::complete(world).remarks.lines.iter().any(|line| line.starts_with(named))
     };
     assert!(warns(1), "the first short timer has fired, and the second one runs for ever");

@@ -63,6 +63,7 @@ enum Faulty {
     Fails,
     IgnoresAFailedField,
     IgnoresAFailedList,
+    IgnoresTwoFailedValues,
     GivesNoKey,
 }
 
@@ -80,6 +81,11 @@ impl Serialize for Faulty {
                 drop(record.serialize_field("part", &vec![Faulty::Fails]));
                 record.end()
             }
+            Faulty::IgnoresTwoFailedValues => {
+                let mut map = to.serialize_map(None)?;
+                (0..2).for_each(|key| drop(map.serialize_entry(&key, &Faulty::Fails)));
+                map.end()
+            }
             Faulty::GivesNoKey => {
                 let mut map = to.serialize_map(None)?;
                 map.serialize_value(&1)?;
@@ -93,7 +99,12 @@ impl Serialize for Faulty {
 fn a_faulty_serialize_ends_in_an_error() {
     let problem = |faulty: Faulty| to_itf(&[Some(faulty)]).expect_err("it is faulty").to_string();
     assert_eq!(problem(Faulty::Fails), "it is poisoned");
-    for faulty in [Faulty::IgnoresAFailedField, Faulty::IgnoresAFailedList, Faulty::GivesNoKey] {
+    for faulty in [
+        Faulty::IgnoresAFailedField,
+        Faulty::IgnoresAFailedList,
+        Faulty::IgnoresTwoFailedValues,
+        Faulty::GivesNoKey,
+    ] {
         assert_eq!(problem(faulty), "a value lacks a part that it has begun");
     }
 }

@@ -201,7 +201,7 @@ impl<'a, M: Checkable> Builder<'a, M> {
     /// there, or nothing yet.
     fn deliver(&mut self, place: u32, number: u32, scratch: &mut Option<Driver<M>>) {
         let node = &self.nodes[place as usize];
-        if !self.web.is_due(place, number) || node.driver().is_none() {
+        if node.driver().is_none() || !self.web.is_due(place, number) {
             return;
         }
         let id = self.web.places[place as usize].id;
