@@ -30,7 +30,7 @@ pub(crate) fn run(wanted: impl Fn(&Check) -> bool) -> usize {
 }
 
 /// The scopes of more than 70,000 states.
-const LARGE: [&str; 13] = [
+const LARGE: [&str; 12] = [
     "crash",
     "duel",
     "install-crash",
@@ -43,7 +43,6 @@ const LARGE: [&str; 13] = [
     "quorum-check",
     "snapshot",
     "three-commands",
-    "two-slots",
 ];
 
 #[test]
