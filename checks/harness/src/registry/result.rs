@@ -281,7 +281,7 @@ fn judge(expect: Expect, conclusion: &Conclusion, steps: Option<usize>, deep: bo
             _ => Judgement::Met,
         },
         (Expect::Violated { .. }, Conclusion::Sampled { .. }) => {
-            unmet("a refutation was expected, and none was found: more `.seeds(…)` may find one".to_owned())
+            unmet("a refutation was expected, and none was found: more random runs may find one".to_owned())
         }
         (Expect::Violated { .. }, _) => unmet("a refutation was expected, and none was found".to_owned()),
         (Expect::Reachable { .. }, _) => unmet("it is expected to be reached, and never is".to_owned()),
