@@ -55,8 +55,7 @@ const FAULTS: [&str; 8] =
 /// ```
 ///
 /// Every claim is evaluated, and the result is listed under one of them ([`Sampling::property`]). An unexpected violation has the name of the
-/// claim that broke. By default, the runs must
-/// trigger every claim and take every kind of action. With a planted defect, some run must break the listed claim, and the
+/// claim that broke. By default, the runs must trigger every claim and take every kind of action. With a planted defect, some run must break the listed claim, and the
 /// check stops at that run.
 #[must_use = "a check runs only in a registry, or in `quorate::test::check`"]
 pub struct Sampling<M: Spec> {

@@ -1,6 +1,6 @@
 //! Effects of machines that fall outside their scope: messages to nodes that it lacks, replies to requests that nobody
 //! asked, and timers that it never fires. Nothing comes of any of it, so a search alone would not show it. The same holds for a message
-//! that leaves before a write is synced, if writes are atomic.
+//! that leaves before a write is synced, if writes are atomic, and for a timer that waits for one whose budget is used up.
 
 use super::{Checkable, Left, Scope, TIMER_KINDS, clocks::Clocks, event::Observation, node::Transition};
 use quorate_flat::{Map, Set};

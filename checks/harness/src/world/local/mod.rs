@@ -6,8 +6,8 @@
 //! correct code and hides the defects of wrong code. It is derived in three steps:
 //!
 //! 1. Before a search, [`graph`] closes the *local graph*: every local state of every replica, under every message
-//!    that any replica may send, every timer, request, sync, crash and restart. [`label`] prunes what the budgets of
-//!    the scope exclude. The graph reaches at least what the search will reach.
+//!    that any replica may send, every timer, request, sync, crash and restart. [`web`] holds it, and [`label`] prunes
+//!    what the budgets of the scope exclude. The graph reaches at least what the search will reach.
 //! 2. [`alive`] marks a message as alive in every local state from which its receiver can get to a state where the
 //!    delivery does anything at all: changes the replica, sends, replies, writes or publishes. A message is dead in the
 //!    other local states. Delivering it there is a stutter, now and for ever.
