@@ -7,14 +7,13 @@
 
 mod misses;
 mod overview;
-mod picks;
 mod queueing;
 mod services;
 mod threads;
 
 use criterion::{BenchmarkId, Criterion};
-use picks::{HOSTS, PICKS, POLICIES, ask, balancer, name, picking, send};
 use quorate_benches::clock::{self, lap, race};
+use quorate_benches::picks::{self, HOSTS, PICKS, POLICIES, ask, balancer, name, picking, send};
 use quorate_core::balance::{
     Change, HostId, Outcome, Policy,
     health::{self, Health, INSTANCE, Incarnation, Probe, Status},

@@ -3,4 +3,5 @@
 pub mod applied;
 pub mod clock;
 pub mod ours;
+pub mod picks;
 pub mod trio;

@@ -1,7 +1,7 @@
 //! The cache misses of a pick among 100,000 hosts. Valgrind's cachegrind simulates the caches, because virtual machines seldom show the
 //! counters of their processor. The caches have fixed sizes, so that every machine gives about the same figures.
 
-use crate::picks::{PICKS, POLICIES, balancer, send};
+use quorate_benches::picks::{PICKS, POLICIES, balancer, send};
 use std::process::Command;
 
 /// The flag with which this program runs under cachegrind. The number of a policy and the number of picks follow it.

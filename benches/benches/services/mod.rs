@@ -1,7 +1,7 @@
 //! The cost of the registry: many services, and clients that wait for a change of one.
 
 use crate::clock::{Lap, ROUNDS, lap, race};
-use crate::picks::ask;
+use quorate_benches::picks::ask;
 use quorate_core::{
     balance::{
         Config, open,

@@ -1,7 +1,7 @@
 //! Picks beside a second thread, which picks too, or publishes.
 
-use crate::picks::{PICKS, POLICIES, ask, balancer, name, send};
 use quorate_benches::clock::{ROUNDS, lap, median, race};
+use quorate_benches::picks::{PICKS, POLICIES, ask, balancer, name, send};
 use quorate_core::balance::{Change, HostId, Picker, Policy};
 use std::hint::black_box;
 use std::sync::Barrier;

@@ -2,13 +2,8 @@
 //!
 //! That balancer comes with a whole proxy, which takes minutes to build. So this package is a workspace of its own.
 
-#[path = "../../src/clock.rs"]
-mod clock;
-#[path = "../../benches/picks/mod.rs"]
-mod picks;
 
-use clock::{Lap, lap};
-use picks::ask;
+use quorate_benches::{clock::{Lap, lap}, picks::{self, ask}};
 use pingora_load_balancing::{
     LoadBalancer,
     selection::{BackendIter, BackendSelection, Consistent, Random, RoundRobin},

@@ -1,7 +1,6 @@
 //! The tests of load balancing: its models, its production core, the agreement of both, and what threads share.
 
 mod chance;
-mod exhaustive;
 mod lockstep;
 mod paper;
 mod planted;

@@ -20,8 +20,8 @@ fn the_table_of_known_defects_names_a_variant_and_a_patch_that_break_its_propert
     let mut models = Registry::new("quorate", "the models");
     quorate_model_checks::balance::register(&mut models);
     let kills: Vec<Value> =
-        serde_json::from_str(include_str!("../../kills/kills.json")).expect("it is a list");
-    let lines = include_str!("../../kills/README.md").lines();
+        serde_json::from_str(include_str!("../../mutants/mutants.json")).expect("it is a list");
+    let lines = include_str!("../../mutants/README.md").lines();
     let rows =
         lines.skip_while(|line| !line.starts_with("| id |")).skip(2).take_while(|line| !line.is_empty());
     let mut ids = Vec::new();

@@ -1,6 +1,5 @@
 //! The tests of the lock service: its models, its production core, the agreement of both, and a real ZooKeeper beside them.
 
-mod exhaustive;
 mod lockstep;
 mod paper;
 mod planted;

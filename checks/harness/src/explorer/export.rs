@@ -187,7 +187,8 @@ mod tests {
     #[test]
     fn reasons_stay_with_their_states_when_the_beginning_is_left_out() {
         use crate::engine::{Options, search};
-        use crate::trace::{CheckInfo, Form, Recorder, toy::Toy};
+        use crate::trace::{CheckInfo, Form, Recorder};
+        use quorate_harness_tests::Toy;
         let toy = Toy { durable: false };
         let report = search(&toy, &Options::single());
         let run = report.finding("T-S1").and_then(|finding| finding.verdict.run()).expect("it is broken");

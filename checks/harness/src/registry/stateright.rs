@@ -159,7 +159,7 @@ impl Model for Explorable {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::trace::toy::Toy;
+    use quorate_harness_tests::Toy;
     use stateright::Checker;
     use std::{collections::BTreeSet, sync::Arc};
 

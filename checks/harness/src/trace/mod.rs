@@ -66,8 +66,6 @@ pub mod states;
 mod tests;
 mod tlc;
 mod tokens;
-#[cfg(test)]
-pub(crate) mod toy;
 mod tree;
 mod verify;
 mod write;

@@ -2,8 +2,8 @@
 //! detected.
 
 use super::states::{States, WHOLE};
-use super::toy::{Action, State, Toy};
 use super::*;
+use quorate_harness_tests::{Action, State, Toy};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 

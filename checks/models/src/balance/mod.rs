@@ -11,6 +11,7 @@ use quorate_model::{
 pub const PROTOCOL: &str = "balance";
 
 /// Adds the models.
+#[inline]
 pub fn register(registry: &mut Registry) {
     registry.protocol(PROTOCOL, "load balancing: picks from snapshots, by loads that are out of date");
     for scope in choose::scopes::all() {
@@ -58,6 +59,7 @@ pub fn register(registry: &mut Registry) {
     }
 }
 
+#[inline]
 fn watchers(scope: Scope<queries::Queries>) -> Search<queries::Queries> {
     let queries::Queries { replicas, watchers, longest, .. } = scope.model;
     scoped(PROTOCOL, "watchers", scope, "use quorate_model::balance::queries::{Queries, planted::Defect::*};")
@@ -66,6 +68,7 @@ fn watchers(scope: Scope<queries::Queries>) -> Search<queries::Queries> {
         .bound("entries", longest)
 }
 
+#[inline]
 fn tries(scope: Scope<requests::Requests>) -> Search<requests::Requests> {
     let requests::Requests { requests, hosts, tries, .. } = scope.model;
     scoped(
@@ -79,12 +82,14 @@ fn tries(scope: Scope<requests::Requests>) -> Search<requests::Requests> {
     .bound("tries", tries)
 }
 
+#[inline]
 fn service(scope: Scope<instances::Registry>) -> Search<instances::Registry> {
     let instances::Registry { instances, longest, .. } = scope.model;
     let uses = "use quorate_model::balance::registry::{Registry, planted::Defect::*};";
     scoped(PROTOCOL, "registry", scope, uses).bound("instances", instances).bound("requests", longest)
 }
 
+#[inline]
 fn key(scope: Scope<keys::Keys>) -> Search<keys::Keys> {
     let keys::Keys { sessions, longest, .. } = scope.model;
     scoped(PROTOCOL, "keys", scope, "use quorate_model::balance::keys::{Keys, planted::Defect::*};")
@@ -92,6 +97,7 @@ fn key(scope: Scope<keys::Keys>) -> Search<keys::Keys> {
         .bound("requests", longest)
 }
 
+#[inline]
 fn check(scope: Scope<health::Check>) -> Search<health::Check> {
     let health::Check { longest, registrations, .. } = scope.model;
     scoped(PROTOCOL, "health", scope, "use quorate_model::balance::health::{Check, planted::Defect::*};")
@@ -99,6 +105,7 @@ fn check(scope: Scope<health::Check>) -> Search<health::Check> {
         .bound("registrations", registrations)
 }
 
+#[inline]
 fn picks(scope: Scope<choose::Choose>) -> Search<choose::Choose> {
     let choose::Choose { requests, changes, ticks, .. } = scope.model;
     let hosts = scope.model.weights.len() as u64;
@@ -112,6 +119,7 @@ fn picks(scope: Scope<choose::Choose>) -> Search<choose::Choose> {
     changing.fold(search, |search, (name, bound)| search.bound(name, bound))
 }
 
+#[inline]
 fn round_robin(scope: Scope<turns::Turns>) -> Search<turns::Turns> {
     let (hosts, heaviest) = (scope.model.hosts as u64, scope.model.heaviest);
     scoped(PROTOCOL, "turns", scope, "use quorate_model::balance::turns::{Turns, planted::Defect::*};")

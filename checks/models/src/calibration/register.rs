@@ -17,6 +17,7 @@ const PROTOCOL: &str = "calibration";
 const USES: &str = "use quorate_checks::calibration::two_phase_commit::TwoPhaseCommit;";
 
 /// Adds the calibration models.
+#[inline]
 pub fn register(registry: &mut Registry) {
     registry.protocol(PROTOCOL, "models with known answers, which measure the harness itself");
     registry.add(two_phase_commit(5));
@@ -48,6 +49,7 @@ pub fn register(registry: &mut Registry) {
 const REGISTER: &str = "use quorate_checks::calibration::cached_register::model::CachedRegister;";
 
 /// The register as clients see it, and as it would be if it forgot which writes have taken effect.
+#[inline]
 fn cached_register() -> Vec<Search<CachedRegister>> {
     let model = |register, says| {
         Search::new(PROTOCOL, "cached-register", register, Form::serde())
@@ -70,6 +72,7 @@ fn cached_register() -> Vec<Search<CachedRegister>> {
 }
 
 /// Servers and clients that refine it, and defects that show when a client moves to another server.
+#[inline]
 fn clients() -> Vec<Search<Refining>> {
     vec![
         code(moved(1), "a client writes twice, and what it sent first may arrive last", "moved(1)"),
@@ -93,6 +96,7 @@ fn clients() -> Vec<Search<Refining>> {
     ]
 }
 
+#[inline]
 fn code(scope: scopes::InScope, says: &str, expression: &str) -> Search<Refining> {
     let uses = "use quorate_checks::calibration::cached_register::scopes::*;";
     Search::new(PROTOCOL, "cached-register-code", refining(scope.clone()), Form::serde())
@@ -104,6 +108,7 @@ fn code(scope: scopes::InScope, says: &str, expression: &str) -> Search<Refining
         .rust(uses, &format!("refining({expression})"))
 }
 
+#[inline]
 fn two_phase_commit(managers: usize) -> Search<TwoPhaseCommit> {
     let model = TwoPhaseCommit::new(managers);
     let expression = format!("TwoPhaseCommit::new({managers})");
@@ -117,6 +122,7 @@ fn two_phase_commit(managers: usize) -> Search<TwoPhaseCommit> {
 }
 
 /// An audit of the eight timers in stateright's own types, which must report that their `Hash` is broken.
+#[inline]
 fn actor_model() -> Check {
     let identity = Identity {
         protocol: PROTOCOL.to_owned(),

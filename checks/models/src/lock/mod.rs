@@ -13,6 +13,7 @@ use quorate_model::{
 pub const PROTOCOL: &str = "lock";
 
 /// Adds the models.
+#[inline]
 pub fn register(registry: &mut Registry) {
     registry.protocol(PROTOCOL, "locks and coordination: a tree of nodes, and sessions that may expire");
     for scope in recipe::scopes::all() {
@@ -42,6 +43,7 @@ pub fn register(registry: &mut Registry) {
     }
 }
 
+#[inline]
 fn data_tree(scope: Scope<tree::Tree>) -> Search<tree::Tree> {
     let longest = scope.model.longest;
     scoped(PROTOCOL, "tree", scope, "use quorate_model::lock::tree::{Tree, planted::Defect::*};")
@@ -49,6 +51,7 @@ fn data_tree(scope: Scope<tree::Tree>) -> Search<tree::Tree> {
         .bound("sessions", 2)
 }
 
+#[inline]
 fn lock_recipe(scope: Scope<recipe::Recipe>) -> Search<recipe::Recipe> {
     let recipe::Recipe { clients, servers, expiries, losses, moves, failovers, .. } = scope.model;
     let faults =
@@ -62,6 +65,7 @@ fn lock_recipe(scope: Scope<recipe::Recipe>) -> Search<recipe::Recipe> {
     there.fold(search, |search, (name, bound)| search.bound(name, bound))
 }
 
+#[inline]
 fn native_lock(scope: Scope<native::Native>) -> Search<native::Native> {
     let native::Native { capacity, clients, longest, .. } = scope.model;
     scoped(PROTOCOL, "native", scope, "use quorate_model::lock::native::{Native, planted::Defect::*};")
@@ -71,6 +75,7 @@ fn native_lock(scope: Scope<native::Native>) -> Search<native::Native> {
         .bound("requests", longest)
 }
 
+#[inline]
 fn session_clock(scope: Scope<clock::Sessions>) -> Search<clock::Sessions> {
     let clock::Sessions { servers, timeout, ticks, reigns, writes, .. } = scope.model;
     scoped(PROTOCOL, "clock", scope, "use quorate_model::lock::clock::{Sessions, planted::Defect::*};")

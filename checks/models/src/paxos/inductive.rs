@@ -7,6 +7,7 @@ use quorate_model::paxos::voting::{Voting, planted, property, state::State};
 use quorate_spec::StateFn;
 
 /// Adds the inductive checks.
+#[inline]
 pub(super) fn register(registry: &mut Registry) {
     let says = "safe votes stay safe, from every type-correct state: agreement at any depth";
     registry.add(inductive(property::inductive_invariant).scope("invariant", says));
@@ -15,6 +16,7 @@ pub(super) fn register(registry: &mut Registry) {
     }
 }
 
+#[inline]
 fn inductive(invariant: StateFn<Voting>) -> Inductive<Voting> {
     let text =
         "safe at its ballot: an invariant that implies it holds initially, and is preserved by every step";

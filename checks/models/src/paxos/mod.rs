@@ -14,6 +14,7 @@ use quorate_model::paxos::{agreed as agreed_model, log, naive, single_decree, vo
 pub const PROTOCOL: &str = "paxos";
 
 /// Adds the models, the readings of the article first.
+#[inline]
 pub fn register(registry: &mut Registry) {
     registry.protocol(PROTOCOL, "consensus: the article's readings, Lamport's Paxos, and Paxos over slots");
     article(registry);
@@ -24,6 +25,7 @@ pub fn register(registry: &mut Registry) {
 }
 
 /// The Paxos of a popular article, which can be read in seven ways.
+#[inline]
 fn article(registry: &mut Registry) {
     for (variant, scope) in naive::planted::all() {
         let bounds = [
@@ -39,6 +41,7 @@ fn article(registry: &mut Registry) {
 }
 
 /// Lamport's Voting and Paxos, for one value.
+#[inline]
 fn lamport(registry: &mut Registry) {
     registry.add(
         Search::new(PROTOCOL, "voting", voting::Voting, Form::serde())
@@ -54,6 +57,7 @@ fn lamport(registry: &mut Registry) {
 }
 
 /// Paxos over slots, and the agreed log that services run on.
+#[inline]
 fn slots(registry: &mut Registry) {
     for scope in log::scopes::all() {
         registry.add(over_slots(scope));
@@ -64,6 +68,7 @@ fn slots(registry: &mut Registry) {
 }
 
 /// Defects planted in Lamport's Paxos, in Paxos over slots and in the agreed log.
+#[inline]
 fn planted(registry: &mut Registry) {
     for planted in single_decree::planted::all() {
         // This half of P11 is harmless without the other.
@@ -79,6 +84,7 @@ fn planted(registry: &mut Registry) {
     }
 }
 
+#[inline]
 fn decree(scope: Scope<single_decree::Paxos>) -> Search<single_decree::Paxos> {
     let single_decree::Paxos { acceptors, values, ballots, quorum, restarts, .. } = scope.model;
     scoped(
@@ -94,6 +100,7 @@ fn decree(scope: Scope<single_decree::Paxos>) -> Search<single_decree::Paxos> {
     .bound("restarts", restarts)
 }
 
+#[inline]
 fn over_slots(scope: Scope<log::Log>) -> Search<log::Log> {
     let log::Log { slots, ballots, replicas, observers, restarts, reads, .. } = scope.model;
     let added =
@@ -106,6 +113,7 @@ fn over_slots(scope: Scope<log::Log>) -> Search<log::Log> {
     there.fold(search, |search, (name, bound)| search.bound(name, bound))
 }
 
+#[inline]
 fn agreed_log(scope: Scope<agreed_model::Agreed>) -> Search<agreed_model::Agreed> {
     let agreed_model::Agreed { servers, clients, commands, evictions, reads, restarts, .. } = scope.model;
     let added = [("evictions", evictions), ("reads", reads), ("restarting", restarts.into())];

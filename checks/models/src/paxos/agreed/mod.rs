@@ -44,6 +44,7 @@ pub struct Named<R: LogReader> {
 }
 
 /// Adds the sequencer, and a known-wrong one.
+#[inline]
 pub fn register(registry: &mut Registry) {
     registry.add(complete(sequencer::scope(), "sequencer"));
     let stale = "a server that lags answers a read from what it has";

@@ -1,0 +1,88 @@
+//! Picks, and how long they take: shared with the package in `benches/pingora`.
+
+use crate::clock::{Lap, lap, race};
+use quorate_core::balance::{Ask, Change, Config, Host, Outcome, Picker, Policy, Publisher, open};
+use std::hint::black_box;
+
+/// The policies with their names.
+pub const POLICIES: [(&str, Policy); 7] = [
+    ("random", Policy::Random),
+    ("round robin", Policy::RoundRobin),
+    ("smooth round robin", Policy::SmoothRoundRobin),
+    ("least requests", Policy::LeastRequests),
+    ("two choices", Policy::TwoChoices),
+    ("peak EWMA", Policy::PeakEwma { decay_ms: 10_000 }),
+    ("hash with bounded loads", Policy::Hash { points: 16, bound: 125 }),
+];
+
+/// A balancer of hosts with weights from 1 to 3.
+pub fn balancer(policy: Policy, hosts: u64) -> (Publisher, Picker) {
+    let (mut publisher, mut picker) = open(Config { policy, ..Config::default() }).expect("it makes sense");
+    publisher.publish(&[Change::Hosts((0..hosts).map(|id| Host::new(id, 1 + id as u32 % 3)).collect())]);
+    if let Policy::PeakEwma { .. } = policy {
+        // Hosts without a latency are cheaper to compare than those of a running service.
+        let mut state = 0;
+        for _ in 0..4 * hosts {
+            let pick = picker.pick(ask(&mut state)).expect("there are hosts");
+            pick.took(1_000 + (state >> 54) as u32, 0);
+            pick.end(Outcome::Answered);
+        }
+    }
+    (publisher, picker)
+}
+
+/// The next number of SplitMix64, as random number and as key.
+pub fn ask(state: &mut u64) -> Ask {
+    *state = state.wrapping_add(0x9E37_79B9_7F4A_7C15);
+    let mixed = (*state ^ (*state >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);
+    let random = mixed ^ (mixed >> 27);
+    Ask { random, key: random, now_ms: (*state >> 49) as u32 }
+}
+
+/// Sends a request, which ends at once.
+pub fn send(picker: &mut Picker, state: &mut u64) {
+    let pick = picker.pick(ask(state)).expect("there are hosts");
+    black_box(pick.host());
+    pick.end(Outcome::Answered);
+}
+
+/// Names a host, and counts no request.
+pub fn name(picker: &mut Picker, state: &mut u64) {
+    assert!(black_box(picker.peek(ask(state))).is_ok());
+}
+
+/// The numbers of hosts at which picks are measured.
+pub const HOSTS: [u64; 3] = [10, 1_000, 100_000];
+
+/// The picks in one round of a measurement.
+pub const PICKS: u64 = 200_000;
+
+/// A contender that picks among `hosts` hosts in the way of `pick`.
+pub fn picking(policy: Policy, hosts: u64, pick: impl Fn(&mut Picker, &mut u64) + 'static) -> Lap<'static> {
+    let ((_, mut picker), mut state) = (balancer(policy, hosts), 1);
+    lap(move || pick(&mut picker, &mut state))
+}
+
+/// A balancer of another project: its name, and its pick among a number of hosts.
+pub type Peer = (&'static str, fn(u64) -> Lap<'static>);
+
+/// Prints the time of a pick for each policy and each peer. Ratios are to the fastest peer.
+pub fn table<const N: usize>(sizes: [u64; N], peers: &[Peer]) {
+    let columns = sizes.map(|hosts| {
+        let ours = POLICIES
+            .iter()
+            .flat_map(|(_, policy)| [picking(*policy, hosts, name), picking(*policy, hosts, send)]);
+        let times = race(PICKS, ours.chain(peers.iter().map(|(_, peer)| peer(hosts))).collect());
+        let (ours, theirs) = times.split_at(2 * POLICIES.len());
+        let fastest = theirs.iter().copied().fold(f64::INFINITY, f64::min);
+        let shown = |time: &f64| format!("{time:.0} ({:.2}×)", time / fastest);
+        let ours = ours.chunks(2).map(|pair| format!("{}, {}", shown(&pair[0]), shown(&pair[1])));
+        ours.chain(theirs.iter().map(shown)).collect::<Vec<_>>()
+    });
+    let heads = sizes.map(|hosts| format!("{hosts} hosts")).join(" | ");
+    println!("| nanoseconds for a pick: named, counted | {heads} |\n|---|{}", "--:|".repeat(N));
+    let names = POLICIES.iter().map(|(name, _)| name).chain(peers.iter().map(|(name, _)| name));
+    for (row, name) in names.enumerate() {
+        println!("| {name} | {} |", columns.each_ref().map(|cells| cells[row].as_str()).join(" | "));
+    }
+}

@@ -1,0 +1,109 @@
+//! The health check of one instance, in a world where answers are late, double or lost.
+//!
+//! | file | what it holds |
+//! |---|---|
+//! | `machine.rs` | the check and its instance |
+//! | `history.rs` | the history of a run, and what the registry has |
+//! | `property.rs` | the claims on timers, beside those of the specification |
+//! | `registered.rs` | the check and the registry together: an instance is admitted again, or removed |
+//! | `scopes.rs` | the bounds |
+//! | `planted.rs` | known defects |
+//! | `picture.rs` | the status of the instance, for the board |
+
+pub mod history;
+pub mod machine;
+pub mod picture;
+pub mod planted;
+pub mod property;
+pub mod registered;
+pub mod scopes;
+
+use super::{
+    PROTOCOL,
+    refine::health::{Refining, refining},
+};
+use history::Past;
+use machine::Party;
+use quorate::{
+    engine::Stop,
+    registry::{Check, Expect, Registry, Sampling, Search},
+    simulate::Plan,
+    trace::{Form, Mark},
+    world::{Event, Scope, World, WorldModel},
+};
+use quorate_core::balance::health::Source;
+use quorate_spec::Spec;
+use registered::Registered;
+
+/// Adds the complete searches, the random runs and the planted defects.
+#[inline]
+pub fn register(registry: &mut Registry) {
+    registry
+        .add(search(scopes::probes(), "probes that are answered late, twice or never").kind("refinement"));
+    let reports = search(scopes::reports(), "an instance that reports by itself").kind("refinement");
+    registry.add(reports.waive("deliver", "an instance that reports is not probed"));
+    registry.add(random(RANDOM));
+    for (source, name, says) in [
+        (Source::Probes, "probes", "a check and the registry, until the instance stays well or stays down"),
+        (Source::Reports, "reports", "as probes, for an instance that reports by itself"),
+    ] {
+        let search = Search::new(PROTOCOL, "registered", Registered(source), Form::serde());
+        registry.add(search.scope(name, says).bound("scope", Registered(source).bounds()));
+    }
+    for (defect, name, says, (property, steps)) in planted::ALL {
+        let (scope, expect) = (scopes::planted(name, defect), Expect::Violated { steps: Some(steps) });
+        if property == "refines" {
+            let search = search(scope, says).planted(name).only(&[property]);
+            registry.add(search.stop(Stop::FirstViolation).expect(property, expect));
+        } else {
+            let search = timers(scope, says).planted(name).only(&[property]);
+            registry.add(search.stop(Stop::FirstViolation).expect(property, expect));
+        }
+    }
+}
+
+/// The number and length of the random runs.
+pub const RANDOM: Plan = Plan { seeds: 0..1_000, steps: 200 };
+
+/// Random runs of many probes, registrations and restarts.
+#[inline]
+pub fn random(plan: Plan) -> Check {
+    let sampling = Sampling::new(
+        PROTOCOL,
+        "health-check",
+        refining(scopes::wild()),
+        Form::serde().beside_specification().marked(marks),
+    )
+    .plan(plan)
+    .faults(&[])
+    .exercised(&["deliver", "timer", "request", "crash"])
+    .triggered(&["refines", "goes-on", "removal"]);
+    let says = "many probes, registrations and restarts";
+    sampling.scope("wild", says).into()
+}
+
+/// The claims on timers alone, which need no specification.
+#[inline]
+fn timers(scope: Scope<Party, Past>, says: &str) -> Search<WorldModel<Party, Past>> {
+    let (name, bounds) = (scope.name, scope.to_string());
+    Search::new(PROTOCOL, "health-check", scopes::model(scope), Form::serde().marked(picture::marks))
+        .scope(name, says)
+        .bound("scope", bounds)
+}
+
+#[inline]
+fn search(scope: Scope<Party, Past>, says: &str) -> Search<Refining> {
+    let (name, bounds) = (scope.name, scope.to_string());
+    let form = Form::serde().beside_specification().marked(marks);
+    Search::new(PROTOCOL, "health-check", refining(scope), form).scope(name, says).bound("scope", bounds)
+}
+
+/// The intervals of a run, for the board.
+fn marks(
+    model: &Refining,
+    before: &World<Party, Past>,
+    event: &Event<Party>,
+    after: &World<Party, Past>,
+) -> Vec<Mark> {
+    picture::marks(model.concrete(), before, event, after)
+}

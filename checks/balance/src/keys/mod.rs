@@ -1,0 +1,46 @@
+//! Keys that sessions can hold: every sequence of some requests.
+//!
+//! | file | what it holds |
+//! |---|---|
+//! | `scopes.rs` | the requests that are tried |
+//! | `property.rs` | the claims, beside those of the specification |
+//! | `planted.rs` | known defects |
+
+pub mod planted;
+pub mod property;
+pub mod scopes;
+
+use super::{
+    PROTOCOL,
+    refine::keys::{Refining, refining},
+};
+use quorate::{
+    engine::Stop,
+    registry::{Expect, Registry, Search},
+    trace::Form,
+};
+
+/// Sequences of requests for keys.
+pub type Sequences = quorate::replicated::Sequences<quorate_core::balance::keys::Keys>;
+
+/// Adds the complete search, and the planted defects.
+#[inline]
+pub fn register(registry: &mut Registry) {
+    let says = "keys and sessions do what the model says, in every sequence of requests about one key";
+    registry.add(search(scopes::requests(scopes::LONGEST), "one-key", says).kind("refinement"));
+    for planted in planted::all() {
+        let scope = Sequences { apply: Some(planted.apply), ..scopes::requests(planted.steps.into()) };
+        let search = search(scope, planted.id, planted.says).planted(planted.id).only(&["refines"]);
+        let expect = Expect::Violated { steps: Some(planted.steps) };
+        registry.add(search.stop(Stop::FirstViolation).expect("refines", expect));
+    }
+}
+
+#[inline]
+fn search(sequences: Sequences, name: &str, says: &str) -> Search<Refining> {
+    let longest = sequences.longest;
+    Search::new(PROTOCOL, "held keys", refining(sequences), Form::serde().beside_specification())
+        .scope(name, says)
+        .bound("requests", longest)
+        .bound("sessions", scopes::SESSIONS)
+}

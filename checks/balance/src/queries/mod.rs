@@ -1,0 +1,89 @@
+//! Servers of the registry and the keys with the clients that wait for changes: an agreed log, and connections that are cut.
+//!
+//! | file | what it holds |
+//! |---|---|
+//! | `machine.rs` | the servers, and the production client `watch` |
+//! | `history.rs` | the log, and every answer that there was |
+//! | `ages.rs` | how new the answers are |
+//! | `property.rs` | the claims |
+//! | `routing.rs` | a balancer that follows the registry |
+//! | `scopes.rs` | the bounds |
+//! | `planted.rs` | known defects |
+//! | `picture.rs` | what each client knows and when, for the board |
+//!
+//! The queue of waiting clients has no test under loom. It belongs to a machine that takes one input at a time, so no two threads
+//! share it. A cancellation is one of these inputs, and the scope `cancelled` has it at every point between the others.
+
+pub mod ages;
+pub mod history;
+pub mod machine;
+pub mod picture;
+pub mod planted;
+pub mod property;
+pub mod routing;
+pub mod scopes;
+
+use super::{
+    PROTOCOL,
+    refine::queries::{Refining, refining},
+};
+use planted::Defect;
+use quorate::{
+    engine::Limits,
+    registry::{Expect, Registry, Search},
+    trace::Form,
+};
+use scopes::InScope;
+
+/// Adds the complete searches, and the planted defects.
+#[inline]
+pub fn register(registry: &mut Registry) {
+    for (scope, says) in scopes::complete() {
+        registry.add(search(scope, says).kind("refinement"));
+    }
+    for (defect, scope, name, says, (property, steps)) in known() {
+        let mut scope = InScope { name, ..scope };
+        scope.config.server.defect = Some(defect);
+        let search = search(scope, says).planted(name).only(&[property]);
+        let expect = Expect::Violated { steps: Some(steps) };
+        // `refines` may fall earlier, so the search goes on. To recognise an end, it has to look one step further.
+        let limits = Limits { depth: Some(steps + 1), ..Limits::default() };
+        registry.add(search.limits(limits).expect(property, expect));
+    }
+}
+
+/// A defect, the scope in which it shows, its name there, what is wrong, and the property that breaks in so many steps.
+pub type Known = (Defect, InScope, &'static str, &'static str, (&'static str, u32));
+
+/// Every planted defect.
+pub fn known() -> Vec<Known> {
+    let blind = "a server that was brought forward does not look for what its clients have missed";
+    let lost = "a client that waits is not told of a change";
+    let back = "a server that lags shows a client an earlier list than it has";
+    let index = "an answer bears the index of the last entry, although that has changed another list";
+    let stalled = "a server stops to follow the log";
+    let diverging = "a server ignores removals, so that its state differs from that of the others";
+    let careless = "a server that lags answers a client that accepts no old state";
+    let bound = "a server that lags ignores the bound on the age of its answer";
+    let boasting = "a server that lags says that its answer is of this moment";
+    vec![
+        (Defect::BlindJump, scopes::jump(), "blind-wait", blind, ("RB-L5", 10)),
+        (Defect::LostWake, scopes::churn(), "lost-wake", lost, ("RB-L5", 11)),
+        (Defect::Backwards, scopes::moved(), "backwards", back, ("RB-S17-watch", 6)),
+        (Defect::WrongIndex, scopes::churn(), "wrong-index", index, ("RB-S18-watch", 4)),
+        (Defect::Stalled, scopes::churn(), "stalled", stalled, ("RB-L3", 7)),
+        (Defect::Diverging, scopes::churn(), "diverging", diverging, ("RB-L3-state", 5)),
+        (Defect::Careless, scopes::consistent(), "careless", careless, ("RB-fresh", 9)),
+        (Defect::Careless, scopes::aged(), "careless-age", bound, ("RB-fresh", 10)),
+        (Defect::Boasting, scopes::aged(), "boasting", boasting, ("RB-age", 10)),
+    ]
+}
+
+#[inline]
+fn search(scope: InScope, says: &str) -> Search<Refining> {
+    let (name, bounds) = (scope.name, scope.to_string());
+    let form = Form::<Refining>::serde().beside_specification();
+    let form =
+        form.marked(|model, before, event, after| picture::marks(model.concrete(), before, event, after));
+    Search::new(PROTOCOL, "queries", refining(scope), form).scope(name, says).bound("scope", bounds)
+}

@@ -1,0 +1,46 @@
+//! The production code refines the model `choose`, in the same scopes.
+
+mod choice;
+pub mod claim;
+pub mod handles;
+pub mod planted;
+pub mod system;
+
+use crate::PROTOCOL;
+use claim::{Refining, refining};
+use handles::Handles;
+use quorate::{
+    engine::Stop,
+    registry::{Expect, Registry, Search},
+    trace::Form,
+};
+use quorate_model::balance::choose::{self, Choose};
+use quorate_spec::Spec;
+
+/// Adds the complete searches, and the planted defects.
+#[inline]
+pub fn register(registry: &mut Registry) {
+    for scope in choose::scopes::all() {
+        registry.add(search(scope.model, None, scope.name, scope.says).kind("refinement"));
+    }
+    for (name, policy) in handles::POLICIES {
+        let search = Search::new(PROTOCOL, "handles", Handles(policy), Form::serde());
+        let search = search.scope(name, "a publisher and a picker, in every short sequence of calls");
+        registry.add(search.bound("scope", Handles(policy).bounds()));
+    }
+    for planted in planted::all() {
+        let search = search(planted.scope, Some(planted.defect), planted.id, planted.says);
+        let expect = Expect::Violated { steps: Some(planted.steps) };
+        let search = search.planted(planted.id).only(&["refines"]).expect("refines", expect);
+        registry.add(search.stop(Stop::FirstViolation));
+    }
+}
+
+#[inline]
+fn search(model: Choose, planted: Option<planted::Defect>, name: &str, says: &str) -> Search<Refining> {
+    let (hosts, requests) = (model.weights.len() as u64, model.requests);
+    Search::new(PROTOCOL, "picks", refining(model, planted), Form::serde().beside_specification())
+        .scope(name, says)
+        .bound("hosts", hosts)
+        .bound("requests", requests)
+}

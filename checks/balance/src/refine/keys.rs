@@ -1,0 +1,115 @@
+//! Keys and sessions refine their model.
+
+use crate::keys::scopes::{KEY, LATE_MS, SESSIONS, session};
+use quorate::{
+    engine::fingerprint,
+    refine::{Mapping, Refinement, Walk},
+    replicated::{Applied, Sequences},
+};
+use quorate_core::balance::keys::{self, Command, Output, Question, Refused, SessionId};
+use quorate_model::balance::keys::{
+    Keys,
+    action::Action,
+    state::{Entry, Holder, Index, Reply, State, Why},
+};
+
+/// Sequences of requests, with the claim that they refine the model.
+pub type Refining = Refinement<RefinesKeys>;
+
+/// The mapping.
+#[derive(Clone, Debug)]
+pub struct RefinesKeys(Keys);
+
+/// The claim that one key refines the model in these sequences.
+pub fn refining(sequences: Sequences<keys::Keys>) -> Refining {
+    let specification = Keys::new(SESSIONS, sequences.longest);
+    Refinement::new(sequences, RefinesKeys(specification))
+}
+
+impl Mapping for RefinesKeys {
+    type Concrete = Sequences<keys::Keys>;
+    type Abstract = Keys;
+
+    fn specification(&self) -> &Keys {
+        &self.0
+    }
+
+    fn abstraction(&self, _: &Sequences<keys::Keys>, applied: &Applied<keys::Keys>) -> State {
+        let keys = &applied.machine;
+        let index = keys.index(&Question::Key(KEY.to_owned()));
+        // 1 is the index of a key that never was.
+        let is_deleted = keys.entry(KEY).is_none() && index > 1;
+        State {
+            now: Index(applied.index + 1),
+            open: (0..SESSIONS).map(|number| keys.session(session(number)).is_some()).collect(),
+            entry: keys.entry(KEY).map(entry),
+            deleted: Index(if is_deleted { index } else { 0 }),
+            is_resting: keys.is_resting(KEY),
+            reply: applied.output.as_ref().map(reply),
+        }
+    }
+
+    fn view(&self, _: &Sequences<keys::Keys>, applied: &Applied<keys::Keys>) -> u128 {
+        fingerprint(applied)
+    }
+
+    fn witness(
+        &self,
+        _: &Sequences<keys::Keys>,
+        _: &Applied<keys::Keys>,
+        command: &Command,
+        _: &Applied<keys::Keys>,
+        walk: &mut Walk<'_, Keys>,
+    ) {
+        walk.take(action(command));
+    }
+
+    fn same(&self, wanted: &Action, named: &Action) -> bool {
+        wanted == named
+    }
+}
+
+fn number(session: SessionId) -> u8 {
+    u8::try_from(session.0 - 2).expect("the scope has few sessions")
+}
+
+fn entry(entry: &keys::Entry) -> Entry {
+    let holder =
+        |holder: keys::Holder| Holder { session: number(holder.session), token: Index(holder.token) };
+    Entry {
+        value: entry.value.first().copied().unwrap_or(0),
+        modified: Index(entry.modified),
+        holder: entry.holder.map(holder),
+    }
+}
+
+fn action(command: &Command) -> Action {
+    match command {
+        Command::Open { .. } => panic!("the scope opens its sessions at the beginning"),
+        Command::Set { value, seen, .. } => {
+            Action::Set { value: value.first().copied().unwrap_or(0), seen: seen.map(Index) }
+        }
+        Command::Delete { seen, .. } => Action::Delete { seen: seen.map(Index) },
+        Command::Acquire { session, at_ms, .. } => {
+            Action::Acquire { session: number(*session), is_late: *at_ms >= LATE_MS }
+        }
+        Command::Release { session, .. } => Action::Release { session: number(*session) },
+        Command::End { session, .. } => Action::End { session: number(*session) },
+    }
+}
+
+fn reply(output: &Output) -> Reply {
+    match output {
+        Output::Done(index) => Reply::Done(Index(*index)),
+        Output::Refused(why) => Reply::Refused(match why {
+            Refused::Ended => Why::Ended,
+            Refused::Unknown => Why::Unknown,
+            Refused::Changed(_) => Why::Changed,
+            Refused::Taken(_) => Why::Taken,
+            Refused::Delayed => Why::Delayed,
+            Refused::NotHeld => Why::NotHeld,
+            Refused::Long | Refused::Full => panic!("no scope leads to {why:?}"),
+        }),
+        Output::Opened(_) => panic!("the scope opens its sessions at the beginning"),
+    }
+}

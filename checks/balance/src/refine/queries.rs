@@ -1,0 +1,194 @@
+//! Servers of the registry and their clients refine the model `queries`.
+//!
+//! The log is read from the history. A waiting question is on no disk and sends no message, so this mapping also reads the memory of
+//! servers and clients, and what is under way on their connections.
+
+use crate::queries::{
+    history::Past,
+    machine::{Party, Serving},
+    planted::Core,
+    scopes::{self, InScope},
+};
+use quorate::{
+    engine::fingerprint,
+    refine::{Mapping, Refinement, Waiver, Walk},
+    world::{Event, Member, World, WorldModel, sequencer},
+};
+use quorate_core::balance::{
+    queries::{Line, Order, Reply},
+    store::Question,
+};
+use quorate_machine::{Connection, NodeId};
+use quorate_model::balance::queries::{
+    Queries,
+    action::Action,
+    state::{Call, Index, LISTS, Replica, State, Watcher},
+};
+use quorate_spec::Kind;
+
+type Model = WorldModel<Party, Past>;
+type Here = World<Party, Past>;
+
+/// Servers and clients, with the claim that they refine the model.
+pub type Refining = Refinement<RefinesQueries>;
+
+/// The mapping.
+#[derive(Clone, Debug)]
+pub struct RefinesQueries {
+    model: Queries,
+    /// The question of each list.
+    lists: Vec<Question>,
+    waived: Vec<Waiver>,
+}
+
+/// The claim that the servers and clients of `scope` refine the model.
+///
+/// # Panics
+///
+/// Unless the clients all ask the same question, or each another one than its neighbour.
+pub fn refining(scope: InScope) -> Refining {
+    let (servers, mut waived) = (scope.config.servers, Vec::new());
+    let asked: Vec<Question> = (servers..scope.replicas).map(NodeId).map(scope.config.client.asks).collect();
+    let (watchers, mut lists) = (asked.len() as u8, asked.clone());
+    lists.dedup();
+    let in_turn = lists.iter().cycle().take(asked.len());
+    assert!(in_turn.eq(&asked), "the model gives its lists to the watchers in turn, and this scope does not");
+    if !scope.timers.contains_key(&Member::Server(sequencer::Timer::Snapshot)) {
+        waived.push(Waiver { kind: Kind("Install"), reason: "the scope has no snapshot" });
+    }
+    let has_time = scope.requests.iter().any(|request| matches!(request, Member::Server(Order::Time(_))));
+    if scope.cuts == 0 && !has_time {
+        waived.push(Waiver { kind: Kind("Leave"), reason: "the scope has no cut and no clock" });
+    }
+    let model =
+        Queries { replicas: servers as u8, lists: lists.len() as u8, ..Queries::new(watchers, u8::MAX) };
+    Refinement::new(scopes::model(scope), RefinesQueries { model, lists, waived })
+}
+
+impl Mapping for RefinesQueries {
+    type Concrete = Model;
+    type Abstract = Queries;
+
+    fn specification(&self) -> &Queries {
+        &self.model
+    }
+
+    fn abstraction(&self, _: &Model, world: &Here) -> State {
+        State {
+            log: (0..world.ghost().index).map(|place| self.changes(world, place)).collect(),
+            replicas: (0..self.model.replicas).map(|replica| self.replica(world, replica)).collect(),
+            watchers: (0..self.model.watchers).map(|watcher| self.watcher(world, watcher)).collect(),
+        }
+    }
+
+    fn view(&self, concrete: &Model, world: &Here) -> u128 {
+        fingerprint(&self.abstraction(concrete, world))
+    }
+
+    fn witness(
+        &self,
+        _: &Model,
+        before: &Here,
+        event: &Event<Party>,
+        after: &Here,
+        walk: &mut Walk<'_, Queries>,
+    ) {
+        for place in before.ghost().index..after.ghost().index {
+            walk.take(Action::Append { changes: self.changes(after, place) });
+        }
+        if let Some(replica) =
+            event.node().map(|node| node.0 as u8).filter(|node| *node < self.model.replicas)
+        {
+            let [from, length] = [before, after].map(|world| server(world, replica).log().applied() as u8);
+            let is_snapshot = matches!(event, Event::Deliver(sent) if matches!(sent.message, Line::Log(sequencer::Message::Snapshot { .. })));
+            if is_snapshot && from != length {
+                walk.take(Action::Install { replica, length });
+            } else {
+                (from..length).for_each(|_| walk.take(Action::Apply { replica }));
+            }
+        }
+        (0..self.model.watchers).for_each(|watcher| self.follow(watcher, event, after, walk));
+    }
+
+    fn same(&self, wanted: &Action, named: &Action) -> bool {
+        wanted == named
+    }
+
+    fn waived(&self) -> Vec<Waiver> {
+        self.waived.clone()
+    }
+}
+
+impl RefinesQueries {
+    fn client(&self, watcher: u8) -> NodeId {
+        NodeId((self.model.replicas + watcher).into())
+    }
+
+    fn changes(&self, world: &Here, place: u64) -> [bool; LISTS] {
+        std::array::from_fn(|list| {
+            self.lists.get(list).is_some_and(|list| world.ghost().changes(place, list))
+        })
+    }
+
+    fn replica(&self, world: &Here, replica: u8) -> Replica {
+        let log = server(world, replica).log();
+        let index = |list| Index(log.state().index(list) as u8);
+        let indices = std::array::from_fn(|list| self.lists.get(list).map_or(Index::FIRST, index));
+        Replica { applied: log.applied() as u8, indices }
+    }
+
+    fn watcher(&self, world: &Here, watcher: u8) -> Watcher {
+        let Some(Member::Client(client)) = world.machine(self.client(watcher)) else {
+            panic!("watcher {watcher} is no running client")
+        };
+        let client = client.inner();
+        let call = if client.is_paused() { Call::Idle } else { call(world, client.connection()) };
+        Watcher { known: Index(client.known() as u8), call }
+    }
+
+    /// Names the actions of one watcher. Only a cut of its connection or the clock of its server may end a question without an answer.
+    fn follow(&self, watcher: u8, event: &Event<Party>, after: &Here, walk: &mut Walk<'_, Queries>) {
+        let was = walk.state().watchers[usize::from(watcher)].call;
+        let (now, is_own) = (self.watcher(after, watcher).call, event.node() == Some(self.client(watcher)));
+        let is_time = matches!(event, Event::Request { request: Member::Server(Order::Time(_)), .. });
+        let is_over = is_time
+            && event.node().is_some_and(
+                |node| matches!(was, Call::Asking(at) | Call::Waiting(at) if node.0 == u16::from(at)),
+            );
+        match (was, event) {
+            _ if was == now => return,
+            (Call::Idle, _) => {}
+            (Call::Answered(_), Event::Deliver(_)) if is_own => walk.take(Action::Hear { watcher }),
+            (_, Event::Cut { connection } | Event::Close { connection, .. })
+                if connection.client == self.client(watcher) =>
+            {
+                walk.take(Action::Leave { watcher })
+            }
+            _ if is_over => walk.take(Action::Leave { watcher }),
+            _ => walk.take(Action::Look { watcher }),
+        }
+        if let (Call::Asking(replica), true) = (now, is_own) {
+            walk.take(Action::Ask { watcher, replica });
+        }
+    }
+}
+
+fn server(world: &Here, replica: u8) -> &Core {
+    match world.machine(NodeId(replica.into())) {
+        Some(Member::Server(server)) => server.queries(),
+        _ => panic!("replica {replica} is no running server"),
+    }
+}
+
+/// The progress of the question on a connection. It is over as soon as no answer can arrive.
+fn call(world: &Here, on: Connection) -> Call {
+    let Some(stream) = world.connections().and_then(|all| all.stream(on)) else { return Call::Idle };
+    let replica = stream.server().0 as u8;
+    match stream.under_way_to(on.client).and_then(|queue| queue.front()).map(|sent| &sent.message) {
+        Some(Line::Reply(_, Reply::Changed { answer, .. })) => Call::Answered(Index(answer.index() as u8)),
+        Some(_) => Call::Idle,
+        None if stream.is_cut() => Call::Idle,
+        None if server(world, replica).waiting().any(|(other, ..)| other == on) => Call::Waiting(replica),
+        None => Call::Asking(replica),
+    }
+}

@@ -1,0 +1,97 @@
+//! The tries of some requests that share a balancer, with hosts that answer, fail, or do neither.
+//!
+//! | file | what it holds |
+//! |---|---|
+//! | `machine.rs` | the requests, in a proxy as small as it can be |
+//! | `history.rs` | what clients, hosts and the proxy have done |
+//! | `property.rs` | the claims on timers, beside those of the specification |
+//! | `scopes.rs` | the bounds |
+//! | `planted.rs` | known defects |
+//! | `picture.rs` | where each request is, for the board |
+
+pub mod history;
+pub mod machine;
+pub mod picture;
+pub mod planted;
+pub mod property;
+pub mod scopes;
+
+use super::{
+    PROTOCOL,
+    refine::requests::{Refining, refining},
+};
+use history::Past;
+use machine::Party;
+use quorate::{
+    engine::Stop,
+    registry::{Check, Expect, Registry, Sampling, Search},
+    simulate::Plan,
+    trace::{Form, Mark},
+    world::{Event, Scope, World, WorldModel},
+};
+
+/// Adds the complete searches, the random runs and the planted defects.
+#[inline]
+pub fn register(registry: &mut Registry) {
+    let retries =
+        search(scopes::retries(), "one request, tried on up to three of four hosts").kind("refinement");
+    registry.add(retries);
+    let budget = search(scopes::budget(), "two requests that earn one retry together").kind("refinement");
+    registry.add(budget);
+    registry.add(random(RANDOM));
+    for (defect, name, says, (property, steps)) in planted::ALL {
+        let (scope, expect) = (scopes::planted(name, defect), Expect::Violated { steps: Some(steps) });
+        if property == "refines" {
+            let search = search(scope, says).planted(name).only(&[property]);
+            registry.add(search.stop(Stop::FirstViolation).expect(property, expect));
+        } else {
+            let search = timers(scope, says).planted(name).only(&[property]);
+            registry.add(search.stop(Stop::FirstViolation).expect(property, expect));
+        }
+    }
+}
+
+/// The number and length of the random runs.
+pub const RANDOM: Plan = Plan { seeds: 0..1_000, steps: 100 };
+
+/// Random runs of more requests, hosts and tries.
+#[inline]
+pub fn random(plan: Plan) -> Check {
+    let sampling = Sampling::new(
+        PROTOCOL,
+        "requests",
+        refining(scopes::wild()),
+        Form::serde().beside_specification().marked(marks),
+    )
+    .plan(plan)
+    .faults(&[])
+    .exercised(&["deliver", "timer", "request"])
+    .triggered(&["refines", "deadline", "total-deadline"]);
+    sampling.scope("wild", "four requests to four hosts").into()
+}
+
+/// The claims on timers alone, which need no specification.
+#[inline]
+fn timers(scope: Scope<Party, Past>, says: &str) -> Search<WorldModel<Party, Past>> {
+    let (name, bounds) = (scope.name, scope.to_string());
+    Search::new(PROTOCOL, "requests", scopes::model(scope), Form::serde().marked(picture::marks))
+        .scope(name, says)
+        .bound("scope", bounds)
+}
+
+#[inline]
+fn search(scope: Scope<Party, Past>, says: &str) -> Search<Refining> {
+    let (name, bounds) = (scope.name, scope.to_string());
+    let form = Form::serde().beside_specification().marked(marks);
+    Search::new(PROTOCOL, "requests", refining(scope), form).scope(name, says).bound("scope", bounds)
+}
+
+/// The intervals of a run, for the board.
+fn marks(
+    model: &Refining,
+    before: &World<Party, Past>,
+    event: &Event<Party>,
+    after: &World<Party, Past>,
+) -> Vec<Mark> {
+    picture::marks(model.concrete(), before, event, after)
+}

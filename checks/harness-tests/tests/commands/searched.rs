@@ -1,0 +1,389 @@
+//! Tests of the command line's output and exit codes for unexpected results.
+
+use quorate::cli::run;
+use quorate::engine::Limits;
+use quorate::registry::{Check, Registry, Search, Untraced};
+use quorate::trace::Form;
+use quorate_harness_tests::Toy;
+use quorate_spec::{Claims, Kind, Spec};
+use stateright::Model;
+use std::path::Path;
+
+/// Runs a command on the checks, in its own folder. Returns the exit code and the output.
+pub(super) fn run_checks(checks: Vec<Check>, arguments: &[&str]) -> (u8, String) {
+    let folder = tempfile::tempdir().unwrap();
+    run_in(folder.path(), checks, arguments)
+}
+
+pub(super) fn run_in(folder: &Path, checks: Vec<Check>, arguments: &[&str]) -> (u8, String) {
+    let mut registry = Registry::new("toys", "Toys");
+    for check in checks {
+        registry.add(check);
+    }
+    let traces = folder.join("traces").display().to_string();
+    let mut all = vec!["toys"];
+    all.extend(arguments);
+    match arguments.first() {
+        Some(&"check") => all.extend(["--threads", "1", "--progress", "never", "--traces", &traces]),
+        Some(&"defects" | &"report") => all.extend(["--traces", &traces]),
+        _ => {}
+    }
+    let mut out = Vec::new();
+    let code = run(&registry, all, &mut out, false);
+    (code, String::from_utf8(out).unwrap())
+}
+
+fn toy() -> Search<Toy> {
+    Search::new("toy", "toy", Toy { durable: false }, Form::serde()).scope("two", "two clients, one crash")
+}
+
+/// The toy model without its defect.
+fn sound() -> Search<Toy> {
+    Search::new("toy", "sound", Toy { durable: true }, Form::serde()).scope("two", "two clients, one crash")
+}
+
+#[test]
+fn everything_as_expected_exits_0() {
+    let (code, text) = run_checks(vec![toy().violated("T-S1", 7).into(), sound().into()], &["check"]);
+    assert_eq!(code, 0, "{text}");
+    assert!(text.contains("T-S1      refuted as expected in 7 steps"), "{text}");
+    assert!(text.contains("T-S1 (at most one client holds the lock) is broken at step 7"), "{text}");
+    assert!(text.contains("toy-toy-T-S1.itf.json"), "{text}");
+    assert!(text.contains("Everything came out as expected."), "{text}");
+}
+
+#[test]
+fn a_sentence_leads_to_the_property_the_place_that_states_it_and_a_defect_that_breaks_it() {
+    let checks =
+        || vec![sound().into(), toy().scope("lossy", "").planted("forgets").violated("T-S1", 7).into()];
+    let sentence = "at most one live client holds the lock";
+    let (code, text) = run_checks(checks(), &["list", "--property", sentence]);
+    assert_eq!(code, 0, "{text}");
+    assert!(
+        text.contains("T-S1 has the most, and not \"live\":\nT-S1  at most one client holds the lock\n"),
+        "{text}"
+    );
+    assert!(text.contains("stated in checks/harness-tests/src/lib.rs:"), "{text}");
+    assert!(text.contains("see a defect break it: `toys check toy --scope lossy`"), "{text}");
+    let (code, text) = run_checks(checks(), &["list", "--property", "nothing alike"]);
+    assert_eq!(code, 2, "{text}");
+}
+
+#[test]
+fn an_unexpected_violation_exits_1() {
+    let (code, text) = run_checks(vec![toy().into()], &["check"]);
+    assert_eq!(code, 1, "{text}");
+    assert!(text.contains("✗ toy toy  T-S1      VIOLATED in 7 steps"), "{text}");
+    assert!(
+        text.contains("Not everything came out as expected:\n  toy toy T-S1 (two): it does not hold"),
+        "{text}"
+    );
+}
+
+#[test]
+fn a_missing_or_longer_refutation_exits_1() {
+    let (code, text) = run_checks(vec![sound().violated("T-S1", None).into()], &["check"]);
+    assert_eq!(code, 1, "{text}");
+    assert!(text.contains("FAILED: a refutation was expected, and none was found"), "{text}");
+    let (code, text) = run_checks(vec![toy().violated("T-S1", 6).into()], &["check"]);
+    assert_eq!(code, 1, "{text}");
+    assert!(text.contains("the shortest run takes 7 steps, and not the expected 6"), "{text}");
+}
+
+#[test]
+fn a_truncated_run_exits_3_and_is_never_called_holding() {
+    let cut = || sound().limits(Limits { states: Some(3), ..Limits::default() });
+    let (code, text) = run_checks(vec![cut().into()], &["check"]);
+    assert_eq!(code, 3, "{text}");
+    assert!(text.contains("CUT at ") && !text.contains("holds"), "{text}");
+    assert!(text.contains("Some checks were cut"), "{text}");
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn a_command_stays_within_its_memory_limit() {
+    use quorate::registry::Expect;
+    let endless = || {
+        let counter = Search::new("toy", "endless", Endless, Form::debug()).scope("all", "it counts");
+        Check::from(counter.expect("any", Expect::Holds))
+    };
+    let (code, text) = run_checks(vec![endless()], &["check", "--memory", "1"]);
+    assert_eq!(code, 3, "{text}");
+    assert!(text.contains("CUT at 834.47 MiB of memory in this process"), "{text}");
+    let (code, text) = run_checks(vec![endless()], &["check", "--memory", "0.1"]);
+    assert!(code == 3 && text.contains("CUT at 83.45 MiB"), "{text}");
+    for wrong in ["0", "NaN", "inf", "much"] {
+        let (code, text) = run_checks(vec![endless()], &["check", "--memory", wrong]);
+        assert_eq!(code, 2, "{text}");
+    }
+}
+
+/// A model with infinitely many large states.
+struct Endless;
+
+impl Model for Endless {
+    type State = Vec<u64>;
+    type Action = u64;
+
+    fn init_states(&self) -> Vec<Vec<u64>> {
+        vec![vec![1; 2_000]]
+    }
+
+    fn actions(&self, _: &Vec<u64>, actions: &mut Vec<u64>) {
+        actions.extend([0, 1]);
+    }
+
+    fn next_state(&self, state: &Vec<u64>, bit: u64) -> Option<Vec<u64>> {
+        let mut next = state.clone();
+        next[0] = 2 * next[0] + bit;
+        Some(next)
+    }
+}
+
+impl Spec for Endless {
+    fn kinds(&self) -> Vec<Kind> {
+        vec![Kind("double")]
+    }
+
+    fn kind(&self, _: &u64) -> Kind {
+        Kind("double")
+    }
+
+    fn claims(&self, claims: &mut Claims<Self>) {
+        claims.always("any", "whatever", |_, _| true);
+    }
+}
+
+#[test]
+fn a_deep_check_runs_under_deep_alone_and_may_be_cut() {
+    let cut = || sound().limits(Limits { states: Some(3), ..Limits::default() }).only(&["T-S1"]).deep();
+    let (code, text) = run_checks(vec![cut().into(), toy().violated("T-S1", 7).into()], &["check"]);
+    assert_eq!(code, 0, "{text}");
+    assert!(text.contains("Under --deep: 1 larger check.") && !text.contains("sound"), "{text}");
+    let (code, text) = run_checks(vec![cut().into()], &["check", "--deep"]);
+    assert_eq!(code, 0, "{text}");
+    assert!(
+        text.contains("~ toy sound  T-S1      bounded: ") && text.contains("nothing is known beyond"),
+        "{text}"
+    );
+    let (code, _) = run_checks(vec![cut().into()], &["check"]);
+    assert_eq!(code, 2, "nothing is selected");
+}
+
+#[test]
+fn a_broken_claim_is_reported_though_nobody_asked_for_it() {
+    let (code, text) = run_checks(vec![toy().only(&["T-R1"]).into()], &["check"]);
+    assert_eq!(code, 1, "{text}");
+    assert!(text.contains("T-S1") && text.contains("VIOLATED in 7 steps"), "{text}");
+    let (code, text) = run_checks(vec![sound().only(&["T-R1"]).into()], &["check", "-v"]);
+    assert_eq!(code, 0, "{text}");
+    assert!(!text.contains("T-S1"), "{text}");
+}
+
+/// A counter with configurable claims and kinds.
+struct Counter {
+    inits: Vec<u8>,
+    kinds: &'static [&'static str],
+    claims: fn(&mut Claims<Counter>),
+}
+
+impl Model for Counter {
+    type State = u8;
+    type Action = u8;
+
+    fn init_states(&self) -> Vec<u8> {
+        self.inits.clone()
+    }
+
+    fn actions(&self, state: &u8, actions: &mut Vec<u8>) {
+        actions.extend((*state < 5).then_some(1));
+    }
+
+    fn next_state(&self, state: &u8, by: u8) -> Option<u8> {
+        Some(state + by)
+    }
+}
+
+impl Spec for Counter {
+    fn kinds(&self) -> Vec<Kind> {
+        self.kinds.iter().copied().map(Kind).collect()
+    }
+
+    fn kind(&self, _: &u8) -> Kind {
+        Kind("count")
+    }
+
+    fn claims(&self, claims: &mut Claims<Self>) {
+        (self.claims)(claims);
+    }
+}
+
+fn small(claims: &mut Claims<Counter>) {
+    claims.always("C-1", "small", |_, state| *state < 6);
+}
+
+fn counter(counter: Counter) -> Check {
+    Search::new("toy", "counter", counter, Form::serde()).scope("five", "counts to five").into()
+}
+
+#[track_caller]
+fn fails(model: Counter, message: &str) {
+    let (code, text) = run_checks(vec![counter(model)], &["check"]);
+    assert_eq!(code, 1, "{text}");
+    assert!(text.contains(message), "{text}");
+}
+
+#[test]
+fn an_empty_model_is_not_green() {
+    fails(Counter { inits: vec![], kinds: &["count"], claims: small }, "vacuous: its trigger never fired");
+}
+
+#[test]
+fn a_planted_defect_that_breaks_nothing_is_green_only_if_it_should_survive() {
+    let model = || Counter { inits: vec![0], kinds: &["count"], claims: small };
+    let planted = || Search::new("toy", "counter", model(), Form::serde()).planted("none");
+    let (code, text) = run_checks(vec![planted().into()], &["check"]);
+    assert!(code == 1 && text.contains("no claim is expected to break"), "{text}");
+    assert_eq!(run_checks(vec![planted().survives().into()], &["check"]).0, 0);
+}
+
+#[test]
+#[should_panic(expected = "has no property C-2; it has C-1")]
+fn a_selection_names_only_claims_that_exist() {
+    let model = Counter { inits: vec![0], kinds: &["count"], claims: small };
+    let _ = Search::new("toy", "counter", model, Form::serde()).only(&["C-1", "C-2"]);
+}
+
+#[test]
+fn a_selection_hides_no_expected_violation() {
+    let both = |claims: &mut Claims<Counter>| small(claims.always("C-2", "anything", |_, _| true));
+    let model = Counter { inits: vec![0], kinds: &["count"], claims: both };
+    let search = Search::new("toy", "counter", model, Form::serde()).violated("C-2", None).only(&["C-1"]);
+    let (code, text) = run_checks(vec![search.into()], &["check"]);
+    assert!(code == 1 && text.contains("a refutation was expected"), "{text}");
+}
+
+#[test]
+fn an_untriggered_claim_is_not_green() {
+    let never = |claims: &mut Claims<Counter>| {
+        claims.always("C-1", "small", |_, _| true).when(|_, n| *n > 9);
+    };
+    fails(Counter { inits: vec![0], kinds: &["count"], claims: never }, "vacuous: its trigger never fired");
+}
+
+#[test]
+fn a_kind_of_action_that_is_never_taken_is_not_green() {
+    fails(Counter { inits: vec![0], kinds: &["count", "reset"], claims: small }, "never taken: reset");
+    fails(Counter { inits: vec![0], kinds: &["reset"], claims: small }, "never taken: reset");
+    let waived = Counter { inits: vec![0], kinds: &["count", "reset"], claims: small };
+    let search = Search::new("toy", "counter", waived, Form::serde()).waive("reset", "not resettable yet");
+    let (code, text) = run_checks(vec![search.into()], &["check"]);
+    assert_eq!(code, 0, "{text}");
+    assert!(text.contains("reset need not be taken: not resettable yet"), "{text}");
+}
+
+#[test]
+fn a_model_that_claims_nothing_is_not_green() {
+    fails(Counter { inits: vec![0], kinds: &["count"], claims: |_| () }, "the model claims nothing");
+}
+
+#[test]
+fn a_panic_in_a_model_is_a_finding_with_its_run() {
+    let panics = |claims: &mut Claims<Counter>| {
+        claims.always("C-1", "small", |_, n| if *n < 3 { true } else { panic!("{n} is too much") });
+    };
+    let model = Counter { inits: vec![0], kinds: &["count"], claims: panics };
+    let folder = tempfile::tempdir().unwrap();
+    let (code, text) = run_in(folder.path(), vec![counter(model)], &["check"]);
+    assert_eq!(code, 1, "{text}");
+    assert!(text.contains("no-panic  VIOLATED in 3 steps"), "{text}");
+    assert!(text.contains("the checked code panics after 3 steps: 3 is too much"), "{text}");
+    assert!(text.contains("C-1       FAILED: the model panicked"), "{text}");
+    assert!(folder.path().join("traces/toy-counter-no-panic.itf.json").exists());
+}
+
+#[test]
+fn the_trace_of_a_fixed_finding_is_removed() {
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("traces/toy-toy-T-S1.itf.json");
+    run_in(folder.path(), vec![toy().into()], &["check"]);
+    assert!(file.exists());
+    let mended = Search::new("toy", "toy", Toy { durable: true }, Form::serde()).scope("two", "");
+    run_in(folder.path(), vec![mended.into()], &["check"]);
+    assert!(!file.exists());
+}
+
+#[test]
+fn nothing_registered_is_an_error() {
+    assert_eq!(run_checks(vec![], &["check"]).0, 2);
+}
+
+#[test]
+fn remarks_of_a_check_are_printed_and_can_fail_it() {
+    let remarks = |failures: &[&str]| {
+        let failures: Vec<String> = failures.iter().map(|text| (*text).to_owned()).collect();
+        let remarks = quorate::registry::Remarks {
+            lines: vec!["4 of 5 actions hit".to_owned()],
+            failures,
+            ..Default::default()
+        };
+        sound().after(move |_| remarks.clone())
+    };
+    let (code, text) = run_checks(vec![remarks(&[]).into()], &["check"]);
+    assert!(code == 0 && text.contains("      4 of 5 actions hit"), "{text}");
+    let (code, text) = run_checks(vec![remarks(&["accept NEVER HIT"]).into()], &["check"]);
+    assert!(code == 1 && text.contains("FAILED: accept NEVER HIT"), "{text}");
+}
+
+#[test]
+fn the_table_of_defects_lists_caught_escaping_and_missed_ones() {
+    let checks = || -> Vec<Check> {
+        vec![
+            toy().planted("D01").scope("d01-two", "writes are lost").violated("T-S1", 7).into(),
+            sound().planted("D01").scope("d01-durable", "writes are lost").into(),
+            sound().planted("D02").scope("d02", "nothing at all").violated("T-S1", None).into(),
+            sound().into(),
+        ]
+    };
+    let folder = tempfile::tempdir().unwrap();
+    let (code, text) = run_in(folder.path(), checks(), &["defects"]);
+    assert_eq!(code, 1, "a defect that was missed: {text}");
+    let line = |id: &str| text.lines().find(|line| line.starts_with(id)).unwrap_or_default().to_owned();
+    assert_eq!(line("D01"), "D01  T-S1 in 7  escapes  writes are lost", "{text}");
+    assert_eq!(line("D02"), "D02  ·          missed   nothing at all", "{text}");
+
+    let file = folder.path().join("defects.json");
+    let written: serde_json::Value = serde_json::from_str(&std::fs::read_to_string(&file).unwrap()).unwrap();
+    let caught = &written["defects"][0]["found"]["toy"][0];
+    assert_eq!((&caught["verdict"], &caught["steps"]), (&"caught".into(), &7.into()));
+    assert_eq!(caught["properties"][0], "T-S1", "the property of the shortest run comes first");
+    assert!(folder.path().join("traces").join(caught["file"].as_str().unwrap()).is_file());
+
+    std::fs::remove_file(&file).unwrap();
+    run_in(folder.path(), checks(), &["check"]);
+    assert!(file.is_file(), "a whole check writes it too");
+
+    let (_, formerly) = run_in(folder.path(), checks(), &["report"]);
+    assert_eq!(formerly, text, "the former name of the command");
+}
+
+#[test]
+fn a_failure_without_a_trace_is_listed_beside_the_traces_until_it_is_gone() {
+    let never: fn(&mut Claims<Counter>) = |claims| {
+        claims.always("C-1", "small", |_, _| true).when(|_, n| *n > 9);
+        claims.always("C-2", "whole", |_, _| true);
+    };
+    let check =
+        |claims: fn(&mut Claims<Counter>)| counter(Counter { inits: vec![0], kinds: &["count"], claims });
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("traces/toy-counter.untraced.json");
+    run_in(folder.path(), vec![check(never)], &["check"]);
+    let listed = Untraced::load(&file).unwrap();
+    let [failure] = listed.as_slice() else { panic!("{listed:?}") };
+    assert_eq!((failure.property.as_str(), failure.cut), ("C-1", false));
+    assert_eq!(failure.reason, "vacuous: its trigger never fired");
+    run_in(folder.path(), vec![check(never)], &["check", "--property", "C-2"]);
+    assert_eq!(Untraced::load(&file).unwrap(), listed, "nothing is known of the other property");
+    run_in(folder.path(), vec![check(small)], &["check"]);
+    assert!(!file.exists());
+}

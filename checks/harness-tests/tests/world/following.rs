@@ -1,0 +1,62 @@
+//! Lockstep with a world: a fault of the scope is neither green nor the catch of a planted defect.
+
+use quorate::prelude::*;
+
+include!("../../../harness/snippets/tickets.rs");
+include!("../../../harness/snippets/mapping.rs");
+
+fn scope() -> Scope<Tickets, Issued> {
+    World::of::<Tickets>(1).config(Config::Hasty).ghost::<Issued>().requests([Take, Take])
+}
+
+fn following(scope: Scope<Tickets, Issued>) -> Following<OnWorld<Mapped>> {
+    Following::new("tickets", "server", Refinement::new(scope.world(), OnWorld(Mapped)))
+}
+
+#[test]
+#[should_panic(expected = "needs a budget above 0")]
+fn lockstep_demands_budgets_for_timers() {
+    quorate::test::check(following(scope().outlasts((), ())));
+}
+
+#[test]
+#[should_panic(expected = "needs a budget above 0")]
+fn a_missing_budget_catches_no_planted_defect() {
+    quorate::test::check(following(scope().outlasts((), ())).planted("none"));
+}
+
+#[test]
+#[should_panic(expected = "panics: one is enough")]
+fn a_panic_within_a_walk_catches_no_planted_defect() {
+    let scope = scope().bound("one ticket", |world| world.ghost().0.len() < 2 || panic!("one is enough"));
+    quorate::test::check(following(scope).planted("none"));
+}
+
+#[test]
+fn a_walk_counts_the_actions_that_it_asks_for_in_vain() {
+    let lines = quorate::test::check(following(scope()).seeds(0..1)).lines;
+    assert!(lines[1].starts_with("never followed: ") && lines[1].contains(" 0 of 1,"), "{lines:?}");
+}
+
+#[test]
+#[should_panic(expected = "raise `.steps(…)`, or shorten `.requests(…)`")]
+fn walks_that_are_shorter_than_the_script_name_the_remedy() {
+    quorate::test::check(following(scope().requests(vec![Take; 12])).steps(2));
+}
+
+#[test]
+fn a_scope_that_cannot_find_a_missing_barrier_says_so() {
+    let warns = |scope: Scope<Tickets, Issued>| {
+        let report = quorate::engine::search(&scope.world(), &quorate::engine::Options::single());
+        report.remarks.lines.iter().any(|line| line.contains("only `.slow_disk()` finds it"))
+    };
+    assert!(warns(scope().crashes(1)));
+    assert!(!warns(scope().crashes(1).config(Config::Careful)), "this server has its barrier");
+    assert!(!warns(scope().crashes(1).slow_disk()) && !warns(scope()));
+}
+
+#[test]
+fn a_planted_refinement_is_named_after_its_defect() {
+    let search = Search::refinement("tickets", "server", scope().world(), Mapped).planted("hasty");
+    assert_eq!(quorate::registry::Check::from(search).identity().scope, "hasty");
+}

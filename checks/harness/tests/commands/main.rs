@@ -1,7 +1,0 @@
-//! The command line of a registry: its output and its exit codes.
-
-mod hostile;
-mod sampled;
-mod searched;
-#[path = "../../src/trace/toy.rs"]
-mod toy;

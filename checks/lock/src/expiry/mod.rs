@@ -1,0 +1,84 @@
+//! The leader's clock of sessions, in a world of two servers on an agreed log.
+//!
+//! | file | what it holds |
+//! |---|---|
+//! | `machine.rs` | a server: the log, and the clock beside it |
+//! | `history.rs` | the history of a run |
+//! | `property.rs` | the claims, beside those of the specification |
+//! | `scopes.rs` | the bounds |
+//! | `planted.rs` | known defects |
+//! | `picture.rs` | the reigns, for the board |
+
+pub mod history;
+pub mod machine;
+pub mod picture;
+pub mod planted;
+pub mod property;
+pub mod scopes;
+
+use super::{
+    PROTOCOL,
+    refine::expiry::{Refining, refining},
+};
+use history::Past;
+use machine::Server;
+use quorate::{
+    engine::Stop,
+    registry::{Check, Expect, Registry, Sampling, Search},
+    simulate::Plan,
+    trace::{Form, Mark},
+    world::{Event, Scope, World},
+};
+
+/// Adds the complete search, and the planted defects.
+#[inline]
+pub fn register(registry: &mut Registry) {
+    let says = "the clock does what the model says, over a change of leader";
+    registry.add(search(scopes::reign(), says).kind("refinement"));
+    registry.add(search(scopes::long_reign(), says).kind("refinement").deep());
+    registry.add(random(RANDOM));
+    for (defect, name, says, steps) in planted::ALL {
+        let search = search(scopes::planted(name, defect), says).planted(name).only(&["refines"]);
+        let expect = Expect::Violated { steps: Some(steps) };
+        registry.add(search.stop(Stop::FirstViolation).expect("refines", expect));
+    }
+}
+
+/// The number and length of the random runs.
+pub const RANDOM: Plan = Plan { seeds: 0..600, steps: 300 };
+
+/// Random runs of three servers that reign in turn.
+#[inline]
+pub fn random(plan: Plan) -> Check {
+    let sampling = Sampling::new(
+        PROTOCOL,
+        "expiry",
+        refining(scopes::wild()),
+        Form::serde().beside_specification().marked(marks),
+    )
+    .plan(plan)
+    .faults(&[])
+    .exercised(&["deliver", "timer", "request"])
+    .triggered(&["refines", "LK-S10", "LK-S11"]);
+    let says = "three servers that reign in turn, and a client that is heard now and then";
+    sampling.scope("wild", says).into()
+}
+
+/// The intervals of a run, for the board.
+fn marks(
+    model: &Refining,
+    before: &World<Server, Past>,
+    event: &Event<Server>,
+    after: &World<Server, Past>,
+) -> Vec<Mark> {
+    picture::marks(model.concrete(), before, event, after)
+}
+
+#[inline]
+fn search(scope: Scope<Server, Past>, says: &str) -> Search<Refining> {
+    let (name, servers, bounds) = (scope.name, scope.replicas, scope.to_string());
+    Search::new(PROTOCOL, "expiry", refining(scope), Form::serde().beside_specification().marked(marks))
+        .scope(name, says)
+        .bound("servers", servers)
+        .bound("scope", bounds)
+}

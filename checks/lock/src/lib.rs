@@ -1,0 +1,43 @@
+//! Locks: the checks that the production code agrees with the models.
+//!
+//! | subject | kind | what it is |
+//! |---|---|---|
+//! | `tree` | replicated | the data tree (`data tree` in results), access lists and the session table; refines the model `tree` |
+//! | `expiry` | machine | the leader's clock of sessions; refines the model `clock` |
+//! | `door` | machine | what a server does for the clients that are connected to it, with the production client; refines the model `recipe` |
+//! | `native` | replicated | `locks` in results: locks, read/write locks and semaphores of one round trip; refines the model `native` |
+//!
+//! `refine/` holds the mappings from the production code to the models, and is the only folder that uses both. The package in
+//! `checks/models` checks the models alone.
+
+//!
+//! # Which known defects are planted where
+//!
+//! Known defects of lock services are planted in the models (`L01` and so on), around the production code, and in its source
+//! (`checks/kills`, by name). Three of them are defects of the log below, and are planted there:
+//!
+//! * L21, a follower acknowledges a history that it has not written yet: `P05-early`, and `promise-before-its-barrier`.
+//! * L23, a server that rejoins keeps an entry of an old leader that no quorum has: `P15`, and `answers-of-an-earlier-ballot`.
+//! * L25, servers confuse the epoch that they have tried with the one that they have joined, and never settle:
+//!   `strict-comparison`.
+
+pub mod door;
+pub mod expiry;
+pub mod lock_on_paxos;
+pub mod native;
+pub mod refine;
+pub mod tree;
+
+pub use quorate_model_checks::lock::PROTOCOL;
+
+use quorate::registry::Registry;
+
+/// Adds the checks of the lock service, in the order in which a newcomer should see them.
+#[inline]
+pub fn register(registry: &mut Registry) {
+    quorate_model_checks::lock::register(registry);
+    tree::register(registry);
+    native::register(registry);
+    expiry::register(registry);
+    door::register(registry);
+}

@@ -1,0 +1,123 @@
+//! The lock service on Paxos, with its clients, in random runs: leaders change, servers crash, the network falls apart, connections
+//! are cut and sessions expire, all in one run.
+
+use crate::{
+    PROTOCOL,
+    door::{
+        clients::{Does, Task, Timer},
+        history::Past,
+        machine::{Of, Serving},
+        property,
+    },
+};
+use quorate::{
+    registry::{Check, Sampling},
+    simulate::Plan,
+    trace::Form,
+    world::{Member, Members, Observation, Role, Scope, World, WorldModel},
+};
+use quorate_checks_faults as faults;
+use quorate_core::{
+    lock::{
+        Command, Entry, Service, client,
+        door::{self, Door, Notice, Order},
+    },
+    paxos::forwarder::Forwarder,
+};
+use quorate_machine::{Agreed, Machine, NodeId};
+use quorate_spec::Claims;
+
+/// A server of the lock service on Paxos.
+pub type Server = Door<Forwarder<Service>>;
+type Party = Of<Server>;
+type Here = World<Party, Past>;
+type Model = WorldModel<Party, Past>;
+
+impl Serving for Server {
+    type Word = <Forwarder<Service> as Machine>::Message;
+
+    /// The first server that announces the value of the next slot tells the history.
+    fn learn(seen: &Observation<Party>, past: &mut Past) {
+        let Observation::Published(Member::Server(Notice::Log(notice))) = seen else { return };
+        for (slot, command) in faults::chosen(notice) {
+            match command {
+                _ if slot != past.index => {}
+                Some((name, command)) => past.execute(name, command),
+                None => past.index += 1,
+            }
+        }
+    }
+
+    fn state(&self) -> (u64, &Service) {
+        (self.log().applied(), self.log().state())
+    }
+}
+
+const SERVERS: u16 = 3;
+const CLIENTS: u16 = 4;
+
+/// Two clients use the lock of the recipe, the others the lock of one round trip.
+fn does(client: NodeId) -> Does {
+    if client.0 < SERVERS + 2 { Does::Recipe } else { Does::Lock }
+}
+
+/// Three servers and four clients, and every fault at once.
+pub fn wild() -> Scope<Party, Past> {
+    let server = door::Config { log: faults::log(SERVERS), queue: 8, greetings: 1_000, timeouts_ms: (1, 1) };
+    let client = Task { servers: (0..SERVERS).map(NodeId).collect(), does, folder: "/" };
+    let mut scope =
+        Scope::new("wild", SERVERS + CLIENTS, Members { servers: SERVERS, server, client }).no_other_timers();
+    (scope.role, scope.past) = (role, || Past::new("/"));
+    let own = [client::Timer::Connect, client::Timer::Welcome].map(Timer::Client);
+    faults::add(&mut scope, own.into_iter().chain([Timer::Release]));
+    scope.clients = Some((40, expire));
+    scope
+}
+
+/// Clients stay: a client that crashes is one that never asks again, which the end of its session shows as well.
+fn role(setup: &<Party as Machine>::Config, id: NodeId) -> Role {
+    Role { crashes: id.0 < SERVERS, ..setup.role(id) }
+}
+
+/// The end of any session, as a leader would propose it that has heard nothing.
+fn expire(world: &Here, asks: &mut Vec<Member<Order, ()>>) {
+    for (session, open) in world.ghost().service.tree.sessions() {
+        let expire = Command::Expire { session, reign: 0, touches: open.touches, at_ms: 0 };
+        asks.push(Member::Server(Order::Propose(Entry::Tree(expire))));
+    }
+}
+
+/// The number and length of the random runs.
+pub const RANDOM: Plan = Plan { seeds: 0..120, steps: 3_000 };
+
+/// Random runs of the whole service.
+#[inline]
+pub fn random(plan: Plan) -> Check {
+    let sampling =
+        Sampling::new(PROTOCOL, "door", WorldModel::new(wild()).claim(claims).forgetting(), Form::serde())
+            .plan(plan)
+            .property("LK-S1")
+            .faults(&["crash", "drop", "duplicate", "partition", "cut"])
+            .exercised(&[
+                "deliver",
+                "timer",
+                "request",
+                "crash",
+                "restart",
+                "partition",
+                "heal",
+                "link-down",
+                "cut",
+            ])
+            .triggered(&["LK-S1", "LK-S4", "LK-S7", "LK-S17", "LK-S4-share", "LK-S13-share", "LK-S16"]);
+    let says = "four clients take two locks at Paxos servers, with every fault at once";
+    sampling.pick(faults::pick).scope("wild", says).into()
+}
+
+/// Adds the claims of the whole service on Paxos.
+fn claims(claims: &mut Claims<Model>) {
+    property::exclusion(claims);
+    property::of_users(claims);
+    property::sharers(claims);
+    property::waiting(claims);
+}

@@ -1,0 +1,47 @@
+//! The locks of one round trip: every sequence of some requests.
+//!
+//! | file | what it holds |
+//! |---|---|
+//! | `scopes.rs` | the requests that are tried |
+//! | `property.rs` | the claims, beside those of the specification |
+//! | `planted.rs` | known defects |
+
+pub mod planted;
+pub mod property;
+pub mod scopes;
+
+use super::{
+    PROTOCOL,
+    refine::native::{Refining, refining},
+};
+use quorate::{
+    engine::Stop,
+    registry::{Expect, Registry, Search},
+    trace::Form,
+};
+use quorate_core::lock::Service;
+
+/// Sequences of requests to the service.
+pub type Sequences = quorate::replicated::Sequences<Service>;
+
+/// Adds the complete search, and the planted defects.
+#[inline]
+pub fn register(registry: &mut Registry) {
+    let says = "the locks do what the model says, in every sequence of requests of 3 clients";
+    registry.add(search(scopes::requests(scopes::LONGEST), "requests", says).kind("refinement"));
+    for planted in planted::all() {
+        let scope = Sequences { apply: Some(planted.apply), ..scopes::requests(planted.steps.into()) };
+        let search = search(scope, planted.id, planted.says).planted(planted.id).only(&["refines"]);
+        let expect = Expect::Violated { steps: Some(planted.steps) };
+        registry.add(search.stop(Stop::FirstViolation).expect("refines", expect));
+    }
+}
+
+#[inline]
+fn search(sequences: Sequences, name: &str, says: &str) -> Search<Refining> {
+    let longest = sequences.longest;
+    Search::new(PROTOCOL, "locks", refining(sequences), Form::serde().beside_specification())
+        .scope(name, says)
+        .bound("requests", longest)
+        .bound("clients", scopes::CLIENTS)
+}

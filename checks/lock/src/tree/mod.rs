@@ -1,0 +1,45 @@
+//! The data tree with its sessions: every sequence of some writes, and long random ones.
+//!
+//! | file | what it holds |
+//! |---|---|
+//! | `scopes.rs` | the writes that are tried |
+//! | `property.rs` | the claims, beside those of the specification |
+//! | `planted.rs` | known defects |
+
+pub mod planted;
+pub mod property;
+pub mod scopes;
+
+use super::{PROTOCOL, refine::tree::refining};
+use quorate::{
+    engine::Stop,
+    registry::{Expect, Registry, Search},
+    trace::Form,
+};
+use quorate_core::lock::Tree;
+
+/// Sequences of writes to the tree.
+pub type Sequences = quorate::replicated::Sequences<Tree>;
+
+/// Adds the complete search, and the planted defects.
+#[inline]
+pub fn register(registry: &mut Registry) {
+    let says = "the tree does what the model says, in every sequence of 14 writes of 2 sessions";
+    registry.add(search(scopes::writes(scopes::LONGEST), "writes", says).kind("refinement"));
+    for planted in planted::all() {
+        let scope = Sequences { apply: Some(planted.apply), ..scopes::writes(planted.steps.into()) };
+        let search = search(scope, planted.id, planted.says).planted(planted.id).only(&["refines"]);
+        let expect = Expect::Violated { steps: Some(planted.steps) };
+        registry.add(search.stop(Stop::FirstViolation).expect("refines", expect));
+    }
+}
+
+#[inline]
+fn search(sequences: Sequences, name: &str, says: &str) -> Search<super::refine::tree::Refining> {
+    let longest = sequences.longest;
+    let model = refining(sequences, scopes::unused());
+    Search::new(PROTOCOL, "data tree", model, Form::serde().beside_specification())
+        .scope(name, says)
+        .bound("writes", longest)
+        .bound("sessions", 2)
+}

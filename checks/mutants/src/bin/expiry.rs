@@ -1,0 +1,12 @@
+//! Searches servers with the clock of sessions, which must refine the model of the clock.
+
+use quorate_checks_lock::{expiry::scopes, refine::expiry::refining};
+use quorate_mutants as search;
+use std::process::ExitCode;
+
+fn main() -> ExitCode {
+    search::main(&[("reign", || {
+        let scope = scopes::long_reign();
+        (scope.to_string(), refining(scope))
+    })])
+}

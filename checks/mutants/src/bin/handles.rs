@@ -1,0 +1,22 @@
+//! Searches every short sequence of calls to the publisher and a picker.
+
+use quorate_checks_balance::refine::choose::handles::{Handles, POLICIES};
+use quorate_mutants as search;
+use quorate_spec::Spec;
+use std::process::ExitCode;
+
+fn main() -> ExitCode {
+    search::main(&[
+        ("round-robin", || checked("round-robin")),
+        ("smooth", || checked("smooth")),
+        ("peak-ewma", || checked("peak-ewma")),
+        ("hash", || checked("hash")),
+    ])
+}
+
+/// The scope of this name.
+fn checked(name: &str) -> (String, Handles) {
+    let policy = POLICIES.iter().find(|(scope, _)| *scope == name);
+    let handles = Handles(policy.expect("each of the names above is that of a scope").1);
+    (handles.bounds(), handles)
+}

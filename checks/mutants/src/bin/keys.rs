@@ -1,0 +1,17 @@
+//! Searches every short sequence of requests about a key that sessions can hold, which must refine its model.
+
+use quorate_checks_balance::{
+    keys::scopes::{SESSIONS, requests},
+    refine::keys::refining,
+};
+use quorate_mutants as search;
+use std::process::ExitCode;
+
+/// The most requests in one run.
+const LONGEST: u64 = 4;
+
+fn main() -> ExitCode {
+    search::main(&[("requests", || {
+        (format!("{LONGEST} requests, {SESSIONS} sessions"), refining(requests(LONGEST)))
+    })])
+}

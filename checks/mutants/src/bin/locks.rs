@@ -1,0 +1,17 @@
+//! Searches every short sequence of requests to the locks, which must refine the model of the native lock.
+
+use quorate_checks_lock::{
+    native::scopes::{CLIENTS, requests},
+    refine::native::refining,
+};
+use quorate_mutants as search;
+use std::process::ExitCode;
+
+/// The most requests in one run.
+const LONGEST: u64 = 4;
+
+fn main() -> ExitCode {
+    search::main(&[("requests", || {
+        (format!("{LONGEST} requests, {CLIENTS} clients"), refining(requests(LONGEST)))
+    })])
+}

@@ -1,0 +1,16 @@
+//! Searches every short sequence of requests to the registry, which must refine its model.
+
+use quorate::engine::Stop;
+use quorate_checks_balance::{refine::registry::refining, registry::scopes::requests};
+use quorate_mutants as search;
+use std::process::ExitCode;
+
+/// The most requests in one run.
+const LONGEST: u64 = 5;
+
+fn main() -> ExitCode {
+    search::refinement(
+        &[("requests", || (format!("{LONGEST} requests, 1 instance"), refining(1, requests(1, LONGEST))))],
+        Stop::FirstViolation,
+    )
+}

@@ -1,0 +1,21 @@
+//! Searches the scopes of requests that are tried again, which must refine the model.
+
+use quorate::{engine::Stop, world::Scope};
+use quorate_checks_balance::{
+    refine::requests::{Refining, refining},
+    requests::{history::Past, machine::Party, scopes},
+};
+use quorate_mutants as search;
+use std::process::ExitCode;
+
+/// A budget is miscounted some steps before it is exceeded, so this search goes on after a violation.
+fn main() -> ExitCode {
+    search::refinement(
+        &[("retries", || checked(scopes::retries())), ("budget", || checked(scopes::budget()))],
+        Stop::Exhausted,
+    )
+}
+
+fn checked(scope: Scope<Party, Past>) -> (String, Refining) {
+    (scope.to_string(), refining(scope))
+}

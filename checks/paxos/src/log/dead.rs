@@ -1,0 +1,73 @@
+//! Dead messages: those that can have no effect on their receiver any more.
+//!
+//! A search drops them, because worlds that differ only in dead messages behave alike. In small scopes the harness derives
+//! by itself which messages are dead. Where the core has too many local states for that, it uses the predicate in this
+//! file, which describes the correct core. The search does not trust it: it tries each dropped message on the core at hand,
+//! in every local state that the core reaches later, and stops using the predicate once a message has an effect.
+
+use crate::log::core::Part;
+use crate::log::machine::Wrapped;
+use quorate::world::{Envelope, Node};
+use quorate_core::paxos::{Ballot, Message, Replica, Standing};
+use quorate_machine::Plain;
+
+/// Whether the receiver, a bare replica, will never react to this message again.
+pub fn dead(node: &Node<Wrapped>, crashes: u8, envelope: &Envelope<Message<u8, Part>>) -> bool {
+    let Some(driver) = node.driver() else { return false };
+    is_dead(driver.machine().inner(), node.durable().promised, crashes, &envelope.message)
+}
+
+/// Whether `replica` will never react to the message again. It may crash up to `crashes` more times, and `promised` is the
+/// promise on its disk.
+///
+/// With rejects, a message of a low ballot is answered, so it is never dead.
+pub fn is_dead<C: Plain, S: Plain>(
+    replica: &Replica<C, S>,
+    promised: Ballot,
+    crashes: u8,
+    message: &Message<C, S>,
+) -> bool {
+    // A crash erases what is in memory alone, so only the disk is relied on if there may be one.
+    let is_silent = !replica.config().rejects;
+    let outbid = |ballot: &Ballot| is_silent && promised > *ballot;
+    let keeps_memory = crashes == 0;
+    let heard = replica.promised().max(replica.heard());
+    match message {
+        // A ballot belongs to one life of a replica. A replica that no longer campaigns or leads at it never does again.
+        Message::Promise { ballot, .. } => {
+            replica.standing() != Standing::Candidate || replica.promised() != *ballot
+        }
+        Message::Accepted { ballot, upto } => {
+            replica.standing() != Standing::Leader
+                || replica.promised() != *ballot
+                // With windows per peer, the message also tells the leader how far the sender is; with a quorum check,
+                // that the sender is alive.
+                || (!replica.config().quorum_check
+                    && replica.config().peer_window == 0
+                    && *upto <= replica.chosen())
+        }
+        Message::Prepare { ballot, .. } | Message::Accept { ballot, .. } => outbid(ballot),
+        Message::Commit { ballot, chosen } => {
+            // The leader may be another one than this replica has thought.
+            let is_news =
+                [replica.promised(), replica.heard()].contains(ballot) && *ballot != replica.follows();
+            let is_told = *ballot <= heard && *chosen <= replica.chosen() && !is_news;
+            outbid(ballot) || (keeps_memory && is_told)
+        }
+        Message::Learn { chosen, .. } => keeps_memory && *chosen <= replica.chosen(),
+        Message::Snapshot { upto, .. } => keeps_memory && *upto <= replica.chosen(),
+        Message::Alive { ballot, .. } => {
+            replica.standing() != Standing::Leader || replica.promised() != *ballot
+        }
+        // A replica asks for pre-votes for a ballot above its promise.
+        Message::PreVote { ballot, .. } => is_silent && promised >= *ballot,
+        Message::PreGrant { ballot } => promised >= *ballot,
+        Message::TimeoutNow { ballot } | Message::Probe { ballot, .. } => outbid(ballot),
+        // An admitted replica does not introduce itself again, unless it loses its disk.
+        Message::Known { .. } => crashes == 0 && replica.durable().may_vote(),
+        Message::Introduce { .. } => false,
+        // The receiver may know more later, and would then send more.
+        Message::CatchUp { .. } | Message::Fetch { .. } => false,
+        Message::Reject { promised: other } => promised >= *other || (keeps_memory && heard >= *other),
+    }
+}

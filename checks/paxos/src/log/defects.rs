@@ -1,0 +1,111 @@
+//! Each defect planted around the core, in the smallest scope that catches it, and with one bound lowered, where it escapes.
+
+use super::{
+    USES, check,
+    history::Scope,
+    planted::{Defect, P01, P03, P05, P07, P09, P09Observer, P11, P13, P15, P17, P21, P23, P27},
+    scopes,
+};
+use crate::refine::claim::refining_with_a_defect;
+use quorate::{
+    engine::Stop,
+    registry::{Check, Expect},
+};
+
+/// A planted defect in a scope.
+pub struct Case {
+    /// The defect's id.
+    pub id: &'static str,
+    /// A short description of the defect.
+    pub what: &'static str,
+    /// The scope's name.
+    pub scope: &'static str,
+    /// The length of the shortest run that shows it; `None` if it escapes this scope.
+    pub steps: Option<u32>,
+    /// The check that verifies it.
+    pub check: Check,
+}
+
+/// Every planted defect in the scope that catches it, and in smaller scopes that it escapes.
+#[inline]
+pub fn all() -> Vec<Case> {
+    let mut all = agreement();
+    all.extend(mechanisms());
+    all
+}
+
+// Each line is also the expression from which an exported test rebuilds the model.
+macro_rules! case {
+    ($defect:ident, $scope:expr, $steps:expr) => {
+        case!($defect, $scope, "refines", $steps)
+    };
+    ($defect:ident, $scope:expr, $property:expr, $steps:expr) => {
+        case(
+            &$defect,
+            $scope,
+            $property,
+            $steps,
+            concat!("refining(scopes::planted(&", stringify!($defect), ", ", stringify!($scope), "))"),
+        )
+    };
+}
+
+#[inline]
+fn agreement() -> Vec<Case> {
+    vec![
+        case!(P01, scopes::duel(), Some(8)),
+        case!(P03, scopes::duel(), Some(12)),
+        case!(P03, scopes::two_ballots(scopes::duel()), None),
+        case!(P05, scopes::crash(), Some(4)),
+        // A foretold crash restricts the search. The defect is also caught without that restriction, with one campaign
+        // less.
+        case!(P05, scopes::at_any_time(scopes::crash()), Some(7)),
+        case!(P07, scopes::duel(), Some(3)),
+        case!(P09, scopes::duel(), Some(2)),
+        // The first campaign already shows it, so there is no smaller scope to escape.
+        case!(P11, scopes::duel(), Some(1)),
+        case!(P13, scopes::five(), Some(5)),
+        // Of three replicas, a quorum is the leader and one other. Counting that other one twice changes nothing.
+        case!(P13, scopes::duel(), None),
+        // With three replicas, the defect counts the leader's own vote and a vote of an earlier ballot. At that earlier
+        // ballot its leader had voted too, so the value was chosen there, and every later ballot proposes it. The models
+        // catch this defect.
+        case!(P15, scopes::duel(), None),
+        case!(P17, scopes::holes(), "PX-L2", Some(11)),
+        // With one slot there is no hole.
+        case!(P17, scopes::two_ballots(scopes::duel()), "PX-L2", None),
+        case!(P27, scopes::gap(), Some(7)),
+        // With one slot there is no gap.
+        case!(P27, scopes::two_ballots(scopes::duel()), None),
+    ]
+}
+
+#[inline]
+fn mechanisms() -> Vec<Case> {
+    vec![
+        case!(P09Observer, scopes::observer(), Some(1)),
+        case!(P21, scopes::snapshot(), Some(10)),
+        // The only leader never needs a promise from a replica that has compacted.
+        case!(P21, scopes::one_leader(scopes::snapshot()), None),
+        case!(P23, scopes::reads(), "PX-S17", Some(10)),
+        // A leader that is never replaced answers correctly without asking.
+        case!(P23, scopes::one_leader(scopes::reads()), "PX-S17", None),
+    ]
+}
+
+#[inline]
+fn case(defect: &'static dyn Defect, scope: Scope, property: &str, steps: Option<u32>, model: &str) -> Case {
+    let (id, what, name) = (defect.id(), defect.what(), scope.name);
+    let number = id.split('-').next().unwrap_or(id);
+    let label = format!("{}-{name}", number.to_lowercase());
+    let search = check(scopes::planted(defect, scope), "planted", what, refining_with_a_defect);
+    let search = search.planted(id).scope(&label, what).only(&[property]).rust(USES, model);
+    let check = match steps {
+        Some(_) if property == "refines" => {
+            search.stop(Stop::FirstViolation).expect(property, Expect::Violated { steps }).into()
+        }
+        Some(_) => search.expect(property, Expect::Violated { steps }).into(),
+        None => search.survives().into(),
+    };
+    Case { id, what, scope: name, steps, check }
+}

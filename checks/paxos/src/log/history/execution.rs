@@ -1,0 +1,385 @@
+//! The part of a history that goes beyond agreement: executed slots, snapshots, requests with their answers, reads,
+//! pre-votes and transfers. Only the scopes with mechanisms beside agreement record it.
+
+use super::{History, slots};
+use crate::log::core::Part;
+use crate::log::machine::Observation;
+use quorate_core::paxos::{Ballot, Message, Notice, Request, Response, Slot, Standing, Value, Write};
+use quorate_flat::{Map, Set};
+use quorate_machine::NodeId;
+use serde::Serialize;
+
+/// The number of voters in every scope with an [`Execution`]. All further replicas are observers.
+pub const VOTERS: u16 = 3;
+
+/// A majority of the voters.
+pub const QUORUM: usize = 2;
+
+/// Everything that is recorded beyond agreement.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
+pub struct Execution {
+    /// The value that was first announced for each slot, and the ballot at which it was chosen.
+    pub decided: Map<Slot, (Ballot, Value<u8>)>,
+    /// By replica.
+    pub replicas: Map<NodeId, Replica>,
+    /// Every snapshot that was ever complete on a disk: the slot up to which it goes, and the values of all slots before.
+    pub snapshots: Set<(Slot, Vec<Value<u8>>)>,
+    /// The calls of clients, with their answers.
+    pub calls: Map<Asked, Call>,
+    /// The reads that a leader received, by request.
+    pub reads: Map<u64, Read>,
+    /// The requests that still wait for an answer. A crash of the replica that was asked ends the wait.
+    pub waiting: Map<u64, Waiting>,
+    /// By the ballot of a leader, one past the last slot that it promised to a client.
+    pub queued: Map<Ballot, Slot>,
+    /// The last round of probes of each ballot.
+    pub rounds: Map<Ballot, u64>,
+    /// By ballot, the replicas that granted a pre-vote for it, and whether each of them missed a leader then.
+    pub granted: Map<Ballot, Map<NodeId, bool>>,
+    /// The replicas that a leader asked to take over.
+    pub successors: Set<NodeId>,
+    /// Whether some replica has voted at a ballot that it had promised before a restart.
+    pub resumed: bool,
+}
+
+/// One replica.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
+pub struct Replica {
+    /// The values of all slots that its state contains, whether it executed them or installed them with a snapshot.
+    pub values: Vec<Value<u8>>,
+    /// The promise on its disk.
+    pub promised: Ballot,
+    /// The end of the last snapshot that it installed from another replica.
+    pub installed: Slot,
+    /// The slots below which it has cut off its log, each with its promise at that time.
+    pub cuts: Map<Slot, Ballot>,
+    /// The snapshot on its disk.
+    pub snapshot: Vec<Value<u8>>,
+    /// The chunks of the next snapshot, and the slot up to which that one goes.
+    pub chunks: (Slot, Vec<Part>),
+    /// Whether it leads, as far as it has announced.
+    pub leads: bool,
+    /// One past the last slot that was ever sent to it in a `Learn` message.
+    pub taught: Slot,
+    /// Whether it misses a leader: it asked for pre-votes after it last promised another replica's ballot.
+    pub misses: bool,
+    /// The promise on its disk at its last restart, if it had not voted at that ballot. A vote or a new promise resets it.
+    pub unvoted: Ballot,
+}
+
+/// An operation of a client.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize)]
+pub enum Asked {
+    /// A command.
+    Command(u8),
+    /// A read, by its request.
+    Read(u64),
+}
+
+/// A call, with its answers.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
+pub struct Call {
+    /// The operations that had been answered before this one began.
+    pub after: Set<Asked>,
+    /// The answers, by the slot of a command or the index of a read. An answer is the number of commands before it.
+    pub answers: Map<Slot, u64>,
+}
+
+/// One read.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
+pub struct Read {
+    /// The ballot of the leader that was asked.
+    pub ballot: Ballot,
+    /// The lowest correct index, computed from the votes.
+    pub index: Slot,
+    /// One past the last slot that any replica had announced before the read.
+    pub known: Slot,
+    /// The replicas that have confirmed since that they promised no ballot above the leader's.
+    pub alive: Set<NodeId>,
+    /// The last round of probes at the ballot that began before the read; 0 if there was none.
+    pub begun: u64,
+    /// The replicas that have answered a round that began after the read.
+    pub later: Set<NodeId>,
+}
+
+/// A request that waits for its answer.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
+pub struct Waiting {
+    /// The replica that was asked.
+    pub at: NodeId,
+    /// That replica's own last ballot when it was asked; [`Ballot::ZERO`] if it had none.
+    pub ballot: Ballot,
+}
+
+/// The number of commands among these values: the answer to a read of them.
+pub fn commands(values: &[Value<u8>]) -> u64 {
+    values.iter().filter(|value| **value != Value::Noop).count() as u64
+}
+
+impl History {
+    /// The ballot at which `slot` was chosen, if `at` is the first replica to announce it. That is the ballot of `at`, if a
+    /// majority has voted at it. Otherwise a leader informed `at` before anyone announced the slot, and the ballot is the
+    /// highest one at which a majority has voted.
+    pub fn deciding(&self, at: NodeId, slot: Slot) -> Ballot {
+        let voters = |ballot: Ballot| {
+            let votes = self.votes.keys();
+            votes.filter(|(_, voted, number)| (*voted, *number) == (slot, ballot)).count()
+        };
+        let chosen = |ballot: &Ballot| voters(*ballot) >= QUORUM;
+        let proposed = self.proposed.keys().filter(|(_, other)| *other == slot).map(|(ballot, _)| *ballot);
+        let highest = proposed.filter(chosen).max();
+        self.own_ballot(at).filter(chosen).or(highest).unwrap_or(Ballot::ZERO)
+    }
+}
+
+impl Execution {
+    /// Records that `seen` was observed at replica `at`. `past` is the history before it.
+    pub(super) fn observe(&mut self, past: &History, at: NodeId, seen: &Observation) {
+        self.note_waiting(past, at, seen);
+        match seen {
+            Observation::Requested { request: Request::Submit(command), .. } => {
+                self.call(Asked::Command(*command));
+            }
+            Observation::Requested { id, request: Request::Confirm } => self.begin_read(past, at, id.0),
+            Observation::Replied { id, response: Response::Confirmed { .. } } => self.answer_read(at, id.0),
+            Observation::Sent { to, message } => self.sent(at, *to, message),
+            Observation::Durable(write) => self.durable(past, at, write),
+            Observation::Published(Notice::Chosen { first, values }) => {
+                for (slot, value) in slots(*first, values) {
+                    self.execute(past, at, slot, value);
+                }
+            }
+            Observation::Published(Notice::Role(standing)) => {
+                self.of(at).leads = *standing == Standing::Leader
+            }
+            Observation::Restarted => self.restart(past, at),
+            Observation::Requested { request: Request::Transfer { .. } | Request::Stop, .. }
+            | Observation::Replied { .. }
+            | Observation::Published(
+                Notice::Installed { .. }
+                | Notice::StartedAnew { .. }
+                | Notice::Stopped
+                | Notice::Admitted
+                | Notice::Refused { .. },
+            )
+            | Observation::DiskLost(_)
+            | Observation::Crashed => {}
+        }
+    }
+}
+
+impl Execution {
+    /// The record of `node`, if there is one.
+    pub fn replica(&self, node: NodeId) -> Option<&Replica> {
+        self.replicas.get(&node)
+    }
+
+    fn of(&mut self, node: NodeId) -> &mut Replica {
+        self.replicas.entry(node).or_default()
+    }
+
+    fn note_waiting(&mut self, past: &History, at: NodeId, seen: &Observation) {
+        match seen {
+            Observation::Requested { id, .. } => {
+                let ballot = past.own_ballot(at).unwrap_or(Ballot::ZERO);
+                self.waiting.insert(id.0, Waiting { at, ballot });
+            }
+            Observation::Replied { id, response } => {
+                let asked = self.waiting.remove(&id.0);
+                if let (Some(Waiting { ballot, .. }), Response::Queued { slot }) = (asked, response) {
+                    let end = self.queued.entry(ballot).or_default();
+                    *end = slot.after(1).max(*end);
+                }
+            }
+            Observation::Crashed => self.waiting.retain(|_, asked| asked.at != at),
+            _ => {}
+        }
+    }
+
+    fn call(&mut self, asked: Asked) {
+        let answered = self.calls.iter().filter(|(_, call)| !call.answers.is_empty());
+        let after = answered.map(|(asked, _)| *asked).collect();
+        self.calls.entry(asked).or_insert(Call { after, answers: Map::new() });
+    }
+
+    fn begin_read(&mut self, past: &History, at: NodeId, id: u64) {
+        let Some(read) = self.begun(past, at) else { return };
+        self.call(Asked::Read(id));
+        self.reads.insert(id, read);
+    }
+
+    /// The read that would begin if `at` were asked for one now. `None` unless `at` leads.
+    pub fn begun(&self, past: &History, at: NodeId) -> Option<Read> {
+        let replica = self.replica(at).filter(|replica| replica.leads)?;
+        let ballot = past.own_ballot(at)?;
+        let index = self.lowest_index(past, ballot);
+        let known = self.decided.last_key_value().map_or(Slot(0), |(last, _)| last.after(1));
+        let alive = Set::from_iter((replica.promised <= ballot).then_some(at));
+        let begun = self.rounds.get(&ballot).copied().unwrap_or(0);
+        Some(Read { ballot, index, known, alive, begun, later: Set::new() })
+    }
+
+    /// The lowest correct index of a read at `ballot`. It covers every slot that was decided at `ballot`, and every slot
+    /// that may have been decided earlier. For the latter it takes the replicas that promised `ballot`, and the ends of
+    /// their earlier votes. The leader heard from some majority of them, so at least up to the second lowest end.
+    fn lowest_index(&self, past: &History, ballot: Ballot) -> Slot {
+        let own = self.decided.iter().filter(|(_, (at, _))| *at == ballot).map(|(slot, _)| slot.after(1));
+        let voters = (0..VOTERS).map(NodeId).filter_map(|node| Some((node, self.replica(node)?)));
+        let promised = voters.filter(|(_, replica)| replica.promised >= ballot);
+        let mut ends: Vec<Slot> = promised
+            .map(|(node, replica)| {
+                let cut = replica.cuts.iter().rev().find(|(_, promised)| **promised < ballot);
+                let voted = past.votes.keys().filter(|(voter, _, at)| *voter == node && *at < ballot);
+                let ends = voted.map(|(_, slot, _)| slot.after(1));
+                ends.chain(cut.map(|(upto, _)| *upto)).max().unwrap_or(Slot(0))
+            })
+            .collect();
+        ends.sort_unstable();
+        own.chain(ends.get(QUORUM - 1).copied()).max().unwrap_or(Slot(0))
+    }
+
+    fn answer_read(&mut self, at: NodeId, id: u64) {
+        let count = self.replica(at).map_or(0, |replica| commands(&replica.values));
+        let (Some(read), Some(call)) = (self.reads.get(&id), self.calls.get_mut(&Asked::Read(id))) else {
+            return;
+        };
+        call.answers.insert(read.index, count);
+    }
+
+    fn sent(&mut self, at: NodeId, to: NodeId, message: &Message<u8, Part>) {
+        match message {
+            Message::Alive { ballot, round } => {
+                let waiting = |id: &u64, calls: &Map<Asked, Call>| {
+                    calls.get(&Asked::Read(*id)).is_some_and(|call| call.answers.is_empty())
+                };
+                let calls = &self.calls;
+                let asked = self.reads.iter_mut().filter(|(_, read)| read.ballot == *ballot);
+                asked.filter(|(id, _)| waiting(id, calls)).for_each(|(_, read)| {
+                    read.alive.insert(at);
+                    if *round > read.begun {
+                        read.later.insert(at);
+                    }
+                });
+            }
+            Message::PreVote { .. } => self.of(at).misses = true,
+            Message::PreGrant { ballot } => {
+                let misses = self.replica(at).is_some_and(|replica| replica.misses);
+                *self.granted.entry(*ballot).or_default().entry(at).or_default() |= misses;
+            }
+            Message::TimeoutNow { .. } => drop(self.successors.insert(to)),
+            Message::Learn { first, entries, .. } => {
+                let replica = self.of(to);
+                replica.taught = replica.taught.max(first.after(entries.len()));
+            }
+            Message::Prepare { .. }
+            | Message::Promise { .. }
+            | Message::Reject { .. }
+            | Message::Accept { .. }
+            | Message::Accepted { .. }
+            | Message::Commit { .. }
+            | Message::CatchUp { .. }
+            | Message::Snapshot { .. }
+            | Message::Fetch { .. }
+            | Message::Introduce { .. }
+            | Message::Known { .. } => {}
+            // Round 0 serves no read.
+            Message::Probe { round: 0, .. } => {}
+            Message::Probe { ballot, round } => {
+                let last = self.rounds.entry(*ballot).or_default();
+                *last = (*last).max(*round);
+            }
+        }
+    }
+
+    fn durable(&mut self, past: &History, at: NodeId, write: &Write<u8, Part>) {
+        match write {
+            Write::Promise(ballot) => self.promise(at, *ballot),
+            Write::Accept { ballot, .. } => {
+                let resumed = self.replica(at).is_some_and(|replica| replica.unvoted == *ballot);
+                if resumed && *ballot != Ballot::ZERO {
+                    self.resumed = true;
+                }
+                self.promise(at, *ballot);
+            }
+            Write::Chunk { upto, at: place, chunk, .. } => {
+                let chunks = &mut self.of(at).chunks;
+                if *place == 0 {
+                    *chunks = (*upto, Vec::new());
+                }
+                if chunks.0 == *upto && chunks.1.len() == *place as usize {
+                    chunks.1.push(chunk.clone());
+                }
+            }
+            Write::Snapshot { upto, cut } => self.snapshot(past, at, *upto, *cut),
+            Write::Incarnation(_) | Write::Chosen(_) | Write::Learned { .. } => {}
+            Write::Epoch(_) | Write::Known { .. } | Write::Admitted(_) => {}
+        }
+    }
+
+    fn promise(&mut self, at: NodeId, ballot: Ballot) {
+        let replica = self.of(at);
+        replica.promised = replica.promised.max(ballot);
+        replica.misses &= ballot.node == at;
+        replica.unvoted = Ballot::ZERO;
+    }
+
+    /// Records a complete snapshot. If it goes beyond the slots that its replica has executed, there are two cases. Either
+    /// some replica has taken a snapshot up to the same slot, and this one was installed from there. Or the replica had
+    /// executed those slots itself, and crashed before it announced them.
+    fn snapshot(&mut self, past: &History, at: NodeId, upto: Slot, cut: Slot) {
+        let (of, parts) = std::mem::take(&mut self.of(at).chunks);
+        if of != upto {
+            return;
+        }
+        let values = Part::join(&parts);
+        let executed = Slot(self.of(at).values.len() as u64);
+        if upto > executed && self.is_known(upto) {
+            self.of(at).values.clone_from(&values);
+            self.of(at).installed = upto;
+        } else {
+            for (slot, value) in slots(Slot(0), &values) {
+                self.execute(past, at, slot, value);
+            }
+        }
+        self.snapshots.insert((upto, values.clone()));
+        let replica = self.of(at);
+        replica.snapshot = values;
+        if at.0 < VOTERS && cut > replica.cuts.last_key_value().map_or(Slot(0), |(last, _)| *last) {
+            replica.cuts.insert(cut, replica.promised);
+        }
+    }
+
+    /// Whether any replica has taken a snapshot up to this slot.
+    pub fn is_known(&self, upto: Slot) -> bool {
+        self.snapshots.iter().any(|(known, _)| *known == upto)
+    }
+
+    /// Records an execution. The first execution of a slot decides it, and answers its client.
+    fn execute(&mut self, past: &History, at: NodeId, slot: Slot, value: &Value<u8>) {
+        let values = &mut self.of(at).values;
+        let place = usize::try_from(slot.0).unwrap_or(usize::MAX);
+        if place < values.len() {
+            values[place] = value.clone();
+        } else if place == values.len() {
+            values.push(value.clone());
+        }
+        let before = commands(&values[..place.min(values.len())]);
+        if self.decided.contains_key(&slot) {
+            return;
+        }
+        self.decided.insert(slot, (past.deciding(at, slot), value.clone()));
+        if let Value::Command(command) = value
+            && let Some(call) = self.calls.get_mut(&Asked::Command(*command))
+        {
+            call.answers.insert(slot, before);
+        }
+    }
+
+    fn restart(&mut self, past: &History, at: NodeId) {
+        let replica = self.of(at);
+        replica.values.clone_from(&replica.snapshot);
+        (replica.misses, replica.leads) = (false, false);
+        let voted = past.votes.keys().any(|(node, _, ballot)| (*node, *ballot) == (at, replica.promised));
+        replica.unvoted = if voted { Ballot::ZERO } else { replica.promised };
+    }
+}

@@ -1,0 +1,92 @@
+//! The bare core in a world of networks and disks: the scopes in which it is searched, and its claims.
+//!
+//! | file | what it holds |
+//! |---|---|
+//! | `core.rs` | the production core, with one-byte commands |
+//! | `machine.rs` | the core, with the layers that a scope may put around it |
+//! | `snapshots.rs` | a minimal layer that takes and installs snapshots |
+//! | `history.rs` | the history of a run: votes, proposals, and what replicas executed; the types `Scope`, `World` and `Model` |
+//! | `property.rs` | the claims on each mechanism beside agreement; agreement is claimed by the specification |
+//! | `dead.rs` | the messages that can have no effect any more, for scopes in which the harness cannot derive them |
+//! | `scopes.rs` | the bounds of each search |
+//! | `planted/` | known defects, planted around the core |
+//! | `defects.rs` | which scope catches which of them, in how many steps |
+//! | `random.rs` | random runs, and the core in lockstep with its specification |
+//! | `picture.rs` | the intervals of a run, for the board |
+//! | `demonstration.rs` | a run that shows every fault at once |
+
+pub mod core;
+pub mod dead;
+pub mod defects;
+pub mod demonstration;
+pub mod history;
+pub mod machine;
+pub mod picture;
+pub mod planted;
+pub mod property;
+pub mod random;
+pub mod scopes;
+pub mod snapshots;
+
+use super::{
+    PROTOCOL,
+    refine::claim::{Refining, form, refining},
+};
+use history::Scope;
+use quorate::{
+    engine::Limits,
+    registry::{Registry, Search},
+};
+use quorate_core::paxos::TimerKind;
+use scopes::Named;
+
+/// Adds the checks of the core: every scope, the planted defects, and the random runs.
+#[inline]
+pub fn register(registry: &mut Registry) {
+    register_searches(registry);
+    random::register(registry);
+}
+
+/// Adds the exhaustive searches of the core: every scope, and the planted defects.
+#[inline]
+pub fn register_searches(registry: &mut Registry) {
+    for named in scopes::all().into_iter().chain(scopes::mechanisms()) {
+        // Each scope is a function of the same name, from which an exported test rebuilds the model.
+        let function = named.scope.name.replace('-', "_");
+        registry.add(complete(named).rust(USES, &format!("refining(scopes::{function}())")));
+    }
+    for named in scopes::deep() {
+        registry.add(complete(named).deep().limits(DEEP));
+    }
+    for case in defects::all() {
+        registry.add(case.check);
+    }
+}
+
+/// The limits of one deep search.
+const DEEP: Limits =
+    Limits { seconds: Some(240.0), bytes: Some(6 << 30), states: None, depth: None, process: None };
+
+/// The complete search of a scope.
+#[inline]
+pub fn complete(named: Named) -> Search<Refining> {
+    check(named.scope, "refinement", named.says, refining).only(named.properties)
+}
+
+/// The imports of an exported test.
+const USES: &str = "use quorate_checks::paxos::{log::{planted::*, scopes}, refine::claim::*};";
+
+#[inline]
+fn check(scope: Scope, kind: &str, says: &str, model: fn(Scope) -> Refining) -> Search<Refining> {
+    let bounds = scope.to_string();
+    let name = scope.name;
+    let (campaigns, crashes) = (scope.timers.get(&TimerKind::Election).copied().unwrap_or(0), scope.crashes);
+    Search::new(PROTOCOL, "core", model(scope.clone()), form())
+        .kind(kind)
+        .scope(name, says)
+        .bound("replicas", scope.replicas)
+        .bound("campaigns", campaigns)
+        .bound("requests", scope.requests.len())
+        .bound("crashes", crashes)
+        .bound("scope", bounds)
+}

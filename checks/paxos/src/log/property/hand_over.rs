@@ -1,0 +1,162 @@
+//! Leadership transfer, and the graceful stop of a replica.
+//!
+//! A leader that hands over first finishes its own commands, then makes sure that its successor has every slot of its
+//! ballot, and only then asks it to campaign (Ongaro, *Consensus: Bridging Theory and Practice*, section 3.10). If it asked
+//! too early, clients would wait while the new leader repairs the log. If the successor never takes over, the transfer is
+//! given up and its client is told.
+//!
+//! Whether a leader has finished is read from the votes on disks. Its memory does not show it, because a crash within the
+//! same event may already have erased it.
+
+use super::{Claims, Core, Event, Model, Observation, Step, World, execution, replica, rest};
+use crate::log::{core::Part, history::History};
+use quorate_core::paxos::{Ballot, Config, Durable, Message, Notice, Slot, Standing, TimerKind};
+use quorate_machine::NodeId;
+
+pub(super) fn when_done(claims: &mut Claims<Model>) {
+    claims
+        .every_step("hands-over", "a leader hands over only when all its commands are chosen", is_done)
+        .on(hands_over)
+        .every_step(
+            "PX-S21",
+            "a successor that is asked to campaign has every slot that the leader proposed",
+            is_ready,
+        )
+        .on(hands_over);
+}
+
+/// The requests to take over (`TimeoutNow`) that are sent in this step: the leader's ballot, and the successor.
+fn requests(step: &Step) -> Vec<(Ballot, NodeId)> {
+    let request = |seen: &Observation| match seen {
+        Observation::Sent { to, message: Message::TimeoutNow { ballot } } => Some((*ballot, *to)),
+        _ => None,
+    };
+    step.seen().iter().filter_map(request).collect()
+}
+
+fn hands_over(step: &Step) -> bool {
+    !requests(step).is_empty()
+}
+
+fn is_done(step: &Step) -> bool {
+    requests(step).iter().all(|(ballot, _)| is_finished(step.after, *ballot))
+}
+
+/// Every slot that was proposed at `ballot` is chosen, and its leader promised no later slot to a client.
+fn is_finished(world: &World, ballot: Ballot) -> bool {
+    let past: &History = world.ghost();
+    let end = past.slots_of(ballot).last().map_or(Slot(0), |last| last.after(1));
+    let named = execution(world).and_then(|execution| execution.queued.get(&ballot).copied());
+    named.is_none_or(|named| named <= end) && past.slots_of(ballot).all(|slot| past.is_chosen(slot))
+}
+
+/// PX-S21. The successor has a slot if its disk holds an entry for it, or a snapshot that covers it.
+fn is_ready(step: &Step) -> bool {
+    let holds =
+        |disk: &Durable<u8, Part>, slot: Slot| slot.0 < disk.log.offset() || disk.entry(slot).is_some();
+    requests(step).iter().all(|(ballot, to)| {
+        step.after.ghost().slots_of(*ballot).all(|slot| holds(step.after.node(*to).durable(), slot))
+    })
+}
+
+pub(super) fn gives_up(claims: &mut Claims<Model>) {
+    claims
+        .every_step(
+            "gives-up",
+            "a transfer ends at the latest when the election timer of its leader fires",
+            is_given_up,
+        )
+        .on(fires_during_transfer)
+        .always("transfer-timed", "the election timer of a leader runs while a transfer waits", is_timed)
+        .when(some_transfer_waits);
+}
+
+/// The transfers that wait at a leader: each with its request and its leader.
+fn transfers(model: &Model, world: &World) -> Vec<(u64, NodeId)> {
+    let leads = |node: NodeId| replica(world, node).is_some_and(|core| core.standing() == Standing::Leader);
+    let waiting = execution(world).into_iter().flat_map(|execution| &execution.waiting);
+    let transfers = waiting.filter(|(id, asked)| rest::is_transfer(model, **id) && leads(asked.at));
+    transfers.map(|(id, asked)| (*id, asked.at)).collect()
+}
+
+/// Whether `node` holds back effects until its disk has caught up. The missing answer may be among them.
+fn is_held(world: &World, node: NodeId) -> bool {
+    world.node(node).driver().is_some_and(|driver| driver.writes_to_next_release().is_some())
+}
+
+fn fires_during_transfer(step: &Step) -> bool {
+    let Event::Timer { node, kind: TimerKind::Election } = step.event else { return false };
+    transfers(step.model, step.before).iter().any(|(_, at)| at == node) && !is_held(step.before, *node)
+}
+
+fn is_given_up(step: &Step) -> bool {
+    if !fires_during_transfer(step) {
+        return true;
+    }
+    let Some(node) = step.event.node() else { return true };
+    let waiting = transfers(step.model, step.after);
+    transfers(step.model, step.before)
+        .iter()
+        .all(|transfer| transfer.1 != node || !waiting.contains(transfer))
+        || is_held(step.after, node)
+}
+
+fn some_transfer_waits(model: &Model, world: &World) -> bool {
+    !transfers(model, world).is_empty()
+}
+
+fn is_timed(model: &Model, world: &World) -> bool {
+    let armed = |node: NodeId| {
+        world.node(node).driver().is_some_and(|driver| driver.armed().contains(&TimerKind::Election))
+    };
+    transfers(model, world).iter().all(|(_, node)| armed(*node) || is_held(world, *node))
+}
+
+pub(super) fn stops_for_good(claims: &mut Claims<Model>) {
+    claims
+        .every_step(
+            "stops",
+            "a leader stops only once it has finished or can finish nothing more, and never campaigns again",
+            is_stopped_well,
+        )
+        .on(was_stopped);
+}
+
+fn was_stopped(step: &Step) -> bool {
+    let stopped = |seen: &Observation| matches!(seen, Observation::Published(Notice::Stopped));
+    step.seen().iter().any(stopped)
+}
+
+fn is_stopped_well(step: &Step) -> bool {
+    let Some(node) = step.event.node() else { return true };
+    let (Some(was), Some(is)) = (replica(step.before, node), replica(step.after, node)) else { return true };
+    // Only a new promise counts. A prepare that is sent now may have waited for the disk since before the stop.
+    let campaigns = was.is_stopped() && is.promised() > was.promised() && is.promised().node == node;
+    let led = was.standing() == Standing::Leader && was_stopped(step);
+    let may_stop = is_outbid(step.event, was.promised()) || is_unanswered(step.event, was);
+    !campaigns && (!led || may_stop || is_finished(step.after, was.promised()))
+}
+
+/// Whether a period of the leader ends in which no quorum answered it. Such a leader can finish nothing more.
+fn is_unanswered(event: &Event, leader: &Core) -> bool {
+    let event = if let Event::CrashDuring { event, .. } = event { event } else { event };
+    let is_end = matches!(event, Event::Timer { kind: TimerKind::Election, .. });
+    let Config { quorum_check, quorums, .. } = leader.config();
+    is_end && *quorum_check && leader.answered().count() < usize::from(quorums.accept)
+}
+
+/// Whether the event delivers a higher ballot to the leader of `ballot`. Such a leader can finish nothing more: it tells
+/// its clients, which then ask the next leader.
+fn is_outbid(event: &Event, ballot: Ballot) -> bool {
+    let event = if let Event::CrashDuring { event, .. } = event { event } else { event };
+    let (Event::Deliver(envelope) | Event::Duplicate(envelope)) = event else { return false };
+    match &envelope.message {
+        Message::Reject { promised: other }
+        | Message::Prepare { ballot: other, .. }
+        | Message::Accept { ballot: other, .. }
+        | Message::Commit { ballot: other, .. }
+        | Message::Probe { ballot: other, .. }
+        | Message::TimeoutNow { ballot: other } => *other > ballot,
+        _ => false,
+    }
+}

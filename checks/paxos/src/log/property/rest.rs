@@ -1,0 +1,140 @@
+//! Claims on worlds at rest: no slot stays open below a chosen one (PX-L2), and no request stays unanswered (PX-L7).
+//!
+//! These are the obligations of *Paxos Made Simple*, section 3 (a leader fills gaps in the log), and of any server to its
+//! clients. A safety claim cannot see that they are neglected, because a core that does nothing is safe.
+//!
+//! A world is *at rest* if no possible event changes anything but the network: all messages are delivered, everything is
+//! synced, and each timer is disarmed or has no firing left in the scope. With more firings the protocol might go on, so
+//! the claims excuse everything that only a further firing could bring.
+
+use super::keeps_execution;
+use super::{Claims, Model, QUORUM, World, execution, replica};
+use crate::log::history::{Scope, VOTERS, Waiting};
+use quorate::world::NetworkKind;
+use quorate_core::paxos::{Ballot, Request, Slot, Standing, TimerKind};
+use quorate_machine::NodeId;
+use stateright::Model as _;
+use std::borrow::Cow;
+
+/// Whether the scope is small enough to try all further events at every state.
+pub(super) fn is_small(scope: &Scope) -> bool {
+    let is_plain = scope.network == NetworkKind::Monotone && scope.crashes == 0;
+    is_plain && scope.replicas == VOTERS && (keeps_execution(scope) || !scope.config.core.commit_messages)
+}
+
+pub(super) fn progress(claims: &mut Claims<Model>) {
+    claims
+        .always(
+            "PX-L2",
+            "holes are filled: at rest, the last leader has learned every slot up to the last one with a quorum's votes",
+            no_hole,
+        )
+        .when(at_rest_with_a_leader);
+}
+
+fn at_rest_with_a_leader(model: &Model, world: &World) -> bool {
+    standing(world).is_some() && is_at_rest(model, world)
+}
+
+/// Whether the world is at rest: no event changes a replica, the history or a budget. An event may also just send a
+/// message, which can have an effect where it arrives, so the search goes on from the world with that message. Messages
+/// without any effect do not matter, because the reduction may have dropped them or not.
+fn is_at_rest(model: &Model, world: &World) -> bool {
+    let is_same = |next: &World| {
+        next.nodes() == world.nodes() && next.ghost() == world.ghost() && next.left() == world.left()
+    };
+    let mut world = Cow::Borrowed(world);
+    loop {
+        let mut events = Vec::new();
+        model.actions(&world, &mut events);
+        let mut sent = None;
+        for event in events {
+            let Some(next) = model.next_state(&world, event) else { continue };
+            if !is_same(&next) {
+                return false;
+            }
+            sent = sent.or_else(|| (next != *world).then_some(next));
+        }
+        match sent {
+            Some(next) => world = Cow::Owned(next),
+            None => return true,
+        }
+    }
+}
+
+/// The first open slot of the replica with the highest promise, if that replica leads.
+fn standing(world: &World) -> Option<Slot> {
+    let replicas = world.nodes().iter().filter_map(|node| Some(node.driver()?.machine().inner()));
+    let highest = replicas.max_by_key(|replica| replica.promised())?;
+    (highest.standing() == Standing::Leader).then(|| highest.chosen())
+}
+
+/// PX-L2: the last leader has learned every slot for which a quorum voted at one ballot, and with it all slots below.
+fn no_hole(_: &Model, world: &World) -> Result<(), String> {
+    let Some(chosen) = standing(world) else { return Ok(()) };
+    let votes = &world.ghost().votes;
+    let beyond = votes.keys().find(|(_, slot, ballot)| {
+        let voters = votes.keys().filter(|(_, other, at)| (other, at) == (slot, ballot)).count();
+        voters >= QUORUM && *slot >= chosen
+    });
+    beyond.map_or(Ok(()), |(_, slot, _)| {
+        let (hole, slot) = (chosen.0, slot.0);
+        Err(format!(
+            "the leader has learned nothing in slot {hole}, although slot {slot} has a quorum's votes"
+        ))
+    })
+}
+
+/// PX-L7. At rest, a request may be unanswered for two reasons only:
+/// * A majority has promised a higher ballot than that of the leader that was asked, and the scope has no rejects, so the
+///   leader never hears of it.
+/// * The request is a transfer, and the scope has no firing of the election timer left that would end it.
+///
+/// The log answers a command at once with its slot. Such a command counts as answered when the leader knows that slot to
+/// be chosen.
+pub(super) fn answers_at_last(claims: &mut Claims<Model>) {
+    claims
+        .always(
+            "PX-L7",
+            "every request is answered: at rest, if it went to a leader with a majority",
+            is_answered,
+        )
+        .when(at_rest_after_a_request);
+}
+
+fn at_rest_after_a_request(model: &Model, world: &World) -> bool {
+    world.left().next_request > 0 && is_at_rest(model, world)
+}
+
+fn is_answered(model: &Model, world: &World) -> bool {
+    let Some(execution) = execution(world) else { return true };
+    let answered = |(id, asked): (&u64, &Waiting)| {
+        let by_timer = is_transfer(model, *id) && !may_fire(model, world, TimerKind::Election);
+        by_timer || is_deserted(model, world, asked.ballot)
+    };
+    let chosen = |(ballot, end): (&Ballot, &Slot)| {
+        let leader = replica(world, ballot.node);
+        let leads = |core: &&super::Core| core.promised() == *ballot && core.standing() == Standing::Leader;
+        leader.filter(leads).is_none_or(|core| core.chosen() >= *end) || is_deserted(model, world, *ballot)
+    };
+    execution.waiting.iter().all(answered) && execution.queued.iter().all(chosen)
+}
+
+/// Whether request `id` of the scope's script is a transfer.
+pub(super) fn is_transfer(model: &Model, id: u64) -> bool {
+    let request = usize::try_from(id).ok().and_then(|id| model.scope().requests.get(id));
+    matches!(request, Some(Request::Transfer { .. }))
+}
+
+fn may_fire(model: &Model, world: &World, kind: TimerKind) -> bool {
+    let place = model.scope().timers.keys().position(|known| *known == kind);
+    place.is_some_and(|place| world.left().timers[place] > 0)
+}
+
+/// Whether a majority has promised a higher ballot, so that the leader of `ballot` can have nothing chosen and, without
+/// rejects, never learns why.
+fn is_deserted(model: &Model, world: &World, ballot: Ballot) -> bool {
+    let voters = (0..VOTERS).map(NodeId).filter_map(|node| replica(world, node));
+    let followers = voters.filter(|core| core.promised() <= ballot).count();
+    followers < QUORUM && !model.scope().config.core.rejects
+}

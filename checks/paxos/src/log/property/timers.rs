@@ -1,0 +1,45 @@
+//! A follower that hears from its leader restarts its election timer.
+//!
+//! If it did not, it would campaign against a leader that is well, and clients would wait for nothing. The leader's messages
+//! stand for the pings of *Paxos Made Moderately Complex*, section 3.
+//!
+//! A world has no clock. It shows which timers are armed, and not when they were set, so a timer that is set again looks the
+//! same. The claim therefore gives the message to a copy of the machine before the event, and looks for the effect that
+//! sets the timer.
+
+use super::{Claims, Event, Model, Step, World, replica};
+use crate::log::core::Part;
+use crate::log::machine::Wrapped;
+use quorate::world::Envelope;
+use quorate_core::paxos::{Message, Standing, TimerKind};
+use quorate_machine::Output;
+
+pub(super) fn rearms(claims: &mut Claims<Model>) {
+    claims
+        .every_step("re-arms", "a follower that hears from its leader restarts its election timer", restarts)
+        .on(hears_of_leader);
+}
+
+/// The message, if `event` delivers a heartbeat or a probe of a current leader to a follower that may campaign.
+fn heard<'e>(before: &World, event: &'e Event) -> Option<&'e Envelope<Message<u8, Part>>> {
+    let (Event::Deliver(envelope) | Event::Duplicate(envelope)) = event else { return None };
+    let (Message::Commit { ballot, .. } | Message::Probe { ballot, .. }) = &envelope.message else {
+        return None;
+    };
+    let core = replica(before, envelope.to)?;
+    let may_lead = !core.is_stopped() && !core.is_observer();
+    let follows = core.standing() == Standing::Follower || *ballot > core.promised();
+    (may_lead && follows && *ballot >= core.promised()).then_some(envelope)
+}
+
+fn hears_of_leader(step: &Step) -> bool {
+    heard(step.before, step.event).is_some()
+}
+
+fn restarts(step: &Step) -> bool {
+    let Some(Envelope { from, to, message }) = heard(step.before, step.event) else { return true };
+    let Some(driver) = step.before.node(*to).driver() else { return true };
+    let (mut driver, mut out) = (driver.clone(), Vec::new());
+    driver.message(*from, message.clone(), &mut out);
+    out.iter().any(|output: &Output<Wrapped>| matches!(output, Output::SetTimer(TimerKind::Election)))
+}

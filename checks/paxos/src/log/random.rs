@@ -1,0 +1,127 @@
+//! Random runs in scopes that are too large for a search, and the core in lockstep with the specification.
+
+use super::{history::Scope, scopes};
+use crate::{
+    PROTOCOL,
+    refine::{
+        RefinesLog,
+        claim::{Refining, executing, form, refining, refining_by},
+    },
+};
+use quorate::{
+    lockstep::Reach,
+    registry::{Check, Following, Registry, Sampling},
+    simulate::Plan,
+};
+
+/// The number and length of the random runs in the wild scope.
+pub const RANDOM: Plan = Plan { seeds: 0..300, steps: 300 };
+
+/// The number and length of the random runs with every mechanism. There are many, because each mechanism must act in some
+/// of them.
+pub const RANDOM_MECHANISMS: Plan = Plan { seeds: 0..600, steps: 450 };
+
+/// The runs under `--deep`. Their seeds differ from those above.
+pub const LONG: Plan = Plan { seeds: 1_000..6_000, steps: 2_000 };
+
+/// The kinds of events that must each happen in some run.
+pub const EXERCISED: &[&str] =
+    &["deliver", "duplicate", "drop", "timer", "request", "sync", "crash", "crash-during"];
+
+/// Claims that no run in the wild scope has to trigger, each with the reason.
+pub const WILD: &[(&str, &str)] = &[
+    ("PX-R5", "rare in runs as short as these; random runs of servers count the no-ops chosen"),
+    (
+        "PX-R7",
+        "rare in runs as short as these; the scope transfer is searched for it, random runs of servers count such leaders",
+    ),
+    ("read-index", "this scope has no reads; wild-mechanisms has them"),
+    ("PX-S20", "this scope has no reads; wild-mechanisms has them"),
+];
+
+/// The same for the runs with every mechanism.
+pub const WILD_MECHANISMS: &[(&str, &str)] = &[
+    ("PX-R5", "rare in runs as short as these; random runs of servers count the no-ops chosen"),
+    (
+        "PX-R7",
+        "in one run of 200 a leader that stepped down leads again; the scope transfer is searched for it, random runs of \
+         servers count such leaders",
+    ),
+    ("gives-up", "in one run of 500 a transfer waits so long; the scope transfer is searched for it"),
+];
+
+/// Adds the random runs and the lockstep check.
+#[inline]
+pub fn register(registry: &mut Registry) {
+    let says = "everything at once: crashes between outputs, loss, duplication, bytes, batches";
+    registry.add(random(scopes::wild(), RANDOM).untested(WILD).scope("wild", says));
+    let says = "as wild, more runs and longer ones";
+    registry.add(random(scopes::wild(), LONG).untested(WILD).scope("wild-for-long", says).deep());
+    let says = "as wild, with snapshots, an observer, reads, pre-votes, transfers, a stop and windows";
+    let random = mechanisms(scopes::wild_mechanisms(1), RANDOM_MECHANISMS);
+    registry.add(random.untested(WILD_MECHANISMS).scope("wild-mechanisms", says));
+    let says = "as wild-mechanisms, more runs and longer ones";
+    let long = mechanisms(scopes::wild_mechanisms(6), LONG);
+    registry.add(long.untested(WILD_MECHANISMS).scope("wild-mechanisms-for-long", says).deep());
+    registry.add(following());
+}
+
+/// Random runs in `scope`.
+#[inline]
+pub fn random(scope: Scope, plan: Plan) -> Sampling<Refining> {
+    sampling(refining(scope), plan)
+}
+
+#[inline]
+fn sampling(model: Refining, plan: Plan) -> Sampling<Refining> {
+    Sampling::new(PROTOCOL, "core", model, form())
+        .plan(plan)
+        .faults(&["crash", "crash-during", "drop", "duplicate"])
+        .exercised(EXERCISED)
+}
+
+/// The claims and witnesses of all mechanisms. Some run must trigger each of them.
+pub const MECHANISMS: &[&str] = &[
+    "read-index",
+    "PX-S20",
+    "PX-S22",
+    "PX-L5",
+    "answers",
+    "asks-the-silent",
+    "period",
+    "steps-down",
+    "re-arms",
+    "observes",
+    "window",
+    "pre-vote",
+    "hands-over",
+    "PX-S21",
+    "transfer-timed",
+    "stops",
+    "full",
+    "restarted-leads",
+    "suffix-lost",
+    "PX-R1",
+    "PX-R2",
+    "PX-R3",
+    "PX-R4",
+    "PX-R6",
+];
+
+/// Random runs with every mechanism. They must also take every action of the specification.
+#[inline]
+pub fn mechanisms(scope: Scope, plan: Plan) -> Sampling<Refining> {
+    let mapping = executing(&scope, RefinesLog::new(scope.replicas, scope.crashes)).without_clients();
+    sampling(refining_by(scope, mapping), plan).triggered(MECHANISMS)
+}
+
+/// The core in lockstep with walks of its specification.
+#[inline]
+pub fn following() -> Check {
+    Following::new(PROTOCOL, "core", refining(scopes::persistent_holes()))
+        .scope("holes", "the core follows random walks of the specification")
+        .seeds(0..30)
+        .steps(14)
+        .reach(Reach { events: 6, states: 2_000 })
+        .into()
+}

@@ -1,0 +1,82 @@
+//! The scopes in which a replica may lose its disk and come back under its old id with an empty one.
+
+use super::{scope, slots};
+use crate::log::{
+    core::Part,
+    dead::dead,
+    history::{Scope, World},
+    machine::Setup,
+};
+use quorate::world::{Persistence, Takes};
+use quorate_core::paxos::{Config, Durable, Write};
+use quorate_machine::NodeId;
+
+/// The epoch of a replica's disk, after `lost` earlier ones.
+fn epoch(id: NodeId, lost: u8) -> u64 {
+    10 * (1 + u64::from(lost)) + u64::from(id.0)
+}
+
+/// A new disk, which no other replica knows.
+fn new_disk(id: NodeId, lost: u8) -> Durable<u8, Part> {
+    Durable::blank(epoch(id, lost))
+}
+
+/// The first disk of replica 1 is new. Those of the others are admitted.
+fn new_beside_others(id: NodeId, lost: u8) -> Durable<u8, Part> {
+    let mut disk = new_disk(id, lost);
+    if lost == 0 && id != NodeId(1) {
+        disk.apply(&Write::Admitted(epoch(id, 0)));
+    }
+    disk
+}
+
+/// The bound of [`lost_disk`]: replica 1 never campaigns and loses its disk with each crash, and the others keep theirs.
+fn loses_one(world: &World) -> bool {
+    let past = world.ghost();
+    slots::<1>(world)
+        && past.started.keys().all(|ballot| ballot.node != NodeId(1))
+        && (0..).map(NodeId).zip(world.nodes()).all(|(id, node)| {
+            let crashed = past.starts.get(&id).copied().unwrap_or_default().saturating_sub(1);
+            if id == NodeId(1) { crashed == node.disks_lost() } else { node.disks_lost() == 0 }
+        })
+}
+
+/// Replica 1 joins two others with a new disk and may lose it, before or after its admission. The others lead, one after
+/// the other.
+pub fn lost_disk() -> Scope {
+    Scope {
+        bound: Some(("1 slot, replica 1 alone has a new disk, may lose it, and leads nobody", loses_one)),
+        crashes: 1,
+        crash_takes: Takes::Disk,
+        disk: new_beside_others,
+        dead: Some(dead),
+        ..scope("lost-disk", 1, 2, 2)
+    }
+}
+
+/// As [`lost_disk`], in a cluster of two. A crash of the other replica may erase its unsynced record of the new disk.
+pub fn lost_record() -> Scope {
+    let words = "1 slot, replica 0 may crash, replica 1 alone has a new disk, may lose it, and leads nobody";
+    Scope {
+        name: "lost-record",
+        replicas: 2,
+        config: Setup::of(Config::bare(2, 1)),
+        bound: Some((words, loses_one)),
+        crashes: 2,
+        crash_takes: Takes::Either,
+        persistence: Persistence::Asynchronous,
+        ..lost_disk()
+    }
+}
+
+/// Three replicas with new disks admit each other. One of them may lose its disk, and one leads.
+pub fn new_disks() -> Scope {
+    Scope {
+        bound: Some(("1 slot", slots::<1>)),
+        crashes: 1,
+        crash_takes: Takes::Disk,
+        disk: new_disk,
+        dead: Some(dead),
+        ..scope("new-disks", 1, 1, 1)
+    }
+}

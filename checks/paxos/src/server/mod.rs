@@ -1,0 +1,164 @@
+//! The server in a world of failing machines, disks and networks, with clients that retry at other servers.
+//!
+//! The servers execute a [ledger](quorate::linear::Ledger), on which a command that is executed twice changes the sum.
+//! [`history::History`] records the requests and responses in real time. It also executes the announced log by itself, and
+//! so knows which state a server must have after each slot. The claims in [`property`] compare the servers with it.
+//! This reference execution uses the production client table, so it shares any defect in that table. PX-S14 does not rely on
+//! the reference: it looks for a repeated entry in the server's ledger, and compares each answer with the first.
+//!
+//! | file | what it holds |
+//! |---|---|
+//! | `core.rs` | the production server, by default with a ledger |
+//! | `workload.rs`, `ledger.rs` | the trait that fits any replicated state machine to the history and the claims, and the ledger's implementation |
+//! | `machine.rs` | the server, with the defect that a scope may plant around it |
+//! | `history.rs` | the history of a run, from observations alone |
+//! | `history/clients.rs` | the operations of clients, and their possible next requests |
+//! | `history/reference.rs` | the states after each slot of the log |
+//! | `history/counts.rs` | how often each mechanism acted |
+//! | `history/wrong.rs` | responses and notices that a correct server never gives; each breaks PX-S14 |
+//! | `property.rs` | the claims |
+//! | `scopes.rs`, `limits.rs` | the bounds of a world of servers |
+//! | `steer.rs` | the choice of events in random runs |
+//! | `planted.rs` | known defects |
+//! | `picture.rs` | the intervals of a run, for the board |
+
+pub mod core;
+pub mod history;
+mod ledger;
+mod limits;
+pub mod machine;
+pub mod picture;
+pub mod planted;
+pub mod property;
+pub mod scopes;
+mod steer;
+pub mod workload;
+
+use super::PROTOCOL;
+use history::{Model, Scope, World};
+use limits::REPLICAS;
+use planted::Defect;
+use quorate::{
+    engine::Stop,
+    registry::{Check, Expect, Registry, Sampling, Search},
+    simulate::Plan,
+    trace::Form,
+};
+use quorate_core::paxos::TimerKind;
+
+/// The number and length of the random runs in the wild scope.
+pub const RANDOM: Plan = Plan { seeds: 0..300, steps: 2_000 };
+
+/// The runs under `--deep`. Their seeds differ from those above.
+pub const LONG: Plan = Plan { seeds: 1_000..6_000, steps: 2_000 };
+
+/// The runs in which a planted defect must be caught. They end with the first run that shows it.
+pub const PLANTED: Plan = Plan { seeds: 0..400, steps: 200 };
+
+/// The names that an exported test needs.
+const USES: &str = "#[allow(unused_imports)]\nuse quorate_checks::paxos::server::{planted::Defect, scopes};";
+
+/// The kinds of events that must each happen in some run.
+pub const EXERCISED: &[&str] = &[
+    "deliver",
+    "duplicate",
+    "drop",
+    "partition",
+    "link-down",
+    "heal",
+    "timer",
+    "request",
+    "sync",
+    "crash",
+    "crash-during",
+    "restart",
+];
+
+/// Adds the checks of the server.
+#[inline]
+pub fn register(registry: &mut Registry) {
+    let says = "clients that retry, and every fault at once: partitions, crashes within a step, lost and copied messages";
+    registry.add(random(scopes::wild(), "wild", says, RANDOM));
+    let says = "as wild, with all that is optional switched off";
+    registry.add(untallied(scopes::plain_wild(), "wild-plain", says, RANDOM));
+    let says = "as wild, more runs";
+    registry.add(random(scopes::wild(), "wild-for-long", says, LONG).deep());
+    for (scope, says) in [scopes::retry(), scopes::read(), scopes::sessions()] {
+        let model = format!("scopes::model(scopes::{}().0)", scope.name);
+        registry.add(complete(scope, "exhaustive", says).rust(USES, &model));
+    }
+    planted_checks(registry);
+}
+
+/// Random runs of servers, with events chosen by `steer`.
+#[inline]
+pub fn random(scope: Scope, name: &str, says: &str, plan: Plan) -> Check {
+    runs(scope, plan).scope(name, says).tally(tally).into()
+}
+
+/// The same, where a mechanism may be switched off and need not act.
+#[inline]
+pub fn untallied(scope: Scope, name: &str, says: &str, plan: Plan) -> Check {
+    runs(scope, plan).scope(name, says).into()
+}
+
+#[inline]
+fn runs(scope: Scope, plan: Plan) -> Sampling<Model> {
+    let triggered = &["PX-S1", "PX-S13", "PX-S14", "PX-S15", "PX-S16", "PX-S17", "PX-S24", "PX-L7"];
+    sampling(scope, plan).property("PX-S17").exercised(EXERCISED).triggered(triggered)
+}
+
+/// The complete search of a small scope.
+#[inline]
+pub fn complete(scope: Scope, kind: &str, says: &str) -> Search<Model> {
+    let (name, bounds) = (scope.name, scope.to_string());
+    let campaigns = scope.timers.get(&TimerKind::Election).copied().unwrap_or(0);
+    let only = scopes::properties(name);
+    Search::new(PROTOCOL, "server", scopes::model(scope), Form::serde().marked(picture::marks))
+        .kind(kind)
+        .scope(name, says)
+        .bound("replicas", REPLICAS)
+        .bound("campaigns", campaigns)
+        .bound("scope", bounds)
+        .only(only)
+}
+
+/// Each defect in the smallest scope that shows it, and in random runs.
+#[inline]
+fn planted_checks(registry: &mut Registry) {
+    registry.add(killed(Defect::AtProposalOnly, scopes::retry().0, "p19-retry", "PX-S14", Some(11)));
+    registry.add(killed(Defect::LocalRead, scopes::read().0, "p23-read", "PX-S17", Some(10)));
+    registry.add(caught(Defect::AtProposalOnly, "p19-wild", "PX-S14"));
+    registry.add(caught(Defect::WithoutTable, "p19-table-wild", "PX-S15"));
+    registry.add(caught(Defect::LocalRead, "p23-wild", "PX-S17"));
+}
+
+#[inline]
+fn killed(defect: Defect, scope: Scope, label: &str, property: &str, steps: Option<u32>) -> Check {
+    let model = format!("scopes::model(scopes::planted(Defect::{defect:?}, scopes::{}().0))", scope.name);
+    let search = complete(scopes::planted(defect, scope), "planted", defect.what()).rust(USES, &model);
+    let search = search.planted(defect.id()).scope(label, defect.what()).only(&[property]);
+    search.stop(Stop::FirstViolation).expect(property, Expect::Violated { steps }).into()
+}
+
+/// A defect in random runs.
+#[inline]
+pub fn caught(defect: Defect, label: &str, property: &'static str) -> Check {
+    // No planted defect needs a crash within a step, and without such crashes the traces are much shorter, because each
+    // state of a trace lists all possible events.
+    let scope = Scope { crash_within: false, ..scopes::planted(defect, scopes::wild()) };
+    let runs = sampling(scope, PLANTED).exercised(&[]).scope(label, defect.what());
+    runs.planted(defect.id()).violated(property).into()
+}
+
+#[inline]
+fn sampling(scope: Scope, plan: Plan) -> Sampling<Model> {
+    Sampling::new(PROTOCOL, "server", scopes::model(scope).forgetting(), Form::serde().marked(picture::marks))
+        .plan(plan)
+        .faults(&["crash", "crash-during", "drop", "duplicate", "partition"])
+        .pick(steer::pick)
+}
+
+fn tally(_: &Model, world: &World) -> Vec<(&'static str, u64)> {
+    world.ghost().counts.all()
+}

@@ -1,0 +1,53 @@
+//! Complete searches of the models.
+
+use crate::expected::{all_agree, all_caught};
+use quorate_model::balance::{choose, health, keys, queries, registry, requests, turns};
+use quorate_spec::{Claims, Shape, Spec};
+
+#[test]
+fn every_claim_holds_in_every_scope_and_stateright_finds_as_many_states() {
+    all_agree(choose::scopes::all());
+    all_agree(turns::scopes::all());
+    all_agree(health::scopes::all());
+    all_agree(requests::scopes::all());
+    all_agree(registry::scopes::all());
+    all_agree(queries::scopes::all());
+    all_agree(keys::scopes::all());
+}
+
+#[test]
+fn every_planted_variant_is_caught_by_its_property_in_the_known_number_of_steps() {
+    all_caught(choose::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
+    all_caught(turns::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
+    all_caught(health::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
+    all_caught(requests::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
+    all_caught(registry::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
+    all_caught(queries::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
+    all_caught(keys::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
+}
+
+#[test]
+fn every_claim_that_must_hold_has_a_variant_that_breaks_it() {
+    let broken: Vec<&str> = choose::planted::all().iter().map(|planted| planted.property).collect();
+    assert_eq!(unbroken(&choose::scopes::together(), &broken), [""; 0]);
+    let broken: Vec<&str> = turns::planted::all().iter().map(|planted| planted.property).collect();
+    assert_eq!(unbroken(&turns::Turns::new(2, 1), &broken), [""; 0]);
+    let broken: Vec<&str> = health::planted::all().iter().map(|planted| planted.property).collect();
+    assert_eq!(unbroken(&health::Check::probing(), &broken), [""; 0]);
+    let broken: Vec<&str> = requests::planted::all().iter().map(|planted| planted.property).collect();
+    assert_eq!(unbroken(&requests::Requests::new(3, 2), &broken), [""; 0]);
+    let broken: Vec<&str> = registry::planted::all().iter().map(|planted| planted.property).collect();
+    assert_eq!(unbroken(&registry::Registry::new(1, 1), &broken), [""; 0]);
+    let broken: Vec<&str> = queries::planted::all().iter().map(|planted| planted.property).collect();
+    assert_eq!(unbroken(&queries::Queries::new(1, 1), &broken), [""; 0]);
+    let broken: Vec<&str> = keys::planted::all().iter().map(|planted| planted.property).collect();
+    assert_eq!(unbroken(&keys::Keys::new(2, 1), &broken), [""; 0]);
+}
+
+/// The claims of `model` that must hold and are not among those `broken`.
+fn unbroken<M: Spec>(model: &M, broken: &[&str]) -> Vec<&'static str> {
+    let mut claims = Claims::default();
+    model.claims(&mut claims);
+    let must_hold = claims.as_slice().iter().filter(|claim| !matches!(claim.shape(), Shape::Sometimes(_)));
+    must_hold.map(|claim| claim.id()).filter(|id| !broken.contains(id)).collect()
+}

@@ -1,0 +1,6 @@
+//! Searches of the models alone, compared with stateright's checker and with published counts.
+
+mod balance;
+mod expected;
+mod lock;
+mod paxos;

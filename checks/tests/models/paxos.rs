@@ -1,0 +1,31 @@
+//! Complete searches of the Paxos models: the number of steps in which each reading of the article fails, the numbers of
+//! states of Lamport's models, and the properties that catch the planted defects.
+
+mod agreed;
+mod log;
+mod naive;
+mod single_decree;
+mod voting;
+
+use crate::expected::{all_agree, all_caught, as_expected, stateright_agrees};
+use quorate::engine::{Options, Symmetry, search_symmetric};
+use quorate_spec::Spec;
+use std::fmt::Debug;
+use std::hash::Hash;
+
+/// The number of states up to a symmetry. Each state found is compared with all its images: up to the symmetry they must
+/// have the same successors, and every claim must have the same truth in them.
+fn orbits<M>(
+    model: &M,
+    canonical: fn(&M, &M::State) -> M::State,
+    images: fn(&M, &M::State) -> Vec<M::State>,
+) -> u64
+where
+    M: Spec + Sync,
+    M::State: Clone + Debug + Hash + Eq + Send + Sync,
+    M::Action: Clone + Debug + Send + Sync,
+{
+    let report = search_symmetric(model, &Symmetry { canonical, images }, &Options::default());
+    assert_eq!(report.failures(), Vec::<String>::new());
+    report.unique_states
+}

@@ -1,0 +1,7 @@
+//! The balancer, the health checks and the registry of the core.
+
+mod choose;
+mod health;
+mod queries;
+mod registry;
+mod reload;
