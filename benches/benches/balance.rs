@@ -17,7 +17,7 @@ use quorate_benches::picks::{self, HOSTS, PICKS, POLICIES, ask, balancer, name, 
 use quorate_core::balance::{
     Change, HostId, Outcome, Policy,
     health::{self, Health, INSTANCE, Incarnation, Probe, Status},
-    requests::{self, BALANCER, Repeat, Tries, Try},
+    requests::{self, Attempt, Attempts, BALANCER, Repeat},
 };
 use quorate_machine::{Driver, NodeId, RequestId};
 use std::convert::Infallible;
@@ -55,7 +55,11 @@ fn check_cost(count: u64, shrinks: bool) -> f64 {
     let mut out = Vec::new();
     let mut check = Driver::<Health>::start(&health::Config::default(), NodeId(0), &(), &mut out);
     let (incarnation, status) = (Incarnation(1), Status::Critical);
-    check.request(RequestId(0), health::Order::Registered { incarnation, status, probe: 0 }, &mut out);
+    check.request(
+        RequestId(0),
+        health::HealthRequest::Registered { incarnation, status, probe: 0 },
+        &mut out,
+    );
     let mut probe = Probe(0);
     let two = each(count, || {
         out.clear();
@@ -64,7 +68,7 @@ fn check_cost(count: u64, shrinks: bool) -> f64 {
         if shrinks {
             check.shrink_to_fit();
         }
-        check.message(INSTANCE, health::Word::Answer(probe, Status::Passing), &mut out);
+        check.message(INSTANCE, health::ProbeMessage::Answer(probe, Status::Passing), &mut out);
         if shrinks {
             check.shrink_to_fit();
         }
@@ -80,12 +84,12 @@ fn request_cost(count: u64) -> f64 {
     let (mut state, mut out) = (1, Vec::new());
     each(count, || {
         out.clear();
-        let mut request = Driver::<Tries>::start(&requests::Config::default(), NodeId(1), &(), &mut out);
-        request.request(RequestId(0), requests::Order::Begin(Repeat::Safe), &mut out);
+        let mut request = Driver::<Attempts>::start(&requests::Config::default(), NodeId(1), &(), &mut out);
+        request.request(RequestId(0), requests::ClientInput::Begin(Repeat::Safe), &mut out);
         let pick = picker.pick(ask(&mut state)).expect("there are hosts");
-        let to = Try { number: 1, host: pick.host() };
-        request.message(BALANCER, requests::Word::Sent(to), &mut out);
-        request.message(BALANCER, requests::Word::Answered(to), &mut out);
+        let to = Attempt { number: 1, host: pick.host() };
+        request.message(BALANCER, requests::AttemptMessage::Sent(to), &mut out);
+        request.message(BALANCER, requests::AttemptMessage::Answered(to), &mut out);
         pick.end(Outcome::Answered);
         black_box(&out);
     })

@@ -10,8 +10,8 @@ mod overview;
 use criterion::{BenchmarkId, Criterion};
 use quorate_benches::{applied::Applied, clock::timed, trio::Trio};
 use quorate_core::lock::{
-    Ask, Caller, Command, Create, Demand, Entry, Grant, Lifetime, Operation, Operations, Output, Query,
-    Question, Said, Service, SessionId, Told, Tree, Zxid,
+    Caller, Command, Create, Demand, Entry, Grant, Lifetime, LockReply, LockRequest, Operation, Operations,
+    Output, Query, ReadRequest, Service, ServiceOutput, SessionId, Tree, Zxid,
 };
 use quorate_machine::Replicated;
 use std::hint::black_box;
@@ -81,13 +81,13 @@ impl Log {
 }
 
 /// A request of this session to this lock.
-fn ask(session: SessionId, lock: u32, ask: Ask) -> Entry {
+fn ask(session: SessionId, lock: u32, ask: LockRequest) -> Entry {
     let caller = Caller { session, connection: 0, identities: Vec::new() };
     Entry::Lock { caller, name: format!("lock-{lock}"), ask }
 }
 
-fn acquire() -> Ask {
-    Ask::Acquire(Demand { share: 1, capacity: 1, until_ms: None, delay_ms: 0, asked_ms: 0 })
+fn acquire() -> LockRequest {
+    LockRequest::Acquire(Demand { share: 1, capacity: 1, until_ms: None, delay_ms: 0, asked_ms: 0 })
 }
 
 /// Nanoseconds to take a lock and to give it back, on one state machine, while so many sessions queue for it.
@@ -108,7 +108,10 @@ fn alone(sessions: u64, cycles: u64) -> f64 {
     let is_contended = sessions.len() > 1;
     each(cycles, |cycle| {
         let session = sessions[cycle as usize % sessions.len()];
-        assert_eq!(apply(&ask(session, 0, Ask::Release(token))), Said::Lock(Told::Free));
+        assert_eq!(
+            apply(&ask(session, 0, LockRequest::Release(token))),
+            ServiceOutput::Lock(LockReply::Free)
+        );
         apply(&ask(session, 0, acquire()));
         token = Zxid(if is_contended { at + 1 } else { at + 2 });
         at += 2;
@@ -123,7 +126,7 @@ fn through_servers(clients: usize, cycles: usize) -> f64 {
     while sessions.contains(&SessionId(0)) {
         trio.exchange();
         for (client, said) in trio.host.answered.drain(..) {
-            let Said::Tree(Output::Opened(session)) = said else { panic!("{said:?}") };
+            let ServiceOutput::Tree(Output::Opened(session)) = said else { panic!("{said:?}") };
             sessions[client as usize] = session;
         }
     }
@@ -131,15 +134,15 @@ fn through_servers(clients: usize, cycles: usize) -> f64 {
     let ((), time) = timed(|| {
         while done < cycles {
             let next = |client: u32| {
-                let what = held[client as usize].map_or_else(acquire, Ask::Release);
+                let what = held[client as usize].map_or_else(acquire, LockRequest::Release);
                 ask(sessions[client as usize], client, what)
             };
             while trio.send_from(next).is_some() {}
             trio.exchange();
             for (client, said) in &trio.host.answered {
                 held[*client as usize] = match said {
-                    Said::Lock(Told::Holds(token)) => Some(*token),
-                    Said::Lock(Told::Free) => None,
+                    ServiceOutput::Lock(LockReply::Holds(token)) => Some(*token),
+                    ServiceOutput::Lock(LockReply::Free) => None,
                     other => panic!("{other:?}"),
                 };
                 done += usize::from(held[*client as usize].is_none());
@@ -174,7 +177,7 @@ fn summary() {
         let folder = |at: u64| at * 7_919 % folders;
         let create = each(100_000, |at| log.create_and_delete(folder(at)));
         let set = each(100_000, |at| drop(log.apply(&log.set(folder(at)))));
-        let question = Question { query: Query::Children("/000001".to_owned()), identities: Vec::new() };
+        let question = ReadRequest { query: Query::Children("/000001".to_owned()), identities: Vec::new() };
         let list = each(10_000, |_| drop(black_box(log.tree.query(&question))));
         let (view, snapshot) = timed(|| log.tree.view());
         // A new node can divide a page, which costs the most.
@@ -213,7 +216,7 @@ fn writes(criterion: &mut Criterion) {
                 log.create_and_delete(at * 7_919 % folders);
             });
         });
-        let question = Question { query: Query::Children("/000001".to_owned()), identities: Vec::new() };
+        let question = ReadRequest { query: Query::Children("/000001".to_owned()), identities: Vec::new() };
         group.bench_function(BenchmarkId::new("children", nodes), |bencher| {
             bencher.iter(|| log.tree.query(&question));
         });

@@ -28,7 +28,7 @@ use quorate_benches::ours::Ours;
 use quorate_benches::trio::{Trio, decide};
 use quorate_core::batch::Batch;
 use quorate_core::paxos::server::Command;
-use quorate_core::paxos::server::clients::{ClientId, Sequence, Stamp};
+use quorate_core::paxos::server::clients::{ClientId, CommandId, Sequence};
 
 const WINDOWS: [usize; 3] = [1, 64, 256];
 const COMMAND_BYTES: usize = 100;
@@ -45,7 +45,7 @@ fn shared() -> Batch<u8> {
 
 /// The record of a client's command in the log of a server.
 fn record<C>(command: C) -> Command<C> {
-    let stamp = Stamp { client: ClientId(0), sequence: Sequence(0), acknowledged: Sequence(0) };
+    let stamp = CommandId { client: ClientId(0), sequence: Sequence(0), acknowledged: Sequence(0) };
     Command::Execute { stamp, command }
 }
 

@@ -3,7 +3,7 @@
 //! window allows, each with one command in flight.
 
 use crate::trio::Trio;
-use quorate_core::paxos::server::clients::{ClientId, Limits, Sequence, Stamp};
+use quorate_core::paxos::server::clients::{ClientId, CommandId, Limits, Sequence};
 use quorate_core::paxos::server::{Config, Request, Response, Server};
 use quorate_core::paxos::{self, Durable, Payload, TimerKind};
 use quorate_machine::{Driver, Machine, NodeId, Replicated, RequestId, Shell};
@@ -131,7 +131,7 @@ impl<A: Replicated> Applied<A> {
         let command = command(client);
         let sequence = Sequence(self.next[client as usize]);
         self.next[client as usize] += 1;
-        let stamp = Stamp { client: ClientId(client.into()), sequence, acknowledged: sequence };
+        let stamp = CommandId { client: ClientId(client.into()), sequence, acknowledged: sequence };
         let id = RequestId(client.into());
         self.drivers[0].request(id, Request::Execute { stamp, command }, &mut self.host);
         Some(client)

@@ -1,7 +1,7 @@
 //! Picks, and how long they take: shared with the package in `benches/pingora`.
 
 use crate::clock::{Lap, lap, race};
-use quorate_core::balance::{Ask, Change, Config, Host, Outcome, Picker, Policy, Publisher, open};
+use quorate_core::balance::{Change, Config, Host, Outcome, PickRequest, Picker, Policy, Publisher, open};
 use std::hint::black_box;
 
 /// The policies with their names.
@@ -32,11 +32,11 @@ pub fn balancer(policy: Policy, hosts: u64) -> (Publisher, Picker) {
 }
 
 /// The next number of SplitMix64, as random number and as key.
-pub fn ask(state: &mut u64) -> Ask {
+pub fn ask(state: &mut u64) -> PickRequest {
     *state = state.wrapping_add(0x9E37_79B9_7F4A_7C15);
     let mixed = (*state ^ (*state >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);
     let random = mixed ^ (mixed >> 27);
-    Ask { random, key: random, now_ms: (*state >> 49) as u32 }
+    PickRequest { random, key: random, now_ms: (*state >> 49) as u32 }
 }
 
 /// Sends a request, which ends at once.

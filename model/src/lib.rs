@@ -14,6 +14,7 @@ mod expectation;
 pub mod lock;
 pub mod paxos;
 mod permutations;
+mod renamed;
 mod second_opinion;
 
 pub use expectation::{Expectation, Scope};

@@ -61,7 +61,7 @@ guarded! {
     health: balance::health::scopes::all(), ["Count"];
     requests: balance::requests::scopes::all(), [];
     keys: balance::keys::scopes::all(), ["Delete", "Set"];
-    turns: balance::turns::scopes::all(), [];
+    turns: balance::schedule::scopes::all(), [];
     log: paxos::log::scopes::all(), ["ReadIndex"];
     agreed: paxos::agreed::scopes::all(), ["Ask"];
 }

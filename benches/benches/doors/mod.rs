@@ -5,7 +5,9 @@ use quorate_benches::clock::timed;
 use quorate_core::{
     lock::{
         Operation, Operations, Query, Service, SessionId, Zxid,
-        door::{Call, Config, Disk, Door, Hello, Line, Welcome, Wish},
+        frontend::{
+            Call, ClientRequest, Config, ConnectRequest, ConnectResponse, Disk, Frontend, FrontendMessage,
+        },
         watches::Interest,
     },
     paxos::{TimerKind, forwarder},
@@ -13,7 +15,7 @@ use quorate_core::{
 use quorate_machine::{Connection, Driver, Machine, NodeId, Output};
 
 type Log = forwarder::Forwarder<Service>;
-type Server = Door<Log>;
+type Server = Frontend<Log>;
 type Message = <Server as Machine>::Message;
 
 /// One server that leads alone, and its clients.
@@ -69,25 +71,25 @@ impl House {
     }
 
     fn greet(&mut self, client: u16, session: Option<SessionId>) -> Option<SessionId> {
-        let hello = Hello { session, password: [0; 16], timeout_ms: 1 };
-        match self.say(client, Line::Hello(self.on(client), hello)).1 {
-            Some(Line::Welcome(_, Welcome::Open { session, .. })) => Some(session),
+        let hello = ConnectRequest { session, password: [0; 16], timeout_ms: 1 };
+        match self.say(client, FrontendMessage::Hello(self.on(client), hello)).1 {
+            Some(FrontendMessage::Welcome(_, ConnectResponse::Open { session, .. })) => Some(session),
             _ => None,
         }
     }
 
-    fn call(&mut self, client: u16, wish: Wish) -> usize {
-        self.say(client, Line::Call(self.on(client), Call { xid: 0, wish })).0
+    fn call(&mut self, client: u16, wish: ClientRequest) -> usize {
+        self.say(client, FrontendMessage::Call(self.on(client), Call { xid: 0, wish })).0
     }
 }
 
-fn read(watch: bool) -> Wish {
-    Wish::Read { query: Query::Data("/".to_owned()), watch }
+fn read(watch: bool) -> ClientRequest {
+    ClientRequest::Read { query: Query::Data("/".to_owned()), watch }
 }
 
-fn write() -> Wish {
+fn write() -> ClientRequest {
     let set = Operation::Set { path: "/".to_owned(), data: vec![7; 16].into(), expected: None };
-    Wish::Write(Operations::One(set))
+    ClientRequest::Write(Operations::One(set))
 }
 
 /// Prints the table for this number of clients.
@@ -124,14 +126,14 @@ impl House {
     fn come_again(&mut self) {
         let clients = self.sessions.len() as u16;
         for client in 0..clients {
-            self.say(client, Line::Closed(self.on(client)));
+            self.say(client, FrontendMessage::Closed(self.on(client)));
         }
         self.number += 1;
         for client in 0..clients {
             let session = self.sessions[usize::from(client)];
             assert_eq!(self.greet(client, Some(session)), Some(session));
             let watches = vec![("/".to_owned(), Interest::Data)];
-            self.call(client, Wish::Rearm { seen: Zxid(u64::MAX), watches });
+            self.call(client, ClientRequest::Rearm { seen: Zxid(u64::MAX), watches });
         }
     }
 }

@@ -3,7 +3,7 @@
 use super::{Effort, median};
 use quorate_benches::clock::timed;
 use quorate_core::batch::Batch;
-use quorate_core::paxos::server::clients::{ClientId, Limits, Sequence, Stamp};
+use quorate_core::paxos::server::clients::{ClientId, CommandId, Limits, Sequence};
 use quorate_core::paxos::server::{Config, Notice, Request, Server};
 use quorate_core::paxos::{self, Durable, TimerKind};
 use quorate_machine::{Driver, Machine, NodeId, Output, Replicated, RequestId};
@@ -83,7 +83,7 @@ pub(crate) struct Stalls {
 struct Alone {
     driver: Driver<Server<Paged>>,
     out: Vec<Output<Server<Paged>>>,
-    disk: Durable<paxos::server::Command<u32>, paxos::server::Part<(), Vec<Batch<u8>>>>,
+    disk: Durable<paxos::server::Command<u32>, paxos::server::ServerChunk<(), Vec<Batch<u8>>>>,
     sequence: u64,
     capturing: bool,
 }
@@ -123,7 +123,7 @@ impl Alone {
 
     fn command(&mut self, page: usize) -> f64 {
         let sequence = Sequence(self.sequence);
-        let stamp = Stamp { client: ClientId(0), sequence, acknowledged: sequence };
+        let stamp = CommandId { client: ClientId(0), sequence, acknowledged: sequence };
         self.sequence += 1;
         let request = Request::Execute { stamp, command: page as u32 };
         self.step(|driver, out| driver.request(RequestId(sequence.0), request, out))

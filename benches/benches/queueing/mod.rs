@@ -5,7 +5,7 @@
 //! so the results are the same on every machine.
 
 use plotters::prelude::*;
-use quorate_core::balance::{Ask, Change, Config, Host, Outcome, Pick, Policy, Turns, open};
+use quorate_core::balance::{Change, Config, Host, Outcome, Pick, PickRequest, Policy, Schedule, open};
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::path::{Path, PathBuf};
@@ -68,7 +68,7 @@ fn latencies(policy: Policy, hosts: u64) -> Vec<f64> {
             pick.took((took * 1e3) as u32, (end / 1_000) as u32);
             pick.end(Outcome::Answered);
         }
-        let ask = Ask { random: random.next(), key: random.next(), now_ms: now as u32 };
+        let ask = PickRequest { random: random.next(), key: random.next(), now_ms: now as u32 };
         let pick = picker.pick(ask).expect("there are hosts");
         let slower = if pick.host().0 % 10 == 3 { SLOWER } else { 1.0 };
         let workers = &mut free[pick.host().0 as usize];
@@ -104,7 +104,7 @@ fn errors(policy: Policy) -> Vec<f64> {
 /// The most requests that smooth round robin gives a host above its share and below it from the start of a cycle, and its largest
 /// error in any run of picks.
 fn share_errors(weights: &[u64]) -> [f64; 3] {
-    let (turns, total) = (Turns::new(weights), weights.iter().sum::<u64>() as f64);
+    let (turns, total) = (Schedule::new(weights), weights.iter().sum::<u64>() as f64);
     let mut hosts = vec![(0.0, 0.0_f64, 0.0_f64); weights.len()];
     let cycle = std::iter::successors(Some(0), |turn| Some(turns.after(*turn)));
     for (before, turn) in (0..turns.cycle()).zip(cycle) {

@@ -5,8 +5,8 @@ use quorate_benches::picks::ask;
 use quorate_core::{
     balance::{
         Config, open,
-        queries::{Ask, Line, Order, Queries},
-        registry::{Command, Found, Instance, Name, Question, Registry, Set},
+        queries::{BlockingQuery, Queries, QueryMessage, ServerRequest},
+        registry::{Command, Found, Instance, Name, Query, Registry, Set},
         store::Store,
         watch,
     },
@@ -30,8 +30,8 @@ fn name(service: u64, id: u64) -> Name {
     Name::new(&format!("service-{service}"), &id.to_string())
 }
 
-fn list(service: u64) -> Question {
-    Question::Instances(Set { service: name(service, 0).service, tag: None, is_passing: true })
+fn list(service: u64) -> Query {
+    Query::Instances(Set { service: name(service, 0).service, tag: None, is_passing: true })
 }
 
 /// A registry of this number of services, each with ten instances that have a tag.
@@ -136,11 +136,11 @@ impl Server {
 
     /// Carries out a command. Returns how many clients it has answered by that.
     fn change(&mut self, command: Command) -> usize {
-        self.driver.request(RequestId(1), Order::Execute(command.into()), &mut self.out);
+        self.driver.request(RequestId(1), ServerRequest::Execute(command.into()), &mut self.out);
         let mut answers = 0;
         while !self.out.is_empty() {
             let is_answer =
-                |output: &Output<_>| matches!(output, Output::Send { message: Line::Reply(..), .. });
+                |output: &Output<_>| matches!(output, Output::Send { message: QueryMessage::Reply(..), .. });
             answers += self.out.drain(..).filter(is_answer).count();
             self.driver.persisted(self.driver.unsynced(), &mut self.out);
         }
@@ -152,8 +152,12 @@ impl Server {
 pub(crate) fn wakes(clients: u16) -> f64 {
     let mut server = Server::start();
     for client in (1..=clients).map(NodeId) {
-        let ask = Ask { question: list(0).into(), after: 1, wait_ms: None, max_age_ms: None };
-        server.driver.message(client, Line::Ask(Connection { client, number: 0 }, ask), &mut server.out);
+        let ask = BlockingQuery { question: list(0).into(), after: 1, wait_ms: None, max_age_ms: None };
+        server.driver.message(
+            client,
+            QueryMessage::Ask(Connection { client, number: 0 }, ask),
+            &mut server.out,
+        );
     }
     assert_eq!(server.change(register(1, 0)), 0, "a change of another list wakes nobody");
     let begin = Instant::now();

@@ -28,6 +28,7 @@ pub mod queries;
 pub mod refine;
 pub mod registry;
 pub mod registry_on_paxos;
+mod renamed;
 pub mod requests;
 
 pub use quorate_model_checks::balance::PROTOCOL;
@@ -39,10 +40,13 @@ use quorate::registry::Registry;
 pub fn register(registry: &mut Registry) {
     quorate_model_checks::balance::register(registry);
     refine::choose::register(registry);
-    refine::turns::register(registry);
+    refine::schedule::register(registry);
     health::register(registry);
     requests::register(registry);
     registry::register(registry);
     keys::register(registry);
     queries::register(registry);
 }
+
+#[doc(hidden)]
+pub use crate::renamed::root::*;

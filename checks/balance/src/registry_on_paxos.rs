@@ -4,7 +4,7 @@
 use crate::{
     PROTOCOL,
     queries::{
-        history::{Past, list},
+        history::{History, list},
         machine::{Of, Serving, Task},
         property,
     },
@@ -19,9 +19,9 @@ use quorate_checks_faults as faults;
 use quorate_core::{
     balance::{
         keys,
-        queries::{Order, Queries},
+        queries::{Queries, ServerRequest},
         registry::{self, Instance, Name},
-        store::{Command, Question, Store},
+        store::{Command, Query, Store},
         watch,
     },
     paxos::forwarder::Forwarder,
@@ -32,7 +32,7 @@ use std::sync::Arc;
 /// A server of the registry on Paxos.
 pub type Server = Queries<Forwarder<Store>>;
 type Party = Of<Server>;
-type Here = World<Party, Past>;
+type Here = World<Party, History>;
 
 impl Serving for Server {
     type Log = Forwarder<Store>;
@@ -42,7 +42,7 @@ impl Serving for Server {
     }
 
     /// The first server that announces the value of the next slot tells the history.
-    fn learn(seen: &Observation<Party>, past: &mut Past) {
+    fn learn(seen: &Observation<Party>, past: &mut History) {
         let Observation::Published(Member::Server(notice)) = seen else { return };
         for (slot, command) in faults::chosen(notice) {
             match command {
@@ -61,11 +61,11 @@ const CLIENTS: u16 = 4;
 const LEADER: &str = "leader";
 
 /// Two clients watch a service, one a key, and one a folder of keys.
-fn asks(client: NodeId) -> Question {
+fn asks(client: NodeId) -> Query {
     match client.0.saturating_sub(SERVERS) {
         0 | 1 => list(),
-        2 => keys::Question::Key(LEADER.to_owned()).into(),
-        _ => keys::Question::Below("jobs/".to_owned()).into(),
+        2 => keys::Query::Key(LEADER.to_owned()).into(),
+        _ => keys::Query::Below("jobs/".to_owned()).into(),
     }
 }
 
@@ -79,12 +79,12 @@ fn max_age_ms(client: NodeId) -> Option<u32> {
 }
 
 /// Three servers and four clients, and every fault at once.
-pub fn wild() -> Scope<Party, Past> {
+pub fn wild() -> Scope<Party, History> {
     let burst = |client: NodeId| (client.0 == SERVERS + CLIENTS - 1).then_some(1);
     let client = Task { servers: (0..SERVERS).map(NodeId).collect(), asks, max_age_ms, burst };
     let members = Members { servers: SERVERS, server: faults::log(SERVERS), client };
     let mut scope = Scope::new("wild", SERVERS + CLIENTS, members).no_other_timers();
-    (scope.role, scope.past) = (role, || Past::of((SERVERS + 1..SERVERS + CLIENTS).map(NodeId).map(asks)));
+    (scope.role, scope.past) = (role, || History::of((SERVERS + 1..SERVERS + CLIENTS).map(NodeId).map(asks)));
     faults::add(&mut scope, [watch::Timer::Connect, watch::Timer::Silence, watch::Timer::Refill]);
     scope.clients = Some((200, offer));
     scope
@@ -96,9 +96,9 @@ fn role(setup: &<Party as Machine>::Config, id: NodeId) -> Role {
 }
 
 /// Instances come and go, sessions take a key and end, and other keys are written.
-fn offer(world: &Here, asks: &mut Vec<Member<Order, ()>>) {
-    let Past { store, index, .. } = &**world.ghost();
-    let mut offer = |command: Command| asks.push(Member::Server(Order::Execute(command)));
+fn offer(world: &Here, asks: &mut Vec<Member<ServerRequest, ()>>) {
+    let History { store, index, .. } = &**world.ghost();
+    let mut offer = |command: Command| asks.push(Member::Server(ServerRequest::Execute(command)));
     for service in ["web", "other"] {
         let name = Name::new(service, "1");
         let instance = Arc::new(Instance::new(name.clone(), "host", 80));
@@ -118,7 +118,7 @@ fn offer(world: &Here, asks: &mut Vec<Member<Order, ()>>) {
         offer(keys::Command::Acquire { key: LEADER.to_owned(), value: value(), session, at_ms: 0 }.into());
         offer(keys::Command::End { session, at_ms: 0 }.into());
     }
-    asks.push(Member::Server(Order::Time(*index)));
+    asks.push(Member::Server(ServerRequest::Time(*index)));
 }
 
 /// The number and length of the random runs.

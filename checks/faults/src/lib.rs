@@ -3,7 +3,7 @@
 use quorate::{
     simulate::Random,
     stateright::Model as _,
-    world::{Checkable, Comeback, Event, Ghost, Member, NetworkKind, Scope, Streams, World, WorldModel},
+    world::{Checkable, Event, Ghost, Member, NetworkKind, RestartPolicy, Scope, Streams, World, WorldModel},
 };
 use quorate_core::paxos::{
     self, TimerKind, Value,
@@ -27,7 +27,7 @@ where
     let log = [TimerKind::Election, TimerKind::Heartbeat, TimerKind::Resend, TimerKind::Capture];
     let log = log.into_iter().map(Timer::Log).chain([Timer::Retry]).map(Member::Server);
     scope.timers = log.chain(clients.into_iter().map(Member::Client)).map(|kind| (kind, 255)).collect();
-    (scope.crashes, scope.comeback) = (20, Comeback::Later);
+    (scope.crashes, scope.comeback) = (20, RestartPolicy::Later);
     scope.network = NetworkKind::Lossy { drops: 255, duplicates: 255 };
     (scope.partitions, scope.links) = (10, 20);
     (scope.streams, scope.cuts) = (Some(Streams::of()), 20);

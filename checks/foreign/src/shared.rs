@@ -1,6 +1,6 @@
 //! Parts that several systems share: the hash of a node's inputs, messages on links, and weighted random events.
 
-use quorate::foreign::{Foreign, Past, Replayed};
+use quorate::foreign::{Foreign, Replayed, ReplayedState};
 use quorate::simulate::Random;
 use serde::{Serialize, Serializer};
 use stateright::Model;
@@ -84,7 +84,7 @@ pub type Weights = &'static [(&'static str, usize)];
 pub fn draw<F: Foreign>(
     weights: Weights,
     model: &Replayed<F>,
-    past: &Past<F>,
+    past: &ReplayedState<F>,
     random: &mut Random,
 ) -> Option<F::Event> {
     let mut events = Vec::new();

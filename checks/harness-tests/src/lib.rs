@@ -1,6 +1,8 @@
 //! A lock server that forgets its owner in a crash: a model small enough to know all of its runs.
 
-use quorate_spec::{Actor, Claims, Kind, Picture, Said, Spec};
+#![allow(missing_docs, reason = "the actions of a toy explain themselves")]
+
+use quorate_spec::{Actor, Claims, Diagram, DiagramMessage, Kind, Spec};
 use serde::{Deserialize, Serialize};
 use stateright::Model;
 use std::collections::{BTreeMap, BTreeSet};
@@ -82,8 +84,8 @@ impl Model for Toy {
     }
 }
 
-fn grant_to(client: u8) -> Said {
-    Said {
+fn grant_to(client: u8) -> DiagramMessage {
+    DiagramMessage {
         key: format!("grant {client}"),
         kind: "Grant".to_owned(),
         label: format!("Grant {client}"),
@@ -123,25 +125,25 @@ impl Spec for Toy {
         vec![Actor::new("s", "server", 1), Actor::new("c0", "client", 0), Actor::new("c1", "client", 1)]
     }
 
-    fn picture(&self, _: &State, action: &Action, _: &State) -> Picture {
+    fn picture(&self, _: &State, action: &Action, _: &State) -> Diagram {
         let kind = self.kind(action).to_string();
         let on =
-            |actor: String, label: String| Picture { actor: Some(actor), kind, label, ..Picture::default() };
+            |actor: String, label: String| Diagram { actor: Some(actor), kind, label, ..Diagram::default() };
         match action {
             Action::Ask(client) => on(format!("c{client}"), format!("client {client} asks")),
-            Action::Grant { client } => Picture {
+            Action::Grant { client } => Diagram {
                 sends: vec![grant_to(*client)],
                 ..on("s".to_owned(), format!("the server grants to client {client}"))
             },
-            Action::Deliver { client } => Picture {
+            Action::Deliver { client } => Diagram {
                 receives: Some(grant_to(*client)),
                 ..on(format!("c{client}"), format!("client {client} receives Grant"))
             },
-            Action::Lose { client } => Picture {
+            Action::Lose { client } => Diagram {
                 drops: vec![grant_to(*client)],
                 ..on("s".to_owned(), format!("Grant to client {client} is lost"))
             },
-            Action::Crash => Picture {
+            Action::Crash => Diagram {
                 fault: Some("crash".to_owned()),
                 ..on("s".to_owned(), "the server crashes".to_owned())
             },

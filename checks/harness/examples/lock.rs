@@ -288,14 +288,14 @@ fn random(is_hasty: bool) -> Sampling<Refinement<OnWorld<RefinesLock>>> {
 }
 
 /// The same with runs that proptest chooses and shrinks.
-fn chosen(is_hasty: bool) -> Choosing<Refinement<OnWorld<RefinesLock>>> {
-    Choosing::new("lock", "server", refinement(scope(is_hasty, 4)), Form::serde()).scope("few", "4 uses")
+fn chosen(is_hasty: bool) -> ProptestCheck<Refinement<OnWorld<RefinesLock>>> {
+    ProptestCheck::new("lock", "server", refinement(scope(is_hasty, 4)), Form::serde()).scope("few", "4 uses")
 }
 
 // ---- The model in the lead: the code must be able to do what the model does. ---------------------------------------
 
-fn lockstep() -> Following<OnWorld<RefinesLock>> {
-    Following::new("lock", "server", refinement(scope(false, 4)))
+fn lockstep() -> LockstepTest<OnWorld<RefinesLock>> {
+    LockstepTest::new("lock", "server", refinement(scope(false, 4)))
         .scope("walks", "4 uses")
         .seeds(0..20)
         .steps(4)

@@ -56,7 +56,6 @@
 
 pub use {quorate_machine as machine, quorate_spec as spec, stateright};
 
-pub mod around;
 pub mod cli;
 pub mod engine;
 pub mod escape;
@@ -69,6 +68,7 @@ mod plural;
 pub mod prelude;
 pub mod refine;
 pub mod registry;
+mod renamed;
 pub mod replicated;
 pub mod simulate;
 pub mod steps;
@@ -77,6 +77,7 @@ mod threads;
 pub mod trace;
 pub mod verdict;
 pub mod world;
+pub mod wrapper;
 
 #[cfg(doctest)]
 #[doc = include_str!("../README.md")]
@@ -85,3 +86,6 @@ struct Guide;
 #[cfg(doctest)]
 #[doc = include_str!("../MIGRATING.md")]
 struct Migrating;
+
+#[doc(hidden)]
+pub use crate::renamed::root::*;

@@ -42,9 +42,12 @@
 
 pub use crate::linear::Sequential;
 pub use crate::refine::{OnWorld, Refinement, Refines, Walk};
-pub use crate::registry::{Choosing, Following, Registry, Sampling, Search};
+pub use crate::registry::{LockstepTest, ProptestCheck, Registry, Sampling, Search};
 pub use crate::trace::Form;
 pub use crate::world::{Calls, Ghost, Linearizable, Observation, Role, Scope, Step, World, WorldModel};
 pub use quorate_machine::{Driver, Effects, Input, Machine, NodeId, RequestId};
-pub use quorate_spec::{Claims, Kind, Spec};
+pub use quorate_spec::{Claims, Kind, Spec, Tier};
 pub use stateright::Model;
+
+#[doc(hidden)]
+pub use crate::renamed::prelude::*;

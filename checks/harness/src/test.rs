@@ -362,7 +362,7 @@ fn steps_of(trace: &Trace, detailed: usize) -> String {
 fn look(trace: &Trace, file: &Path) -> String {
     let name = file.to_string_lossy();
     let page = PathBuf::from(format!("{}.html", name.strip_suffix(".itf.json").unwrap_or(&name)));
-    match std::fs::write(&page, explorer::page(trace, explorer::MOST_BYTES)) {
+    match std::fs::write(&page, explorer::page(trace, explorer::MAX_PAGE_BYTES)) {
         Ok(()) => format!("\n  look at it in a browser: {}", page.display()),
         Err(error) => format!("\n  its trace is {}; the page was not written: {error}", file.display()),
     }

@@ -1,7 +1,7 @@
 //! Threads for the searches.
 //!
 //! A search alone uses every thread that it may have. When there are many, each has one thread, which costs nothing for work
-//! together, and the last ones take over the threads that the others leave: a [`Crew`] counts those that are free.
+//! together, and the last ones take over the threads that the others leave: a [`ThreadBudget`] counts those that are free.
 //!
 //! `std` compiles its code for threads again for each closure that it is given. Here it is given one type of closure, whatever
 //! model is searched.
@@ -34,24 +34,24 @@ pub(crate) fn at_once<'a>(here: Option<Box<dyn FnOnce() + 'a>>, others: Vec<Work
 
 /// The free threads of several searches that run at the same time.
 #[derive(Debug)]
-pub struct Crew {
+pub struct ThreadBudget {
     free: Mutex<usize>,
     returned: Condvar,
 }
 
-/// Threads of a [`Crew`], until this is dropped.
+/// Threads of a [`ThreadBudget`], until this is dropped.
 pub(crate) struct Lent<'a> {
-    crew: Option<&'a Crew>,
+    crew: Option<&'a ThreadBudget>,
     pub(crate) threads: usize,
 }
 
 /// The time after which somebody who waits for a thread looks whether he still needs one.
 const LOOK: Duration = Duration::from_millis(20);
 
-impl Crew {
+impl ThreadBudget {
     /// A crew of `threads` threads, all of them free.
-    pub(crate) fn new(threads: usize) -> Crew {
-        Crew { free: Mutex::new(threads), returned: Condvar::new() }
+    pub(crate) fn new(threads: usize) -> ThreadBudget {
+        ThreadBudget { free: Mutex::new(threads), returned: Condvar::new() }
     }
 
     fn free(&self) -> MutexGuard<'_, usize> {
@@ -59,7 +59,7 @@ impl Crew {
     }
 
     /// Up to `most` threads; without a crew, all of them.
-    pub(crate) fn lend(crew: Option<&Crew>, most: usize) -> Lent<'_> {
+    pub(crate) fn lend(crew: Option<&ThreadBudget>, most: usize) -> Lent<'_> {
         let threads = crew.map_or(most, |crew| {
             let mut free = crew.free();
             let threads = most.min(*free);
@@ -70,9 +70,9 @@ impl Crew {
     }
 
     /// One thread, as soon as there is one. `None` if `is_over` before that.
-    pub(crate) fn wait<'a>(crew: Option<&'a Crew>, is_over: &dyn Fn() -> bool) -> Option<Lent<'a>> {
+    pub(crate) fn wait<'a>(crew: Option<&'a ThreadBudget>, is_over: &dyn Fn() -> bool) -> Option<Lent<'a>> {
         loop {
-            let lent = Crew::lend(crew, 1);
+            let lent = ThreadBudget::lend(crew, 1);
             if lent.threads == 1 {
                 return Some(lent);
             }
@@ -97,13 +97,13 @@ mod tests {
 
     #[test]
     fn a_thread_has_one_user_at_a_time() {
-        let crew = Crew::new(2);
-        let first = Crew::wait(Some(&crew), &|| false).expect("all are free");
-        let more = Crew::lend(Some(&crew), 5);
-        assert_eq!((more.threads, Crew::lend(Some(&crew), 5).threads), (1, 0));
-        assert!(Crew::wait(Some(&crew), &|| true).is_none(), "nobody returns one");
+        let crew = ThreadBudget::new(2);
+        let first = ThreadBudget::wait(Some(&crew), &|| false).expect("all are free");
+        let more = ThreadBudget::lend(Some(&crew), 5);
+        assert_eq!((more.threads, ThreadBudget::lend(Some(&crew), 5).threads), (1, 0));
+        assert!(ThreadBudget::wait(Some(&crew), &|| true).is_none(), "nobody returns one");
         drop((first, more));
-        assert_eq!(Crew::lend(Some(&crew), 5).threads, 2);
-        assert_eq!(Crew::lend(None, 5).threads, 5, "a search alone has all that it may have");
+        assert_eq!(ThreadBudget::lend(Some(&crew), 5).threads, 2);
+        assert_eq!(ThreadBudget::lend(None, 5).threads, 5, "a search alone has all that it may have");
     }
 }

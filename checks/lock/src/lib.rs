@@ -21,11 +21,12 @@
 //! * L25, servers confuse the epoch that they have tried with the one that they have joined, and never settle:
 //!   `strict-comparison`.
 
-pub mod door;
 pub mod expiry;
+pub mod frontend;
 pub mod lock_on_paxos;
 pub mod native;
 pub mod refine;
+mod renamed;
 pub mod tree;
 
 pub use quorate_model_checks::lock::PROTOCOL;
@@ -39,5 +40,8 @@ pub fn register(registry: &mut Registry) {
     tree::register(registry);
     native::register(registry);
     expiry::register(registry);
-    door::register(registry);
+    frontend::register(registry);
 }
+
+#[doc(hidden)]
+pub use crate::renamed::root::*;

@@ -3,9 +3,9 @@
 
 use crate::{
     PROTOCOL,
-    door::{
-        clients::{Does, Task, Timer},
-        history::Past,
+    frontend::{
+        clients::{Behaviour, Task, Timer},
+        history::History,
         machine::{Of, Serving},
         property,
     },
@@ -20,7 +20,7 @@ use quorate_checks_faults as faults;
 use quorate_core::{
     lock::{
         Command, Entry, Service, client,
-        door::{self, Door, Notice, Order},
+        frontend::{self, Frontend, FrontendRequest, Notice},
     },
     paxos::forwarder::Forwarder,
 };
@@ -28,16 +28,16 @@ use quorate_machine::{Agreed, Machine, NodeId};
 use quorate_spec::Claims;
 
 /// A server of the lock service on Paxos.
-pub type Server = Door<Forwarder<Service>>;
+pub type Server = Frontend<Forwarder<Service>>;
 type Party = Of<Server>;
-type Here = World<Party, Past>;
-type Model = WorldModel<Party, Past>;
+type Here = World<Party, History>;
+type Model = WorldModel<Party, History>;
 
 impl Serving for Server {
     type Word = <Forwarder<Service> as Machine>::Message;
 
     /// The first server that announces the value of the next slot tells the history.
-    fn learn(seen: &Observation<Party>, past: &mut Past) {
+    fn learn(seen: &Observation<Party>, past: &mut History) {
         let Observation::Published(Member::Server(Notice::Log(notice))) = seen else { return };
         for (slot, command) in faults::chosen(notice) {
             match command {
@@ -57,17 +57,18 @@ const SERVERS: u16 = 3;
 const CLIENTS: u16 = 4;
 
 /// Two clients use the lock of the recipe, the others the lock of one round trip.
-fn does(client: NodeId) -> Does {
-    if client.0 < SERVERS + 2 { Does::Recipe } else { Does::Lock }
+fn does(client: NodeId) -> Behaviour {
+    if client.0 < SERVERS + 2 { Behaviour::Recipe } else { Behaviour::Lock }
 }
 
 /// Three servers and four clients, and every fault at once.
-pub fn wild() -> Scope<Party, Past> {
-    let server = door::Config { log: faults::log(SERVERS), queue: 8, greetings: 1_000, timeouts_ms: (1, 1) };
+pub fn wild() -> Scope<Party, History> {
+    let server =
+        frontend::Config { log: faults::log(SERVERS), queue: 8, greetings: 1_000, timeouts_ms: (1, 1) };
     let client = Task { servers: (0..SERVERS).map(NodeId).collect(), does, folder: "/" };
     let mut scope =
         Scope::new("wild", SERVERS + CLIENTS, Members { servers: SERVERS, server, client }).no_other_timers();
-    (scope.role, scope.past) = (role, || Past::new("/"));
+    (scope.role, scope.past) = (role, || History::new("/"));
     let own = [client::Timer::Connect, client::Timer::Welcome].map(Timer::Client);
     faults::add(&mut scope, own.into_iter().chain([Timer::Release]));
     scope.clients = Some((40, expire));
@@ -80,10 +81,10 @@ fn role(setup: &<Party as Machine>::Config, id: NodeId) -> Role {
 }
 
 /// The end of any session, as a leader would propose it that has heard nothing.
-fn expire(world: &Here, asks: &mut Vec<Member<Order, ()>>) {
+fn expire(world: &Here, asks: &mut Vec<Member<FrontendRequest, ()>>) {
     for (session, open) in world.ghost().service.tree.sessions() {
         let expire = Command::Expire { session, reign: 0, touches: open.touches, at_ms: 0 };
-        asks.push(Member::Server(Order::Propose(Entry::Tree(expire))));
+        asks.push(Member::Server(FrontendRequest::Propose(Entry::Tree(expire))));
     }
 }
 
@@ -93,23 +94,17 @@ pub const RANDOM: Plan = Plan { seeds: 0..120, steps: 3_000 };
 /// Random runs of the whole service.
 #[inline]
 pub fn random(plan: Plan) -> Check {
-    let sampling =
-        Sampling::new(PROTOCOL, "door", WorldModel::new(wild()).claim(claims).forgetting(), Form::serde())
-            .plan(plan)
-            .property("LK-S1")
-            .faults(&["crash", "drop", "duplicate", "partition", "cut"])
-            .exercised(&[
-                "deliver",
-                "timer",
-                "request",
-                "crash",
-                "restart",
-                "partition",
-                "heal",
-                "link-down",
-                "cut",
-            ])
-            .triggered(&["LK-S1", "LK-S4", "LK-S7", "LK-S17", "LK-S4-share", "LK-S13-share", "LK-S16"]);
+    let sampling = Sampling::new(
+        PROTOCOL,
+        "frontend",
+        WorldModel::new(wild()).claim(claims).forgetting(),
+        Form::serde(),
+    )
+    .plan(plan)
+    .property("LK-S1")
+    .faults(&["crash", "drop", "duplicate", "partition", "cut"])
+    .exercised(&["deliver", "timer", "request", "crash", "restart", "partition", "heal", "link-down", "cut"])
+    .triggered(&["LK-S1", "LK-S4", "LK-S7", "LK-S17", "LK-S4-share", "LK-S13-share", "LK-S16"]);
     let says = "four clients take two locks at Paxos servers, with every fault at once";
     sampling.pick(faults::pick).scope("wild", says).into()
 }

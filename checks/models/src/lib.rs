@@ -6,4 +6,5 @@ pub mod balance;
 pub mod calibration;
 pub mod lock;
 pub mod paxos;
+mod renamed;
 mod scoped;

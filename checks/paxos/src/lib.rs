@@ -12,6 +12,7 @@
 
 pub mod log;
 pub mod refine;
+mod renamed;
 pub mod server;
 
 pub use quorate_model_checks::paxos::PROTOCOL;
@@ -27,3 +28,6 @@ pub fn register(registry: &mut Registry) {
     refine::agreed::register(registry);
     log::demonstration::register(registry);
 }
+
+#[doc(hidden)]
+pub use crate::renamed::root::*;

@@ -35,16 +35,19 @@
 use stateright::Model;
 
 mod claim;
-mod picture;
+mod diagram;
 mod predicate;
 mod reason;
+mod renamed;
 pub mod set;
 mod step;
+mod tier;
 pub use claim::{Claim, Claims, Shape, Trigger, Truth};
-pub use picture::{Actor, Picture, Said, short};
+pub use diagram::{Actor, Diagram, DiagramMessage, short};
 pub use predicate::{Answer, OfState, OfStep, StateAtFn, StateFn, StepAtFn, StepFn};
 pub use reason::Reason;
 pub use step::{Observable, Step};
+pub use tier::Tier;
 
 /// A kind of action: the word the paper uses for it. Coverage is counted per kind.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -58,7 +61,7 @@ impl std::fmt::Display for Kind {
 
 /// The counterpart, in one state, of an action that was taken in another run.
 #[derive(Clone, Debug)]
-pub enum Again<A> {
+pub enum Counterpart<A> {
     /// Unknown: search the actions on offer for it.
     Look,
     /// The action is not on offer.
@@ -92,8 +95,8 @@ pub trait Spec: Model + Sized {
 
     /// Finds the counterpart of `action`, taken in another run, in `state`. Shortening a run calls this; override it
     /// where a model can tell whether an action is on offer without listing all actions.
-    fn again(&self, _state: &Self::State, _action: &Self::Action) -> Again<Self::Action> {
-        Again::Look
+    fn again(&self, _state: &Self::State, _action: &Self::Action) -> Counterpart<Self::Action> {
+        Counterpart::Look
     }
 
     /// Adds every property that must hold and every state that must be reachable.
@@ -175,10 +178,13 @@ pub trait Spec: Model + Sized {
     }
 
     /// The picture of the step from `before` over `action` to `after`.
-    fn picture(&self, _before: &Self::State, action: &Self::Action, _after: &Self::State) -> Picture
+    fn picture(&self, _before: &Self::State, action: &Self::Action, _after: &Self::State) -> Diagram
     where
         Self::Action: std::fmt::Debug,
     {
-        Picture { kind: self.kind(action).to_string(), label: short(action), ..Picture::default() }
+        Diagram { kind: self.kind(action).to_string(), label: short(action), ..Diagram::default() }
     }
 }
+
+#[doc(hidden)]
+pub use crate::renamed::root::*;

@@ -1,9 +1,8 @@
-//! The tests of load balancing: its models, its production core, the agreement of both, and what threads share.
+//! The tests of load balancing: lockstep, random runs, the papers' obligations, and the picker under loom.
 
 mod chance;
 mod lockstep;
 mod paper;
 mod planted;
-mod refinement;
 mod simulation;
 mod threads;

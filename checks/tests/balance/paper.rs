@@ -6,8 +6,8 @@ mod consul;
 mod lifeguard;
 
 use quorate_core::balance::{
-    Candidate, Change, Config, Decay, Draw, Ejection, Host, HostId, Latency, Members, Panic, Passed, Policy,
-    Refused, Ring, Snapshot, Turns, decide,
+    Candidate, Change, Config, Decay, Draw, Ejection, Host, HostId, Latency, Members, Panic, Policy, Refused,
+    Ring, Schedule, SkipReason, Snapshot, decide,
 };
 use std::collections::BTreeSet;
 
@@ -154,7 +154,7 @@ fn a_threshold_of_zero_disables_panics() {
     let config = Config { panic_threshold: 0, ..Config::default() };
     let shown = snapshot(&members(config, &[State::Unhealthy]));
     assert_eq!((shown.is_panic, shown.refusal()), (false, Some(Refused::AllDown)));
-    assert_eq!(shown.explain(HostId(0)), Err(Passed::Unhealthy));
+    assert_eq!(shown.explain(HostId(0)), Err(SkipReason::Unhealthy));
 }
 
 /// Every set of up to 6 hosts fails at once, among every combination of the others.
@@ -187,7 +187,7 @@ fn an_ejected_host_returns_after_its_time() {
     members.apply(&Change::Hosts(equal(2)));
     members.apply(&Change::Tick { failing: vec![HostId(0)] });
     for ticks in [3, 2, 1] {
-        assert_eq!(snapshot(&members).explain(HostId(0)), Err(Passed::Ejected { ticks }));
+        assert_eq!(snapshot(&members).explain(HostId(0)), Err(SkipReason::Ejected { ticks }));
         members.apply(&Change::Tick { failing: Vec::new() });
     }
     assert!(snapshot(&members).explain(HostId(0)).is_ok());
@@ -213,7 +213,7 @@ fn a_host_that_recovers_gets_its_share_in_steps() {
 
 #[test]
 fn turns_are_spread_as_nginx_spreads_them() {
-    let turns = Turns::new(&[5, 1, 1]);
+    let turns = Schedule::new(&[5, 1, 1]);
     let cycle: Vec<usize> = (0..turns.cycle()).map(|turn| turns.host(turn)).collect();
     assert_eq!(cycle, [0, 0, 1, 0, 2, 0, 0]);
 }
@@ -222,8 +222,8 @@ fn turns_are_spread_as_nginx_spreads_them() {
 #[test]
 fn long_cycles_give_exactly_the_weights_too() {
     for weights in [vec![1_000_003, 2, 999_983, 17], (1..=2_000).collect::<Vec<u64>>()] {
-        let turns = Turns::new(&weights);
-        assert!(matches!(turns, Turns::Strided { .. }), "{} turns are listed", turns.cycle());
+        let turns = Schedule::new(&weights);
+        assert!(matches!(turns, Schedule::Strided { .. }), "{} turns are listed", turns.cycle());
         let (mut had, mut turn, total) = (vec![0_u64; weights.len()], 0, turns.cycle());
         let mut ahead = 0.0_f64;
         for taken in 1..=total {

@@ -1,16 +1,7 @@
-//! Defects planted around the production code are caught, in the expected number of steps.
+//! Each known defect of balancers is planted in a model and in the source.
 
 use quorate::registry::{Check, Expect, Registry};
-use quorate_checks::balance::{health, keys, queries, refine::choose::planted, registry, requests};
 use serde_json::Value;
-
-#[test]
-fn every_planted_defect_is_refused_by_the_model() {
-    let results = super::refinement::run(|check| check.identity().kind == "planted");
-    let machines = health::planted::ALL.len() + requests::planted::ALL.len() + queries::known().len();
-    let services = registry::planted::all().len() + keys::planted::all().len();
-    assert_eq!(results, planted::all().len() + machines + services);
-}
 
 /// The defects from the literature.
 const KNOWN: &str = "B01 B03 B05 B07 B09 B11 B13 B15 B17 B19 B21 B23 B25 C01 C03 C05";

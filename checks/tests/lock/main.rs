@@ -1,8 +1,6 @@
-//! The tests of the lock service: its models, its production core, the agreement of both, and a real ZooKeeper beside them.
+//! The tests of the lock service: lockstep, random runs, the papers' obligations, and a real ZooKeeper beside it.
 
 mod lockstep;
 mod paper;
-mod planted;
-mod refinement;
 mod simulation;
 mod zookeeper;

@@ -4,7 +4,7 @@
 
 use quorate_core::lock::{
     Acl, Answer, Caller, Change, Command, Create, Error, Grant, Holder, Lifetime, Operation, Operations,
-    Outcome, Output, Permissions, Query, Question, SessionId, Tree,
+    Outcome, Output, Permissions, Query, ReadRequest, SessionId, Tree,
 };
 use quorate_machine::{NodeId, Replicated};
 
@@ -162,7 +162,7 @@ impl Log {
     }
 
     fn ask(&self, query: Query) -> Answer {
-        self.tree.query(&Question { query, identities: Vec::new() })
+        self.tree.query(&ReadRequest { query, identities: Vec::new() })
     }
 }
 

@@ -1,13 +1,13 @@
 //! Complete searches of the models.
 
-use crate::expected::{all_agree, all_caught};
-use quorate_model::balance::{choose, health, keys, queries, registry, requests, turns};
+use crate::expected::{all_agree, all_caught, tier};
+use quorate_model::balance::{choose, health, keys, queries, registry, requests, schedule};
 use quorate_spec::{Claims, Shape, Spec};
 
 #[test]
 fn every_claim_holds_in_every_scope_and_stateright_finds_as_many_states() {
-    all_agree(choose::scopes::all());
-    all_agree(turns::scopes::all());
+    all_agree(tier().select(choose::scopes::tiered()));
+    all_agree(schedule::scopes::all());
     all_agree(health::scopes::all());
     all_agree(requests::scopes::all());
     all_agree(registry::scopes::all());
@@ -18,7 +18,7 @@ fn every_claim_holds_in_every_scope_and_stateright_finds_as_many_states() {
 #[test]
 fn every_planted_variant_is_caught_by_its_property_in_the_known_number_of_steps() {
     all_caught(choose::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
-    all_caught(turns::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
+    all_caught(schedule::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
     all_caught(health::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
     all_caught(requests::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
     all_caught(registry::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
@@ -30,8 +30,8 @@ fn every_planted_variant_is_caught_by_its_property_in_the_known_number_of_steps(
 fn every_claim_that_must_hold_has_a_variant_that_breaks_it() {
     let broken: Vec<&str> = choose::planted::all().iter().map(|planted| planted.property).collect();
     assert_eq!(unbroken(&choose::scopes::together(), &broken), [""; 0]);
-    let broken: Vec<&str> = turns::planted::all().iter().map(|planted| planted.property).collect();
-    assert_eq!(unbroken(&turns::Turns::new(2, 1), &broken), [""; 0]);
+    let broken: Vec<&str> = schedule::planted::all().iter().map(|planted| planted.property).collect();
+    assert_eq!(unbroken(&schedule::Schedule::new(2, 1), &broken), [""; 0]);
     let broken: Vec<&str> = health::planted::all().iter().map(|planted| planted.property).collect();
     assert_eq!(unbroken(&health::Check::probing(), &broken), [""; 0]);
     let broken: Vec<&str> = requests::planted::all().iter().map(|planted| planted.property).collect();

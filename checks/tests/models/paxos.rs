@@ -7,7 +7,7 @@ mod naive;
 mod single_decree;
 mod voting;
 
-use crate::expected::{all_agree, all_caught, as_expected, stateright_agrees};
+use crate::expected::{all_agree, all_caught, as_expected, stateright_agrees, tier};
 use quorate::engine::{Options, Symmetry, search_symmetric};
 use quorate_spec::Spec;
 use std::fmt::Debug;

@@ -1,6 +1,6 @@
 //! The demonstration run is found, is as short as removing single events can make it, and is the same every time.
 
-use quorate::registry::{Kept, find};
+use quorate::registry::{SelectedRun, find};
 use quorate::trace::{CheckInfo, Recorder, Trace, verify};
 use quorate_checks::paxos::log::demonstration::{COMPARED, ID, RUNS, wild};
 use quorate_checks::paxos::refine::claim::{Refining, form};
@@ -8,13 +8,13 @@ use quorate_spec::{Kind, Spec};
 use std::{collections::BTreeSet, sync::LazyLock};
 
 /// Both tests look at one run, which takes seconds to find.
-static KEPT: LazyLock<Kept<Refining>> =
+static KEPT: LazyLock<SelectedRun<Refining>> =
     LazyLock::new(|| find(&wild(), ID, &RUNS, COMPARED).expect("some seed shows it"));
 
 #[test]
 fn the_wild_run_shows_every_fault_and_is_found_again() {
     let model = wild();
-    let Kept { seed, from, run } = &*KEPT;
+    let SelectedRun { seed, from, run } = &*KEPT;
     println!("seed {seed}: {from} events, shortened to {}", run.len());
     let kinds: BTreeSet<Kind> = run.actions().map(|event| model.kind(event)).collect();
     for kind in ["drop", "duplicate", "restart", "request"].map(Kind) {

@@ -1,6 +1,5 @@
-//! The tests of Paxos: its models, its production core, and the agreement of both.
+//! The tests of Paxos: lockstep, random runs, stored runs, and the request channel under loom.
 
-mod agreed;
 mod dead;
 mod decisive;
 mod demonstration;

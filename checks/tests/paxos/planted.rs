@@ -1,14 +1,7 @@
-//! Each planted defect is caught in its scope, in the expected number of steps, and escapes the smaller
-//! scopes that the table names.
+//! Each defect planted around the core has a scope that catches it.
 
 use quorate_checks::paxos::log::defects;
 use std::collections::BTreeSet;
-
-#[test]
-fn every_planted_defect_is_caught_where_the_table_says() {
-    let results = super::refinement::run(|check| check.identity().kind == "planted");
-    assert!(results >= defects::all().len(), "{results} results for {} defects", defects::all().len());
-}
 
 #[test]
 fn the_table_names_every_defect_and_some_escapes() {

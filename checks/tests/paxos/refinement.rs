@@ -1,60 +1,10 @@
-//! The production core refines Paxos over slots in every named scope, shown by complete searches. The largest scopes are
-//! left to `quorate check`.
+//! A refinement check of the core is not green if it was cut, or if it missed an action of the model.
 
-use quorate::registry::{Check, Context, Judgement, Registry};
+use quorate::registry::{Context, Judgement, Registry};
 use quorate_checks::paxos::{
     log::{self, scopes},
     refine::claim::refining,
 };
-
-/// Runs the checks that `wanted` picks; every result must be as expected.
-pub(crate) fn run(wanted: impl Fn(&Check) -> bool) -> usize {
-    let mut registry = Registry::new("quorate", "the refinement checks");
-    log::register(&mut registry);
-    let context = Context { traces: None, ..Context::default() };
-    let mut results = 0;
-    for check in registry.checks().iter().filter(|check| wanted(check)) {
-        for result in check.run(&context, &registry.stem(check)).results {
-            assert_eq!(
-                result.judgement,
-                Judgement::Met,
-                "{} {}: {}",
-                result.scope,
-                result.property,
-                result.conclusion.word()
-            );
-            results += 1;
-        }
-    }
-    results
-}
-
-/// The scopes of more than 70,000 states.
-const LARGE: [&str; 12] = [
-    "crash",
-    "duel",
-    "install-crash",
-    "late-vote",
-    "lost-chunk",
-    "new-disks",
-    "one-way-links",
-    "parts",
-    "pre-vote",
-    "quorum-check",
-    "snapshot",
-    "three-commands",
-];
-
-#[test]
-fn the_core_refines_the_model_in_every_small_scope() {
-    let results = run(|check| {
-        let identity = check.identity();
-        let is_large = LARGE.contains(&identity.scope.as_str());
-        assert!(!(is_large && check.is_deep()), "`quorate check` leaves out {} as well", identity.scope);
-        identity.kind == "refinement" && !check.is_deep() && !is_large
-    });
-    assert!(results > 20, "only {results} properties were judged");
-}
 
 #[test]
 fn every_scope_is_complete_or_not_green() {

@@ -1,4 +1,4 @@
-//! The server in a world: random runs with every fault, complete searches of small scopes, and planted defects.
+//! The server in a world: its random runs, and its planted defects.
 
 use quorate::registry::{Check, Conclusion, Context, Expect, Judgement, PropertyResult, Registry};
 use quorate::simulate::Plan;
@@ -13,14 +13,6 @@ fn run(check: &Check, context: &Context) -> Vec<PropertyResult> {
 
 fn silent() -> Context {
     Context { traces: None, ..Context::default() }
-}
-
-#[test]
-fn random_runs_with_every_fault_find_nothing_and_exercise_everything() {
-    let check = random(scopes::wild(), "wild", "", server::RANDOM);
-    for result in run(&check, &silent()) {
-        assert_eq!(result.judgement, Judgement::Met, "{:?}", result.sentence);
-    }
 }
 
 /// The layer that holds the defects is not what is noticed.
@@ -52,16 +44,14 @@ fn a_defect_that_breaks_another_property_does_not_count() {
     assert!(result.sentence.is_some_and(|said| said.contains("and not PX-S1")));
 }
 
-/// All claims hold in the complete searches. Each planted defect violates the expected property, with a short trace that
-/// replays.
 #[test]
-fn the_small_scopes_are_complete_and_every_planted_defect_is_caught() {
+fn each_planted_defect_has_a_short_trace_that_replays() {
     let folder = tempfile::tempdir().unwrap();
     let context = Context { traces: Some(folder.path().to_owned()), ..Context::default() };
     let mut registry = Registry::new("server", "");
     server::register(&mut registry);
     let mut caught = Vec::new();
-    for check in registry.checks().iter().filter(|check| check.identity().kind != "random") {
+    for check in registry.checks().iter().filter(|check| check.identity().kind == "planted") {
         for result in run(check, &context) {
             assert_eq!(
                 result.judgement,

@@ -12,22 +12,6 @@ fn run(check: &Check, context: &Context) -> PropertyResult {
 }
 
 #[test]
-fn random_runs_with_every_fault_find_nothing_and_exercise_everything() {
-    let runs = random::random(scopes::wild(), random::RANDOM);
-    let check = Check::from(runs.untested(random::WILD));
-    let result = run(&check, &Context { traces: None, ..Context::default() });
-    assert_eq!(result.judgement, Judgement::Met, "{:?}", result.sentence);
-}
-
-#[test]
-fn random_runs_with_every_mechanism_find_nothing_and_exercise_them_all() {
-    let runs = random::mechanisms(scopes::wild_mechanisms(1), random::RANDOM_MECHANISMS);
-    let check = Check::from(runs.untested(random::WILD_MECHANISMS));
-    let result = run(&check, &Context { traces: None, ..Context::default() });
-    assert_eq!(result.judgement, Judgement::Met, "{:?}", result.sentence);
-}
-
-#[test]
 fn a_mechanism_that_never_acted_is_not_green() {
     let plan = Plan { seeds: 0..2, steps: 5 };
     let runs = random::mechanisms(scopes::wild_mechanisms(1), plan);

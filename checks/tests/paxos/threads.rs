@@ -7,8 +7,8 @@
 
 use loom::sync::atomic::{AtomicUsize, Ordering};
 use loom::{model::Builder, thread};
-use quorate_core_loom::desk::{Discipline, Outcome, Sound, SubmitError, Window, board, open};
-use quorate_core_loom::paxos::{Ballot, Slot, Standing, Status};
+use quorate_core_loom::channel::{Discipline, Outcome, Sound, SubmitError, Window, board, open};
+use quorate_core_loom::paxos::{Ballot, ReplicaRole, Slot, Status};
 use quorate_machine::NodeId;
 use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -39,7 +39,7 @@ fn complaint(scenario: impl Fn() + Send + Sync + 'static) -> String {
 fn numbered(number: u16) -> Status {
     let promised = Ballot { round: number.into(), node: NodeId(number), incarnation: number.into() };
     let leader = Some(NodeId(number));
-    Status { chosen: Slot(number.into()), leader, standing: Standing::Leader, promised }
+    Status { chosen: Slot(number.into()), leader, standing: ReplicaRole::Leader, promised }
 }
 
 /// One thread publishes the statuses up to `last`, another reads twice: each is whole, and the second is not older.

@@ -8,8 +8,8 @@ use quorate::{
     world::Member,
 };
 use quorate_checks::{
-    lock::door::{
-        clients::{News, Timer},
+    lock::frontend::{
+        clients::{ClientEvent, Timer},
         machine::Of,
     },
     together::{
@@ -51,7 +51,7 @@ fn a_change_of_leader_costs_a_client_no_answer() {
     cluster.deliver_all();
     let told = |cluster: &Cluster<Of<Server>>| -> Vec<Notice> {
         let news = cluster.notices.iter().filter_map(|(_, notice)| match notice {
-            Member::Client(News::Heard(told)) => Some(*told),
+            Member::Client(ClientEvent::Heard(told)) => Some(*told),
             _ => None,
         });
         news.collect()

@@ -1,6 +1,6 @@
 //! The sorted map in pages beside the standard library's.
 
-use quorate_core::pages::{Key, Page, Pages, Spot};
+use quorate_core::pages::{Cursor, Key, Page, Pages};
 use std::collections::BTreeMap;
 
 /// A sequence without a pattern that a page could like (Knuth's multiplier).
@@ -57,7 +57,7 @@ fn names(count: u64) -> impl Iterator<Item = String> {
 #[test]
 fn a_key_is_found_by_its_head_and_near_the_last_one() {
     let (mut pages, mut map) = (Pages::<String, u64>::default(), BTreeMap::new());
-    let mut spot = Spot::default();
+    let mut spot = Cursor::default();
     for (step, name) in (0..).zip(names(40_000)) {
         // The last spot may be of an entry that was removed since, or of a page that was cut.
         spot = if step % 2 == 0 { pages.seek(&name) } else { pages.seek_after(spot, &name) };

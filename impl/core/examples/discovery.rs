@@ -7,8 +7,8 @@ use quorate_core::{
     balance::{
         self, Config, Outcome, Picker, Publisher,
         health::Status,
-        queries::{Order, Queries},
-        registry::{Answer, Command, Found, Instance, Name, Question, Set},
+        queries::{Queries, ServerRequest},
+        registry::{Answer, Command, Found, Instance, Name, Query, Set},
         store::{self, Store},
         watch::{self, Watch},
     },
@@ -43,7 +43,7 @@ impl Town {
         let disk = Default::default();
         let server = Driver::start(&server::Config::new(1), SERVER, &disk, &mut from_server);
         let all = Set { service: "web".into(), tag: None, is_passing: false };
-        let question = Question::Instances(all).into();
+        let question = Query::Instances(all).into();
         let config =
             watch::Config { servers: vec![SERVER], question, wait_ms: 60_000, max_age_ms: None, burst: None };
         let client = Driver::start(&config, CLIENT, &(), &mut from_client);
@@ -54,7 +54,7 @@ impl Town {
     /// Proposes a command, delivers everything, and sends some requests.
     fn apply(&mut self, says: &str, command: Command) {
         println!("{says}");
-        self.server.request(RequestId(0), Order::Execute(command.into()), &mut self.from_server);
+        self.server.request(RequestId(0), ServerRequest::Execute(command.into()), &mut self.from_server);
         self.run();
         let mut picks: BTreeMap<u64, u32> = BTreeMap::new();
         for random in 0..1_000_u64 {

@@ -5,7 +5,7 @@
 //! for 60 percent of the time. Most requests take less than a millisecond and few take a hundred times as long. One host takes
 //! half as long again for each.
 
-use quorate_core::balance::{Ask, Change, Config, Host, HostId, Outcome, Pick, Policy, open};
+use quorate_core::balance::{Change, Config, Host, HostId, Outcome, Pick, PickRequest, Policy, open};
 use std::{cmp::Reverse, collections::BinaryHeap, error::Error};
 
 const REQUESTS: usize = 400_000;
@@ -77,7 +77,7 @@ fn waits(policy: Policy) -> Result<Vec<u64>, Box<dyn Error>> {
         }
         let (random, key) = (chance.next(), chance.next() % CLIENTS);
         let key = Chance(key).next();
-        let pick = pickers[number % 4].pick(Ask { random, key, now_ms: (now / 1_000.0) as u32 })?;
+        let pick = pickers[number % 4].pick(PickRequest { random, key, now_ms: (now / 1_000.0) as u32 })?;
         let host = pick.host();
         let service = chance.service() * if host == SLOW { 1.5 } else { 1.0 };
         let free_at = &mut free_at[host.0 as usize];

@@ -8,7 +8,7 @@ use quorate_core::{
     lock::{
         Answer, Create, Grant, Lifetime, Operation, Operations, Query, Service,
         client::{Client, Config, Lock, Notice, Request, Response},
-        door::{self, Body, Disk, Door, Line},
+        frontend::{self, Body, Disk, Frontend, FrontendMessage},
     },
     paxos::{
         TimerKind,
@@ -19,7 +19,7 @@ use quorate_core::{
 use quorate_machine::{Driver, Machine, NodeId, Output, RequestId};
 
 type Log = Forwarder<Service>;
-type Server = Door<Log>;
+type Server = Frontend<Log>;
 type User = Client<<Log as Machine>::Message>;
 
 const SERVER: NodeId = NodeId(0);
@@ -95,7 +95,7 @@ struct Town {
 impl Town {
     fn new(workers: u16) -> Town {
         let log = server::Config::new(1);
-        let config = door::Config { log, queue: 100, greetings: 1_000, timeouts_ms: (4_000, 40_000) };
+        let config = frontend::Config { log, queue: 100, greetings: 1_000, timeouts_ms: (4_000, 40_000) };
         let mut out = Vec::new();
         let mut server = Driver::start(&config, SERVER, &Disk::default(), &mut out);
         server.timer(Timer::Log(TimerKind::Election), &mut out);
@@ -110,12 +110,12 @@ impl Town {
                 if let Output::Send { to, message } = output
                     && let Some(worker) = self.workers.get_mut(usize::from(to.0).wrapping_sub(1))
                 {
-                    let is_answer = matches!(message, Line::Reply(..)) && worker.taking.is_some();
+                    let is_answer = matches!(message, FrontendMessage::Reply(..)) && worker.taking.is_some();
                     let message = match message.connection() {
                         Some(on) if is_answer && std::mem::take(&mut self.is_unlucky) => {
                             println!("A connection breaks before its worker hears that it has a task.");
-                            self.server.message(to, Line::Closed(on), &mut self.out);
-                            Line::Closed(on)
+                            self.server.message(to, FrontendMessage::Closed(on), &mut self.out);
+                            FrontendMessage::Closed(on)
                         }
                         _ => message,
                     };

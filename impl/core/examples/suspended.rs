@@ -7,18 +7,18 @@ use quorate_core::{
     lock::{
         Command, Entry, Service,
         client::{Client, Config, Lock, Notice, Request},
-        door::{self, Disk, Door, Line, Order},
+        frontend::{self, Disk, Frontend, FrontendMessage, FrontendRequest},
     },
     paxos::{
         TimerKind,
-        forwarder::{Forwarder, Timer, Word},
+        forwarder::{Forwarder, ForwarderMessage, Timer},
         server,
     },
 };
 use quorate_machine::{Agreed, Connection, Driver, NodeId, Output, RequestId};
 
 type Log = Forwarder<Service>;
-type Server = Door<Log>;
+type Server = Frontend<Log>;
 type User = Client<<Log as quorate_machine::Machine>::Message>;
 
 const SERVER: NodeId = NodeId(0);
@@ -35,7 +35,7 @@ struct Town {
 impl Town {
     fn new() -> Town {
         let (mut from_server, mut from_client) = (Vec::new(), Vec::new());
-        let config = door::Config {
+        let config = frontend::Config {
             log: server::Config::new(1),
             queue: 100,
             greetings: 1_000,
@@ -92,15 +92,19 @@ fn main() {
 
     println!("\nThe connection breaks.");
     let first = Connection { client: CLIENT, number: 0 };
-    town.server.message(CLIENT, Line::<Word<_, _>>::Closed(first), &mut town.from_server);
-    town.client.message(SERVER, Line::Closed(first), &mut town.from_client);
+    town.server.message(
+        CLIENT,
+        FrontendMessage::<ForwarderMessage<_, _>>::Closed(first),
+        &mut town.from_server,
+    );
+    town.client.message(SERVER, FrontendMessage::Closed(first), &mut town.from_client);
     town.run();
 
     println!("\nThe client is silent for so long that the leader ends its session.");
     let tree = &town.server.machine().log().state().tree;
     let (session, open) = tree.sessions().next().expect("the client has a session");
     let expire = Command::Expire { session, reign: tree.reign(), touches: open.touches, at_ms: 0 };
-    let order = Order::Propose(Entry::Tree(expire));
+    let order = FrontendRequest::Propose(Entry::Tree(expire));
     town.server.request(RequestId(1), order, &mut town.from_server);
     town.run();
 }

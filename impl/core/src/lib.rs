@@ -24,12 +24,12 @@
 //! # A server and its clients
 //!
 //! [`paxos::server::Server`] executes the commands of a log on whatever is [`quorate_machine::Replicated`]. Clients
-//! share a [`desk::Handle`]; the thread that drives the server has the [`desk::Desk`]. Here is a
+//! share a [`channel::Handle`]; the thread that drives the server has the [`channel::Receiver`]. Here is a
 //! counter on a cluster of one, so that there is no network to show:
 //!
 //! ```
-//! use quorate_core::desk::{Desk, Outcome, open};
-//! use quorate_core::paxos::server::clients::{ClientId, Sequence, Stamp};
+//! use quorate_core::channel::{Receiver, Outcome, open};
+//! use quorate_core::paxos::server::clients::{ClientId, Sequence, CommandId};
 //! use quorate_core::paxos::server::{Config, Request, Response, Server};
 //! use quorate_core::paxos::{Durable, Status, TimerKind};
 //! use quorate_machine::{Driver, NodeId, Output, Replicated};
@@ -69,7 +69,7 @@
 //! }
 //!
 //! type Counters = Server<Counter>;
-//! type Front = Desk<Status, Request<u64, ()>, Response<u64, u64>>;
+//! type Front = Receiver<Status, Request<u64, ()>, Response<u64, u64>>;
 //!
 //! /// The loop around a server. It runs until nothing is left to do.
 //! fn work(driver: &mut Driver<Counters>, desk: &mut Front, out: &mut Vec<Output<Counters>>) {
@@ -101,7 +101,7 @@
 //!     work(&mut driver, &mut desk, &mut out);
 //!
 //!     // Any number of client threads do this. The same stamp twice is one command.
-//!     let stamp = Stamp { client: ClientId(0), sequence: Sequence(0), acknowledged: Sequence(0) };
+//!     let stamp = CommandId { client: ClientId(0), sequence: Sequence(0), acknowledged: Sequence(0) };
 //!     let add = || Request::Execute { stamp, command: 5 };
 //!     let tickets = [handle.submit(add())?, handle.submit(add())?];
 //!
@@ -123,11 +123,15 @@
 
 pub mod balance;
 pub mod batch;
-pub mod desk;
-pub mod lives;
+pub mod channel;
+pub mod incarnation;
 // The lock service shares nothing between threads, so the twin for loom need not compile it.
 #[cfg(not(feature = "loom"))]
 pub mod lock;
 pub mod pages;
 pub mod paxos;
+mod renamed;
 mod sync;
+
+#[doc(hidden)]
+pub use crate::renamed::root::*;

@@ -59,7 +59,7 @@ pub struct Pages<K, V> {
 
 /// The place of a key in a [`Pages`], or the page where it would be. It is right until the next write, and saves a second search.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
-pub struct Spot {
+pub struct Cursor {
     page: usize,
     place: Option<usize>,
 }
@@ -129,7 +129,7 @@ impl<K, V> Pages<K, V> {
 
 impl<K: Key, V> Pages<K, V> {
     /// The value that [`Pages::seek`] has found.
-    pub fn at(&self, spot: Spot) -> Option<&V> {
+    pub fn at(&self, spot: Cursor) -> Option<&V> {
         Some(&self.pages.get(spot.page)?.0.entries[spot.place?].1)
     }
 
@@ -139,23 +139,23 @@ impl<K: Key, V> Pages<K, V> {
     }
 
     /// Where a key is or would be.
-    pub fn seek(&self, key: &K) -> Spot {
+    pub fn seek(&self, key: &K) -> Cursor {
         self.look(self.firsts.nearest(key), key)
     }
 
     /// As [`Pages::seek`], and faster if the key stands right after the given spot, or at least near it. The map may have changed since
     /// that spot was found.
-    pub fn seek_after(&self, Spot { page, place }: Spot, key: &K) -> Spot {
+    pub fn seek_after(&self, Cursor { page, place }: Cursor, key: &K) -> Cursor {
         let next = place.map(|place| place + 1);
         let entry = self.pages.get(page).zip(next).and_then(|(page, next)| page.0.entries.get(next));
         if entry.is_some_and(|(other, _)| other == key) {
-            return Spot { page, place: next };
+            return Cursor { page, place: next };
         }
         self.look(if self.firsts.is_within(page, key) { page } else { self.firsts.nearest(key) }, key)
     }
 
-    fn look(&self, page: usize, key: &K) -> Spot {
-        Spot { page, place: self.pages.get(page).and_then(|page| page.0.place(key)) }
+    fn look(&self, page: usize, key: &K) -> Cursor {
+        Cursor { page, place: self.pages.get(page).and_then(|page| page.0.place(key)) }
     }
 
     /// Is there such a key?
@@ -184,9 +184,9 @@ impl<K: Key + Clone + Weigh, V: Clone + Weigh> Pages<K, V> {
     }
 
     /// As [`Pages::insert`], at the spot that [`Pages::seek`] has found for this key. At another one, the map would be out of order.
-    pub fn put(&mut self, spot: Spot, key: K, value: V) -> Option<V> {
+    pub fn put(&mut self, spot: Cursor, key: K, value: V) -> Option<V> {
         debug_assert_eq!(self.seek(&key), spot, "the spot is that of another key, or the map has changed");
-        let Spot { page, place } = spot;
+        let Cursor { page, place } = spot;
         let added = weigh(&key, &value);
         self.weight += added;
         match place {
@@ -226,7 +226,7 @@ impl<K: Key + Clone + Weigh, V: Clone + Weigh> Pages<K, V> {
     }
 
     /// Changes the value that [`Pages::seek`] has found, but not its weight.
-    pub fn edit(&mut self, Spot { page, place }: Spot, change: impl FnOnce(&mut V)) {
+    pub fn edit(&mut self, Cursor { page, place }: Cursor, change: impl FnOnce(&mut V)) {
         if let Some(place) = place {
             let value = &mut self.inner(page).entries[place].1;
             let weight = |value: &V| cfg!(debug_assertions).then(|| value.weight());
@@ -238,7 +238,7 @@ impl<K: Key + Clone + Weigh, V: Clone + Weigh> Pages<K, V> {
 
     /// Changes the value of a key, and returns what `change` does; `None` if there is no such key.
     pub fn update<T>(&mut self, key: &K, change: impl FnOnce(&mut V) -> T) -> Option<T> {
-        let Spot { page, place } = self.seek(key);
+        let Cursor { page, place } = self.seek(key);
         Some(self.change(page, place?, change))
     }
 
@@ -266,7 +266,7 @@ impl<K: Key + Clone + Weigh, V: Clone + Weigh> Pages<K, V> {
 
     /// Removes a key, and returns its value.
     pub fn remove(&mut self, key: &K) -> Option<V> {
-        let Spot { page, place } = self.seek(key);
+        let Cursor { page, place } = self.seek(key);
         Some(self.take(page, place?).1)
     }
 
@@ -391,3 +391,6 @@ where
             .ok_or_else(|| serde::de::Error::custom("the keys of pages ascend, and none is empty"))
     }
 }
+
+#[doc(hidden)]
+pub use crate::renamed::pages::*;

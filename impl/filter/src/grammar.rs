@@ -5,7 +5,7 @@
 
 use crate::{error::Reason, pattern};
 use quorate_core::balance::filter::{
-    Comparison, Filter, Invalid, LONGEST_VALUE, MOST_COMPARISONS, Operator, Part, Selector,
+    Comparison, Filter, Invalid, MAX_COMPARISONS, MAX_VALUE_BYTES, Operator, Part, Selector,
 };
 use winnow::{
     ascii::{digit0, digit1, escaped, multispace0},
@@ -28,7 +28,7 @@ struct Room {
 /// The whole text: `any`
 pub(crate) fn filter(input: &mut &str) -> Parsed<Filter> {
     let whole = *input;
-    let mut room = Room { parentheses: 64, comparisons: MOST_COMPARISONS, classes: 256 };
+    let mut room = Room { parentheses: 64, comparisons: MAX_COMPARISONS, classes: 256 };
     let parts = any(input, &mut room)?;
     preceded(multispace0, eof).context("`and`, `or` or the end").parse_next(input)?;
     Filter::new(parts).or_else(|reason| wrong(input, whole, reason))
@@ -142,7 +142,7 @@ fn comparison(input: &mut &str, room: &mut Room) -> Parsed<Comparison> {
             Verb::In | Verb::Contains => Operator::Contains(value()?),
             Verb::Matches => {
                 let text = value()?;
-                if text.len() > LONGEST_VALUE {
+                if text.len() > MAX_VALUE_BYTES {
                     return wrong(input, second, Invalid::Long);
                 }
                 let Some(classes) = room.classes.checked_sub(pattern::slow_classes(&text)) else {

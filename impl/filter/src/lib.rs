@@ -1,7 +1,7 @@
 //! Filters for the registry of services, written as for Consul: `Service.Meta.env == "prod" and "v2" in Service.Tags`.
 //!
 //! ```
-//! use quorate_core::balance::registry::{Command, Found, Instance, Name, Question, Registry, Set};
+//! use quorate_core::balance::registry::{Command, Found, Instance, Name, Query, Registry, Set};
 //! use quorate_machine::Replicated;
 //!
 //! let mut registry = Registry::default();
@@ -12,7 +12,7 @@
 //!
 //! let filter = quorate_filter::parse(r#""v2" in Service.Tags and Service.Port == 8080"#)?;
 //! let list = Set { service: "web".into(), tag: None, is_passing: false };
-//! let answer = registry.query(&Question::Filtered(list, filter));
+//! let answer = registry.query(&Query::Filtered(list, filter));
 //! assert!(matches!(&answer.found, Found::Instances(found) if found.len() == 1));
 //!
 //! // An error says where and what.

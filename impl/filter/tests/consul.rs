@@ -4,7 +4,7 @@
 use quorate_core::balance::{
     filter::Invalid,
     health::Status,
-    registry::{Command, Found, Instance, Name, Output, Question, Registry, Set},
+    registry::{Command, Found, Instance, Name, Output, Query, Registry, Set},
 };
 use quorate_filter::{Error, Reason, parse};
 use quorate_machine::Replicated;
@@ -53,7 +53,7 @@ fn list() -> Set {
 /// The names of the instances for which the filter holds, one after the other.
 fn found(filter: &str) -> String {
     let filter = parse(filter).unwrap_or_else(|error| panic!("{filter}: {error}"));
-    let Found::Instances(found) = registry().query(&Question::Filtered(list(), filter)).found else {
+    let Found::Instances(found) = registry().query(&Query::Filtered(list(), filter)).found else {
         panic!("instances were asked for")
     };
     found.iter().map(|record| record.instance.name.id.as_str()).collect()
@@ -290,14 +290,14 @@ fn an_empty_filter_holds_for_all() {
 #[test]
 fn a_filtered_list_has_the_index_of_the_whole_list() {
     let mut registry = registry();
-    let none = Question::Filtered(list(), parse("Service.ID == 9").expect("it is right"));
+    let none = Query::Filtered(list(), parse("Service.ID == 9").expect("it is right"));
     let before = registry.query(&none);
     assert_eq!(
         (before.index, before.found),
-        (registry.index(&Question::Instances(list())), Found::Instances(Vec::new()))
+        (registry.index(&Query::Instances(list())), Found::Instances(Vec::new()))
     );
     registry.apply(100, &Command::Deregister { name: Name::new("web", "1"), incarnation: None });
-    assert_eq!(registry.index(&none), registry.index(&Question::Instances(list())));
+    assert_eq!(registry.index(&none), registry.index(&Query::Instances(list())));
     assert!(registry.index(&none) > before.index);
 }
 

@@ -26,7 +26,7 @@ pub trait Agreed: Machine {
     fn outcome(response: Self::Response) -> Outcome<<Self::State as Replicated>::Output>;
 
     /// The meaning of an announcement for the service, if it has one.
-    fn news(notice: &Self::Notice) -> Option<News<'_, <Self::State as Replicated>::Change>>;
+    fn news(notice: &Self::Notice) -> Option<LogEvent<'_, <Self::State as Replicated>::Change>>;
 
     /// The state after every entry before [`Agreed::applied`].
     fn state(&self) -> &Self::State;
@@ -84,7 +84,7 @@ pub enum Outcome<O> {
 
 /// News of the log. `C` is a change.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum News<'n, C> {
+pub enum LogEvent<'n, C> {
     /// An entry was applied.
     Applied {
         /// Its place.

@@ -65,7 +65,7 @@ use crate::{Driver, Machine, NodeId, Output, RequestId};
 use std::collections::{BTreeMap, VecDeque};
 
 /// A message on its way: the sender, the receiver, and what it says.
-pub type Letter<M> = (NodeId, NodeId, <M as Machine>::Message);
+pub type Envelope<M> = (NodeId, NodeId, <M as Machine>::Message);
 
 /// The part of a run that a test keeps besides what [`Cluster`] does, and asserts after each step. `()` keeps nothing.
 pub trait History<M: Machine>: Default {
@@ -85,9 +85,9 @@ pub struct Cluster<M: Machine, H: History<M> = ()> {
     /// Whether writes become durable at once, as they do at the start. If not, see [`Cluster::sync`].
     pub sync_at_once: bool,
     /// On their way, in the order in which they were sent.
-    pub network: VecDeque<Letter<M>>,
+    pub network: VecDeque<Envelope<M>>,
     /// Every message that was ever sent, in order.
-    pub sent: Vec<Letter<M>>,
+    pub sent: Vec<Envelope<M>>,
     /// Every write that became durable, in order, and on whose disk.
     pub written: Vec<(u16, M::Write)>,
     /// Every notice, in order, and from whom.
@@ -214,13 +214,13 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     }
 
     /// Delivers one message, which need not have been sent.
-    pub fn deliver(&mut self, (from, to, message): Letter<M>) {
+    pub fn deliver(&mut self, (from, to, message): Envelope<M>) {
         self.with(to.0, |driver, out| driver.message(from, message, out));
     }
 
     /// Delivers in order the messages that are `wanted`, and those that they bring about. Keeps the others, except those
     /// to a node that is down.
-    pub fn deliver_where(&mut self, wanted: impl Fn(&Letter<M>) -> bool) {
+    pub fn deliver_where(&mut self, wanted: impl Fn(&Envelope<M>) -> bool) {
         let mut kept = VecDeque::new();
         while let Some(letter) = self.network.pop_front() {
             if !self.is_up(letter.1.0) {
@@ -294,3 +294,6 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         }
     }
 }
+
+#[doc(hidden)]
+pub use crate::renamed::cluster::*;

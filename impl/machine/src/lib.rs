@@ -72,10 +72,11 @@ pub mod cluster;
 mod connection;
 mod driver;
 mod effects;
+mod renamed;
 mod replicated;
 mod shell;
 
-pub use agreed::{Agreed, News, Outcome, release};
+pub use agreed::{Agreed, LogEvent, Outcome, release};
 pub use connection::{Connected, Connection};
 pub use driver::Driver;
 pub use effects::{Effect, Effects, push_in_place};
@@ -210,3 +211,6 @@ pub trait Machine: Sized {
     /// If it does not hold, with the numbers in the message.
     fn check_invariants(&self) {}
 }
+
+#[doc(hidden)]
+pub use crate::renamed::root::*;

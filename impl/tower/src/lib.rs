@@ -52,12 +52,12 @@
 //! | `tries.rs` | the way of one request |
 //! | `error.rs` | the failures that a client sees |
 
+mod attempts;
 mod classify;
 mod discovery;
 mod error;
 mod service;
 mod shared;
-mod tries;
 
 pub use classify::{Classify, Http};
 pub use discovery::{Discovery, Reloader};

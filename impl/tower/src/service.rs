@@ -2,8 +2,8 @@
 
 use crate::{
     Classify, Error, Http,
+    attempts::{Call, Serving},
     shared::{Hosts, Shared},
-    tries::{Call, Serving},
 };
 use quorate_core::balance::{Picker, requests};
 use std::{

@@ -50,4 +50,7 @@ pub mod keys;
 pub mod queries;
 pub mod registry;
 pub mod requests;
-pub mod turns;
+pub mod schedule;
+
+#[doc(hidden)]
+pub use crate::renamed::balance::*;

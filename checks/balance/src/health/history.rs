@@ -2,13 +2,13 @@
 
 use super::machine::Party;
 use quorate::world::{Ghost, Observation};
-use quorate_core::balance::health::{Incarnation, Notice, Order, Probe, Status, Word};
+use quorate_core::balance::health::{HealthRequest, Incarnation, Notice, Probe, ProbeMessage, Status};
 use quorate_machine::NodeId;
 use serde::Serialize;
 
 /// The history.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
-pub struct Past {
+pub struct History {
     /// The latest registration, with its status; `None`: it has ended. The registry remembers this over a restart of the check.
     pub registry: (Incarnation, Option<Status>),
     /// The latest registration that the check was told of since it started.
@@ -31,17 +31,17 @@ pub struct Past {
     pub is_reaped: bool,
 }
 
-impl Past {
+impl History {
     /// The check begins anew, with this registration.
     fn begin(&mut self, told: Incarnation, status: Option<Status>) {
         let (registry, probes, answer) = (self.registry, self.probes, self.answer);
         let critical_since = (status == Some(Status::Critical)).then_some(0);
-        *self = Past { registry, told, status, probes, answer, critical_since, ..Past::default() };
+        *self = History { registry, told, status, probes, answer, critical_since, ..History::default() };
     }
 
-    fn hear(&mut self, order: &Order) {
+    fn hear(&mut self, order: &HealthRequest) {
         match *order {
-            Order::Registered { incarnation, status, .. } => {
+            HealthRequest::Registered { incarnation, status, .. } => {
                 if incarnation > self.registry.0 {
                     self.registry = (incarnation, Some(status));
                 }
@@ -49,7 +49,7 @@ impl Past {
                     self.begin(incarnation, Some(status));
                 }
             }
-            Order::Removed(incarnation) => {
+            HealthRequest::Removed(incarnation) => {
                 if incarnation >= self.registry.0 {
                     self.registry = (incarnation, None);
                 }
@@ -57,7 +57,7 @@ impl Past {
                     self.begin(incarnation, None);
                 }
             }
-            Order::Report(..) => {}
+            HealthRequest::Report(..) => {}
         }
     }
 
@@ -92,16 +92,18 @@ impl Past {
     }
 }
 
-impl Ghost<Party> for Past {
+impl Ghost<Party> for History {
     fn observe(&mut self, _: NodeId, seen: &Observation<Party>) {
         match seen {
             Observation::Requested { request, .. } => self.hear(request),
             Observation::Published(notice) => self.learn(notice),
-            Observation::Sent { message: Word::Probe(probe), .. } => {
+            Observation::Sent { message: ProbeMessage::Probe(probe), .. } => {
                 self.probes = (self.probes.0 + 1, *probe);
                 (self.is_awaited, self.answer) = (true, None);
             }
-            Observation::Sent { message: Word::Answer(probe, status), .. } if *probe == self.probes.1 => {
+            Observation::Sent { message: ProbeMessage::Answer(probe, status), .. }
+                if *probe == self.probes.1 =>
+            {
                 self.answer = Some(*status);
             }
             Observation::Crashed => self.begin(Incarnation::default(), None),
@@ -109,3 +111,6 @@ impl Ghost<Party> for Past {
         }
     }
 }
+
+#[doc(hidden)]
+pub use crate::renamed::health_history::*;

@@ -1,13 +1,15 @@
 //! The check and its instance, as the two parties of a world.
 
 use super::planted::{Planted, Setup};
-use quorate::{around::Around, world::Role};
-use quorate_core::balance::health::{self, Health, INSTANCE, Notice, Order, Probe, Reception, Status, Word};
+use quorate::{world::Role, wrapper::Wrapper};
+use quorate_core::balance::health::{
+    self, Health, HealthRequest, INSTANCE, Notice, Probe, ProbeMessage, ReportReply, Status,
+};
 use quorate_machine::{Effect, Effects, Input, Machine, NodeId};
 use serde::{Deserialize, Serialize};
 
 /// The production code, with the defect that a scope may plant around it.
-pub type Core = Around<Health, Planted>;
+pub type Core = Wrapper<Health, Planted>;
 
 /// The node of the check.
 pub const CHECK: NodeId = NodeId(0);
@@ -59,11 +61,11 @@ impl Party {
 
 impl Machine for Party {
     type Config = Setup;
-    type Message = Word;
+    type Message = ProbeMessage;
     type Write = ();
     type Durable = ();
-    type Request = Order;
-    type Response = Reception;
+    type Request = HealthRequest;
+    type Response = ReportReply;
     type Notice = Notice;
     type TimerKind = Timer;
 
@@ -98,13 +100,13 @@ impl Machine for Party {
 impl Instance {
     fn take(&mut self, input: &Input<Party>, effects: &mut Effects<Party>) {
         match input {
-            Input::Message { message: Word::Probe(probe), .. } if *probe > self.last => {
+            Input::Message { message: ProbeMessage::Probe(probe), .. } if *probe > self.last => {
                 *self = Instance { last: *probe, owes: true };
                 ANSWERS.into_iter().for_each(|answer| effects.set_timer(answer));
             }
             Input::Timer(Timer::Answer(status)) => {
                 self.owes = false;
-                effects.send(CHECK, Word::Answer(self.last, *status));
+                effects.send(CHECK, ProbeMessage::Answer(self.last, *status));
                 ANSWERS.into_iter().for_each(|answer| effects.cancel_timer(answer));
             }
             _ => {}

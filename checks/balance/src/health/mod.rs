@@ -10,9 +10,9 @@
 //! | `planted.rs` | known defects |
 //! | `picture.rs` | the status of the instance, for the board |
 
+pub mod diagram;
 pub mod history;
 pub mod machine;
-pub mod picture;
 pub mod planted;
 pub mod property;
 pub mod registered;
@@ -22,7 +22,7 @@ use super::{
     PROTOCOL,
     refine::health::{Refining, refining},
 };
-use history::Past;
+use history::History;
 use machine::Party;
 use quorate::{
     engine::Stop,
@@ -32,17 +32,20 @@ use quorate::{
     world::{Event, Scope, World, WorldModel},
 };
 use quorate_core::balance::health::Source;
-use quorate_spec::Spec;
+use quorate_spec::{Spec, Tier};
 use registered::Registered;
 
 /// Adds the complete searches, the random runs and the planted defects.
 #[inline]
 pub fn register(registry: &mut Registry) {
-    registry
-        .add(search(scopes::probes(), "probes that are answered late, twice or never").kind("refinement"));
+    registry.add(
+        search(scopes::probes(), "probes that are answered late, twice or never")
+            .kind("refinement")
+            .in_tier(Tier::Full),
+    );
     let reports = search(scopes::reports(), "an instance that reports by itself").kind("refinement");
     registry.add(reports.waive("deliver", "an instance that reports is not probed"));
-    registry.add(random(RANDOM));
+    registry.add(random(RANDOM).in_tier(Tier::Full));
     for (source, name, says) in [
         (Source::Probes, "probes", "a check and the registry, until the instance stays well or stays down"),
         (Source::Reports, "reports", "as probes, for an instance that reports by itself"),
@@ -84,15 +87,15 @@ pub fn random(plan: Plan) -> Check {
 
 /// The claims on timers alone, which need no specification.
 #[inline]
-fn timers(scope: Scope<Party, Past>, says: &str) -> Search<WorldModel<Party, Past>> {
+fn timers(scope: Scope<Party, History>, says: &str) -> Search<WorldModel<Party, History>> {
     let (name, bounds) = (scope.name, scope.to_string());
-    Search::new(PROTOCOL, "health-check", scopes::model(scope), Form::serde().marked(picture::marks))
+    Search::new(PROTOCOL, "health-check", scopes::model(scope), Form::serde().marked(diagram::marks))
         .scope(name, says)
         .bound("scope", bounds)
 }
 
 #[inline]
-fn search(scope: Scope<Party, Past>, says: &str) -> Search<Refining> {
+fn search(scope: Scope<Party, History>, says: &str) -> Search<Refining> {
     let (name, bounds) = (scope.name, scope.to_string());
     let form = Form::serde().beside_specification().marked(marks);
     Search::new(PROTOCOL, "health-check", refining(scope), form).scope(name, says).bound("scope", bounds)
@@ -101,9 +104,12 @@ fn search(scope: Scope<Party, Past>, says: &str) -> Search<Refining> {
 /// The intervals of a run, for the board.
 fn marks(
     model: &Refining,
-    before: &World<Party, Past>,
+    before: &World<Party, History>,
     event: &Event<Party>,
-    after: &World<Party, Past>,
+    after: &World<Party, History>,
 ) -> Vec<Mark> {
-    picture::marks(model.concrete(), before, event, after)
+    diagram::marks(model.concrete(), before, event, after)
 }
+
+#[doc(hidden)]
+pub use crate::renamed::health::*;

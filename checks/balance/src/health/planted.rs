@@ -1,7 +1,7 @@
 //! Known defects, planted around the check.
 
-use quorate::around::Layer;
-use quorate_core::balance::health::{Config, Health, Probe, Status, Timer, Word};
+use quorate::wrapper::Layer;
+use quorate_core::balance::health::{Config, Health, Probe, ProbeMessage, Status, Timer};
 use quorate_machine::{Effect, Effects, Input, Machine, NodeId};
 use serde::Serialize;
 
@@ -57,15 +57,17 @@ impl Layer<Health> for Planted {
     fn handle(&mut self, health: &mut Health, input: Input<Health>, effects: &mut Effects<Health>) {
         let Some(defect) = self.defect else { return health.handle(input, effects) };
         let input = match input {
-            Input::Message { from, message: Word::Answer(_, status) } if defect == Defect::Confused => {
-                Input::Message { from, message: Word::Answer(self.last, status) }
+            Input::Message { from, message: ProbeMessage::Answer(_, status) }
+                if defect == Defect::Confused =>
+            {
+                Input::Message { from, message: ProbeMessage::Answer(self.last, status) }
             }
             input => input,
         };
         let mut right = Effects::default();
         health.handle(input, &mut right);
         for effect in right.drain() {
-            if let Effect::Send { message: Word::Probe(probe), .. } = &effect
+            if let Effect::Send { message: ProbeMessage::Probe(probe), .. } = &effect
                 && defect == Defect::Confused
             {
                 self.last = *probe;

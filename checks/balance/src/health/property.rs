@@ -1,14 +1,14 @@
 //! The claims on timers, beside those of the specification, which has none.
 
 use super::{
-    history::Past,
+    history::History,
     machine::{CHECK, Party, Timer},
 };
 use quorate::world::{World, WorldModel};
 use quorate_core::balance::health::{self, Source, Status};
 use quorate_spec::Claims;
 
-type Model = WorldModel<Party, Past>;
+type Model = WorldModel<Party, History>;
 
 /// Adds the claims.
 pub(super) fn claims(claims: &mut Claims<Model>) {
@@ -28,27 +28,27 @@ pub(super) fn claims(claims: &mut Claims<Model>) {
 }
 
 /// haproxy#1234, consul-esm#101: a check that has stopped.
-pub fn goes_on(model: &Model, world: &World<Party, Past>) -> bool {
+pub fn goes_on(model: &Model, world: &World<Party, History>) -> bool {
     model.scope().config.health.source == Source::Reports
         || !is_registered(model, world)
         || is_armed(world, health::Timer::Next) != is_armed(world, health::Timer::Deadline)
 }
 
 /// RB-S15 for the real timer: it begins when the host becomes critical, so it is over only after the whole time.
-pub fn removal_is_timed(model: &Model, world: &World<Party, Past>) -> bool {
+pub fn removal_is_timed(model: &Model, world: &World<Party, History>) -> bool {
     let is_critical = status(world) == Some(Status::Critical);
     let wanted = model.scope().config.health.reap_ms > 0 && is_critical;
     is_armed(world, health::Timer::Reap) == wanted
 }
 
-fn is_registered(_: &Model, world: &World<Party, Past>) -> bool {
+fn is_registered(_: &Model, world: &World<Party, History>) -> bool {
     status(world).is_some()
 }
 
-fn status(world: &World<Party, Past>) -> Option<Status> {
+fn status(world: &World<Party, History>) -> Option<Status> {
     world.node(CHECK).driver()?.machine().health()?.status()
 }
 
-fn is_armed(world: &World<Party, Past>, timer: health::Timer) -> bool {
+fn is_armed(world: &World<Party, History>, timer: health::Timer) -> bool {
     world.node(CHECK).driver().is_some_and(|driver| driver.armed().contains(&Timer::Check(timer)))
 }

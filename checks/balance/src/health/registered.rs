@@ -10,7 +10,7 @@
 use super::scopes::config;
 use quorate_core::balance::{
     Reporter,
-    health::{Health, INSTANCE, Incarnation, Order, Source, Status, Timer, Word},
+    health::{Health, HealthRequest, INSTANCE, Incarnation, ProbeMessage, Source, Status, Timer},
     registry::{Command, Instance, Name, Record, Registry},
 };
 use quorate_flat::Set;
@@ -137,7 +137,10 @@ impl State {
     }
 
     /// Gives the check an input and performs its outputs. Returns its message to the instance.
-    fn drive(&mut self, input: impl FnOnce(&mut Driver<Health>, &mut Vec<Output<Health>>)) -> Option<Word> {
+    fn drive(
+        &mut self,
+        input: impl FnOnce(&mut Driver<Health>, &mut Vec<Output<Health>>),
+    ) -> Option<ProbeMessage> {
         let (mut outputs, mut word) = (Vec::new(), None);
         input(&mut self.check, &mut outputs);
         for output in outputs {
@@ -157,17 +160,19 @@ impl State {
         word
     }
 
-    fn fire(&mut self, timer: Timer) -> Option<Word> {
+    fn fire(&mut self, timer: Timer) -> Option<ProbeMessage> {
         self.drive(|check, out| check.timer(timer, out))
     }
 
     fn pass(&mut self, source: Source) {
         if source == Source::Reports {
             self.is_renewed = self.check.machine().status().is_some();
-            let request = Order::Report(self.told, Status::Passing);
+            let request = HealthRequest::Report(self.told, Status::Passing);
             self.drive(|check, out| check.request(RequestId(0), request, out));
-        } else if let Some(Word::Probe(probe)) = self.fire(Timer::Next) {
-            self.drive(|check, out| check.message(INSTANCE, Word::Answer(probe, Status::Passing), out));
+        } else if let Some(ProbeMessage::Probe(probe)) = self.fire(Timer::Next) {
+            self.drive(|check, out| {
+                check.message(INSTANCE, ProbeMessage::Answer(probe, Status::Passing), out)
+            });
         }
     }
 

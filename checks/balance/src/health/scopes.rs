@@ -1,14 +1,14 @@
 //! The bounds of a world of a check and its instance.
 
 use super::{
-    history::Past,
+    diagram::{asked, called},
+    history::History,
     machine::{Party, Timer, role},
-    picture::{asked, called},
     planted::{Defect, Setup},
     property,
 };
 use quorate::world::{Scope, World, WorldModel};
-use quorate_core::balance::health::{Config, Incarnation, Order, Source, Status, Timer::*};
+use quorate_core::balance::health::{Config, HealthRequest, Incarnation, Source, Status, Timer::*};
 
 /// The production thresholds of the scopes: two failures, or two good results, decide, and an instance that
 /// has fallen is held until it was calm.
@@ -17,7 +17,7 @@ pub fn config(source: Source) -> Config {
 }
 
 /// Four probes; answers may be late, or never come.
-pub fn probes() -> Scope<Party, Past> {
+pub fn probes() -> Scope<Party, History> {
     let setup = Setup { health: config(Source::Probes), defect: None };
     let mut scope = Scope::new("probes", 2, setup).no_other_timers();
     let answers = [(Status::Passing, 2), (Status::Warning, 1), (Status::Critical, 2)];
@@ -35,7 +35,7 @@ pub fn probes() -> Scope<Party, Past> {
 }
 
 /// An instance that reports by itself, or forgets to.
-pub fn reports() -> Scope<Party, Past> {
+pub fn reports() -> Scope<Party, History> {
     let setup = Setup { health: config(Source::Reports), defect: None };
     let mut scope = Scope { name: "reports", config: setup, ..probes() };
     scope.timers =
@@ -45,7 +45,7 @@ pub fn reports() -> Scope<Party, Past> {
 }
 
 /// Long random runs.
-pub fn wild() -> Scope<Party, Past> {
+pub fn wild() -> Scope<Party, History> {
     let mut scope = Scope { name: "wild", crashes: 1, clients: Some((8, ask)), ..probes() };
     scope.timers.values_mut().for_each(|budget| *budget = 60);
     // Most probes are answered, and an instance that has fallen mostly stays held.
@@ -56,7 +56,7 @@ pub fn wild() -> Scope<Party, Past> {
 }
 
 /// The same as [`probes`] with a defect.
-pub fn planted(name: &'static str, defect: Defect) -> Scope<Party, Past> {
+pub fn planted(name: &'static str, defect: Defect) -> Scope<Party, History> {
     let mut scope = Scope { name, ..probes() };
     scope.config.defect = Some(defect);
     scope
@@ -64,23 +64,23 @@ pub fn planted(name: &'static str, defect: Defect) -> Scope<Party, Past> {
 
 /// The registry says again what it has, has a new registration, or has ended one. It also says so too late. An instance reports,
 /// in its present registration and in an earlier one.
-fn ask(world: &World<Party, Past>, asks: &mut Vec<Order>) {
+fn ask(world: &World<Party, History>, asks: &mut Vec<HealthRequest>) {
     let past = world.ghost();
     let ((latest, _), probe) = (past.registry, past.probes.1.0);
-    let register = |incarnation, status| Order::Registered { incarnation, status, probe };
+    let register = |incarnation, status| HealthRequest::Registered { incarnation, status, probe };
     asks.extend(
         [Status::Passing, Status::Critical].map(|status| register(Incarnation(latest.0 + 1), status)),
     );
     if latest.0 > 0 {
         // A late word may bear an earlier status.
         asks.extend([Status::Passing, Status::Critical].map(|status| register(latest, status)));
-        asks.push(Order::Removed(latest));
-        asks.extend([Status::Passing, Status::Critical].map(|status| Order::Report(latest, status)));
-        asks.push(Order::Report(Incarnation(latest.0 - 1), Status::Critical));
+        asks.push(HealthRequest::Removed(latest));
+        asks.extend([Status::Passing, Status::Critical].map(|status| HealthRequest::Report(latest, status)));
+        asks.push(HealthRequest::Report(Incarnation(latest.0 - 1), Status::Critical));
     }
 }
 
 /// The two in their scope, with their claims.
-pub fn model(scope: Scope<Party, Past>) -> WorldModel<Party, Past> {
+pub fn model(scope: Scope<Party, History>) -> WorldModel<Party, History> {
     WorldModel::new(scope).claim(property::claims)
 }

@@ -27,7 +27,7 @@ pub type Sequences = quorate::replicated::Sequences<quorate_core::balance::keys:
 #[inline]
 pub fn register(registry: &mut Registry) {
     let says = "keys and sessions do what the model says, in every sequence of requests about one key";
-    registry.add(search(scopes::requests(scopes::LONGEST), "one-key", says).kind("refinement"));
+    registry.add(search(scopes::requests(scopes::MAX_REQUESTS), "one-key", says).kind("refinement"));
     for planted in planted::all() {
         let scope = Sequences { apply: Some(planted.apply), ..scopes::requests(planted.steps.into()) };
         let search = search(scope, planted.id, planted.says).planted(planted.id).only(&["refines"]);

@@ -2,12 +2,12 @@
 
 use super::{Sequences, property};
 use quorate::replicated::Applied;
-use quorate_core::balance::keys::{Command, Keys, Question, SessionId};
+use quorate_core::balance::keys::{Command, Keys, Query, SessionId};
 use quorate_spec::Kind;
 use std::sync::Arc;
 
 /// The most requests in one run of the complete search.
-pub const LONGEST: u64 = 6;
+pub const MAX_REQUESTS: u64 = 6;
 /// The number of sessions. The last one deletes its keys when it ends.
 pub const SESSIONS: u8 = 3;
 /// The key.
@@ -51,7 +51,7 @@ fn kind(command: &Command) -> Kind {
 
 fn offer(applied: &Applied<Keys>) -> Vec<Command> {
     let (key, value): (String, Arc<[u8]>) = (KEY.to_owned(), Arc::default());
-    let known = applied.machine.index(&Question::Key(key.clone()));
+    let known = applied.machine.index(&Query::Key(key.clone()));
     let mut commands = Vec::new();
     for seen in [None, Some(0), Some(known)] {
         for value in [Arc::clone(&value), [1].as_slice().into()] {
@@ -68,3 +68,6 @@ fn offer(applied: &Applied<Keys>) -> Vec<Command> {
     }
     commands
 }
+
+#[doc(hidden)]
+pub use crate::renamed::keys_scopes::*;

@@ -1,6 +1,6 @@
 //! How new an answer has to be, and how old its server says it is. Only clients that set a bound are followed.
 
-use quorate_core::balance::store::Question;
+use quorate_core::balance::store::Query;
 use quorate_flat::Map;
 use quorate_machine::{Connection, NodeId};
 use serde::Serialize;
@@ -9,7 +9,7 @@ use serde::Serialize;
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct Ages {
     /// The question of each client, and the least index that the answer may have.
-    asked: Map<Connection, (Question, u64)>,
+    asked: Map<Connection, (Query, u64)>,
     clocks: Map<NodeId, Clock>,
     /// Whether every answer was as new as its server said; `None` if none has said so.
     pub are_true: Option<bool>,
@@ -26,7 +26,7 @@ struct Clock {
 
 impl Ages {
     /// A client asks, and its next answer has this index or a greater one.
-    pub(super) fn ask(&mut self, on: Connection, question: &Question, least: u64) {
+    pub(super) fn ask(&mut self, on: Connection, question: &Query, least: u64) {
         self.asked.retain(|other, _| other.client != on.client);
         self.asked.insert(on, (question.clone(), least));
     }
@@ -57,7 +57,7 @@ impl Ages {
     }
 
     /// The question on this connection, if its client sets a bound.
-    pub(super) fn question(&self, on: Connection) -> Option<&Question> {
+    pub(super) fn question(&self, on: Connection) -> Option<&Query> {
         self.asked.get(&on).map(|(question, _)| question)
     }
 

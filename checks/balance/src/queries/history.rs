@@ -4,9 +4,9 @@ use super::ages::Ages;
 use quorate::world::sequencer::Entry;
 use quorate_core::balance::{
     keys,
-    queries::{Ask, Reply},
+    queries::{BlockingQuery, Reply},
     registry::{self, Set},
-    store::{Answer, Command, Question, Store},
+    store::{Answer, Command, Query, Store},
 };
 use quorate_machine::{Connection, NodeId, Replicated};
 use serde::Serialize;
@@ -17,13 +17,13 @@ use std::{
 
 /// The history, which no server may know yet.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
-pub struct Past {
+pub struct History {
     /// The state after the whole log.
     pub store: Store,
     /// The next place in the log.
     pub index: u64,
     /// For each question of a client, every answer by the entry that brought it about.
-    answers: Vec<(Question, BTreeMap<u64, Answer>)>,
+    answers: Vec<(Query, BTreeMap<u64, Answer>)>,
     /// The names of the commands that took effect, where a log may have one twice.
     done: BTreeSet<(u64, u64)>,
     /// How new the answers are.
@@ -32,28 +32,28 @@ pub struct Past {
     pub heard: Option<BTreeMap<NodeId, Vec<Arc<Answer>>>>,
 }
 
-impl Default for Past {
+impl Default for History {
     fn default() -> Self {
-        Past::of([list()])
+        History::of([list()])
     }
 }
 
-impl Past {
+impl History {
     /// The history before anything has happened, for clients with these questions.
-    pub fn of(questions: impl IntoIterator<Item = Question>) -> Past {
+    pub fn of(questions: impl IntoIterator<Item = Query>) -> History {
         let store = Store::default();
         // 1 is the index of what never was.
-        let first = |question: Question| {
+        let first = |question: Query| {
             let answer = content(store.query(&question));
             (question, BTreeMap::from([(1, answer)]))
         };
         let answers = questions.into_iter().map(first).collect();
-        Past { store, index: 0, answers, done: BTreeSet::new(), ages: Ages::default(), heard: None }
+        History { store, index: 0, answers, done: BTreeSet::new(), ages: Ages::default(), heard: None }
     }
 
     /// The history before anything has happened, for clients with balancers.
-    pub fn balanced() -> Past {
-        Past { heard: Some(BTreeMap::new()), ..Past::of([all()]) }
+    pub fn balanced() -> History {
+        History { heard: Some(BTreeMap::new()), ..History::of([all()]) }
     }
 
     /// The next entry of the log.
@@ -85,37 +85,37 @@ impl Past {
     }
 
     /// Every answer to this question, by its index.
-    fn answers(&self, question: &Question) -> Option<&BTreeMap<u64, Answer>> {
+    fn answers(&self, question: &Query) -> Option<&BTreeMap<u64, Answer>> {
         self.answers.iter().find(|(own, _)| own == question).map(|(_, answers)| answers)
     }
 
     /// Was this the answer at its index, and did it change there?
-    pub fn has(&self, question: &Question, answer: &Answer) -> bool {
+    pub fn has(&self, question: &Query, answer: &Answer) -> bool {
         let then = self.answers(question).and_then(|answers| answers.get(&answer.index()));
         then == Some(&content(answer.clone()))
     }
 
     /// Whether the entry at this place has changed the answer.
-    pub fn changes(&self, place: u64, question: &Question) -> bool {
+    pub fn changes(&self, place: u64, question: &Query) -> bool {
         self.answers(question).is_some_and(|answers| answers.contains_key(&(place + 2)))
     }
 
     /// The index of the last answer.
-    pub fn last(&self, question: &Question) -> u64 {
+    pub fn last(&self, question: &Query) -> u64 {
         self.index_after(question, self.index)
     }
 
     /// The index of the answer after so many entries.
-    pub(super) fn index_after(&self, question: &Question, length: u64) -> u64 {
+    pub(super) fn index_after(&self, question: &Query, length: u64) -> u64 {
         let last = self.answers(question).and_then(|answers| answers.range(..length + 2).next_back());
         last.map_or(0, |(index, _)| *index)
     }
 }
 
 // How new the answers are.
-impl Past {
+impl History {
     /// A client asks this server.
-    pub(super) fn ask(&mut self, to: NodeId, on: Connection, ask: &Ask) {
+    pub(super) fn ask(&mut self, to: NodeId, on: Connection, ask: &BlockingQuery) {
         let Some(most) = ask.max_age_ms else { return };
         let length = if most == 0 { self.index } else { self.ages.length(to, most.into()) };
         let least = self.index_after(&ask.question, length);
@@ -140,11 +140,14 @@ fn content(answer: Answer) -> Answer {
 }
 
 /// All instances of the service, also those that do not pass: the list that a balancer needs.
-pub fn all() -> Question {
-    registry::Question::Instances(Set { service: "web".into(), tag: None, is_passing: false }).into()
+pub fn all() -> Query {
+    registry::Query::Instances(Set { service: "web".into(), tag: None, is_passing: false }).into()
 }
 
 /// The instances of a service that pass: the list that clients watch unless their scope says otherwise.
-pub fn list() -> Question {
-    registry::Question::Instances(Set { service: "web".into(), tag: None, is_passing: true }).into()
+pub fn list() -> Query {
+    registry::Query::Instances(Set { service: "web".into(), tag: None, is_passing: true }).into()
 }
+
+#[doc(hidden)]
+pub use crate::renamed::queries_history::*;

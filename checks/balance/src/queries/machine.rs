@@ -1,16 +1,16 @@
 //! The servers on a log, and the clients that watch a list or a key.
 
 use super::{
-    history::Past,
+    history::History,
     planted::{Core, Planted},
 };
 use quorate::{
-    around::{Around, Layer},
     world::{Checkable, Ghost, Member, Observation, Sequencer},
+    wrapper::{Layer, Wrapper},
 };
 use quorate_core::balance::{
-    queries::{Line, Order, Queries, Write},
-    store::{Question, Store},
+    queries::{Queries, QueryMessage, ServerRequest, Write},
+    store::{Query, Store},
     watch::{Config, Watch},
 };
 use quorate_machine::{Agreed, Connected, Effects, Input, Machine, NodeId, Plain};
@@ -18,9 +18,9 @@ use serde::Serialize;
 use std::sync::Arc;
 
 /// The production server, with the defect that a scope may plant around it.
-pub type Server = Around<Core, Planted>;
+pub type Server = Wrapper<Core, Planted>;
 /// The production client, with a question of its own.
-pub type Client<M> = Around<Watch<M>, Own>;
+pub type Client<M> = Wrapper<Watch<M>, Own>;
 /// A server of some kind, or a client.
 pub type Of<S> = Member<S, Client<Word<S>>>;
 /// A server, or a client.
@@ -29,7 +29,9 @@ pub type Party = Of<Server>;
 type Word<S> = <<S as Serving>::Log as Machine>::Message;
 
 /// A server of registry and keys on some log.
-pub trait Serving: Connected<Message = Line<Word<Self>>, Request = Order> + Checkable {
+pub trait Serving:
+    Connected<Message = QueryMessage<Word<Self>>, Request = ServerRequest> + Checkable
+{
     /// The log.
     type Log: Agreed<State = Store>;
 
@@ -37,7 +39,7 @@ pub trait Serving: Connected<Message = Line<Word<Self>>, Request = Order> + Chec
     fn queries(&self) -> &Queries<Self::Log>;
 
     /// Tells the history what an event has shown of the log.
-    fn learn(seen: &Observation<Of<Self>>, past: &mut Past);
+    fn learn(seen: &Observation<Of<Self>>, past: &mut History);
 }
 
 impl Serving for Server {
@@ -48,19 +50,19 @@ impl Serving for Server {
     }
 
     /// Server 0 orders the log, and alone has it on a disk.
-    fn learn(seen: &Observation<Party>, past: &mut Past) {
+    fn learn(seen: &Observation<Party>, past: &mut History) {
         if let Observation::Durable(Member::Server(Write::Log(entry))) = seen {
             past.apply(entry);
         }
     }
 }
 
-impl<S: Serving> Ghost<Of<S>> for Past {
+impl<S: Serving> Ghost<Of<S>> for History {
     fn observe(&mut self, at: NodeId, seen: &Observation<Of<S>>) {
         match seen {
-            Observation::Sent { to, message: Line::Ask(on, ask) } => self.ask(*to, *on, ask),
-            Observation::Sent { message: Line::Reply(on, reply), .. } => self.reply(at, *on, reply),
-            Observation::Requested { request: Member::Server(Order::Time(ms)), .. } => {
+            Observation::Sent { to, message: QueryMessage::Ask(on, ask) } => self.ask(*to, *on, ask),
+            Observation::Sent { message: QueryMessage::Reply(on, reply), .. } => self.reply(at, *on, reply),
+            Observation::Requested { request: Member::Server(ServerRequest::Time(ms)), .. } => {
                 self.ages.time(at, *ms, self.index)
             }
             Observation::Crashed => self.ages.restart(at),
@@ -81,7 +83,7 @@ pub struct Task {
     /// The servers, in the order in which a client tries them.
     pub servers: Vec<NodeId>,
     /// What each client wants to know.
-    pub asks: fn(NodeId) -> Question,
+    pub asks: fn(NodeId) -> Query,
     /// The oldest state that each client accepts.
     pub max_age_ms: fn(NodeId) -> Option<u32>,
     /// The limit on the rate of each client.

@@ -15,9 +15,9 @@
 //! share it. A cancellation is one of these inputs, and the scope `cancelled` has it at every point between the others.
 
 pub mod ages;
+pub mod diagram;
 pub mod history;
 pub mod machine;
-pub mod picture;
 pub mod planted;
 pub mod property;
 pub mod routing;
@@ -38,8 +38,8 @@ use scopes::InScope;
 /// Adds the complete searches, and the planted defects.
 #[inline]
 pub fn register(registry: &mut Registry) {
-    for (scope, says) in scopes::complete() {
-        registry.add(search(scope, says).kind("refinement"));
+    for (tier, (scope, says)) in scopes::tiered() {
+        registry.add(search(scope, says).kind("refinement").in_tier(tier));
     }
     for (defect, scope, name, says, (property, steps)) in known() {
         let mut scope = InScope { name, ..scope };
@@ -84,6 +84,9 @@ fn search(scope: InScope, says: &str) -> Search<Refining> {
     let (name, bounds) = (scope.name, scope.to_string());
     let form = Form::<Refining>::serde().beside_specification();
     let form =
-        form.marked(|model, before, event, after| picture::marks(model.concrete(), before, event, after));
+        form.marked(|model, before, event, after| diagram::marks(model.concrete(), before, event, after));
     Search::new(PROTOCOL, "queries", refining(scope), form).scope(name, says).bound("scope", bounds)
 }
+
+#[doc(hidden)]
+pub use crate::renamed::queries::*;

@@ -1,13 +1,13 @@
 //! Known defects, planted around the server.
 
 use quorate::{
-    around::Layer,
     world::{Sequencer, sequencer},
+    wrapper::Layer,
 };
 use quorate_core::balance::{
     health::Incarnation,
     keys,
-    queries::{Line, Queries, Reply},
+    queries::{Queries, QueryMessage, Reply},
     registry,
     store::{Answer, Command, Store},
 };
@@ -63,15 +63,15 @@ impl Layer<Core> for Planted {
         let Some(defect) = self.0 else { return core.handle(input, effects) };
         let mut is_lost = false;
         match &mut input {
-            Input::Message { message: Line::Ask(_, ask), .. }
+            Input::Message { message: QueryMessage::Ask(_, ask), .. }
                 if defect == Defect::Backwards && ask.after > 1 =>
             {
                 ask.after = 0;
             }
-            Input::Message { message: Line::Ask(_, ask), .. } if defect == Defect::Careless => {
+            Input::Message { message: QueryMessage::Ask(_, ask), .. } if defect == Defect::Careless => {
                 ask.max_age_ms = None;
             }
-            Input::Message { message: Line::Log(message), .. } => {
+            Input::Message { message: QueryMessage::Log(message), .. } => {
                 if defect == Defect::Stalled && core.log().applied() > 0 {
                     return;
                 }
@@ -88,8 +88,9 @@ impl Layer<Core> for Planted {
         let mut right = Effects::default();
         core.handle(input, &mut right);
         for mut effect in right.drain() {
-            if let Effect::Send { message: Line::Reply(_, Reply::Changed { answer, age_ms }), .. } =
-                &mut effect
+            if let Effect::Send {
+                message: QueryMessage::Reply(_, Reply::Changed { answer, age_ms }), ..
+            } = &mut effect
             {
                 if is_lost {
                     continue;

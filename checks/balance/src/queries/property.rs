@@ -9,20 +9,20 @@
 //! | RB-L5 no lost wake-up | |
 
 use super::{
-    history::Past,
+    history::History,
     machine::{Of, Serving},
 };
 use quorate::world::{Event, Member, World, WorldModel};
 use quorate_core::balance::{
-    queries::{Line, Queries, Reply},
+    queries::{Queries, QueryMessage, Reply},
     store::Answer,
     watch::Watch,
 };
 use quorate_machine::{Agreed, Machine};
 use quorate_spec::{Claims, Reason};
 
-type Model<S> = WorldModel<Of<S>, Past>;
-type Here<S> = World<Of<S>, Past>;
+type Model<S> = WorldModel<Of<S>, History>;
+type Here<S> = World<Of<S>, History>;
 type WatchOf<S> = Watch<<<S as Serving>::Log as Machine>::Message>;
 
 /// Adds the claims of a complete search.
@@ -102,7 +102,7 @@ fn servers<S: Serving>(world: &Here<S>) -> impl Iterator<Item = &Queries<S::Log>
 /// bound.
 fn heard<S: Serving>(before: &Here<S>, event: &Event<Of<S>>) -> Option<(u64, u64)> {
     let Event::Deliver(envelope) = event else { return None };
-    let Line::Reply(on, reply) = &envelope.message else { return None };
+    let QueryMessage::Reply(on, reply) = &envelope.message else { return None };
     let Member::Client(client) = before.node(envelope.to).driver()?.machine() else { return None };
     let client = client.inner();
     let least = before.ghost().ages.least(*on).filter(|_| client.connection() == *on)?;
@@ -119,7 +119,7 @@ fn answered<'w, S: Serving>(
     event: &'w Event<Of<S>>,
 ) -> Option<(&'w Answer, &'w WatchOf<S>)> {
     let Event::Deliver(envelope) = event else { return None };
-    let Line::Reply(on, Reply::Changed { answer, .. }) = &envelope.message else { return None };
+    let QueryMessage::Reply(on, Reply::Changed { answer, .. }) = &envelope.message else { return None };
     match before.node(envelope.to).driver()?.machine() {
         Member::Client(client) if client.inner().connection() == *on => Some((answer, client.inner())),
         _ => None,

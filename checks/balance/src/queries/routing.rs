@@ -4,7 +4,7 @@
 //! another one, and each of its choices is looked at.
 
 use super::{
-    history::{Past, all},
+    history::{History, all},
     machine::{Of, Serving},
 };
 use quorate::world::{Event, Member, World, WorldModel};
@@ -21,8 +21,8 @@ use quorate_machine::{NodeId, Replicated};
 use quorate_spec::Claims;
 use std::sync::Arc;
 
-type Model<S> = WorldModel<Of<S>, Past>;
-type Here<S> = World<Of<S>, Past>;
+type Model<S> = WorldModel<Of<S>, History>;
+type Here<S> = World<Of<S>, History>;
 
 /// More random numbers than hosts. Their lower halves, which decide on the first host, are spread over the whole range.
 const RANDOM: [u64; 5] = [0, 1 << 30, 1 << 31, 3 << 30, u32::MAX as u64];

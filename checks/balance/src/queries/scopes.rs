@@ -1,9 +1,9 @@
 //! The bounds of a world of servers and clients.
 
 use super::{
-    history::{Past, all, list},
+    diagram,
+    history::{History, all, list},
     machine::{Party, Task},
-    picture,
     planted::Setup,
     property, routing,
 };
@@ -11,16 +11,17 @@ use quorate::world::{Member, Members, Role, Scope, Streams, World, WorldModel, s
 use quorate_core::balance::{
     health::Status,
     keys,
-    queries::Order,
+    queries::ServerRequest,
     registry::{self, Instance, Name},
-    store::{Command, Question},
+    store::{Command, Query},
     watch,
 };
 use quorate_machine::NodeId;
+use quorate_spec::Tier::{self, Full, Quick};
 use std::sync::Arc;
 
 /// The bounds.
-pub type InScope = Scope<Party, Past>;
+pub type InScope = Scope<Party, History>;
 
 /// Clients that connect to `doors` in turn. Server 0 orders the log, and is always up to date.
 fn scope(name: &'static str, clients: u16, doors: &[u16], commands: Vec<Command>) -> InScope {
@@ -36,9 +37,10 @@ fn scope(name: &'static str, clients: u16, doors: &[u16], commands: Vec<Command>
     let mut scope = Scope::new(name, servers + clients, setup).no_other_timers();
     scope.role = role;
     scope.streams = Some(Streams::of());
-    scope.call = Some(picture::call);
-    scope.ask = Some(picture::ask);
-    scope.requests = commands.into_iter().map(|command| Member::Server(Order::Execute(command))).collect();
+    scope.call = Some(diagram::call);
+    scope.ask = Some(diagram::ask);
+    scope.requests =
+        commands.into_iter().map(|command| Member::Server(ServerRequest::Execute(command))).collect();
     scope
 }
 
@@ -118,23 +120,23 @@ pub fn folder() -> InScope {
     let commands = vec![set("leader"), set("jobs/1"), delete("jobs/1"), set("jobs")];
     let mut scope = scope("folder", 2, &[1], commands);
     scope.config.client.asks = |id| if id == NodeId(2) { leader() } else { jobs() };
-    scope.past = || Past::of([leader(), jobs()]);
+    scope.past = || History::of([leader(), jobs()]);
     scope
 }
 
-fn leader() -> Question {
-    keys::Question::Key("leader".to_owned()).into()
+fn leader() -> Query {
+    keys::Query::Key("leader".to_owned()).into()
 }
 
-fn jobs() -> Question {
-    keys::Question::Below("jobs/".to_owned()).into()
+fn jobs() -> Query {
+    keys::Query::Below("jobs/".to_owned()).into()
 }
 
 /// One client, whose wait may be over before anything changes.
 pub fn patience() -> InScope {
     let mut scope = scope("patience", 1, &[0], vec![register("web")]);
-    scope.requests.extend([1, 2].map(|ms| Member::Server(Order::Time(ms))));
-    scope.requests.push(Member::Server(Order::Execute(remove("web"))));
+    scope.requests.extend([1, 2].map(|ms| Member::Server(ServerRequest::Time(ms))));
+    scope.requests.push(Member::Server(ServerRequest::Execute(remove("web"))));
     scope.timers.insert(Member::Client(watch::Timer::Connect), u8::MAX);
     scope
 }
@@ -151,7 +153,7 @@ pub fn aged() -> InScope {
     let mut scope = scope("aged", 1, &[1], vec![register("web")]);
     scope.config.client.max_age_ms = |_| Some(1);
     scope.role = |setup, id| Role { is_asked: id < NodeId(2), ..setup.role(id) };
-    scope.requests.extend([1, 2, 3].map(|ms| Member::Server(Order::Time(ms))));
+    scope.requests.extend([1, 2, 3].map(|ms| Member::Server(ServerRequest::Time(ms))));
     // It comes back if the server could not find out in time.
     scope.timers.insert(Member::Client(watch::Timer::Connect), u8::MAX);
     scope
@@ -168,7 +170,7 @@ pub fn routing() -> InScope {
         registry::Command::Maintain { name: name("1"), is_on: true }.into(),
     ];
     let mut scope = scope("routing", 1, &[1], commands);
-    (scope.config.client.asks, scope.past) = (|_| all(), Past::balanced);
+    (scope.config.client.asks, scope.past) = (|_| all(), History::balanced);
     scope
 }
 
@@ -176,7 +178,7 @@ pub fn routing() -> InScope {
 /// Another gets a new weight, or is removed.
 pub fn rerouting() -> InScope {
     let mut scope = scope("rerouting", 1, &[0, 1], vec![register("web"), describe(checked())]);
-    (scope.config.client.asks, scope.past) = (|_| all(), Past::balanced);
+    (scope.config.client.asks, scope.past) = (|_| all(), History::balanced);
     scope.cuts = 1;
     scope.clients = Some((3, change));
     scope.timers.insert(Member::Client(watch::Timer::Connect), u8::MAX);
@@ -188,9 +190,9 @@ fn checked() -> Instance {
 }
 
 /// Offers the commands of [`rerouting`] that change something.
-fn change(world: &World<Party, Past>, asks: &mut Vec<Member<Order, ()>>) {
+fn change(world: &World<Party, History>, asks: &mut Vec<Member<ServerRequest, ()>>) {
     let registry = &world.ghost().store.registry;
-    let mut offer = |command| asks.push(Member::Server(Order::Execute(command)));
+    let mut offer = |command| asks.push(Member::Server(ServerRequest::Execute(command)));
     if let Some(record) = registry.instance(&Name::new("web", "1")) {
         offer(remove("web"));
         if record.instance.weight == 1 {
@@ -207,23 +209,40 @@ fn change(world: &World<Party, Past>, asks: &mut Vec<Member<Order, ()>>) {
 
 /// Every scope that is searched completely.
 pub fn complete() -> Vec<(InScope, &'static str)> {
+    Full.select(tiered())
+}
+
+/// As [`complete`], each with its tier.
+pub fn tiered() -> Vec<(Tier, (InScope, &'static str))> {
     vec![
-        (churn(), "two clients watch a service at a server that lags, and another service changes too"),
-        (moved(), "one client watches a service, is cut off twice, and comes back to another server"),
-        (paced(), "one client limits the rate of its questions, and is cut off once"),
-        (cancelled(), "two clients wait at one server, and one of them is cut off"),
-        (jump(), "two clients watch a service, and their server is brought forward by a snapshot"),
-        (folder(), "one client watches a key and one a folder of keys, and another key changes too"),
-        (consistent(), "two clients accept no old state, at a server that lags"),
-        (aged(), "one client accepts a state of the last millisecond, at a server that lags"),
-        (routing(), "one client has a balancer, and an instance is taken out of service"),
-        (rerouting(), "one client has a balancer and is cut off, while health, weights and members change"),
-        (patience(), "one client watches a service, and its time may be over before there is a change"),
+        (
+            Quick,
+            (churn(), "two clients watch a service at a server that lags, and another service changes too"),
+        ),
+        (Full, (moved(), "one client watches a service, is cut off twice, and comes back to another server")),
+        (Full, (paced(), "one client limits the rate of its questions, and is cut off once")),
+        (Quick, (cancelled(), "two clients wait at one server, and one of them is cut off")),
+        (Quick, (jump(), "two clients watch a service, and their server is brought forward by a snapshot")),
+        (Quick, (folder(), "one client watches a key and one a folder of keys, and another key changes too")),
+        (Quick, (consistent(), "two clients accept no old state, at a server that lags")),
+        (Full, (aged(), "one client accepts a state of the last millisecond, at a server that lags")),
+        (Quick, (routing(), "one client has a balancer, and an instance is taken out of service")),
+        (
+            Full,
+            (
+                rerouting(),
+                "one client has a balancer and is cut off, while health, weights and members change",
+            ),
+        ),
+        (
+            Quick,
+            (patience(), "one client watches a service, and its time may be over before there is a change"),
+        ),
     ]
 }
 
 /// Servers and clients in their scope, with its claims.
-pub fn model(scope: InScope) -> WorldModel<Party, Past> {
+pub fn model(scope: InScope) -> WorldModel<Party, History> {
     let (servers, is_balanced) = (scope.config.servers, (scope.past)().heard.is_some());
     let bound = (scope.config.client.max_age_ms)(NodeId(servers));
     let mut model = WorldModel::new(scope).claim(property::claims);

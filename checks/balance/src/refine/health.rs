@@ -1,11 +1,11 @@
 //! The health check refines the model `health`.
 
-use crate::health::{history::Past, machine::Party, scopes};
+use crate::health::{history::History, machine::Party, scopes};
 use quorate::{
     refine::{OnWorld, Refinement, Refines, Walk},
     world::{Observation, Scope},
 };
-use quorate_core::balance::health::{Notice, Order, Source, Status, Word};
+use quorate_core::balance::health::{HealthRequest, Notice, ProbeMessage, Source, Status};
 use quorate_machine::NodeId;
 use quorate_model::balance::health::{
     Check,
@@ -21,7 +21,7 @@ pub type Refining = Refinement<OnWorld<RefinesCheck>>;
 pub struct RefinesCheck(Check);
 
 /// The claim that the check of `scope` refines the model.
-pub fn refining(scope: Scope<Party, Past>) -> Refining {
+pub fn refining(scope: Scope<Party, History>) -> Refining {
     let config = scope.config.health;
     let reports = config.source == Source::Reports;
     let threshold = |threshold: u8| if reports { 1 } else { threshold };
@@ -38,14 +38,14 @@ pub fn refining(scope: Scope<Party, Past>) -> Refining {
 
 impl Refines for RefinesCheck {
     type Machine = Party;
-    type Ghost = Past;
+    type Ghost = History;
     type Abstract = Check;
 
     fn specification(&self) -> &Check {
         &self.0
     }
 
-    fn abstraction(&self, _: &[&()], past: &Past) -> State {
+    fn abstraction(&self, _: &[&()], past: &History) -> State {
         let counted =
             |(result, after): &(Status, Status)| Counted { result: status(*result), status: status(*after) };
         State {
@@ -60,15 +60,16 @@ impl Refines for RefinesCheck {
         }
     }
 
-    fn witness(&self, _: NodeId, seen: &Observation<Party>, past: &Past, walk: &mut Walk<'_, Check>) {
+    fn witness(&self, _: NodeId, seen: &Observation<Party>, past: &History, walk: &mut Walk<'_, Check>) {
         let action = match seen {
             Observation::Requested {
-                request: Order::Registered { incarnation, status: known, .. }, ..
+                request: HealthRequest::Registered { incarnation, status: known, .. },
+                ..
             } => Action::Register { incarnation: incarnation.0 as u8, status: status(*known) },
-            Observation::Requested { request: Order::Removed(incarnation), .. } => {
+            Observation::Requested { request: HealthRequest::Removed(incarnation), .. } => {
                 Action::Remove { incarnation: incarnation.0 as u8 }
             }
-            Observation::Sent { message: Word::Probe(_), .. } => Action::Probe,
+            Observation::Sent { message: ProbeMessage::Probe(_), .. } => Action::Probe,
             Observation::Published(Notice::Counted(result)) => {
                 // A result that the instance has not given to the last probe answers an earlier one.
                 let is_its_own = result.is_none() || *result == past.answer;
@@ -83,8 +84,8 @@ impl Refines for RefinesCheck {
             Observation::Crashed => Action::Restart,
             // The status after a result is part of the result.
             Observation::Published(Notice::Became { .. })
-            | Observation::Requested { request: Order::Report(..), .. }
-            | Observation::Sent { message: Word::Answer(..), .. }
+            | Observation::Requested { request: HealthRequest::Report(..), .. }
+            | Observation::Sent { message: ProbeMessage::Answer(..), .. }
             | Observation::Durable(())
             | Observation::Replied { .. }
             | Observation::DiskLost(())

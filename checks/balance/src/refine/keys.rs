@@ -6,11 +6,11 @@ use quorate::{
     refine::{Mapping, Refinement, Walk},
     replicated::{Applied, Sequences},
 };
-use quorate_core::balance::keys::{self, Command, Output, Question, Refused, SessionId};
+use quorate_core::balance::keys::{self, Command, Output, Query, Refused, SessionId};
 use quorate_model::balance::keys::{
     Keys,
     action::Action,
-    state::{Entry, Holder, Index, Reply, State, Why},
+    state::{Entry, Holder, Index, Refusal, Reply, State},
 };
 
 /// Sequences of requests, with the claim that they refine the model.
@@ -36,7 +36,7 @@ impl Mapping for RefinesKeys {
 
     fn abstraction(&self, _: &Sequences<keys::Keys>, applied: &Applied<keys::Keys>) -> State {
         let keys = &applied.machine;
-        let index = keys.index(&Question::Key(KEY.to_owned()));
+        let index = keys.index(&Query::Key(KEY.to_owned()));
         // 1 is the index of a key that never was.
         let is_deleted = keys.entry(KEY).is_none() && index > 1;
         State {
@@ -102,12 +102,12 @@ fn reply(output: &Output) -> Reply {
     match output {
         Output::Done(index) => Reply::Done(Index(*index)),
         Output::Refused(why) => Reply::Refused(match why {
-            Refused::Ended => Why::Ended,
-            Refused::Unknown => Why::Unknown,
-            Refused::Changed(_) => Why::Changed,
-            Refused::Taken(_) => Why::Taken,
-            Refused::Delayed => Why::Delayed,
-            Refused::NotHeld => Why::NotHeld,
+            Refused::Ended => Refusal::Ended,
+            Refused::Unknown => Refusal::Unknown,
+            Refused::Changed(_) => Refusal::Changed,
+            Refused::Taken(_) => Refusal::Taken,
+            Refused::Delayed => Refusal::Delayed,
+            Refused::NotHeld => Refusal::NotHeld,
             Refused::Long | Refused::Full => panic!("no scope leads to {why:?}"),
         }),
         Output::Opened(_) => panic!("the scope opens its sessions at the beginning"),

@@ -22,4 +22,7 @@ pub mod lockstep;
 pub mod queries;
 pub mod registry;
 pub mod requests;
-pub mod turns;
+pub mod schedule;
+
+#[doc(hidden)]
+pub use crate::renamed::refine::*;

@@ -4,7 +4,7 @@
 //! servers and clients, and what is under way on their connections.
 
 use crate::queries::{
-    history::Past,
+    history::History,
     machine::{Party, Serving},
     planted::Core,
     scopes::{self, InScope},
@@ -15,8 +15,8 @@ use quorate::{
     world::{Event, Member, World, WorldModel, sequencer},
 };
 use quorate_core::balance::{
-    queries::{Line, Order, Reply},
-    store::Question,
+    queries::{QueryMessage, Reply, ServerRequest},
+    store::Query,
 };
 use quorate_machine::{Connection, NodeId};
 use quorate_model::balance::queries::{
@@ -26,8 +26,8 @@ use quorate_model::balance::queries::{
 };
 use quorate_spec::Kind;
 
-type Model = WorldModel<Party, Past>;
-type Here = World<Party, Past>;
+type Model = WorldModel<Party, History>;
+type Here = World<Party, History>;
 
 /// Servers and clients, with the claim that they refine the model.
 pub type Refining = Refinement<RefinesQueries>;
@@ -37,7 +37,7 @@ pub type Refining = Refinement<RefinesQueries>;
 pub struct RefinesQueries {
     model: Queries,
     /// The question of each list.
-    lists: Vec<Question>,
+    lists: Vec<Query>,
     waived: Vec<Waiver>,
 }
 
@@ -48,7 +48,7 @@ pub struct RefinesQueries {
 /// Unless the clients all ask the same question, or each another one than its neighbour.
 pub fn refining(scope: InScope) -> Refining {
     let (servers, mut waived) = (scope.config.servers, Vec::new());
-    let asked: Vec<Question> = (servers..scope.replicas).map(NodeId).map(scope.config.client.asks).collect();
+    let asked: Vec<Query> = (servers..scope.replicas).map(NodeId).map(scope.config.client.asks).collect();
     let (watchers, mut lists) = (asked.len() as u8, asked.clone());
     lists.dedup();
     let in_turn = lists.iter().cycle().take(asked.len());
@@ -56,7 +56,8 @@ pub fn refining(scope: InScope) -> Refining {
     if !scope.timers.contains_key(&Member::Server(sequencer::Timer::Snapshot)) {
         waived.push(Waiver { kind: Kind("Install"), reason: "the scope has no snapshot" });
     }
-    let has_time = scope.requests.iter().any(|request| matches!(request, Member::Server(Order::Time(_))));
+    let has_time =
+        scope.requests.iter().any(|request| matches!(request, Member::Server(ServerRequest::Time(_))));
     if scope.cuts == 0 && !has_time {
         waived.push(Waiver { kind: Kind("Leave"), reason: "the scope has no cut and no clock" });
     }
@@ -100,7 +101,7 @@ impl Mapping for RefinesQueries {
             event.node().map(|node| node.0 as u8).filter(|node| *node < self.model.replicas)
         {
             let [from, length] = [before, after].map(|world| server(world, replica).log().applied() as u8);
-            let is_snapshot = matches!(event, Event::Deliver(sent) if matches!(sent.message, Line::Log(sequencer::Message::Snapshot { .. })));
+            let is_snapshot = matches!(event, Event::Deliver(sent) if matches!(sent.message, QueryMessage::Log(sequencer::Message::Snapshot { .. })));
             if is_snapshot && from != length {
                 walk.take(Action::Install { replica, length });
             } else {
@@ -150,7 +151,7 @@ impl RefinesQueries {
     fn follow(&self, watcher: u8, event: &Event<Party>, after: &Here, walk: &mut Walk<'_, Queries>) {
         let was = walk.state().watchers[usize::from(watcher)].call;
         let (now, is_own) = (self.watcher(after, watcher).call, event.node() == Some(self.client(watcher)));
-        let is_time = matches!(event, Event::Request { request: Member::Server(Order::Time(_)), .. });
+        let is_time = matches!(event, Event::Request { request: Member::Server(ServerRequest::Time(_)), .. });
         let is_over = is_time
             && event.node().is_some_and(
                 |node| matches!(was, Call::Asking(at) | Call::Waiting(at) if node.0 == u16::from(at)),
@@ -185,7 +186,9 @@ fn call(world: &Here, on: Connection) -> Call {
     let Some(stream) = world.connections().and_then(|all| all.stream(on)) else { return Call::Idle };
     let replica = stream.server().0 as u8;
     match stream.under_way_to(on.client).and_then(|queue| queue.front()).map(|sent| &sent.message) {
-        Some(Line::Reply(_, Reply::Changed { answer, .. })) => Call::Answered(Index(answer.index() as u8)),
+        Some(QueryMessage::Reply(_, Reply::Changed { answer, .. })) => {
+            Call::Answered(Index(answer.index() as u8))
+        }
         Some(_) => Call::Idle,
         None if stream.is_cut() => Call::Idle,
         None if server(world, replica).waiting().any(|(other, ..)| other == on) => Call::Waiting(replica),

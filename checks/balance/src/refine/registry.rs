@@ -8,7 +8,7 @@ use quorate::{
 };
 use quorate_core::balance::{
     health::Status,
-    registry::{self, Command, Output, Question, Set},
+    registry::{self, Command, Output, Query, Set},
 };
 use quorate_model::balance::registry::{
     Registry,
@@ -49,7 +49,7 @@ impl Mapping for RefinesRegistry {
             now: Index(applied.index + 1),
             records: names().map(|name| registry.instance(&name).map(record)).collect(),
             removed: names().map(removed).collect(),
-            lists: LISTS.map(|list| Index(registry.index(&Question::Instances(set(list))))),
+            lists: LISTS.map(|list| Index(registry.index(&Query::Instances(set(list))))),
             reply: applied.output.as_ref().map(reply),
         }
     }

@@ -1,7 +1,7 @@
 //! The tries of requests refine the model `requests`.
 
 use crate::requests::{
-    history::{Asked, Client, Past, Tried},
+    history::{AttemptRecord, Client, History, RequestRecord},
     machine::{Party, Seen},
     scopes,
 };
@@ -11,13 +11,13 @@ use quorate::{
 };
 use quorate_core::balance::{
     HostId, Outcome,
-    requests::{Failure, Order, Repeat, Reply, Stop},
+    requests::{ClientInput, Failure, Repeat, Reply, Stop},
 };
 use quorate_machine::NodeId;
 use quorate_model::balance::requests::{
     Requests,
     action::Action,
-    state::{self as model, Fate, Host, Request, State, Try},
+    state::{self as model, Attempt, Fate, Host, Request, State},
 };
 
 /// Requests in a proxy, with the claim that they refine the model.
@@ -28,7 +28,7 @@ pub type Refining = Refinement<OnWorld<RefinesRequests>>;
 pub struct RefinesRequests(Requests);
 
 /// The claim that the requests of `scope` refine the model.
-pub fn refining(scope: Scope<Party, Past>) -> Refining {
+pub fn refining(scope: Scope<Party, History>) -> Refining {
     let setup = scope.config;
     let specification = Requests {
         tries: setup.bounds.tries,
@@ -41,26 +41,26 @@ pub fn refining(scope: Scope<Party, Past>) -> Refining {
 
 impl Refines for RefinesRequests {
     type Machine = Party;
-    type Ghost = Past;
+    type Ghost = History;
     type Abstract = Requests;
 
     fn specification(&self) -> &Requests {
         &self.0
     }
 
-    fn abstraction(&self, _: &[&()], past: &Past) -> State {
+    fn abstraction(&self, _: &[&()], past: &History) -> State {
         let all = 0..self.0.requests;
         let requests = all.map(|request| past.requests.get(&request).map_or_else(Request::default, asked));
         let left = past.left.map_or(u16::from(self.0.burst) * 100, |left| left as u16);
         State { requests: requests.collect(), left }
     }
 
-    fn witness(&self, _: NodeId, seen: &Observation<Party>, past: &Past, walk: &mut Walk<'_, Requests>) {
+    fn witness(&self, _: NodeId, seen: &Observation<Party>, past: &History, walk: &mut Walk<'_, Requests>) {
         let action = match seen {
-            Observation::Requested { request: (request, Order::Begin(repeat)), .. } => {
+            Observation::Requested { request: (request, ClientInput::Begin(repeat)), .. } => {
                 Action::Begin { request: *request, is_safe: *repeat == Repeat::Safe }
             }
-            Observation::Requested { request: (request, Order::Leave), .. } => {
+            Observation::Requested { request: (request, ClientInput::Leave), .. } => {
                 Action::Leave { request: *request }
             }
             Observation::Published(Seen::Sent { request, to, .. }) => {
@@ -71,7 +71,7 @@ impl Refines for RefinesRequests {
             Observation::Published(Seen::Over { request, number, outcome }) => {
                 let tries = past.requests.get(request).map_or(&[][..], |asked| &asked.tries);
                 let tried = tries.iter().find(|tried| tried.to.number == *number);
-                let ended = tried.map(|tried| fate(&Tried { outcome: Some(*outcome), ..*tried }));
+                let ended = tried.map(|tried| fate(&AttemptRecord { outcome: Some(*outcome), ..*tried }));
                 Action::End { request: *request, fate: ended.unwrap_or(Fate::Running) }
             }
             Observation::Replied { response: (request, Reply::Failed { why: Stop::Time, .. }), .. } => {
@@ -94,19 +94,19 @@ impl Refines for RefinesRequests {
     }
 }
 
-fn asked(asked: &Asked) -> Request {
+fn asked(asked: &RequestRecord) -> Request {
     let client = match asked.client {
         Client::Waits => model::Client::Waiting,
         Client::Has(Reply::Served(_)) => model::Client::Served,
         Client::Has(Reply::Failed { .. }) => model::Client::Failed,
         Client::Gone => model::Client::Gone,
     };
-    let tries = asked.tries.iter().map(|tried| Try { host: host(tried.to.host), fate: fate(tried) });
+    let tries = asked.tries.iter().map(|tried| Attempt { host: host(tried.to.host), fate: fate(tried) });
     Request { client, is_safe: asked.repeat == Repeat::Safe, tries: tries.collect() }
 }
 
 /// The end of a try. The model has the end that the host gave it, or none.
-fn fate(tried: &Tried) -> Fate {
+fn fate(tried: &AttemptRecord) -> Fate {
     match (tried.outcome, tried.said) {
         (Some(Outcome::Answered), Some(None)) => Fate::Answered,
         (Some(Outcome::Failed), Some(Some(Failure::Unreached))) => Fate::Unreached,

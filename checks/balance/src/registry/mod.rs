@@ -34,7 +34,7 @@ pub fn register(registry: &mut Registry) {
         ),
         ("two-instances", 2, "as one-instance, with two"),
     ] {
-        let longest = scopes::LONGEST[instances - 1];
+        let longest = scopes::MAX_REQUESTS[instances - 1];
         registry.add(search(instances, scopes::requests(instances, longest), name, says).kind("refinement"));
     }
     for planted in planted::all() {

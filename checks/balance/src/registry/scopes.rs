@@ -10,7 +10,7 @@ use quorate_spec::Kind;
 use std::sync::Arc;
 
 /// The most requests in one run of the complete searches, with one instance and with two.
-pub const LONGEST: [u64; 2] = [6, 4];
+pub const MAX_REQUESTS: [u64; 2] = [6, 4];
 
 /// The service.
 pub const SERVICE: &str = "web";
@@ -75,3 +75,6 @@ fn offer(applied: &Applied<Registry>, instances: usize) -> Vec<Command> {
     }
     commands
 }
+
+#[doc(hidden)]
+pub use crate::renamed::registry_scopes::*;

@@ -4,7 +4,7 @@ use super::machine::{Number, Party, Seen};
 use quorate::world::{Ghost, Observation};
 use quorate_core::balance::{
     Outcome,
-    requests::{Failure, Order, Repeat, Reply, Try},
+    requests::{Attempt, ClientInput, Failure, Repeat, Reply},
 };
 use quorate_flat::Map;
 use quorate_machine::NodeId;
@@ -12,9 +12,9 @@ use serde::Serialize;
 
 /// How a try has ended for the proxy, and what its host has done.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
-pub struct Tried {
+pub struct AttemptRecord {
     /// The try.
-    pub to: Try,
+    pub to: Attempt,
     /// Its end; `None`: it is under way.
     pub outcome: Option<Outcome>,
     /// The word of its host, if that came in time: it has answered, or this failure.
@@ -34,26 +34,26 @@ pub enum Client {
 
 /// One request.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
-pub struct Asked {
+pub struct RequestRecord {
     /// Whether it may be executed twice.
     pub repeat: Repeat,
     /// Its client.
     pub client: Client,
     /// Its tries.
-    pub tries: Vec<Tried>,
+    pub tries: Vec<AttemptRecord>,
 }
 
 /// The history.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
-pub struct Past {
+pub struct History {
     /// The requests that have come.
-    pub requests: Map<Number, Asked>,
+    pub requests: Map<Number, RequestRecord>,
     /// The retries that are left, in hundredths; `None`: as many as at the start.
     pub left: Option<u64>,
 }
 
-impl Past {
-    fn tried(&mut self, request: Number, number: u8) -> Option<&mut Tried> {
+impl History {
+    fn tried(&mut self, request: Number, number: u8) -> Option<&mut AttemptRecord> {
         self.requests.get_mut(&request)?.tries.iter_mut().find(|tried| tried.to.number == number)
     }
 
@@ -62,7 +62,7 @@ impl Past {
             Seen::Sent { request, to, left } => {
                 self.left = Some(left);
                 if let Some(asked) = self.requests.get_mut(&request) {
-                    asked.tries.push(Tried { to, outcome: None, said: None });
+                    asked.tries.push(AttemptRecord { to, outcome: None, said: None });
                 }
             }
             Seen::Host { request, number, failure } => {
@@ -79,14 +79,14 @@ impl Past {
     }
 }
 
-impl Ghost<Party> for Past {
+impl Ghost<Party> for History {
     fn observe(&mut self, _: NodeId, seen: &Observation<Party>) {
         match seen {
-            Observation::Requested { request: (request, Order::Begin(repeat)), .. } => {
-                let asked = || Asked { repeat: *repeat, client: Client::Waits, tries: Vec::new() };
+            Observation::Requested { request: (request, ClientInput::Begin(repeat)), .. } => {
+                let asked = || RequestRecord { repeat: *repeat, client: Client::Waits, tries: Vec::new() };
                 self.requests.entry(*request).or_insert_with(asked);
             }
-            Observation::Requested { request: (request, Order::Leave), .. } => {
+            Observation::Requested { request: (request, ClientInput::Leave), .. } => {
                 let waiting = self.requests.get_mut(request);
                 if let Some(asked) = waiting.filter(|asked| asked.client == Client::Waits) {
                     asked.client = Client::Gone;
@@ -102,3 +102,6 @@ impl Ghost<Party> for Past {
         }
     }
 }
+
+#[doc(hidden)]
+pub use crate::renamed::requests_history::*;

@@ -4,18 +4,18 @@
 //! are another party, so their answers may come at any time, and also after the request has gone on without them.
 
 use super::planted::{Planted, Setup};
-use quorate::around::Around;
+use quorate::wrapper::Wrapper;
 use quorate_core::balance::{
     Change, Config, Draw, Host, HostId, Members, Outcome, Policy, Refused, Retries, Snapshot, decide,
     decide_again,
-    requests::{self, BALANCER, Failure, Order, Reply, Tries, Try, Word},
+    requests::{self, Attempt, AttemptMessage, Attempts, BALANCER, ClientInput, Failure, Reply},
 };
 use quorate_machine::{Effect, Effects, Input, Machine, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
 /// The production code, with the defect that a scope may plant around it.
-pub type Core = Around<Tries, Planted>;
+pub type Core = Wrapper<Attempts, Planted>;
 
 /// The node of the proxy.
 pub const PROXY: NodeId = NodeId(0);
@@ -32,9 +32,9 @@ pub type Timer = (Number, requests::Timer);
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Call {
     /// To a host.
-    Request(Number, Try),
+    Request(Number, Attempt),
     /// The host has answered, or failed.
-    End(Number, Try, Option<Failure>),
+    End(Number, Attempt, Option<Failure>),
 }
 
 /// An announcement of the proxy.
@@ -45,7 +45,7 @@ pub enum Seen {
         /// The request.
         request: Number,
         /// The try.
-        to: Try,
+        to: Attempt,
         /// The retries that are left, in hundredths.
         left: u64,
     },
@@ -104,11 +104,11 @@ impl Proxy {
             self.requests[usize::from(request)].handle(input, &mut inside);
             for effect in inside.drain() {
                 match effect {
-                    Effect::Send { message: Word::Try { number, tried }, .. } => {
+                    Effect::Send { message: AttemptMessage::Try { number, tried }, .. } => {
                         let message = self.balancer.send(request, number, &tried, effects);
                         inputs.push_back(Input::Message { from: BALANCER, message });
                     }
-                    Effect::Send { message: Word::Over { number, outcome }, .. } => {
+                    Effect::Send { message: AttemptMessage::Over { number, outcome }, .. } => {
                         effects.publish(Seen::Over { request, number, outcome });
                     }
                     Effect::Reply { id, response } => effects.reply(id, (request, response)),
@@ -123,7 +123,13 @@ impl Proxy {
 
 impl Balancer {
     /// The answer to a request that wants a host.
-    fn send(&mut self, request: Number, number: u8, tried: &[HostId], effects: &mut Effects<Party>) -> Word {
+    fn send(
+        &mut self,
+        request: Number,
+        number: u8,
+        tried: &[HostId],
+        effects: &mut Effects<Party>,
+    ) -> AttemptMessage {
         let mut members = Members::new(Config { policy: Policy::RoundRobin, ..Config::default() });
         members.apply(&Change::Hosts((0..self.hosts).map(|host| Host::new(host.into(), 1)).collect()));
         let (snapshot, draw) = (Snapshot::of(&members, |_| ()), Draw::default());
@@ -136,12 +142,12 @@ impl Balancer {
         };
         match decision {
             Ok(decision) => {
-                let to = Try { number, host: snapshot.hosts[decision.index].id };
+                let to = Attempt { number, host: snapshot.hosts[decision.index].id };
                 effects.publish(Seen::Sent { request, to, left: self.left() });
                 effects.send(HOSTS, Call::Request(request, to));
-                Word::Sent(to)
+                AttemptMessage::Sent(to)
             }
-            Err(why) => Word::Refused { number, why },
+            Err(why) => AttemptMessage::Refused { number, why },
         }
     }
 
@@ -179,7 +185,7 @@ impl Machine for Party {
     type Message = Call;
     type Write = ();
     type Durable = ();
-    type Request = (Number, Order);
+    type Request = (Number, ClientInput);
     type Response = (Number, Reply);
     type Notice = Seen;
     type TimerKind = Timer;
@@ -198,7 +204,8 @@ impl Machine for Party {
             }
             (Party::Proxy(proxy), Input::Message { message: Call::End(request, to, failure), .. }) => {
                 effects.publish(Seen::Host { request, number: to.number, failure });
-                let message = failure.map_or(Word::Answered(to), |failure| Word::Failed(to, failure));
+                let message = failure
+                    .map_or(AttemptMessage::Answered(to), |failure| AttemptMessage::Failed(to, failure));
                 proxy.drive(request, Input::Message { from: BALANCER, message }, effects);
             }
             (Party::Hosts, Input::Message { message: Call::Request(request, to), .. }) => {

@@ -9,9 +9,9 @@
 //! | `planted.rs` | known defects |
 //! | `picture.rs` | where each request is, for the board |
 
+pub mod diagram;
 pub mod history;
 pub mod machine;
-pub mod picture;
 pub mod planted;
 pub mod property;
 pub mod scopes;
@@ -20,7 +20,7 @@ use super::{
     PROTOCOL,
     refine::requests::{Refining, refining},
 };
-use history::Past;
+use history::History;
 use machine::Party;
 use quorate::{
     engine::Stop,
@@ -72,15 +72,15 @@ pub fn random(plan: Plan) -> Check {
 
 /// The claims on timers alone, which need no specification.
 #[inline]
-fn timers(scope: Scope<Party, Past>, says: &str) -> Search<WorldModel<Party, Past>> {
+fn timers(scope: Scope<Party, History>, says: &str) -> Search<WorldModel<Party, History>> {
     let (name, bounds) = (scope.name, scope.to_string());
-    Search::new(PROTOCOL, "requests", scopes::model(scope), Form::serde().marked(picture::marks))
+    Search::new(PROTOCOL, "requests", scopes::model(scope), Form::serde().marked(diagram::marks))
         .scope(name, says)
         .bound("scope", bounds)
 }
 
 #[inline]
-fn search(scope: Scope<Party, Past>, says: &str) -> Search<Refining> {
+fn search(scope: Scope<Party, History>, says: &str) -> Search<Refining> {
     let (name, bounds) = (scope.name, scope.to_string());
     let form = Form::serde().beside_specification().marked(marks);
     Search::new(PROTOCOL, "requests", refining(scope), form).scope(name, says).bound("scope", bounds)
@@ -89,9 +89,12 @@ fn search(scope: Scope<Party, Past>, says: &str) -> Search<Refining> {
 /// The intervals of a run, for the board.
 fn marks(
     model: &Refining,
-    before: &World<Party, Past>,
+    before: &World<Party, History>,
     event: &Event<Party>,
-    after: &World<Party, Past>,
+    after: &World<Party, History>,
 ) -> Vec<Mark> {
-    picture::marks(model.concrete(), before, event, after)
+    diagram::marks(model.concrete(), before, event, after)
 }
+
+#[doc(hidden)]
+pub use crate::renamed::requests::*;

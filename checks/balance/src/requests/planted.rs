@@ -1,9 +1,9 @@
 //! Known defects, planted around the requests.
 
-use quorate::around::Layer;
+use quorate::wrapper::Layer;
 use quorate_core::balance::{
     Retries,
-    requests::{Config, Failure, Timer, Tries, Word},
+    requests::{AttemptMessage, Attempts, Config, Failure, Timer},
 };
 use quorate_machine::{Effect, Effects, Input, Machine, NodeId};
 use serde::Serialize;
@@ -55,37 +55,39 @@ pub struct Planted {
     number: u8,
 }
 
-impl Layer<Tries> for Planted {
+impl Layer<Attempts> for Planted {
     type Config = Setup;
 
-    fn recover(setup: &Setup, id: NodeId, (): &()) -> (Tries, Planted) {
-        (Tries::recover(&setup.bounds, id, &()), Planted { defect: setup.defect, number: 0 })
+    fn recover(setup: &Setup, id: NodeId, (): &()) -> (Attempts, Planted) {
+        (Attempts::recover(&setup.bounds, id, &()), Planted { defect: setup.defect, number: 0 })
     }
 
-    fn handle(&mut self, request: &mut Tries, input: Input<Tries>, effects: &mut Effects<Tries>) {
+    fn handle(&mut self, request: &mut Attempts, input: Input<Attempts>, effects: &mut Effects<Attempts>) {
         let Some(defect) = self.defect else { return request.handle(input, effects) };
         let is_leave = !request.is_open() || matches!(input, Input::Request { .. });
         let input = match (defect, input) {
-            (Defect::Careless, Input::Message { from, message: Word::Failed(to, _) }) => {
-                Input::Message { from, message: Word::Failed(to, Failure::Unreached) }
+            (Defect::Careless, Input::Message { from, message: AttemptMessage::Failed(to, _) }) => {
+                Input::Message { from, message: AttemptMessage::Failed(to, Failure::Unreached) }
             }
-            (Defect::Confused, Input::Message { from, message: Word::Failed(mut to, failure) }) => {
+            (Defect::Confused, Input::Message { from, message: AttemptMessage::Failed(mut to, failure) }) => {
                 to.number = self.number;
-                Input::Message { from, message: Word::Failed(to, failure) }
+                Input::Message { from, message: AttemptMessage::Failed(to, failure) }
             }
             (_, input) => input,
         };
         let mut right = Effects::default();
         request.handle(input, &mut right);
         for mut effect in right.drain() {
-            if let Effect::Send { message: Word::Try { number, tried }, .. } = &mut effect {
+            if let Effect::Send { message: AttemptMessage::Try { number, tried }, .. } = &mut effect {
                 self.number = *number;
                 if defect == Defect::Forgetful {
                     tried.clear();
                 }
             }
             let is_lost = match &effect {
-                Effect::Send { message: Word::Over { .. }, .. } => defect == Defect::Kept && is_leave,
+                Effect::Send { message: AttemptMessage::Over { .. }, .. } => {
+                    defect == Defect::Kept && is_leave
+                }
                 Effect::SetTimer(Timer::Try) => defect == Defect::Patient,
                 _ => false,
             };

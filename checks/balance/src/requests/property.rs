@@ -1,14 +1,14 @@
 //! The claims on timers, beside those of the specification, which has none.
 
 use super::{
-    history::{Client, Past},
+    history::{Client, History},
     machine::{PROXY, Party, Timer},
 };
 use quorate::world::{World, WorldModel};
 use quorate_core::balance::requests;
 use quorate_spec::Claims;
 
-type Model = WorldModel<Party, Past>;
+type Model = WorldModel<Party, History>;
 
 /// Adds the claims.
 pub(super) fn claims(claims: &mut Claims<Model>) {
@@ -28,7 +28,7 @@ pub(super) fn claims(claims: &mut Claims<Model>) {
 }
 
 /// A host that accepts connections and never answers is noticed by the deadline alone.
-pub fn tries_have_a_deadline(_: &Model, world: &World<Party, Past>) -> bool {
+pub fn tries_have_a_deadline(_: &Model, world: &World<Party, History>) -> bool {
     world.ghost().requests.iter().all(|(request, asked)| {
         let is_running = asked.tries.last().is_some_and(|tried| tried.outcome.is_none());
         is_armed(world, (*request, requests::Timer::Try)) == is_running
@@ -36,17 +36,17 @@ pub fn tries_have_a_deadline(_: &Model, world: &World<Party, Past>) -> bool {
 }
 
 /// The client waits for one time at most, however many tries there are.
-pub fn requests_have_a_deadline(_: &Model, world: &World<Party, Past>) -> bool {
+pub fn requests_have_a_deadline(_: &Model, world: &World<Party, History>) -> bool {
     world.ghost().requests.iter().all(|(request, asked)| {
         let waits = asked.client == Client::Waits;
         is_armed(world, (*request, requests::Timer::Total)) == waits
     })
 }
 
-fn is_with_a_host(_: &Model, world: &World<Party, Past>) -> bool {
+fn is_with_a_host(_: &Model, world: &World<Party, History>) -> bool {
     world.ghost().requests.values().any(|asked| asked.tries.iter().any(|tried| tried.outcome.is_none()))
 }
 
-fn is_armed(world: &World<Party, Past>, timer: Timer) -> bool {
+fn is_armed(world: &World<Party, History>, timer: Timer) -> bool {
     world.node(PROXY).driver().is_some_and(|driver| driver.armed().contains(&timer))
 }

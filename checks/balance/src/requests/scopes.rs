@@ -1,38 +1,38 @@
 //! The bounds.
 
 use super::{
-    history::{Client, Past},
+    diagram::{asked, called},
+    history::{Client, History},
     machine::{PROXY, Party},
-    picture::{asked, called},
     planted::{Defect, Setup},
     property,
 };
 use quorate::world::{Role, Scope, World, WorldModel};
 use quorate_core::balance::{
     Retries,
-    requests::{self, Config, Order, Repeat},
+    requests::{self, ClientInput, Config, Repeat},
 };
 
 /// One request, which may be tried on three of four hosts.
-pub fn retries() -> Scope<Party, Past> {
+pub fn retries() -> Scope<Party, History> {
     let retries = Retries { burst: 3, ..setup(3).retries };
     scope("retries", Setup { requests: 1, hosts: 4, retries, ..setup(3) })
 }
 
 /// Two requests, which earn one retry together.
-pub fn budget() -> Scope<Party, Past> {
+pub fn budget() -> Scope<Party, History> {
     let retries = Retries { burst: 0, ..setup(2).retries };
     scope("budget", Setup { retries, ..setup(2) })
 }
 
 /// Long random runs.
-pub fn wild() -> Scope<Party, Past> {
+pub fn wild() -> Scope<Party, History> {
     let retries = Retries { burst: 4, percent: 40 };
     scope("wild", Setup { requests: 4, hosts: 4, retries, ..setup(3) })
 }
 
 /// The smallest scope of a defect.
-pub fn planted(name: &'static str, defect: Defect) -> Scope<Party, Past> {
+pub fn planted(name: &'static str, defect: Defect) -> Scope<Party, History> {
     scope(name, Setup { requests: 1, hosts: 2, defect: Some(defect), ..setup(2) })
 }
 
@@ -41,7 +41,7 @@ fn setup(tries: u8) -> Setup {
     Setup { bounds, requests: 2, hosts: 2, retries: Retries { burst: 1, percent: 50 }, defect: None }
 }
 
-fn scope(name: &'static str, setup: Setup) -> Scope<Party, Past> {
+fn scope(name: &'static str, setup: Setup) -> Scope<Party, History> {
     let mut scope = Scope::new(name, 2, setup).no_other_timers();
     for request in 0..setup.requests {
         scope.timers.insert((request, requests::Timer::Try), setup.bounds.tries);
@@ -58,17 +58,17 @@ fn scope(name: &'static str, setup: Setup) -> Scope<Party, Past> {
 }
 
 /// The next request comes, or a client that waits goes away.
-fn ask(world: &World<Party, Past>, asks: &mut Vec<(u8, Order)>) {
+fn ask(world: &World<Party, History>, asks: &mut Vec<(u8, ClientInput)>) {
     let requests = &world.ghost().requests;
     let next = requests.len() as u8;
     if world.node(PROXY).driver().is_some_and(|driver| driver.machine().serves(next)) {
-        asks.extend([Repeat::Safe, Repeat::Unsafe].map(|repeat| (next, Order::Begin(repeat))));
+        asks.extend([Repeat::Safe, Repeat::Unsafe].map(|repeat| (next, ClientInput::Begin(repeat))));
     }
     let waiting = requests.iter().filter(|(_, asked)| asked.client == Client::Waits);
-    asks.extend(waiting.map(|(request, _)| (*request, Order::Leave)));
+    asks.extend(waiting.map(|(request, _)| (*request, ClientInput::Leave)));
 }
 
 /// The proxy in its scope, with its claims.
-pub fn model(scope: Scope<Party, Past>) -> WorldModel<Party, Past> {
+pub fn model(scope: Scope<Party, History>) -> WorldModel<Party, History> {
     WorldModel::new(scope).claim(property::claims)
 }

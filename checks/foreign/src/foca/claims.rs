@@ -3,11 +3,11 @@
 
 use super::cluster::{Cluster, Event};
 use super::server::NodeView;
-use quorate::foreign::{Past, Replayed};
+use quorate::foreign::{Replayed, ReplayedState};
 use quorate_spec::Claims;
 
 type Model = Replayed<Cluster>;
-type State = Past<Cluster>;
+type State = ReplayedState<Cluster>;
 
 fn nodes(past: &State) -> impl Iterator<Item = &NodeView> {
     past.projection().nodes.iter().map(|shown| &shown.node)

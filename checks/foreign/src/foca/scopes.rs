@@ -3,7 +3,7 @@
 use super::cluster::{Budgets, Cluster, Event};
 use crate::scope::{Sampled, sampled};
 use crate::shared::{Weights, draw};
-use quorate::foreign::{Past, Replayed};
+use quorate::foreign::{Replayed, ReplayedState};
 use quorate::registry::{Expect, Registry, Search};
 use quorate::simulate::Random;
 use quorate::trace::Form;
@@ -19,7 +19,7 @@ const WEIGHTS: Weights = &[
     ("restart", 10),
 ];
 
-fn pick(model: &Replayed<Cluster>, past: &Past<Cluster>, random: &mut Random) -> Option<Event> {
+fn pick(model: &Replayed<Cluster>, past: &ReplayedState<Cluster>, random: &mut Random) -> Option<Event> {
     draw(model.foreign().weights, model, past, random)
 }
 

@@ -6,7 +6,7 @@ use super::server::{Id, Input, NodeView, Server, Start};
 use crate::shared::{Envelope, InputHash};
 use foca::{Codec, PostcardCodec};
 use quorate::foreign::{Foreign, Rebuilt, Replayed};
-use quorate_spec::{Actor, Claims, Kind, Picture, Said};
+use quorate_spec::{Actor, Claims, Diagram, DiagramMessage, Kind};
 use std::collections::BTreeMap;
 
 /// The running system.
@@ -171,12 +171,18 @@ impl Foreign for Cluster {
         (1..=self.nodes).map(|node| Actor::new(format!("n{node}"), "node", node)).collect()
     }
 
-    fn picture(&self, before: &View, event: &Event, after: &View) -> Picture {
+    fn picture(&self, before: &View, event: &Event, after: &View) -> Diagram {
         let message_at = |view: &View, link: Link, place: usize| {
             let envelope = view.links.get(&link)?.get(place)?;
             let (from, to) = (format!("n{}", link.0), format!("n{}", link.1));
             let key = format!("{from} {to} {}", envelope.text);
-            Some(Said { key, kind: envelope.name.to_owned(), label: envelope.label.to_string(), from, to })
+            Some(DiagramMessage {
+                key,
+                kind: envelope.name.to_owned(),
+                label: envelope.label.to_string(),
+                from,
+                to,
+            })
         };
         let (at, taken) = match event {
             Event::Deliver(link, _) | Event::Duplicate(link, _) | Event::Lose(link, _) => {
@@ -195,11 +201,11 @@ impl Foreign for Cluster {
             Event::Leave(_) => format!("node {at}: leave_cluster()"),
             Event::Restart(_) => format!("node {at} restarts"),
         };
-        let mut picture = Picture {
+        let mut picture = Diagram {
             actor: Some(format!("n{at}")),
             kind: self.kind(event).to_string(),
             label,
-            ..Picture::default()
+            ..Diagram::default()
         };
         match event {
             Event::Lose(..) => {

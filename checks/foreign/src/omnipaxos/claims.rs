@@ -3,11 +3,11 @@
 use super::cluster::{Cluster, View};
 use super::disk::Defect;
 use super::events::Event;
-use quorate::foreign::{Past, Replayed};
+use quorate::foreign::{Replayed, ReplayedState};
 use quorate_spec::Claims;
 
 type Model<const S: bool> = Replayed<Cluster<S>>;
-type State<const S: bool> = Past<Cluster<S>>;
+type State<const S: bool> = ReplayedState<Cluster<S>>;
 
 fn agreement<const S: bool>(_: &Model<S>, past: &State<S>) -> bool {
     past.projection().decided.values().all(|commands| commands.len() == 1)

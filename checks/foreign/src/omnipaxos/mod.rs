@@ -14,9 +14,9 @@
 
 pub mod claims;
 pub mod cluster;
+mod diagram;
 pub mod disk;
 pub mod events;
-mod picture;
 pub mod scopes;
 pub mod server;
 pub mod system;

@@ -5,7 +5,7 @@ use super::cluster::{Budgets, Cluster};
 use crate::scope::{Sampled, sampled};
 use crate::shared::{Weights, draw};
 use quorate::engine::{Limits, Stop};
-use quorate::foreign::{Past, Replayed};
+use quorate::foreign::{Replayed, ReplayedState};
 use quorate::registry::{Expect, Registry, Search};
 use quorate::simulate::Random;
 use quorate::trace::Form;
@@ -26,7 +26,7 @@ const WEIGHTS: Weights = &[
 /// Draws an event.
 pub fn pick<const S: bool>(
     model: &Replayed<Cluster<S>>,
-    past: &Past<Cluster<S>>,
+    past: &ReplayedState<Cluster<S>>,
     random: &mut Random,
 ) -> Option<Event> {
     draw(model.foreign().weights, model, past, random)

@@ -2,15 +2,15 @@
 
 use super::claims;
 use super::cluster::{Cluster, Shown, View, command, place};
+use super::diagram;
 use super::disk::{Command, after_crash};
 use super::events::{Event, Link};
-use super::picture;
 use super::server::{Input, NodeView, Server, detail, name};
 use crate::shared::{Envelope, InputHash};
 use omnipaxos::messages::Message;
 use omnipaxos_storage::memory_storage::MemoryStorage;
 use quorate::foreign::{Foreign, Rebuilt, Replayed};
-use quorate_spec::{Actor, Claims, Kind, Picture};
+use quorate_spec::{Actor, Claims, Diagram, Kind};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The running system.
@@ -227,10 +227,10 @@ impl<const S: bool> Foreign for Cluster<S> {
     }
 
     fn actors(&self) -> Vec<Actor> {
-        picture::actors(self)
+        diagram::actors(self)
     }
 
-    fn picture(&self, before: &View<S>, event: &Event, after: &View<S>) -> Picture {
-        picture::picture(before, event, after)
+    fn picture(&self, before: &View<S>, event: &Event, after: &View<S>) -> Diagram {
+        diagram::picture(before, event, after)
     }
 }

@@ -4,11 +4,11 @@
 use super::cluster::Cluster;
 use super::events::Event;
 use super::server::NodeView;
-use quorate::foreign::{Past, Replayed};
+use quorate::foreign::{Replayed, ReplayedState};
 use quorate_spec::Claims;
 
 type Model = Replayed<Cluster>;
-type State = Past<Cluster>;
+type State = ReplayedState<Cluster>;
 
 fn one_leader(_: &Model, past: &State) -> bool {
     past.projection().leaders.values().all(|leaders| leaders.len() == 1)

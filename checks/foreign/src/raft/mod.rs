@@ -18,8 +18,8 @@
 
 pub mod claims;
 pub mod cluster;
+mod diagram;
 pub mod events;
-mod picture;
 pub mod scopes;
 pub mod server;
 pub mod store;

@@ -6,9 +6,10 @@ use super::{Event, Options};
 use crate::scope::{Sampled, sampled};
 use crate::shared::{Weights, draw};
 use quorate::engine::{Limits, Stop};
-use quorate::foreign::{Past, Replayed};
+use quorate::foreign::{Replayed, ReplayedState};
 use quorate::registry::{Expect, Registry, Search};
 use quorate::simulate::Random;
+use quorate::spec::Tier;
 use quorate::trace::Form;
 
 /// The weights of events in random runs.
@@ -32,7 +33,7 @@ const WEIGHTS: Weights = &[
 ];
 
 /// Draws an event.
-pub fn pick(model: &Replayed<Cluster>, past: &Past<Cluster>, random: &mut Random) -> Option<Event> {
+pub fn pick(model: &Replayed<Cluster>, past: &ReplayedState<Cluster>, random: &mut Random) -> Option<Event> {
     draw(model.foreign().weights, model, past, random)
 }
 
@@ -214,7 +215,7 @@ pub fn register(registry: &mut Registry) {
             &["deliver", "campaign", "propose", "read", "change", "compact", "restart", "cut"],
         ),
     ] {
-        registry.add(sampled(sampled_as, cluster, pick));
+        registry.add(sampled(sampled_as, cluster, pick).in_tier(Tier::Full));
     }
     let says = "finding C: two voters; the leader is removed, and continues to lead";
     registry.add(found("removed-leader-reads", says, removed_leader_reads(), "fresh-reads", 11));
@@ -230,7 +231,7 @@ pub fn register(registry: &mut Registry) {
     let (leased, cluster) = sample("leases", says, leases(), &["tick", "cut", "read"]);
     let expect = Expect::Violated { steps: None };
     let leased = Sampled { property: "fresh-reads", seeds: 0..1_000, expect, triggered: &[], ..leased };
-    registry.add(sampled(leased, cluster, pick));
+    registry.add(sampled(leased, cluster, pick).in_tier(Tier::Full));
     let says = "three voters: two candidates, a command, a voter that is removed or made a learner";
     let limits = Limits { depth: Some(13), ..Limits::default() };
     registry.add(searched("contested", says, contested()).limits(limits).deep());

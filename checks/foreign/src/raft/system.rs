@@ -2,14 +2,14 @@
 
 use super::claims;
 use super::cluster::{Asked, Cluster, Shown, View, place};
+use super::diagram;
 use super::events::{Event, Link};
-use super::picture;
 use super::server::{Input, NodeView, Output, Server, Start};
 use super::store::Stored;
 use super::words::{detail, name};
 use crate::shared::{Envelope, InputHash};
 use quorate::foreign::{Foreign, Rebuilt, Replayed};
-use quorate_spec::{Actor, Claims, Kind, Picture};
+use quorate_spec::{Actor, Claims, Diagram, Kind};
 use raft::eraftpb::{ConfState, Message, MessageType};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -281,10 +281,10 @@ impl Foreign for Cluster {
     }
 
     fn actors(&self) -> Vec<Actor> {
-        picture::actors(self)
+        diagram::actors(self)
     }
 
-    fn picture(&self, before: &View, event: &Event, after: &View) -> Picture {
-        picture::picture(before, event, after)
+    fn picture(&self, before: &View, event: &Event, after: &View) -> Diagram {
+        diagram::picture(before, event, after)
     }
 }

@@ -1,6 +1,6 @@
 //! A run of a system, step by step, and the message for a finding that has changed.
 
-use quorate::foreign::{Foreign, Past, Replayed};
+use quorate::foreign::{Foreign, Replayed, ReplayedState};
 use quorate_spec::{Claims, Spec, Truth};
 use stateright::Model;
 
@@ -8,8 +8,8 @@ use stateright::Model;
 pub(crate) struct Run<F: Foreign> {
     finding: &'static str,
     model: Replayed<F>,
-    before: Option<(Past<F>, F::Event)>,
-    at: Past<F>,
+    before: Option<(ReplayedState<F>, F::Event)>,
+    at: ReplayedState<F>,
 }
 
 impl<F: Foreign> Run<F> {

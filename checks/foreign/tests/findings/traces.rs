@@ -2,7 +2,7 @@
 
 use crate::run::changed;
 use quorate::registry::{Conclusion, Context, Judgement, Registry};
-use quorate::trace::{Fate, Trace};
+use quorate::trace::{Delivery, Trace};
 
 fn registry() -> Registry {
     let mut registry = Registry::new("quorate", "what others publish");
@@ -47,7 +47,7 @@ fn omnipaxos_loses_decided_commands_from_scratch() {
     let last = labels.last().expect("steps");
     let as_reported = reconnects && last.contains("receives AcceptSync decided");
     assert!(as_reported, "{}", changed("A", &format!("the check finds another run, {labels:?}")));
-    let arrows = harness.messages.iter().filter(|message| message.fate == Fate::Delivered).count();
+    let arrows = harness.messages.iter().filter(|message| message.fate == Delivery::Delivered).count();
     let receipts = harness.steps.iter().filter(|step| step.recv.is_some()).count();
     assert_eq!(arrows, receipts, "every receipt is an arrow");
 }

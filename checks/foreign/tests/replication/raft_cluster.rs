@@ -15,7 +15,7 @@
 //!
 //! `sample_projection` tests this list. The systems of `quorate_foreign` avoid such lists.
 
-use quorate::foreign::{Foreign, Past, Replayed};
+use quorate::foreign::{Foreign, Replayed, ReplayedState};
 use quorate_spec::{Claims, Kind};
 use raft::eraftpb::{Entry, HardState, Message, MessageType};
 use raft::storage::MemStorage;
@@ -287,23 +287,23 @@ fn view(node: &RawNode<MemStorage>, leaving_out: &str) -> NodeView {
     view
 }
 
-fn one_leader(_: &Replayed<Cluster>, past: &Past<Cluster>) -> bool {
+fn one_leader(_: &Replayed<Cluster>, past: &ReplayedState<Cluster>) -> bool {
     past.projection().leaders.values().all(|leaders| leaders.len() == 1)
 }
 
-fn somebody_led(_: &Replayed<Cluster>, past: &Past<Cluster>) -> bool {
+fn somebody_led(_: &Replayed<Cluster>, past: &ReplayedState<Cluster>) -> bool {
     !past.projection().leaders.is_empty()
 }
 
-fn two_terms_led(_: &Replayed<Cluster>, past: &Past<Cluster>) -> bool {
+fn two_terms_led(_: &Replayed<Cluster>, past: &ReplayedState<Cluster>) -> bool {
     past.projection().leaders.len() > 1
 }
 
-fn agreement(_: &Replayed<Cluster>, past: &Past<Cluster>) -> bool {
+fn agreement(_: &Replayed<Cluster>, past: &ReplayedState<Cluster>) -> bool {
     past.projection().applied.values().all(|items| items.len() == 1)
 }
 
-fn something_is_applied(_: &Replayed<Cluster>, past: &Past<Cluster>) -> bool {
+fn something_is_applied(_: &Replayed<Cluster>, past: &ReplayedState<Cluster>) -> bool {
     !past.projection().applied.is_empty()
 }
 

@@ -4,7 +4,7 @@
 use quorate::cli::run;
 use quorate::registry::{Check, Registry, Search};
 use quorate::trace::{Form, Trace};
-use quorate_spec::{Claims, Kind, Picture, Spec};
+use quorate_spec::{Claims, Diagram, Kind, Spec};
 use stateright::Model;
 use std::ffi::OsString;
 use std::fmt;
@@ -60,8 +60,8 @@ impl Spec for Hostile {
         );
     }
 
-    fn picture(&self, _: &Shown, action: &Shown, _: &Shown) -> Picture {
-        Picture { kind: "go".to_owned(), label: format!("{action:?}"), ..Picture::default() }
+    fn picture(&self, _: &Shown, action: &Shown, _: &Shown) -> Diagram {
+        Diagram { kind: "go".to_owned(), label: format!("{action:?}"), ..Diagram::default() }
     }
 }
 

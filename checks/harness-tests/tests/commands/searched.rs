@@ -159,7 +159,10 @@ fn a_deep_check_runs_under_deep_alone_and_may_be_cut() {
     let cut = || sound().limits(Limits { states: Some(3), ..Limits::default() }).only(&["T-S1"]).deep();
     let (code, text) = run_checks(vec![cut().into(), toy().violated("T-S1", 7).into()], &["check"]);
     assert_eq!(code, 0, "{text}");
-    assert!(text.contains("Under --deep: 1 larger check.") && !text.contains("sound"), "{text}");
+    assert!(
+        text.contains("Not run:\n  1 check of the deep tier: `toys check --deep`") && !text.contains("sound"),
+        "{text}"
+    );
     let (code, text) = run_checks(vec![cut().into()], &["check", "--deep"]);
     assert_eq!(code, 0, "{text}");
     assert!(

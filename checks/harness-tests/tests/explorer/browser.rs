@@ -1,7 +1,7 @@
 //! Opens an exported file in a browser. Skipped, with a message, if there is no browser.
 
 use super::lock::{check_all, registry};
-use quorate::explorer::{MOST_BYTES, page};
+use quorate::explorer::{MAX_PAGE_BYTES, page};
 use quorate::trace::Trace;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -51,7 +51,7 @@ fn an_exported_file_names_property_step_and_culprit() {
     let files = std::fs::read_dir(folder.path()).unwrap().map(|entry| entry.unwrap().path());
     let bad = files.into_iter().find(|path| path.to_string_lossy().contains("L1")).unwrap();
     let html = folder.path().join("board.html");
-    std::fs::write(&html, page(&Trace::load(&bad).unwrap(), MOST_BYTES)).unwrap();
+    std::fs::write(&html, page(&Trace::load(&bad).unwrap(), MAX_PAGE_BYTES)).unwrap();
     let profile = tempfile::tempdir().unwrap();
     let text = dom(&browser, profile.path(), &format!("file://{}#s=6", html.display()));
     assert!(text.contains("VIOLATED"), "no verdict in {} bytes of page", text.len());

@@ -1,9 +1,9 @@
 //! A small model to explore: two clients request a lock from one server. The careless server grants it twice.
 
-use quorate::explorer::{Ask, Library, Site};
+use quorate::explorer::{HttpRequest, Library, Site};
 use quorate::registry::{Context, Registry, Search};
 use quorate::trace::Form;
-use quorate_spec::{Actor, Claims, Kind, Picture, Said, Spec};
+use quorate_spec::{Actor, Claims, Diagram, DiagramMessage, Kind, Spec};
 use serde::{Deserialize, Serialize};
 use stateright::Model;
 use std::path::Path;
@@ -103,8 +103,8 @@ impl Spec for Lock {
         vec![client(0), Actor::new("s", "server", 1), client(1)]
     }
 
-    fn picture(&self, _: &State, action: &Act, _: &State) -> Picture {
-        let said = |kind: &str, from: &str, to: &str, client: usize| Said {
+    fn picture(&self, _: &State, action: &Act, _: &State) -> Diagram {
+        let said = |kind: &str, from: &str, to: &str, client: usize| DiagramMessage {
             key: format!("{kind}{client}"),
             kind: kind.to_owned(),
             label: kind.to_owned(),
@@ -114,33 +114,33 @@ impl Spec for Lock {
         let name = |client: usize| format!("c{client}");
         let kind = self.kind(action).to_string();
         match *action {
-            Act::Ask(client) => Picture {
+            Act::Ask(client) => Diagram {
                 actor: Some(name(client)),
                 label: format!("client {} asks", client + 1),
                 sends: vec![said("Request", &name(client), "s", client)],
                 kind,
-                ..Picture::default()
+                ..Diagram::default()
             },
-            Act::Grant(client) => Picture {
+            Act::Grant(client) => Diagram {
                 actor: Some("s".to_owned()),
                 label: format!("server 1 grants the lock to client {}", client + 1),
                 receives: Some(said("Request", &name(client), "s", client)),
                 sends: vec![said("Grant", "s", &name(client), client)],
                 kind,
-                ..Picture::default()
+                ..Diagram::default()
             },
-            Act::Take(client) => Picture {
+            Act::Take(client) => Diagram {
                 actor: Some(name(client)),
                 label: format!("client {} takes the lock", client + 1),
                 receives: Some(said("Grant", "s", &name(client), client)),
                 kind,
-                ..Picture::default()
+                ..Diagram::default()
             },
-            Act::Release(client) => Picture {
+            Act::Release(client) => Diagram {
                 actor: Some(name(client)),
                 label: format!("client {} releases the lock", client + 1),
                 kind,
-                ..Picture::default()
+                ..Diagram::default()
             },
         }
     }
@@ -179,13 +179,13 @@ pub(crate) fn site<'r>(registry: &'r Registry, folder: &Path) -> Site<'r> {
 }
 
 /// A request as the page sends it.
-pub(crate) fn ask(url: &str) -> Ask {
-    Ask { url: url.to_owned(), host: format!("127.0.0.1:{PORT}"), ..Ask::default() }
+pub(crate) fn ask(url: &str) -> HttpRequest {
+    HttpRequest { url: url.to_owned(), host: format!("127.0.0.1:{PORT}"), ..HttpRequest::default() }
 }
 
 /// A `POST` as the page sends it.
-pub(crate) fn post(url: &str, body: &str) -> Ask {
-    Ask { post: true, board: true, body: body.to_owned(), ..ask(url) }
+pub(crate) fn post(url: &str, body: &str) -> HttpRequest {
+    HttpRequest { post: true, board: true, body: body.to_owned(), ..ask(url) }
 }
 
 /// The port in the requests.

@@ -1,7 +1,7 @@
 //! The server refuses foreign requests, and survives malformed ones.
 
 use super::lock::{PORT, ask, post, registry, site};
-use quorate::explorer::{Ask, Server, Start};
+use quorate::explorer::{HttpRequest, Server, Start};
 use std::io::{Read, Write};
 use std::net::TcpStream;
 
@@ -9,22 +9,22 @@ use std::net::TcpStream;
 fn only_pages_of_this_server_are_answered() {
     let (registry, folder) = (registry(), tempfile::tempdir().unwrap());
     let site = site(&registry, folder.path());
-    let status = |ask: Ask| site.answer(&ask, PORT).status;
+    let status = |ask: HttpRequest| site.answer(&ask, PORT).status;
     assert_eq!(status(ask("/api/runs")), 200);
     for host in ["localhost:7777", "[::1]:7777"] {
-        assert_eq!(status(Ask { host: host.to_owned(), ..ask("/api/runs") }), 200, "{host}");
+        assert_eq!(status(HttpRequest { host: host.to_owned(), ..ask("/api/runs") }), 200, "{host}");
     }
     for host in ["", "127.0.0.1", "127.0.0.1:7778", "evil.example:7777", "127.0.0.1.evil.example:7777"] {
-        assert_eq!(status(Ask { host: host.to_owned(), ..ask("/api/runs") }), 403, "{host}");
+        assert_eq!(status(HttpRequest { host: host.to_owned(), ..ask("/api/runs") }), 403, "{host}");
     }
-    let from = |origin: &str| Ask { origin: Some(origin.to_owned()), ..ask("/api/runs") };
+    let from = |origin: &str| HttpRequest { origin: Some(origin.to_owned()), ..ask("/api/runs") };
     assert_eq!(status(from("http://127.0.0.1:7777")), 200);
     for origin in ["http://evil.example", "null", "https://127.0.0.1:7777", "http://127.0.0.1:1"] {
         assert_eq!(status(from(origin)), 403, "{origin}");
     }
     let path = || post("/api/m/careful/path", r#"{"tokens":[]}"#);
     assert_eq!(status(path()), 200);
-    assert_eq!(status(Ask { board: false, ..path() }), 403, "a POST without the header");
+    assert_eq!(status(HttpRequest { board: false, ..path() }), 403, "a POST without the header");
 }
 
 #[test]

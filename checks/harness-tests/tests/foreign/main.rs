@@ -1,7 +1,7 @@
 //! Foreign systems, driven by replay: searches, samples of projections, and long histories.
 
 use quorate::engine::{Limits, Options, search};
-use quorate::foreign::{AUDITED, Foreign, Past, Replayed, sample_projection};
+use quorate::foreign::{AUDITED, Foreign, Replayed, ReplayedState, sample_projection};
 use quorate::simulate::{Plan, random_runs};
 use quorate::verdict::Verdict;
 use quorate_spec::{Claims, Kind, Spec};
@@ -84,7 +84,7 @@ impl Foreign for Dial {
     }
 
     fn claims(&self, claims: &mut Claims<Replayed<Self>>) {
-        claims.always("closed", "the door is closed", |_, past: &Past<Dial>| !past.projection().1);
+        claims.always("closed", "the door is closed", |_, past: &ReplayedState<Dial>| !past.projection().1);
     }
 }
 
@@ -145,7 +145,7 @@ impl Foreign for Copied {
     }
 
     fn claims(&self, claims: &mut Claims<Replayed<Self>>) {
-        claims.always("few", "the dial is turned at most 20 times", |_, past: &Past<Copied>| {
+        claims.always("few", "the dial is turned at most 20 times", |_, past: &ReplayedState<Copied>| {
             past.projection().len() <= 20
         });
     }
@@ -297,7 +297,7 @@ impl Foreign for Unsteady {
     }
 
     fn claims(&self, claims: &mut Claims<Replayed<Self>>) {
-        claims.always("ticks", "it ticks", |_, past: &Past<Unsteady>| past.projection().0 <= 80);
+        claims.always("ticks", "it ticks", |_, past: &ReplayedState<Unsteady>| past.projection().0 <= 80);
     }
 
     fn snapshot(&self, live: &(u64, u64)) -> Option<(u64, u64)> {

@@ -6,7 +6,7 @@ mod premises;
 use quorate::engine::{Limits, Options, Stop, search};
 use quorate::lockstep::{Choices, Reach, choice_driven, model_driven};
 use quorate::refine::{Mapping, Refinement, Waiver, Walk};
-use quorate::registry::{Check, Context, Expect, Following, Judgement, Sampling, Search};
+use quorate::registry::{Check, Context, Expect, Judgement, LockstepTest, Sampling, Search};
 use quorate::simulate::Plan;
 use quorate::trace::Form;
 use quorate_spec::{Claims, Kind, Spec};
@@ -260,7 +260,7 @@ fn lockstep_is_not_green_if_the_code_never_follows_an_action() {
 
 #[test]
 fn lockstep_shows_the_events_that_lead_to_a_disagreement() {
-    let following = Following::new("toy", "lock", server(true, true, false));
+    let following = LockstepTest::new("toy", "lock", server(true, true, false));
     let outcome = Check::from(following).run(&Context::default(), "stolen");
     let sentence = outcome.results[0].sentence.as_deref().unwrap();
     let steps: Vec<_> = sentence.lines().skip(1).map(str::trim).collect();
@@ -316,5 +316,5 @@ impl Mapping for Twice {
 #[should_panic(expected = "the code performs Release behind another action of the same step")]
 fn lockstep_says_why_it_cannot_follow_the_second_action_of_a_step() {
     let refinement = Refinement::new(Server { releases: false, steals: false }, Twice);
-    quorate::test::check(Following::new("lock", "twice", refinement));
+    quorate::test::check(LockstepTest::new("lock", "twice", refinement));
 }

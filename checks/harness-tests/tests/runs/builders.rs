@@ -2,7 +2,7 @@
 
 use crate::panics::run;
 use quorate::prelude::*;
-use quorate::registry::{Check, Choosing, Conclusion, Judgement, PropertyResult, Sampling};
+use quorate::registry::{Check, Conclusion, Judgement, PropertyResult, ProptestCheck, Sampling};
 use quorate::trace::Form;
 
 /// A counter that goes up to `most`, and back to 0 by a crash.
@@ -52,8 +52,8 @@ fn sampling(model: Counter) -> Sampling<Counter> {
     Sampling::new("toy", "counter", model, Form::serde())
 }
 
-fn choosing(model: Counter) -> Choosing<Counter> {
-    Choosing::new("toy", "counter", model, Form::serde())
+fn choosing(model: Counter) -> ProptestCheck<Counter> {
+    ProptestCheck::new("toy", "counter", model, Form::serde())
 }
 
 fn result(check: impl Into<Check>) -> PropertyResult {

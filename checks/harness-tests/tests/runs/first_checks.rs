@@ -59,7 +59,7 @@ fn untraced() -> Context {
 #[test]
 fn every_kind_of_check_names_the_scope_of_its_world() {
     let sampling = Sampling::new("greetings", "host", world(1), Form::serde());
-    let choosing = Choosing::new("greetings", "host", world(1), Form::serde());
+    let choosing = ProptestCheck::new("greetings", "host", world(1), Form::serde());
     for check in [Check::from(search(1)), sampling.into(), choosing.into()] {
         let bounds = check.identity().bounds["scope"].to_string();
         assert!(bounds.contains("2 replicas") && bounds.contains("atomic writes"), "{bounds}");

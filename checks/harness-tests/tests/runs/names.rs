@@ -3,7 +3,7 @@
 use quorate::registry::{Check, Context, Identity, Live, Sampling, Search};
 use quorate::trace::{CheckInfo, Form, Recorder, Trace};
 use quorate::verdict::Run;
-use quorate_spec::{Again, Claims, Kind, Spec};
+use quorate_spec::{Claims, Counterpart, Kind, Spec};
 use serde::{Deserialize, Serialize};
 use stateright::Model;
 use std::fmt;
@@ -311,9 +311,9 @@ fn a_run_whose_parts_do_not_replay_is_not_shortened() {
         fn kind(&self, turn: &Turn) -> Kind {
             Doors.kind(turn)
         }
-        fn again(&self, _: &Pulled, turn: &Turn) -> Again<Turn> {
+        fn again(&self, _: &Pulled, turn: &Turn) -> Counterpart<Turn> {
             // The second pull at the last door, which opens it, is not found again.
-            if turn.door == 2 && turn.pulls { Again::Gone } else { Again::Here(*turn) }
+            if turn.door == 2 && turn.pulls { Counterpart::Gone } else { Counterpart::Here(*turn) }
         }
         fn claims(&self, claims: &mut Claims<Self>) {
             claims.always("shut", "the last door is shut", |_, state| state.doors[2] < 2);

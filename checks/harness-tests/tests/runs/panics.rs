@@ -8,7 +8,7 @@ use quorate::registry::{
 };
 use quorate::simulate::{Plan, random_runs};
 use quorate::trace::{Form, Trace};
-use quorate_spec::{Claims, Kind, Picture, Spec};
+use quorate_spec::{Claims, Diagram, Kind, Spec};
 use serde::{Deserialize, Serialize, Serializer};
 use stateright::Model;
 use std::fmt;
@@ -127,9 +127,9 @@ impl Spec for Touchy {
         });
     }
 
-    fn picture(&self, _: &Count, up: &Up, _: &Count) -> Picture {
+    fn picture(&self, _: &Count, up: &Up, _: &Count) -> Diagram {
         assert_ne!(self.0, At::Drawing, "not to be drawn");
-        Picture { label: format!("up by {}", up.by), kind: "up".to_owned(), ..Picture::default() }
+        Diagram { label: format!("up by {}", up.by), kind: "up".to_owned(), ..Diagram::default() }
     }
 }
 

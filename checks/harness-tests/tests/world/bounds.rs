@@ -1,7 +1,7 @@
 //! A scope that is written in one expression has the bounds that its words say, and no others.
 
 use crate::ledger::{Ledger, Receipts};
-use quorate::world::{Comeback, NetworkKind, Persistence, Postcard, Role, Scope};
+use quorate::world::{NetworkKind, Persistence, Postcard, RestartPolicy, Role, Scope};
 use quorate_machine::NodeId;
 use std::sync::Arc;
 
@@ -34,7 +34,7 @@ fn each_word_sets_its_field() {
     let mut in_fields = plain();
     in_fields.requests = vec![1, 2];
     in_fields.clients = Some((3, |_, asks| asks.push(3)));
-    (in_fields.crashes, in_fields.crash_within, in_fields.comeback) = (4, true, Comeback::Later);
+    (in_fields.crashes, in_fields.crash_within, in_fields.comeback) = (4, true, RestartPolicy::Later);
     in_fields.persistence = Persistence::Asynchronous;
     in_fields.network = NetworkKind::Lossy { drops: 5, duplicates: 6 };
     (in_fields.partitions, in_fields.links) = (7, 8);

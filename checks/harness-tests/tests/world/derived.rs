@@ -5,7 +5,7 @@ use crate::ledger::{Ledger, Receipts};
 use quorate::{
     engine::{Options, Report, search},
     verdict::Verdict,
-    world::{Checkable, Comeback, Dead, Envelope, Ghost, Node, Persistence, Scope, World, WorldModel},
+    world::{Checkable, Dead, Envelope, Ghost, Node, Persistence, RestartPolicy, Scope, World, WorldModel},
 };
 use quorate_machine::{Effects, Input, Machine, NodeId};
 use quorate_spec::Claims;
@@ -29,8 +29,12 @@ fn drops<M: Checkable, G: Ghost<M>>(reduced: &Report<WorldModel<M, G>>, whole: &
     assert!(whole.remarks.reductions.is_empty(), "{:?}", whole.remarks);
 }
 
-const FAULTS: [(Comeback, bool); 4] =
-    [(Comeback::AtOnce, false), (Comeback::AtOnce, true), (Comeback::Later, false), (Comeback::Later, true)];
+const FAULTS: [(RestartPolicy, bool); 4] = [
+    (RestartPolicy::AtOnce, false),
+    (RestartPolicy::AtOnce, true),
+    (RestartPolicy::Later, false),
+    (RestartPolicy::Later, true),
+];
 
 fn ledgers<const EARLY: bool>(claims: &mut Claims<WorldModel<Ledger<EARLY>, Receipts>>) {
     claims.always("durable", "what was acknowledged is on disk", |_, world| {
@@ -127,7 +131,7 @@ fn no_news_twice(_: &Diary, world: &World<Writer, ()>) -> bool {
     (1..=3).all(|news| diary.iter().filter(|entry| **entry == news).count() <= 1)
 }
 
-fn diary(persistence: Persistence, comeback: Comeback, crash_within: bool) -> Scope<Writer, ()> {
+fn diary(persistence: Persistence, comeback: RestartPolicy, crash_within: bool) -> Scope<Writer, ()> {
     let mut scope = Scope::new("diary", 2, ());
     scope.requests = vec![1, 2];
     (scope.crashes, scope.persistence) = (1, persistence);
@@ -155,7 +159,7 @@ fn a_machine_that_forgets_by_a_crash_is_found_whether_deadness_is_stated_or_deri
             // Asked, heard, crashed, heard again; and a sync, a restart, or a crash while it hears.
             let steps = 4
                 + usize::from(persistence == Persistence::Asynchronous)
-                + usize::from(comeback == Comeback::Later)
+                + usize::from(comeback == RestartPolicy::Later)
                 - usize::from(crash_within);
             assert_eq!(run.len(), steps, "{scope}");
             for dead in [None, Some(old_news as Dead<Writer>), Some(old_news_for_ever)] {

@@ -9,8 +9,8 @@ fn scope() -> Scope<Tickets, Issued> {
     World::of::<Tickets>(1).config(Config::Hasty).ghost::<Issued>().requests([Take, Take])
 }
 
-fn following(scope: Scope<Tickets, Issued>) -> Following<OnWorld<Mapped>> {
-    Following::new("tickets", "server", Refinement::new(scope.world(), OnWorld(Mapped)))
+fn following(scope: Scope<Tickets, Issued>) -> LockstepTest<OnWorld<Mapped>> {
+    LockstepTest::new("tickets", "server", Refinement::new(scope.world(), OnWorld(Mapped)))
 }
 
 #[test]

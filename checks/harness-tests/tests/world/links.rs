@@ -3,7 +3,7 @@
 use crate::ledger::{Ledger, Receipts};
 use quorate::{
     engine::{Ended, Options, search},
-    world::{Calm, Event, Links, NetworkKind, Persistence, Scope, World, WorldModel},
+    world::{Event, Links, LivenessTimers, NetworkKind, Persistence, Scope, World, WorldModel},
 };
 use quorate_machine::NodeId;
 use stateright::Model;
@@ -100,7 +100,7 @@ fn a_set_of_links_has_what_was_put_into_it() {
 #[test]
 fn a_world_settles_once_nothing_fails_any_more() {
     let is_settled = |_: &Ledgers, world: &In| world.nodes().iter().all(|node| node.durable().len() == 1);
-    let calm = Calm { rounds: 3, seldom: (), links_stay_down: false, is_settled };
+    let calm = LivenessTimers { rounds: 3, seldom: (), links_stay_down: false, is_settled };
     for network in [LOSSY, NetworkKind::Monotone] {
         let model = WorldModel::new(scope(network));
         let init = model.init_states().remove(0);
@@ -116,7 +116,7 @@ fn a_world_settles_once_nothing_fails_any_more() {
 fn a_world_settles_without_the_links_that_stay_down_or_not_at_all() {
     let all = |_: &Ledgers, world: &In| world.nodes().iter().all(|node| node.durable().len() == 1);
     let asked = |_: &Ledgers, world: &In| world.node(NodeId(0)).durable().len() == 1;
-    let calm = |is_settled| Calm { rounds: 3, seldom: (), links_stay_down: true, is_settled };
+    let calm = |is_settled| LivenessTimers { rounds: 3, seldom: (), links_stay_down: true, is_settled };
     for network in [LOSSY, NetworkKind::Monotone] {
         let model = WorldModel::new(scope(network));
         let down = taken(&model, &model.init_states()[0], |event| is_failure(event, (0, 1)));
@@ -136,6 +136,6 @@ fn no_bound_of_the_scope_keeps_a_world_from_settling() {
     let alone = |world: &In| world.node(NodeId(1)).durable().is_empty();
     let model = WorldModel::new(Scope { bound: Some(("replica 1 keeps nothing", alone)), ..scope(LOSSY) });
     let asked = taken(&model, &model.init_states()[0], |event| is_asked(event, 0));
-    let calm = Calm { rounds: 3, seldom: (), links_stay_down: false, is_settled };
+    let calm = LivenessTimers { rounds: 3, seldom: (), links_stay_down: false, is_settled };
     assert!(model.settles(&asked, &calm));
 }

@@ -28,7 +28,7 @@ use quorate::{
     lockstep::{Choices, choice_driven},
     simulate::{Plan, random_runs},
     verdict::Verdict,
-    world::{Codec, Comeback, Event, NetworkKind, Persistence, Postcard, Scope, World, WorldModel},
+    world::{Codec, Event, NetworkKind, Persistence, Postcard, RestartPolicy, Scope, World, WorldModel},
 };
 use quorate_machine::Machine;
 use quorate_spec::Claims;
@@ -90,7 +90,7 @@ fn steps_to_violation<const EARLY: bool>(scope: Scope<Ledger<EARLY>, Receipts>) 
 #[test]
 fn a_ledger_that_waits_for_its_disk_never_loses_what_it_acknowledged() {
     for persistence in [Persistence::Atomic, Persistence::Asynchronous] {
-        for comeback in [Comeback::AtOnce, Comeback::Later] {
+        for comeback in [RestartPolicy::AtOnce, RestartPolicy::Later] {
             for crash_within in [false, true] {
                 let scope = Scope { comeback, crash_within, ..scope::<false>(persistence) };
                 assert_eq!(steps_to_violation(scope.clone()), None, "{scope}");
@@ -124,7 +124,7 @@ fn a_crash_keeps_any_prefix_of_the_unsynced_writes() {
 #[test]
 fn coming_back_at_once_leaves_out_nothing_that_a_claim_can_see() {
     for persistence in [Persistence::Atomic, Persistence::Asynchronous] {
-        let later = check(Scope { comeback: Comeback::Later, ..scope::<false>(persistence) });
+        let later = check(Scope { comeback: RestartPolicy::Later, ..scope::<false>(persistence) });
         let at_once = check(scope::<false>(persistence));
         assert!(later.unique_states > at_once.unique_states, "being down is a state of its own");
         let words = |report: Report<Ledgers<false>>| -> Vec<_> {

@@ -1,7 +1,7 @@
 //! A machine that breaks the contract of connections is stopped, and told which node did what.
 
 use crate::letters::Order;
-use quorate::world::{Comeback, Event, Ghost, Observation, Scope, Streams, WorldModel};
+use quorate::world::{Event, Ghost, Observation, RestartPolicy, Scope, Streams, WorldModel};
 use quorate_machine::{Connected, Connection, Effects, Input, Machine, NodeId};
 use serde::{Deserialize, Serialize};
 use stateright::Model;
@@ -49,7 +49,7 @@ impl Ghost<Greeter> for Order {
 
 fn greeting_on(client: u16) -> WorldModel<Greeter, Order> {
     let mut scope = Scope::new("greeting", 3, Connection { client: NodeId(client), number: 0 });
-    (scope.streams, scope.crashes, scope.comeback) = (Some(Streams::of()), 1, Comeback::AtOnce);
+    (scope.streams, scope.crashes, scope.comeback) = (Some(Streams::of()), 1, RestartPolicy::AtOnce);
     WorldModel::new(scope)
 }
 

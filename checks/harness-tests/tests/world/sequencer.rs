@@ -4,7 +4,7 @@ use quorate::{
     engine::{Options, Report, search},
     world::{
         Ghost, Observation, Scope, World, WorldModel,
-        sequencer::{Config, Entry, MessageOf, Notice, Request, Response, Sequencer, Stamp, Timer},
+        sequencer::{CommandId, Config, Entry, MessageOf, Notice, Request, Response, Sequencer, Timer},
     },
 };
 use quorate_machine::{Effect, Effects, Input, Machine, NodeId, Replicated, RequestId};
@@ -67,7 +67,7 @@ impl Office {
         let attempts = self.attempts.entry(id).or_default();
         *attempts += 1;
         let attempt = if self.restamps { *attempts } else { 0 };
-        let stamp = Stamp { client: self.id.0.into(), sequence: id.0 * 10 + attempt };
+        let stamp = CommandId { client: self.id.0.into(), sequence: id.0 * 10 + attempt };
         self.log.handle(Input::Request { id, request: Request::Propose { stamp, command: () } }, wants);
     }
 }
@@ -215,7 +215,7 @@ fn tell(log: &mut Log, input: Input<Log>) -> (Vec<Response<u64>>, Vec<MessageOf<
 }
 
 fn propose(id: u64, client: u64) -> Input<Log> {
-    let stamp = Stamp { client, sequence: 0 };
+    let stamp = CommandId { client, sequence: 0 };
     Input::Request { id: RequestId(id), request: Request::Propose { stamp, command: () } }
 }
 
@@ -282,7 +282,7 @@ fn server_0_comes_back_with_everything_and_a_snapshot_brings_the_others_forward(
     let mut first = Log::recover(&Config::new(2), NodeId(0), &Vec::new());
     tell(&mut first, propose(0, 5));
     tell(&mut first, propose(1, 6));
-    let entry = |client| Entry::Command { stamp: Stamp { client, sequence: 0 }, command: () };
+    let entry = |client| Entry::Command { stamp: CommandId { client, sequence: 0 }, command: () };
     let disk = vec![entry(5), entry(6)];
     let mut back = Log::recover(&Config::new(2), NodeId(0), &disk);
     assert_eq!((back.state(), back.applied()), (first.state(), 2));

@@ -3,9 +3,9 @@
 use crate::letters::{Line, Office, Order, Post, Writer, scope};
 use quorate::{
     engine::{Options, Report, search},
-    trace::{CheckInfo, Fate, Form, Recorder, Trace, verify},
+    trace::{CheckInfo, Delivery, Form, Recorder, Trace, verify},
     verdict::Run,
-    world::{Calm, Comeback, Event, Member, NetworkKind, Scope, World, WorldModel},
+    world::{Event, LivenessTimers, Member, NetworkKind, RestartPolicy, Scope, World, WorldModel},
 };
 use quorate_machine::{Connection, NodeId};
 use stateright::Model;
@@ -162,7 +162,7 @@ fn an_end_that_is_closed_by_its_peer_reads_everything_before() {
 
 #[test]
 fn a_crash_cuts_the_connections_of_its_node_and_one_to_a_node_that_is_down_is_refused() {
-    let scope = Scope { crashes: 1, comeback: Comeback::Later, ..scope(1, 1) };
+    let scope = Scope { crashes: 1, comeback: RestartPolicy::Later, ..scope(1, 1) };
     let model = WorldModel::new(scope);
     let crash =
         |at| move |event: &Event<Post>| matches!(event, Event::Crash { node, .. } if *node == NodeId(at));
@@ -182,7 +182,7 @@ fn a_crash_cuts_the_connections_of_its_node_and_one_to_a_node_that_is_down_is_re
 fn a_client_is_not_asked_and_does_not_come_back() {
     let mut scope = Scope { crashes: 1, ..scope(1, 0) };
     scope.requests = vec![Member::Server(())];
-    for comeback in [Comeback::AtOnce, Comeback::Later] {
+    for comeback in [RestartPolicy::AtOnce, RestartPolicy::Later] {
         let model = WorldModel::new(Scope { comeback, ..scope.clone() });
         let init = model.init_states().remove(0);
         let mut events = Vec::new();
@@ -259,7 +259,7 @@ fn a_run_with_a_cut_is_drawn_with_lanes_for_servers_and_clients_and_replays() {
     );
     assert_eq!(labels[5], "server 0 learns that connection 0 of client 0 is gone");
     // The receipt and the second letter.
-    assert_eq!(drawn.messages.iter().filter(|message| message.fate == Fate::Dropped).count(), 2);
+    assert_eq!(drawn.messages.iter().filter(|message| message.fate == Delivery::Dropped).count(), 2);
 }
 
 #[test]
@@ -268,7 +268,7 @@ fn once_nothing_fails_any_more_everything_is_read_and_every_end_hears_of_the_cut
         let read_all = |at| office(world, at).is_some_and(|office| office.heard.len() == 3 - usize::from(at));
         read_all(0) && read_all(1)
     };
-    let calm = Calm { rounds: 1, seldom: Member::Client(()), links_stay_down: false, is_settled };
+    let calm = LivenessTimers { rounds: 1, seldom: Member::Client(()), links_stay_down: false, is_settled };
     let model = WorldModel::new(scope(2, 1));
     let init = model.init_states().remove(0);
     assert!(!model.settles(&init, &calm), "nothing was cut, so that nobody moves");

@@ -1,6 +1,7 @@
 //! The command line's arguments.
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
+use quorate_spec::Tier;
 use std::ops::Range;
 use std::path::PathBuf;
 
@@ -66,7 +67,10 @@ pub(super) struct CheckArgs {
     /// Print a line for each property. Without this, the results of more than 20 checks are summed up by model
     #[arg(long, short)]
     pub(super) verbose: bool,
-    /// Also run the larger scopes; their searches may be cut, which is reported
+    /// Run only the quick tier: the checks that take about a second or less
+    #[arg(long, conflicts_with = "deep")]
+    pub(super) quick: bool,
+    /// Also run the deep tier: larger scopes, whose searches may be cut, which is reported
     #[arg(long)]
     pub(super) deep: bool,
     /// Cut searches and random runs before this process uses this many gigabytes
@@ -87,6 +91,17 @@ pub(super) struct CheckArgs {
     /// Show progress on standard error, if it is a terminal
     #[arg(long, value_enum, default_value_t = Progress::Auto)]
     pub(super) progress: Progress,
+}
+
+impl CheckArgs {
+    /// The last tier that runs.
+    pub(super) fn tier(&self) -> Tier {
+        match (self.quick, self.deep) {
+            (true, _) => Tier::Quick,
+            (_, true) => Tier::Deep,
+            _ => Tier::Full,
+        }
+    }
 }
 
 /// Parses `FROM..TO`.

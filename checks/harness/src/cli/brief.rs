@@ -1,12 +1,13 @@
-//! The short form of many results: a line for each model.
+//! The short form of many results: a heading for each protocol, and below it a line for each model and for each part of the
+//! production code.
 
 use super::paint::Paint;
 use super::text::{grouped, seconds};
-use crate::registry::{Check, Conclusion, Judgement, PropertyResult};
+use crate::registry::{Check, Conclusion, Judgement, PropertyResult, Registry};
 use std::collections::BTreeMap;
 
-/// The protocol and the model.
-type Name = (String, String);
+/// The protocol, the model, and whether the checks run production code.
+type Name = (String, String, bool);
 
 /// The results of the checks of a model so far.
 #[derive(Default)]
@@ -25,15 +26,21 @@ struct Sum {
 /// The heads of the columns.
 const HEADS: [&str; 4] = ["hold", "refuted", "reached", "sampled"];
 
+/// The labels of the two kinds of rows.
+const MODEL: &str = "model";
+const CODE: &str = "production code";
+
 /// The sums of all models.
 pub(super) struct Brief {
     sums: BTreeMap<Name, Sum>,
     width: usize,
+    /// The protocol of the last heading.
+    protocol: Option<String>,
 }
 
 fn name(check: &Check) -> Name {
     let own = check.identity();
-    (own.protocol.clone(), own.model.clone())
+    (own.protocol.clone(), own.model.clone(), own.runs_code)
 }
 
 impl Brief {
@@ -43,15 +50,31 @@ impl Brief {
         for check in checks {
             sums.entry(name(check)).or_insert_with(|| Sum { is_met: true, ..Sum::default() }).left += 1;
         }
-        let width = |(protocol, model): &Name| protocol.chars().count() + 1 + model.chars().count();
-        let width = sums.keys().map(width).max().unwrap_or_default();
-        Brief { sums, width }
+        let width = sums.keys().map(|(_, model, _)| model.chars().count()).max().unwrap_or_default();
+        Brief { sums, width, protocol: None }
     }
 
     /// The line above the others.
     pub(super) fn head(&self, paint: Paint) -> String {
         let heads: String = HEADS.iter().map(|head| format!("{head:>9}")).collect();
-        paint.faint(&format!("  {:w$}{heads}{:>13}{:>9}", "", "states", "time", w = self.width))
+        paint.faint(&format!(
+            "  {:w$}{heads}{:>13}{:>9}",
+            "",
+            "states",
+            "time",
+            w = self.width + 2 + CODE.len()
+        ))
+    }
+
+    /// The heading of the check's protocol, if this is its first check.
+    pub(super) fn protocol(&mut self, registry: &Registry, check: &Check, paint: Paint) -> Option<String> {
+        let name = &check.identity().protocol;
+        if self.protocol.replace(name.clone()).as_ref() == Some(name) {
+            return None;
+        }
+        let known = registry.protocols().iter().find(|known| known.name == *name);
+        let says = known.map(|known| known.says.as_str()).filter(|says| !says.is_empty());
+        Some(paint.strong(name) + &says.map_or_else(String::new, |says| paint.faint(&format!(": {says}"))))
     }
 
     /// Takes the results of a check. Returns the line of its model after the last one.
@@ -83,7 +106,7 @@ impl Brief {
     }
 }
 
-fn line((protocol, model): &Name, sum: &Sum, width: usize, paint: Paint) -> String {
+fn line((_, model, runs_code): &Name, sum: &Sum, width: usize, paint: Paint) -> String {
     let mark = match (sum.is_met, sum.is_cut) {
         (false, _) => paint.bad("✗"),
         (true, true) => paint.warn("~"),
@@ -91,9 +114,10 @@ fn line((protocol, model): &Name, sum: &Sum, width: usize, paint: Paint) -> Stri
     };
     let count = |count: &usize| format!("{:>9}", if *count == 0 { String::new() } else { count.to_string() });
     let counts: String = sum.counts.iter().map(count).collect();
-    let name = format!("{:<width$}", format!("{protocol} {model}"));
+    let name = format!("{model:<width$}");
+    let label = format!("{:<w$}", if *runs_code { CODE } else { MODEL }, w = CODE.len());
     // Random runs count no states.
     let states = if sum.states == 0 { String::new() } else { grouped(sum.states) };
     let effort = format!("{states:>13}{:>9}", seconds(sum.seconds));
-    format!("{mark} {}{counts}{}", paint.strong(&name), paint.faint(&effort))
+    format!("{mark} {}  {label}{counts}{}", paint.strong(&name), paint.faint(&effort))
 }

@@ -8,7 +8,9 @@ use super::property::nearest;
 use super::text::{MANY, Totals, Widths, below, heading, line, name};
 use super::{Failure, fail, turns};
 use crate::engine::{Limits, on_ctrl_c};
+use crate::plural::plural;
 use crate::registry::{Check, Conclusion, Context, Judgement, Registry};
+use quorate_spec::Tier;
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{IsTerminal, Write};
@@ -22,7 +24,7 @@ pub(super) fn check(
     out: &mut Out<'_>,
     paint: Paint,
 ) -> Result<u8, Failure> {
-    let selected = select(registry, args)?;
+    let (selected, left_out) = select(registry, args)?;
     let to_stdout = args.json.as_deref() == Some(Path::new("-"));
     let json = json_sink(args)?;
     std::fs::create_dir_all(&args.traces)
@@ -44,21 +46,24 @@ pub(super) fn check(
     }
     let mut totals = conduct(registry, &selected, &context, json, out, paint, args.verbose)?;
     let is_whole = args.protocols.is_empty() && args.property.is_none() && args.scope.is_none();
-    if is_whole && args.seeds.is_none() && !totals.interrupted {
+    if is_whole && !args.quick && args.seeds.is_none() && !totals.interrupted {
         super::defects::save(registry, &totals.results, &args.traces)?;
     }
-    if !args.deep {
-        let is_asked = |check: &&Check| {
-            let of_scope =
-                args.scope.as_ref().is_none_or(|scope| check.identity().scope.eq_ignore_ascii_case(scope));
-            named(check, args) && of_scope && (args.seeds.is_none() || check.is_sampled())
-        };
-        let left_out = registry.checks().iter().filter(|check| is_asked(check) && check.is_deep());
-        totals.deep_left_out = left_out.count();
-    }
+    totals.left_out = left_out_lines(registry, &left_out);
     let traces = args.traces.display().to_string();
     totals.summary(registry.program(), &traces, paint).into_iter().for_each(|text| out.line(text));
     Ok(totals.exit_code())
+}
+
+/// What did not run, with the command that runs it: a line for each higher tier, and the checks of other programs.
+fn left_out_lines(registry: &Registry, left_out: &[&Check]) -> Vec<String> {
+    let of_tier = |(tier, flag): (Tier, &str)| {
+        let count = left_out.iter().filter(|check| check.tier() == tier).count();
+        let (checks, program) = (plural(count, "check"), registry.program());
+        (count > 0).then(|| format!("{checks} of the {} tier: `{program} check{flag}`", tier.name()))
+    };
+    let tiers = [(Tier::Full, ""), (Tier::Deep, " --deep")].into_iter().filter_map(of_tier);
+    tiers.chain(registry.omitted().iter().cloned()).collect()
 }
 
 /// Runs the selected checks, and prints their results in order.
@@ -81,6 +86,8 @@ fn conduct(
             out.line("");
             heading(check, context.seeds.as_ref(), paint).into_iter().for_each(|text| out.line(text));
         }
+        let protocol = brief.as_mut().and_then(|brief| brief.protocol(registry, check, paint));
+        protocol.into_iter().for_each(|text| out.line(text));
         totals.checks += 1;
         totals.collision_odds += outcome.collision_odds;
         for result in &outcome.results {
@@ -112,11 +119,12 @@ fn conduct(
     Ok(totals)
 }
 
-/// The selected checks. If a selected name does not exist, the error lists the existing ones.
-fn select<'a>(registry: &'a Registry, args: &CheckArgs) -> Result<Vec<&'a Check>, Failure> {
+/// The selected checks, grouped by protocol, and those that only their tier excludes. If a selected name does not exist, the error
+/// lists the existing ones.
+fn select<'a>(registry: &'a Registry, args: &CheckArgs) -> Result<(Vec<&'a Check>, Vec<&'a Check>), Failure> {
     super::known_protocols(registry, &args.protocols)?;
     let named: Vec<&Check> = registry.checks().iter().filter(|check| named(check, args)).collect();
-    let named = in_scope(named, args)?;
+    let named = in_scope(registry, named, args)?;
     let has = |check: &&&Check| match &args.property {
         Some(property) => check.properties().iter().any(|p| p.id.eq_ignore_ascii_case(property)),
         None => true,
@@ -131,20 +139,30 @@ fn select<'a>(registry: &'a Registry, args: &CheckArgs) -> Result<Vec<&'a Check>
             super::unknown_property(named, property)
         });
     }
-    let selected: Vec<&Check> =
-        with_property.into_iter().filter(|check| args.deep || !check.is_deep()).collect();
+    let (mut selected, left_out): (Vec<&Check>, _) =
+        with_property.into_iter().partition(|check| check.tier() <= args.tier());
     if selected.is_empty() {
-        return Err(fail("the selected checks only run under --deep".to_owned()));
+        let how =
+            if left_out.iter().all(|check| check.is_deep()) { "under --deep" } else { "without --quick" };
+        return Err(fail(format!("the selected checks only run {how}")));
     }
-    Ok(selected)
+    let protocols = registry.protocols();
+    selected.sort_by_key(|check| protocols.iter().position(|known| known.name == check.identity().protocol));
+    Ok((selected, left_out))
 }
 
 /// The checks of the selected scope; if seeds are given, only those that make random runs.
-fn in_scope<'a>(named: Vec<&'a Check>, args: &CheckArgs) -> Result<Vec<&'a Check>, Failure> {
+fn in_scope<'a>(
+    registry: &Registry,
+    named: Vec<&'a Check>,
+    args: &CheckArgs,
+) -> Result<Vec<&'a Check>, Failure> {
     let scope = |check: &Check| check.identity().scope.clone();
     let mut checks = named.clone();
     if let Some(wanted) = &args.scope {
-        checks.retain(|check| scope(check).eq_ignore_ascii_case(wanted));
+        checks.retain(|check| {
+            registry.scope_names(check.identity()).any(|name| name.eq_ignore_ascii_case(wanted))
+        });
         if checks.is_empty() {
             let known: BTreeSet<String> = named.iter().map(|check| scope(check)).collect();
             let known: Vec<String> = known.into_iter().filter(|name| !name.is_empty()).collect();

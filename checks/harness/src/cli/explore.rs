@@ -3,7 +3,7 @@
 use super::args::ExploreArgs;
 use super::out::Out;
 use super::{Failure, fail};
-use crate::explorer::{MOST_BYTES, Start, serve, with_test};
+use crate::explorer::{MAX_PAGE_BYTES, Start, serve, with_test};
 use crate::registry::{Context, LiveModel, Registry};
 use crate::trace::Trace;
 use std::path::{Path, PathBuf};
@@ -46,7 +46,7 @@ pub(super) fn explore(registry: &Registry, args: &ExploreArgs, out: &mut Out<'_>
 
 /// The trace as one page that works offline.
 pub(super) fn page(registry: &Registry, trace: &Trace) -> String {
-    crate::explorer::page(&with_test(registry, trace), MOST_BYTES)
+    crate::explorer::page(&with_test(registry, trace), MAX_PAGE_BYTES)
 }
 
 fn traces() -> PathBuf {

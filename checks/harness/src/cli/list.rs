@@ -25,7 +25,7 @@ pub(super) fn list(
     }
     out.line("");
     out.line(format!(
-        "`{program} check [PROTOCOL…] [--property ID]` runs them, `{program} explore MODEL` steps through a model.",
+        "`{program} check [PROTOCOL…] [--property ID] [--quick | --deep]` runs them, `{program} explore MODEL` steps through a model.",
         program = registry.program()
     ));
     Ok(0)
@@ -33,8 +33,8 @@ pub(super) fn list(
 
 fn describe(check: &Check, out: &mut Out<'_>, paint: Paint) {
     let own = check.identity();
-    let deep = if check.is_deep() { ", under --deep" } else { "" };
-    out.line(format!("  {} · {} · {}{deep}: {}", paint.strong(&own.model), own.kind, own.scope, own.says));
+    let tier = check.tier().name();
+    out.line(format!("  {} · {} · {} ({tier}): {}", paint.strong(&own.model), own.kind, own.scope, own.says));
     for property in check.properties() {
         out.line(format!("      {:<8} {}{}", property.id, property.text, expectation(property)));
     }

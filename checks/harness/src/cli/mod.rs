@@ -49,9 +49,18 @@ fn fail(message: String) -> Failure {
 }
 
 /// Runs the command line with the arguments of this process.
-pub fn main(mut registry: Registry) -> ExitCode {
-    if let Some(program) = std::env::args_os().next() {
+pub fn main(registry: Registry) -> ExitCode {
+    main_or(registry, &[])
+}
+
+/// As [`main`], with the `default` arguments if the process has none: `&["check", "--quick"]`.
+pub fn main_or(mut registry: Registry, default: &[&str]) -> ExitCode {
+    let mut arguments: Vec<OsString> = std::env::args_os().collect();
+    if let Some(program) = arguments.first() {
         registry.started_as(program.as_ref());
+    }
+    if arguments.len() == 1 {
+        arguments.extend(default.iter().map(OsString::from));
     }
     std::panic::set_hook(Box::new(|panic| {
         if !crate::guard::is_quiet() {
@@ -62,12 +71,7 @@ pub fn main(mut registry: Registry) -> ExitCode {
             }
         }
     }));
-    ExitCode::from(painted(
-        &registry,
-        std::env::args_os().collect(),
-        &mut std::io::stdout(),
-        Paint::for_stdout(),
-    ))
+    ExitCode::from(painted(&registry, arguments, &mut std::io::stdout(), Paint::for_stdout()))
 }
 
 /// Runs a command within this process, as a test of your own program may. `arguments` begin with the program's name. The output goes to

@@ -130,7 +130,8 @@ pub(super) struct Totals {
     pub(super) checks: usize,
     pub(super) results: Vec<PropertyResult>,
     pub(super) not_run: usize,
-    pub(super) deep_left_out: usize,
+    /// The checks that were not selected, each line with the command that runs them.
+    pub(super) left_out: Vec<String>,
     pub(super) seconds: f64,
     pub(super) collision_odds: f64,
     pub(super) interrupted: bool,
@@ -194,8 +195,9 @@ impl Totals {
                 self.collision_odds
             ));
         }
-        if self.deep_left_out > 0 {
-            lines.push(format!("  Under --deep: {}.", plural(self.deep_left_out, "larger check")));
+        if !self.left_out.is_empty() {
+            lines.push("Not run:".to_owned());
+            lines.extend(self.left_out.iter().map(|line| format!("  {line}")));
         }
         lines.extend(self.conclusion(program, paint));
         if self.results.iter().any(|result| result.trace.is_some()) {

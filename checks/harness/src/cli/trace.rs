@@ -40,6 +40,11 @@ pub(super) fn replay(
             out.line(paint.good(&format!("Replays: {all}.")));
             0
         }
+        Err(divergence) if divergence.is_in_description() => {
+            out.line(paint.warn(&format!("This program describes the run differently: {divergence}")));
+            out.line(paint.good("Replays: every state and property value agrees with the model."));
+            0
+        }
         Err(divergence) => {
             out.line(paint.bad(&format!("DOES NOT REPLAY: {divergence}")));
             out.line("Perhaps the code or the scope has changed, or a test wrote this trace for another variant of the check.");

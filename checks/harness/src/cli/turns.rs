@@ -3,7 +3,7 @@
 
 use super::{Failure, fail, renew};
 use crate::{
-    engine::Crew,
+    engine::ThreadBudget,
     registry::{Check, Context, Outcome, Registry},
 };
 use std::{
@@ -34,7 +34,7 @@ pub(super) fn run<'c>(
     let (large, small): (Vec<usize>, _) = (0..checks.len()).partition(|at| checks[*at].is_deep());
     let (mut results, mut not_run) = (Results { early: BTreeMap::new(), turn: 0 }, checks.len());
     for (list, most) in [(small, context.threads.max(1)), (large, 1)] {
-        let crew = Some(Arc::new(Crew::new(context.threads.max(1))));
+        let crew = Some(Arc::new(ThreadBudget::new(context.threads.max(1))));
         let context = Context { crew, ..context.clone() };
         side_by_side(
             &list,
@@ -89,7 +89,7 @@ fn side_by_side(
 ) -> Result<(), Failure> {
     let (next, is_over) = (AtomicUsize::new(0), AtomicBool::new(false));
     let worker = |ended: Sender<(usize, Outcome)>| {
-        let _place = Crew::wait(context.crew.as_deref(), &|| is_over.load(Relaxed));
+        let _place = ThreadBudget::wait(context.crew.as_deref(), &|| is_over.load(Relaxed));
         while !is_over.load(Relaxed) && !context.is_interrupted() {
             let Some(at) = list.get(next.fetch_add(1, Relaxed)) else { return };
             // Nobody listens once something has failed.

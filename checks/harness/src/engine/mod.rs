@@ -57,7 +57,7 @@ mod table;
 mod tally;
 mod worker;
 
-pub use crate::threads::Crew;
+pub use crate::threads::ThreadBudget;
 pub use audit::Audit;
 pub use checkpoint::{Checkpoint, search_resumable};
 pub(crate) use clock::{full, resident_bytes, thread_nanoseconds};
@@ -73,3 +73,6 @@ pub use purity::Impurity;
 pub use report::{Ended, Finding, Report};
 pub use stored::CheckpointError;
 pub use symmetry::Symmetry;
+
+#[doc(hidden)]
+pub use crate::renamed::engine::*;

@@ -1,6 +1,6 @@
 //! Options and limits of a search.
 
-use crate::threads::Crew;
+use crate::threads::ThreadBudget;
 use std::sync::{Arc, atomic::AtomicBool};
 
 /// How the engine remembers the states that it has seen.
@@ -61,7 +61,7 @@ pub struct Options {
     /// Worker threads, at least 1. The result does not depend on their number.
     pub threads: usize,
     /// The free threads of searches that run at the same time. `None`: this one runs alone.
-    pub crew: Option<Arc<Crew>>,
+    pub crew: Option<Arc<ThreadBudget>>,
     /// How states are remembered.
     pub store: Store,
     /// Limits that cut the search.

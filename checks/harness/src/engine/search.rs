@@ -14,7 +14,7 @@ use super::tally::{Place, Tally};
 use super::worker::{Field, Level, Worker};
 use super::{clock, report::Ended};
 use crate::guard::panic_message;
-use crate::threads::{Crew, Work, at_once};
+use crate::threads::{ThreadBudget, Work, at_once};
 use crate::verdict::PANIC;
 use quorate_spec::{Claim, Shape};
 use stateright::Model;
@@ -160,7 +160,7 @@ where
         control.level.store(standing.levels.len() as u32, Relaxed);
         control.open.store(size as u64, Relaxed);
         let useful = workers.len().min(size.div_ceil(CHUNK * WORTHWHILE)).max(1);
-        let others = Crew::lend(self.options.crew.as_deref(), useful - 1);
+        let others = ThreadBudget::lend(self.options.crew.as_deref(), useful - 1);
         let mut team = 1 + others.threads;
         let begun = standing.begun.take();
         let (mut produced, keeping) = begun.unwrap_or_else(|| (Vec::new(), self.keeping(standing, team)));

@@ -1,6 +1,6 @@
 //! Explores a model interactively: paths, searches from a state, the graph around the start.
 
-use super::site::{Answer, Site};
+use super::site::{HttpResponse, Site};
 use crate::plural::plural;
 use crate::registry::{Found, Goal, Identity, LiveModel};
 use serde::Deserialize;
@@ -52,9 +52,9 @@ pub(super) fn named<'r>(site: &Site<'r>, name: &str) -> Option<&'r Arc<dyn LiveM
 }
 
 /// The path along some tokens, with the alternatives in every state.
-pub(super) fn path(live: &dyn LiveModel, body: &str) -> Answer {
+pub(super) fn path(live: &dyn LiveModel, body: &str) -> HttpResponse {
     let Ok(ask) = serde_json::from_str::<PathAsk>(body) else {
-        return Answer::wrong("a path is {\"tokens\": [...]}");
+        return HttpResponse::wrong("a path is {\"tokens\": [...]}");
     };
     let walk = live.walk(&ask.tokens);
     let mut trace = walk.trace;
@@ -68,13 +68,13 @@ pub(super) fn path(live: &dyn LiveModel, body: &str) -> Answer {
         );
         harness.extra.insert("notices".to_owned(), json!([notice]));
     }
-    Answer::json(trace.to_json())
+    HttpResponse::json(trace.to_json())
 }
 
 /// Searches from the end of a path for the nearest state that breaks a property (any, or the given one) or reaches it.
-pub(super) fn search(live: &dyn LiveModel, body: &str) -> Answer {
+pub(super) fn search(live: &dyn LiveModel, body: &str) -> HttpResponse {
     let Ok(ask) = serde_json::from_str::<PathAsk>(body) else {
-        return Answer::wrong("a search is {\"tokens\": [...], \"depth\": n}");
+        return HttpResponse::wrong("a search is {\"tokens\": [...], \"depth\": n}");
     };
     let depth = ask.depth.unwrap_or(12).min(200);
     let claims = live.claims();
@@ -85,7 +85,7 @@ pub(super) fn search(live: &dyn LiveModel, body: &str) -> Answer {
     let reach =
         claims.iter().any(|claim| Some(&claim.id) == ask.property.as_ref() && claim.kind == "sometimes");
     if let Some(unknown) = ask.property.as_ref().filter(|id| claims.iter().all(|claim| claim.id != **id)) {
-        return Answer::wrong(format!("this model has no property {unknown}"));
+        return HttpResponse::wrong(format!("this model has no property {unknown}"));
     }
     let goal = Goal { properties: wanted.map(|claim| claim.id.clone()).collect(), depth };
     let found = live.find(&ask.tokens, &goal, SEARCH_STATES);
@@ -105,7 +105,7 @@ pub(super) fn search(live: &dyn LiveModel, body: &str) -> Answer {
         None => (nothing(reach, depth, states, exhausted, ended), Vec::new()),
     };
     let is_found = !tokens.is_empty();
-    Answer::value(&json!({
+    HttpResponse::value(&json!({
         "found": is_found, "sentence": sentence, "tokens": tokens, "complete": exhausted, "ended": ended,
     }))
 }
@@ -131,7 +131,7 @@ fn nothing(reach: bool, depth: usize, states: u64, exhausted: bool, ended: bool)
 }
 
 /// The first states, level by level.
-pub(super) fn graph(live: &dyn LiveModel, cap: usize) -> Answer {
+pub(super) fn graph(live: &dyn LiveModel, cap: usize) -> HttpResponse {
     let graph = live.graph(cap.clamp(1, MOST_STATES));
     let claims: Vec<Value> = live
         .claims()
@@ -139,11 +139,11 @@ pub(super) fn graph(live: &dyn LiveModel, cap: usize) -> Answer {
         .map(|claim| json!({ "id": claim.id, "text": claim.text, "kind": claim.kind }))
         .collect();
     let Ok(Value::Object(mut all)) = serde_json::to_value(&graph) else {
-        return Answer::broken("the graph cannot be written");
+        return HttpResponse::broken("the graph cannot be written");
     };
     all.insert("model".to_owned(), json!(live.identity().model));
     all.insert("says".to_owned(), json!(live.identity().says));
     all.insert("kinds".to_owned(), json!(live.kinds()));
     all.insert("claims".to_owned(), Value::Array(claims));
-    Answer::value(&Value::Object(all))
+    HttpResponse::value(&Value::Object(all))
 }

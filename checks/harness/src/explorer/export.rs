@@ -1,16 +1,16 @@
 //! Exports a trace as one page that opens from a file.
 
 use crate::registry::Registry;
-use crate::trace::{Fate, Harness, Trace};
+use crate::trace::{Delivery, Harness, Trace};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use std::io::Write;
 
 /// The page, without a trace.
-pub const BOARD: &str = include_str!("../../assets/board.html");
+pub const PAGE: &str = include_str!("../../assets/board.html");
 
 /// The largest page that is written. A trace that does not fit loses its oldest steps, and the page says so.
-pub const MOST_BYTES: usize = 20 << 20;
+pub const MAX_PAGE_BYTES: usize = 20 << 20;
 
 /// A trace with more bytes of text than this is compressed.
 const PLAIN: usize = 2 << 20;
@@ -61,7 +61,7 @@ fn with(json: &str, notice: &str) -> String {
     let notice = if notice.is_empty() { String::new() } else { format!(r#" data-notice="{notice}""#) };
     let place = format!(r#"<script type="application/json" id="trace"{encoding}{notice}>{body}</script>"#);
     // The exported page has no server to connect to.
-    BOARD.replacen("connect-src 'self'", "connect-src 'none'", 1).replacen(PLACE, &place, 1)
+    PAGE.replacen("connect-src 'self'", "connect-src 'none'", 1).replacen(PLACE, &place, 1)
 }
 
 fn gzip(text: &str) -> Vec<u8> {
@@ -108,7 +108,7 @@ fn tail(trace: &Trace, from: usize) -> Trace {
     } = harness;
     check.at = check.at.and_then(|at| at.checked_sub(from));
     messages.retain(|message| match message.fate {
-        Fate::InFlight => true,
+        Delivery::InFlight => true,
         _ => message.recv.is_none_or(|recv| recv > from),
     });
     for message in messages.iter_mut() {
@@ -162,9 +162,9 @@ mod tests {
 
     #[test]
     fn the_page_has_one_place_for_a_trace_and_one_for_the_policy() {
-        assert_eq!(BOARD.matches(PLACE).count(), 1);
-        assert_eq!(BOARD.matches("connect-src 'self'").count(), 1);
-        assert!(BOARD.contains("default-src 'none'"));
+        assert_eq!(PAGE.matches(PLACE).count(), 1);
+        assert_eq!(PAGE.matches("connect-src 'self'").count(), 1);
+        assert!(PAGE.contains("default-src 'none'"));
     }
 
     #[test]
@@ -178,7 +178,7 @@ mod tests {
     #[test]
     fn text_of_a_trace_cannot_end_its_element() {
         let text = r##"{"#meta":{"description":"</script><script>alert(1)</script>"},"states":[{"x":1}]}"##;
-        let page = page(&Trace::from_json(text).unwrap(), MOST_BYTES);
+        let page = page(&Trace::from_json(text).unwrap(), MAX_PAGE_BYTES);
         assert!(page.contains("\\u003c/script>\\u003cscript>alert(1)"));
         assert!(!page.contains("<script>alert"));
         assert!(page.contains("connect-src 'none'") && !page.contains("connect-src 'self'"));
@@ -205,10 +205,10 @@ mod tests {
             (0..4000).map(|n| format!(r#"{{"x":"{}"}}"#, n.to_string().repeat(200))).collect();
         let text = format!(r#"{{"vars":["x"],"states":[{}]}}"#, states.join(","));
         let trace = Trace::from_json(&text).unwrap();
-        let whole = page(&trace, MOST_BYTES);
+        let whole = page(&trace, MAX_PAGE_BYTES);
         assert!(whole.contains("gzip+base64") && whole.len() < text.len());
-        let short = page(&trace, BOARD.len() + 10_000);
-        assert!(short.len() <= BOARD.len() + 10_000);
+        let short = page(&trace, PAGE.len() + 10_000);
+        assert!(short.len() <= PAGE.len() + 10_000);
         assert!(short.contains("are left out"));
     }
 }

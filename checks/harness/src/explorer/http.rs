@@ -4,7 +4,7 @@
 //! the body have limits, a body without an announced length is refused, and the whole request must arrive before a
 //! deadline.
 
-use super::site::{Answer, Ask};
+use super::site::{HttpRequest, HttpResponse};
 use std::io::{self, Read, Write};
 use std::net::{Shutdown, TcpStream};
 use std::time::{Duration, Instant};
@@ -28,7 +28,7 @@ const MOST_REST: usize = 1 << 20;
 #[derive(Debug)]
 pub(super) enum Trouble {
     /// It is refused with this answer.
-    Refused(Answer),
+    Refused(HttpResponse),
     /// The client has gone, or sent nothing.
     Gone,
 }
@@ -43,7 +43,7 @@ impl From<io::Error> for Trouble {
 }
 
 fn refused(status: u16, sentence: &str) -> Trouble {
-    Trouble::Refused(Answer::text(status, sentence))
+    Trouble::Refused(HttpResponse::text(status, sentence))
 }
 
 /// Reads a request from a socket, up to a deadline.
@@ -118,7 +118,7 @@ impl Head {
 }
 
 /// Reads one request. Also returns whether its method is `HEAD`.
-pub(super) fn read(socket: &TcpStream) -> Result<(Ask, bool), Trouble> {
+pub(super) fn read(socket: &TcpStream) -> Result<(HttpRequest, bool), Trouble> {
     let mut wire = Wire { socket, deadline: Instant::now() + PATIENCE };
     let (head, mut body) = read_head(&mut wire)?;
     let (post, is_head) = match head.method.as_str() {
@@ -135,7 +135,7 @@ pub(super) fn read(socket: &TcpStream) -> Result<(Ask, bool), Trouble> {
         wire.more(&mut body, missing)?;
     }
     body.truncate(length);
-    let ask = Ask {
+    let ask = HttpRequest {
         post,
         host: head.get("host").unwrap_or_default().to_owned(),
         origin: head.get("origin").map(str::to_owned),
@@ -170,7 +170,7 @@ fn read_head(wire: &mut Wire<'_>) -> Result<(Head, Vec<u8>), Trouble> {
 }
 
 /// Writes an answer, without its body if `bare`, and closes the connection.
-pub(super) fn write(socket: &TcpStream, answer: &Answer, bare: bool) -> io::Result<()> {
+pub(super) fn write(socket: &TcpStream, answer: &HttpResponse, bare: bool) -> io::Result<()> {
     socket.set_write_timeout(Some(PATIENCE))?;
     let head = format!(
         "HTTP/1.1 {} {}\r\nContent-Type: {}\r\nContent-Length: {}\r\nCache-Control: no-store\r\n\

@@ -1,9 +1,9 @@
 //! Answers requests as a plain function, so that tests need no socket.
 
 use super::drive;
-use super::export::{BOARD, MOST_BYTES, page, with_test};
+use super::export::{MAX_PAGE_BYTES, PAGE, page, with_test};
 use super::library::Library;
-use super::site::{Answer, Ask, Site};
+use super::site::{HttpRequest, HttpResponse, Site};
 use crate::guard::caught;
 use crate::plural::plural;
 use crate::registry::LiveModel;
@@ -13,13 +13,13 @@ use std::sync::{Arc, MutexGuard, PoisonError};
 
 impl Site<'_> {
     /// Answers a request to a server on `port`.
-    pub fn answer(&self, ask: &Ask, port: u16) -> Answer {
+    pub fn answer(&self, ask: &HttpRequest, port: u16) -> HttpResponse {
         if let Some(refusal) = refuse(ask, port) {
             return refusal;
         }
         // Models are user code: if one panics, the answer reports it, and the server continues.
         let answer = caught(|| self.route(ask));
-        answer.unwrap_or_else(|said| Answer::broken(format!("the model panicked: {said}")))
+        answer.unwrap_or_else(|said| HttpResponse::broken(format!("the model panicked: {said}")))
     }
 
     /// The stored runs. Poison is ignored, because they are only ever replaced as a whole.
@@ -27,25 +27,25 @@ impl Site<'_> {
         self.library.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn route(&self, ask: &Ask) -> Answer {
+    fn route(&self, ask: &HttpRequest) -> HttpResponse {
         let (path, query) = ask.url.split_once('?').unwrap_or((&ask.url, ""));
         let parts: Vec<String> = path.split('/').skip(1).map(unescape).collect();
         let parts: Vec<&str> = parts.iter().map(String::as_str).collect();
         match (ask.post, parts.as_slice()) {
             (false, [""] | ["index.html"]) => {
-                Answer { status: 200, kind: "text/html; charset=utf-8", body: BOARD.to_owned() }
+                HttpResponse { status: 200, kind: "text/html; charset=utf-8", body: PAGE.to_owned() }
             }
             (false, ["api", "runs"]) => self.list(),
-            (false, ["api", "t", id]) => self.trace_text(id).map_or_else(|| no_trace(id), Answer::json),
-            (false, ["api", "t", id, "page"]) => self.with_trace(id, |trace| Answer {
+            (false, ["api", "t", id]) => self.trace_text(id).map_or_else(|| no_trace(id), HttpResponse::json),
+            (false, ["api", "t", id, "page"]) => self.with_trace(id, |trace| HttpResponse {
                 status: 200,
                 kind: "text/html; charset=utf-8",
-                body: page(&with_test(self.registry, trace), MOST_BYTES),
+                body: page(&with_test(self.registry, trace), MAX_PAGE_BYTES),
             }),
             (false, ["api", "t", id, "rust"]) => {
                 self.with_model(id, |live, trace| match live.to_rust(trace) {
-                    Ok(text) => Answer::value(&json!({ "text": text })),
-                    Err(error) => Answer::wrong(error.to_string()),
+                    Ok(text) => HttpResponse::value(&json!({ "text": text })),
+                    Err(error) => HttpResponse::wrong(error.to_string()),
                 })
             }
             (false, ["api", "verify", id]) => self.verify(id),
@@ -65,11 +65,11 @@ impl Site<'_> {
                 })
             }),
             (post, ["api", "m", name, what]) => self.drive(name, what, post, query, &ask.body),
-            _ => Answer::missing(format!("There is no {path} here.")),
+            _ => HttpResponse::missing(format!("There is no {path} here.")),
         }
     }
 
-    fn list(&self) -> Answer {
+    fn list(&self) -> HttpResponse {
         let mut runs = self.runs();
         runs.refresh();
         let order = |name: &str| self.registry.protocols().iter().position(|known| known.name == name);
@@ -85,12 +85,12 @@ impl Site<'_> {
             "models": drive::list(self),
             "defects": self.defects.as_ref().is_some_and(|path| path.is_file()),
         });
-        Answer::value(&all)
+        HttpResponse::value(&all)
     }
 
-    fn defects(&self) -> Answer {
+    fn defects(&self) -> HttpResponse {
         let text = self.defects.as_ref().and_then(|path| std::fs::read_to_string(path).ok());
-        text.map_or_else(|| Answer::missing("There is no table of defects yet."), Answer::json)
+        text.map_or_else(|| HttpResponse::missing("There is no table of defects yet."), HttpResponse::json)
     }
 
     fn trace_text(&self, id: &str) -> Option<String> {
@@ -101,18 +101,18 @@ impl Site<'_> {
         })
     }
 
-    fn with_trace(&self, id: &str, act: impl FnOnce(&Trace) -> Answer) -> Answer {
+    fn with_trace(&self, id: &str, act: impl FnOnce(&Trace) -> HttpResponse) -> HttpResponse {
         let Some(text) = self.trace_text(id) else { return no_trace(id) };
         match Trace::from_json(&text) {
             Ok(trace) => act(&trace),
-            Err(error) => Answer::wrong(error.to_string()),
+            Err(error) => HttpResponse::wrong(error.to_string()),
         }
     }
 
-    fn with_model(&self, id: &str, act: impl FnOnce(&dyn LiveModel, &Trace) -> Answer) -> Answer {
+    fn with_model(&self, id: &str, act: impl FnOnce(&dyn LiveModel, &Trace) -> HttpResponse) -> HttpResponse {
         self.with_trace(id, |trace| match self.model_of(trace) {
             Some(live) => act(&**live, trace),
-            None => Answer::wrong("No registered model can replay this trace."),
+            None => HttpResponse::wrong("No registered model can replay this trace."),
         })
     }
 
@@ -121,15 +121,15 @@ impl Site<'_> {
     }
 
     /// Verifies a trace. The result is unknown if the trace cannot be replayed here.
-    fn verify(&self, id: &str) -> Answer {
+    fn verify(&self, id: &str) -> HttpResponse {
         let Some(text) = self.trace_text(id) else { return no_trace(id) };
         let unknown = |sentence: &str| {
-            Answer::value(&json!({ "verified": false, "unknown": true, "sentence": sentence }))
+            HttpResponse::value(&json!({ "verified": false, "unknown": true, "sentence": sentence }))
         };
         let trace = match Trace::from_json(&text) {
             Ok(trace) => trace,
             Err(error) => {
-                return Answer::value(&json!({ "verified": false, "sentence": error.to_string() }));
+                return HttpResponse::value(&json!({ "verified": false, "sentence": error.to_string() }));
             }
         };
         if trace.harness.is_none() {
@@ -148,29 +148,33 @@ impl Site<'_> {
                     sentence.push_str("; ");
                     sentence.push_str(&notice);
                 }
-                Answer::value(&json!({ "verified": true, "sentence": sentence }))
+                HttpResponse::value(&json!({ "verified": true, "sentence": sentence }))
             }
             Err(divergence) => {
-                Answer::value(&json!({ "verified": false, "sentence": divergence.to_string() }))
+                HttpResponse::value(&json!({ "verified": false, "sentence": divergence.to_string() }))
             }
         }
     }
 
-    fn remake(&self, id: &str, make: impl FnOnce(&dyn LiveModel, &Trace) -> Result<Trace, String>) -> Answer {
+    fn remake(
+        &self,
+        id: &str,
+        make: impl FnOnce(&dyn LiveModel, &Trace) -> Result<Trace, String>,
+    ) -> HttpResponse {
         self.with_model(id, |live, trace| match make(live, trace) {
             Ok(made) => {
                 let steps = made.states.len() - 1;
                 let sentence = format!("{steps} of {}", plural(trace.states.len() - 1, "step"));
                 let id = self.runs().keep(&made);
-                Answer::value(&json!({ "id": id, "sentence": sentence }))
+                HttpResponse::value(&json!({ "id": id, "sentence": sentence }))
             }
-            Err(problem) => Answer::wrong(problem),
+            Err(problem) => HttpResponse::wrong(problem),
         })
     }
 
-    fn drive(&self, name: &str, what: &str, post: bool, query: &str, body: &str) -> Answer {
+    fn drive(&self, name: &str, what: &str, post: bool, query: &str, body: &str) -> HttpResponse {
         let Some(live) = drive::named(self, name) else {
-            return Answer::missing(format!("There is no model {name} here."));
+            return HttpResponse::missing(format!("There is no model {name} here."));
         };
         match (post, what) {
             (true, "path") => drive::path(&**live, body),
@@ -179,29 +183,29 @@ impl Site<'_> {
                 let cap = query.split('&').find_map(|part| part.strip_prefix("cap=")?.parse().ok());
                 drive::graph(&**live, cap.unwrap_or(3000))
             }
-            _ => Answer::missing(format!("A model has no {what}.")),
+            _ => HttpResponse::missing(format!("A model has no {what}.")),
         }
     }
 }
 
-fn no_trace(id: &str) -> Answer {
-    Answer::missing(format!(
+fn no_trace(id: &str) -> HttpResponse {
+    HttpResponse::missing(format!(
         "There is no trace {id} here. It may have been written again by a later check, under another id."
     ))
 }
 
 /// Refuses requests from foreign pages: the host and the origin must be this server, and a `POST` needs a special
 /// header.
-pub(super) fn refuse(ask: &Ask, port: u16) -> Option<Answer> {
+pub(super) fn refuse(ask: &HttpRequest, port: u16) -> Option<HttpResponse> {
     let own = [format!("127.0.0.1:{port}"), format!("localhost:{port}"), format!("[::1]:{port}")];
     if !own.contains(&ask.host) {
-        return Some(Answer::text(403, "This server answers to 127.0.0.1 and localhost alone."));
+        return Some(HttpResponse::text(403, "This server answers to 127.0.0.1 and localhost alone."));
     }
     if ask.origin.as_ref().is_some_and(|origin| !own.iter().any(|own| *origin == format!("http://{own}"))) {
-        return Some(Answer::text(403, "This server does not answer other pages."));
+        return Some(HttpResponse::text(403, "This server does not answer other pages."));
     }
     if ask.post && !ask.board {
-        return Some(Answer::text(403, "POST needs the header X-Board: 1."));
+        return Some(HttpResponse::text(403, "POST needs the header X-Board: 1."));
     }
     None
 }

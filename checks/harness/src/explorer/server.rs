@@ -3,7 +3,7 @@
 use super::http::{self, Trouble};
 use super::library::Library;
 use super::route::refuse;
-use super::site::{Answer, Ask, Site};
+use super::site::{HttpRequest, HttpResponse, Site};
 use crate::registry::Registry;
 use std::io;
 use std::net::{TcpListener, TcpStream};
@@ -116,14 +116,14 @@ impl<'r> Server<'r> {
             Some(Ok((ask, bare))) => (Some(self.answer(&ask)), bare),
             Some(Err(Trouble::Refused(answer))) => (Some(answer), false),
             Some(Err(Trouble::Gone)) => (None, false),
-            None => (Some(Answer::text(503, "Too many connections.")), false),
+            None => (Some(HttpResponse::text(503, "Too many connections.")), false),
         };
         // The client may have gone; the error is ignored.
         drop(answer.map(|answer| http::write(socket, &answer, bare)));
         self.connections.fetch_sub(1, Ordering::Relaxed);
     }
 
-    fn answer(&self, ask: &Ask) -> Answer {
+    fn answer(&self, ask: &HttpRequest) -> HttpResponse {
         let waits = ask.url.strip_prefix("/api/events?after=").and_then(|after| after.parse().ok());
         match (waits, refuse(ask, self.port)) {
             (Some(_), Some(refusal)) => refusal,
@@ -133,7 +133,7 @@ impl<'r> Server<'r> {
     }
 
     /// Waits until the folder is newer than `after`, or the time limit passes.
-    fn news(&self, after: u64) -> Answer {
+    fn news(&self, after: u64) -> HttpResponse {
         let begin = Instant::now();
         loop {
             let version = {
@@ -142,7 +142,7 @@ impl<'r> Server<'r> {
                 runs.version()
             };
             if version != after || begin.elapsed() > PATIENCE || self.stopped.load(Ordering::Relaxed) {
-                return Answer::value(&serde_json::json!({ "version": version }));
+                return HttpResponse::value(&serde_json::json!({ "version": version }));
             }
             std::thread::sleep(LOOK);
         }

@@ -19,7 +19,7 @@ pub struct Site<'r> {
 
 /// The relevant parts of a request.
 #[derive(Clone, Debug, Default)]
-pub struct Ask {
+pub struct HttpRequest {
     /// Whether it is a `POST`. Any other method is treated as a `GET`.
     pub post: bool,
     /// The path, still escaped, with the query.
@@ -36,7 +36,7 @@ pub struct Ask {
 
 /// An answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Answer {
+pub struct HttpResponse {
     /// The status code.
     pub status: u16,
     /// The content type.
@@ -45,23 +45,23 @@ pub struct Answer {
     pub body: String,
 }
 
-impl Answer {
+impl HttpResponse {
     pub(super) fn json(body: String) -> Self {
-        Answer { status: 200, kind: "application/json; charset=utf-8", body }
+        HttpResponse { status: 200, kind: "application/json; charset=utf-8", body }
     }
     pub(super) fn value(value: &Value) -> Self {
-        Answer::json(value.to_string())
+        HttpResponse::json(value.to_string())
     }
     pub(super) fn text(status: u16, body: impl Into<String>) -> Self {
-        Answer { status, kind: "text/plain; charset=utf-8", body: body.into() }
+        HttpResponse { status, kind: "text/plain; charset=utf-8", body: body.into() }
     }
     pub(super) fn wrong(body: impl Into<String>) -> Self {
-        Answer::text(400, body)
+        HttpResponse::text(400, body)
     }
     pub(super) fn broken(body: impl Into<String>) -> Self {
-        Answer::text(500, body)
+        HttpResponse::text(500, body)
     }
     pub(super) fn missing(body: impl Into<String>) -> Self {
-        Answer::text(404, body)
+        HttpResponse::text(404, body)
     }
 }

@@ -52,22 +52,22 @@
 mod cache;
 mod caught;
 mod consistency;
-mod past;
 mod rebuilt;
 mod sample;
+mod state;
 
 pub use caught::caught;
-pub use past::Past;
 pub use rebuilt::{Part, Rebuilt};
 pub use sample::{Difference, ProjectionSample, sample_projection};
+pub use state::ReplayedState;
 
 use crate::plural::plural;
 use cache::{Cached, Count};
 use consistency::Consistency;
-use past::History;
-use quorate_spec::{Actor, Again, Claims, Kind, Picture, Remarks, Spec, short};
+use quorate_spec::{Actor, Claims, Counterpart, Diagram, Kind, Remarks, Spec, short};
 use sample::replay;
 use serde::Serialize;
+use state::History;
 use stateright::Model;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
@@ -121,8 +121,8 @@ pub trait Foreign: Sync + Sized {
     }
 
     /// The picture of the step from `before` over `event` to `after`.
-    fn picture(&self, _before: &Self::Projection, event: &Self::Event, _after: &Self::Projection) -> Picture {
-        Picture { kind: self.kind(event).to_string(), label: short(event), ..Picture::default() }
+    fn picture(&self, _before: &Self::Projection, event: &Self::Event, _after: &Self::Projection) -> Diagram {
+        Diagram { kind: self.kind(event).to_string(), label: short(event), ..Diagram::default() }
     }
 }
 
@@ -198,17 +198,17 @@ impl<F: Foreign> Replayed<F> {
         live: F::Live,
         history: Option<Arc<History<F::Event>>>,
         projection: F::Projection,
-    ) -> Past<F> {
+    ) -> ReplayedState<F> {
         let next: Arc<[F::Event]> = self.foreign.events(&live).into();
         if self.consistency.is_sampled() {
             self.consistency.compare(&next, &self.foreign.events(&live));
         }
         let cached = Cached::new(live, &self.running, |live| self.foreign.snapshot(live));
-        Past { history, projection: Arc::new(projection), next, cached: Arc::new(cached) }
+        ReplayedState { history, projection: Arc::new(projection), next, cached: Arc::new(cached) }
     }
 
     /// Replays a new system to the state `past`.
-    fn replayed(&self, past: &Past<F>) -> F::Live {
+    fn replayed(&self, past: &ReplayedState<F>) -> F::Live {
         let events = past.events();
         let live = replay(&self.foreign, &events);
         self.replays.fetch_add(1, Relaxed);
@@ -236,7 +236,7 @@ impl<F: Foreign + Clone> Clone for Replayed<F> {
 }
 
 impl<F: Foreign> Model for Replayed<F> {
-    type State = Past<F>;
+    type State = ReplayedState<F>;
     type Action = F::Event;
 
     fn init_states(&self) -> Vec<Self::State> {
@@ -298,8 +298,8 @@ impl<F: Foreign> Spec for Replayed<F> {
         Arc::ptr_eq(&before.projection, &after.projection)
     }
 
-    fn again(&self, past: &Self::State, event: &Self::Action) -> Again<Self::Action> {
-        if past.next.contains(event) { Again::Here(event.clone()) } else { Again::Gone }
+    fn again(&self, past: &Self::State, event: &Self::Action) -> Counterpart<Self::Action> {
+        if past.next.contains(event) { Counterpart::Here(event.clone()) } else { Counterpart::Gone }
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {
@@ -326,7 +326,10 @@ impl<F: Foreign> Spec for Replayed<F> {
         self.foreign.actors()
     }
 
-    fn picture(&self, before: &Self::State, event: &Self::Action, after: &Self::State) -> Picture {
+    fn picture(&self, before: &Self::State, event: &Self::Action, after: &Self::State) -> Diagram {
         self.foreign.picture(&before.projection, event, &after.projection)
     }
 }
+
+#[doc(hidden)]
+pub use crate::renamed::foreign::*;

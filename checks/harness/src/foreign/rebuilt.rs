@@ -1,6 +1,6 @@
 //! Copies a part of a foreign system whose type cannot be cloned, by replaying its inputs.
 
-use super::past::History;
+use super::state::History;
 use crate::engine::fingerprint;
 use std::fmt::Debug;
 use std::sync::Arc;

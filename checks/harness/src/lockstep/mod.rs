@@ -14,9 +14,9 @@
 //! let scope = World::of::<Tickets>(1).ghost::<Issued>().requests(vec![Take; 5]);
 //! let refinement = || Refinement::new(scope.clone().world(), OnWorld(Mapped));
 //! // The specification leads.
-//! quorate::test::check(Following::new("tickets", "server", refinement()).steps(5));
+//! quorate::test::check(LockstepTest::new("tickets", "server", refinement()).steps(5));
 //! // proptest leads.
-//! quorate::test::check(Choosing::new("tickets", "server", refinement(), Form::serde()));
+//! quorate::test::check(ProptestCheck::new("tickets", "server", refinement(), Form::serde()));
 //! ```
 
 mod choices;

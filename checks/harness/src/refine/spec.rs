@@ -3,7 +3,7 @@
 use super::model::Refinement;
 use super::{Mapping, lifted, words::turned};
 use crate::trace::from_debug;
-use quorate_spec::{Actor, Again, Claims, Kind, OfStep, Picture, Reason, Remarks, Shape, Spec};
+use quorate_spec::{Actor, Claims, Counterpart, Diagram, Kind, OfStep, Reason, Remarks, Shape, Spec};
 use stateright::Model;
 use std::fmt;
 
@@ -53,7 +53,7 @@ impl<R: Mapping> Spec for Refinement<R> {
         self.concrete.bounds()
     }
 
-    fn again(&self, state: &Self::State, action: &Self::Action) -> Again<Self::Action> {
+    fn again(&self, state: &Self::State, action: &Self::Action) -> Counterpart<Self::Action> {
         self.concrete.again(state, action)
     }
 
@@ -122,7 +122,7 @@ impl<R: Mapping> Spec for Refinement<R> {
         self.concrete.actors(init)
     }
 
-    fn picture(&self, before: &Self::State, action: &Self::Action, after: &Self::State) -> Picture
+    fn picture(&self, before: &Self::State, action: &Self::Action, after: &Self::State) -> Diagram
     where
         Self::Action: fmt::Debug,
     {

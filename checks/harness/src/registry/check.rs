@@ -6,6 +6,7 @@ use super::live_model::{ClaimInfo, LiveModel};
 use super::result::{Conclusion, Expect, NO_PANIC, PropertyResult};
 use crate::guard::caught;
 use crate::verdict::PANIC;
+use quorate_spec::Tier;
 use std::sync::Arc;
 
 /// One property of a check, before it runs.
@@ -59,7 +60,7 @@ pub(super) type RunFn = Box<dyn Fn(&Context, &str) -> Outcome + Send + Sync>;
 pub struct Check {
     pub(super) identity: Identity,
     pub(super) properties: Vec<Property>,
-    pub(super) deep: bool,
+    pub(super) tier: Tier,
     pub(super) sampled: bool,
     pub(super) live: Option<Arc<dyn LiveModel>>,
     pub(super) run: RunFn,
@@ -73,13 +74,18 @@ impl Check {
         properties: Vec<Property>,
         run: impl Fn(&Context, &str) -> Outcome + Send + Sync + 'static,
     ) -> Self {
-        Check { identity, properties, deep: false, sampled: false, live: None, run: Box::new(run) }
+        Check { identity, properties, tier: Tier::Quick, sampled: false, live: None, run: Box::new(run) }
+    }
+
+    /// Sets the tier. The default is the quick tier.
+    pub fn in_tier(mut self, tier: Tier) -> Self {
+        self.tier = tier;
+        self
     }
 
     /// Runs the check only under `--deep`.
-    pub fn deep(mut self) -> Self {
-        self.deep = true;
-        self
+    pub fn deep(self) -> Self {
+        self.in_tier(Tier::Deep)
     }
 
     /// Marks a check that makes random runs. It must take their seeds from [`Context::seeds`] if there are any.
@@ -104,9 +110,14 @@ impl Check {
         &self.properties
     }
 
+    /// The tier that it belongs to.
+    pub fn tier(&self) -> Tier {
+        self.tier
+    }
+
     /// Whether it runs only under `--deep`.
     pub fn is_deep(&self) -> bool {
-        self.deep
+        self.tier == Tier::Deep
     }
 
     /// Whether it makes random runs, whose seeds can be chosen.

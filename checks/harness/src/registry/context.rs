@@ -1,7 +1,7 @@
 //! The context shared by all checks of one run: threads, folders, the flag raised by Ctrl-C.
 
 use super::untraced::Untraced;
-use crate::engine::{Crew, Limits, Options, Store};
+use crate::engine::{Limits, Options, Store, ThreadBudget};
 use crate::escape::{file_name, visible};
 use std::ops::Range;
 use std::path::PathBuf;
@@ -33,7 +33,7 @@ pub struct Context {
     /// Raised to stop early.
     pub interrupt: Option<Arc<AtomicBool>>,
     /// The free threads of checks that run at the same time. `None`: this one runs alone.
-    pub crew: Option<Arc<Crew>>,
+    pub crew: Option<Arc<ThreadBudget>>,
 }
 
 impl Default for Context {

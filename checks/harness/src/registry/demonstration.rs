@@ -12,7 +12,7 @@ use crate::simulate::{Plan, Random};
 use crate::steps;
 use crate::trace::{CheckInfo, Form, Minimised, minimise};
 use crate::verdict::Run;
-use quorate_spec::{Again, Claim, Claims, Kind, Spec, Truth};
+use quorate_spec::{Claim, Claims, Counterpart, Kind, Spec, Tier, Truth};
 use std::fmt::Debug;
 use std::hash::Hash;
 use std::ops::Range;
@@ -23,7 +23,7 @@ use std::time::Instant;
 #[must_use = "a check runs only in a registry, or in `quorate::test::check`"]
 pub struct Demonstration<M: Spec> {
     identity: Identity,
-    deep: bool,
+    tier: Tier,
     model: M,
     form: Form<M>,
     reaches: &'static str,
@@ -37,7 +37,7 @@ impl<M: Spec> Demonstration<M> {
     pub fn new(protocol: &str, name: &str, model: M, form: Form<M>, reaches: &'static str) -> Self {
         let identity = Identity::of(protocol, "demonstration", name, &model);
         let plan = Plan { seeds: 0..2_000, steps: 200 };
-        Demonstration { identity, deep: false, model, form, reaches, plan, compared: 10 }
+        Demonstration { identity, tier: Tier::Quick, model, form, reaches, plan, compared: 10 }
     }
 
     naming_methods!();
@@ -62,7 +62,7 @@ impl<M: Spec> Demonstration<M> {
 }
 
 /// The run that was kept.
-pub struct Kept<M: Spec> {
+pub struct SelectedRun<M: Spec> {
     /// The seed that led to it.
     pub seed: u64,
     /// Its length before it was shortened.
@@ -78,7 +78,7 @@ where
     M::Action: Clone + PartialEq + Debug + Send + Sync + 'static,
 {
     fn from(demonstration: Demonstration<M>) -> Check {
-        let Demonstration { identity, deep, model, form, reaches, plan, compared } = demonstration;
+        let Demonstration { identity, tier, model, form, reaches, plan, compared } = demonstration;
         let claim = claim(&model, reaches);
         let (id, text, expect) = (claim.id(), claim.text(), Expect::Reachable { steps: None });
         let listed = vec![Property { id: id.to_owned(), text: text.to_owned(), expect }];
@@ -93,7 +93,7 @@ where
             result.cpu_seconds = result.wall_seconds;
             Outcome { results: vec![result.judge(false)], lines, ..Outcome::default() }
         };
-        Check { deep, ..Check::custom(identity, listed, run).replays_in(replays) }
+        Check { tier, ..Check::custom(identity, listed, run).replays_in(replays) }
     }
 }
 
@@ -108,7 +108,7 @@ fn claim<M: Spec>(model: &M, id: &str) -> Claim<M> {
 ///
 /// # Panics
 /// If the model has no such claim.
-pub fn find<M>(model: &M, id: &str, plan: &Plan, compared: usize) -> Option<Kept<M>>
+pub fn find<M>(model: &M, id: &str, plan: &Plan, compared: usize) -> Option<SelectedRun<M>>
 where
     M: Spec,
     M::State: Clone,
@@ -120,7 +120,7 @@ where
         let run = random_run(model, seed, plan.steps, &shows)?;
         let actions: Vec<M::Action> = run.actions().cloned().collect();
         let kept = minimise(&actions, |kept| shows(&follow(model, &run.init, kept)));
-        Some(Kept { seed, from: run.len(), run: follow(model, &run.init, &kept) })
+        Some(SelectedRun { seed, from: run.len(), run: follow(model, &run.init, &kept) })
     });
     found.take(compared).min_by_key(|kept| kept.run.len())
 }
@@ -167,9 +167,9 @@ where
     let mut run = Run { init: init.clone(), steps: Vec::new() };
     for action in actions {
         let is_on_offer = match model.again(run.last(), action) {
-            Again::Here(again) => again == *action,
-            Again::Gone => false,
-            Again::Look => steps::offers(model, run.last()).contains(action),
+            Counterpart::Here(again) => again == *action,
+            Counterpart::Gone => false,
+            Counterpart::Look => steps::offers(model, run.last()).contains(action),
         };
         if is_on_offer && let Some(next) = steps::take(model, run.last(), action.clone()) {
             run.steps.push((action.clone(), next));
@@ -181,7 +181,7 @@ where
 /// The result of the property, and the remarks.
 fn describe<M>(
     live: &Live<M>,
-    kept: Option<Kept<M>>,
+    kept: Option<SelectedRun<M>>,
     mut result: PropertyResult,
     context: &Context,
     stem: &str,
@@ -192,7 +192,7 @@ where
     M::Action: Clone + Debug + Send + Sync + 'static,
 {
     result.conclusion = Conclusion::Unreached;
-    let Some(Kept { seed, from, run }) = kept else { return (result, Vec::new()) };
+    let Some(SelectedRun { seed, from, run }) = kept else { return (result, Vec::new()) };
     (result.conclusion, result.triggers) = (Conclusion::Reached, 1);
     (result.trace_steps, result.transitions) = (Some(run.len()), run.len() as u64);
     let about = CheckInfo {

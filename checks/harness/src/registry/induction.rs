@@ -7,10 +7,10 @@ use super::identity::Identity;
 use super::live::Live;
 use super::naming::naming_methods;
 use super::result::{Conclusion, Expect, PropertyResult};
-use crate::engine::{Crew, Induction, inductive};
+use crate::engine::{Induction, ThreadBudget, inductive};
 use crate::trace::{CheckInfo, Form};
 use crate::verdict::Run;
-use quorate_spec::{Actor, Claims, Kind, Picture, Spec, StateFn};
+use quorate_spec::{Actor, Claims, Diagram, Kind, Spec, StateFn, Tier};
 use serde::Serialize;
 use stateright::Model;
 use std::fmt::Debug;
@@ -24,7 +24,7 @@ use std::time::Instant;
 #[must_use = "a check runs only in a registry, or in `quorate::test::check`"]
 pub struct Inductive<M: Spec> {
     identity: Identity,
-    deep: bool,
+    tier: Tier,
     model: M,
     property: (&'static str, &'static str),
     invariant: StateFn<M>,
@@ -41,7 +41,7 @@ impl<M: Spec> Inductive<M> {
     pub fn new(protocol: &str, name: &str, model: M, invariant: StateFn<M>, states: StatesFn<M>) -> Self {
         let identity = Identity::of(protocol, "inductive", name, &model);
         let property = ("inductive", "the invariant holds initially, and is preserved by every step");
-        Inductive { identity, deep: false, model, property, invariant, states, typed: |_, _| true }
+        Inductive { identity, tier: Tier::Quick, model, property, invariant, states, typed: |_, _| true }
     }
 
     naming_methods!();
@@ -113,7 +113,7 @@ impl<M: Spec> Spec for FromAnywhere<M> {
         self.0.model.actors(init)
     }
 
-    fn picture(&self, before: &M::State, action: &M::Action, after: &M::State) -> Picture
+    fn picture(&self, before: &M::State, action: &M::Action, after: &M::State) -> Diagram
     where
         M::Action: Debug,
     {
@@ -128,7 +128,7 @@ where
     M::Action: Clone + Debug + Serialize + Send + Sync + 'static,
 {
     fn from(inductive: Inductive<M>) -> Check {
-        let (identity, deep, (id, text)) = (inductive.identity.clone(), inductive.deep, inductive.property);
+        let (identity, tier, (id, text)) = (inductive.identity.clone(), inductive.tier, inductive.property);
         let expect =
             if identity.defect.is_some() { Expect::Violated { steps: Some(1) } } else { Expect::Holds };
         let listed = Property { id: id.to_owned(), text: text.to_owned(), expect };
@@ -138,7 +138,7 @@ where
             let result = judged(&live, PropertyResult::new(live.identity(), id, text, expect), context, stem);
             Outcome { results: vec![result], ..Outcome::default() }
         };
-        Check { deep, ..Check::custom(identity, vec![listed], run).replays_in(replays) }
+        Check { tier, ..Check::custom(identity, vec![listed], run).replays_in(replays) }
     }
 }
 
@@ -155,7 +155,7 @@ where
 {
     let start = Instant::now();
     let Inductive { model, invariant, states, typed, .. } = &live.model().0;
-    let others = Crew::lend(context.crew.as_deref(), context.threads.max(1) - 1);
+    let others = ThreadBudget::lend(context.crew.as_deref(), context.threads.max(1) - 1);
     let found = inductive(model, *invariant, *typed, states(), 1 + others.threads);
     drop(others);
     result.wall_seconds = start.elapsed().as_secs_f64();

@@ -22,6 +22,7 @@
 //! | `search.rs`, `running.rs` | the check that searches a model: its settings, and one run of it |
 //! | `sampling.rs`, `choosing.rs` | the checks by random runs, and by runs that proptest chooses |
 //! | `induction.rs`, `following.rs`, `demonstration.rs` | the checks of an inductive invariant, of a lockstep led by the specification, and of a run worth showing |
+//! | `aliases.rs` | earlier names of models and scopes |
 //! | `context.rs` | the settings that all checks of one run share |
 //! | `result.rs` | the result of one property in one check, and whether it was expected |
 //! | `untraced.rs` | the list of failures that no trace shows |
@@ -39,18 +40,19 @@
 //! | `stateright.rs` | any model in stateright's own Explorer |
 //! | `small_search.rs`, `risk.rs` | searches and random runs from one state, for a user who steps through a model |
 
+mod aliases;
 mod any_live;
 mod check;
-mod choosing;
 mod context;
 mod demonstration;
-mod following;
 mod identity;
 mod induction;
 mod live;
 mod live_model;
+mod lockstep_test;
 mod naming;
 mod nearest;
+mod proptest_check;
 mod recorded;
 mod result;
 mod risk;
@@ -64,14 +66,14 @@ mod untraced;
 mod untyped;
 
 pub use check::{Check, Outcome, Property};
-pub use choosing::Choosing;
 pub use context::{Context, TRACES};
-pub use demonstration::{Demonstration, Kept, find};
-pub use following::Following;
+pub use demonstration::{Demonstration, SelectedRun, find};
 pub use identity::Identity;
 pub use induction::{FromAnywhere, Inductive};
 pub use live::Live;
 pub use live_model::{ClaimInfo, LiveModel, Walk};
+pub use lockstep_test::LockstepTest;
+pub use proptest_check::ProptestCheck;
 pub use recorded::Recorded;
 pub use result::{Conclusion, Expect, Judgement, PropertyResult};
 pub use sampling::Sampling;
@@ -81,6 +83,7 @@ pub use untraced::Untraced;
 
 use crate::escape::file_name;
 use crate::trace::{CheckInfo, digest};
+use aliases::Aliases;
 use std::sync::Arc;
 
 /// A protocol in the list.
@@ -99,12 +102,24 @@ pub struct Registry {
     protocols: Vec<Protocol>,
     checks: Vec<Check>,
     recorded: Vec<Recorded>,
+    model_aliases: Aliases,
+    scope_aliases: Aliases,
+    omitted: Vec<String>,
 }
 
 impl Registry {
     /// An empty registry for the program with this name.
     pub fn new(program: &'static str, about: &'static str) -> Self {
-        Registry { program, about, protocols: Vec::new(), checks: Vec::new(), recorded: Vec::new() }
+        Registry {
+            program,
+            about,
+            protocols: Vec::new(),
+            checks: Vec::new(),
+            recorded: Vec::new(),
+            model_aliases: Aliases::default(),
+            scope_aliases: Aliases::default(),
+            omitted: Vec::new(),
+        }
     }
 
     /// Adds a protocol, or replaces its description.
@@ -117,7 +132,7 @@ impl Registry {
         self
     }
 
-    /// Adds a check: a [`Search`], [`Sampling`], [`Choosing`], [`Following`], [`Inductive`] or [`Demonstration`].
+    /// Adds a check: a [`Search`], [`Sampling`], [`ProptestCheck`], [`LockstepTest`], [`Inductive`] or [`Demonstration`].
     ///
     /// # Panics
     /// If a check with the same protocol, kind, model and scope exists; if the check does not name its protocol and
@@ -155,6 +170,40 @@ impl Registry {
     pub fn record(&mut self, recorded: impl IntoIterator<Item = Recorded>) -> &mut Self {
         self.recorded.extend(recorded);
         self
+    }
+
+    /// Keeps the name `old` working for the model of `protocol` that is now called `new`: on the command line, and in stored traces.
+    pub fn model_alias(&mut self, protocol: &str, old: &str, new: &str) -> &mut Self {
+        self.model_aliases.add(protocol, old, new);
+        self
+    }
+
+    /// Keeps the name `old` working for the scopes of `protocol` that are now called `new`.
+    pub fn scope_alias(&mut self, protocol: &str, old: &str, new: &str) -> &mut Self {
+        self.scope_aliases.add(protocol, old, new);
+        self
+    }
+
+    /// Names checks that this program does not contain, and how to run them. `check` lists them with the others that it did not run.
+    pub fn omits(&mut self, checks: &str, command: &str) -> &mut Self {
+        self.omitted.push(format!("{checks}: `{command}`"));
+        self
+    }
+
+    /// The lines that [`Registry::omits`] has added.
+    pub(crate) fn omitted(&self) -> &[String] {
+        &self.omitted
+    }
+
+    /// The name of a check's scope, then its earlier names.
+    pub(crate) fn scope_names<'a>(&'a self, own: &'a Identity) -> impl Iterator<Item = &'a str> {
+        self.scope_aliases.of(&own.protocol, &own.scope)
+    }
+
+    /// Every pair of a name of a check's model and a name of its scope, present or earlier.
+    fn names<'a>(&'a self, own: &'a Identity) -> impl Iterator<Item = (&'a str, &'a str)> {
+        let models = self.model_aliases.of(&own.protocol, &own.model);
+        models.flat_map(|model| self.scope_names(own).map(move |scope| (model, scope)))
     }
 
     /// The source-level defects, in order.
@@ -233,17 +282,31 @@ impl Registry {
     /// The model in which a trace replays.
     pub fn model_of(&self, about: &CheckInfo) -> Option<&Arc<dyn LiveModel>> {
         let CheckInfo { protocol, kind, model, scope, .. } = about;
-        self.models().find(|live| live.identity().is(protocol, kind, model, scope))
+        let was_so = |live: &&Arc<dyn LiveModel>| {
+            let own = live.identity();
+            own.protocol == *protocol
+                && own.kind == *kind
+                && self.names(own).any(|names| names == (model, scope))
+        };
+        let is_so = |live: &&Arc<dyn LiveModel>| live.identity().is(protocol, kind, model, scope);
+        self.models().find(is_so).or_else(|| self.models().find(was_so))
     }
 
     /// The model with this name: `naive-n1`, `paxos/naive-n3/one-crash`, `paxos/exhaustive/naive-n3/one-crash`, or a
     /// protocol, for its first model. If several fit, the first one.
     pub fn model_named(&self, name: &str) -> Option<&Arc<dyn LiveModel>> {
         let fits = |live: &&Arc<dyn LiveModel>| {
-            let Identity { protocol, kind, model, scope, .. } = live.identity();
-            let short = [model.clone(), format!("{protocol}/{model}"), format!("{protocol}/{model}/{scope}")];
-            short.iter().any(|known| known == name) || format!("{protocol}/{kind}/{model}/{scope}") == name
+            let own @ Identity { protocol, kind, .. } = live.identity();
+            self.names(own).any(|(model, scope)| {
+                let short =
+                    [model.to_owned(), format!("{protocol}/{model}"), format!("{protocol}/{model}/{scope}")];
+                short.iter().any(|known| known == name)
+                    || format!("{protocol}/{kind}/{model}/{scope}") == name
+            })
         };
         self.models().find(fits).or_else(|| self.models().find(|live| live.identity().protocol == name))
     }
 }
+
+#[doc(hidden)]
+pub use crate::renamed::registry::*;

@@ -8,7 +8,7 @@ pub(super) fn must_declare(model: &impl Spec, kind: &str) {
     assert!(known.contains(&kind), "the model has no kind of action {kind}; it has {}", known.join(", "));
 }
 
-/// Defines them inside the `impl` of a builder that has the fields `identity` and `deep`, directly or within the given field.
+/// Defines them inside the `impl` of a builder that has the fields `identity` and `tier`, directly or within the given field.
 /// They are inherent methods, so that callers need not import a trait.
 macro_rules! naming_methods {
     ($($within:ident)?) => {
@@ -37,10 +37,16 @@ macro_rules! naming_methods {
             self
         }
 
-        /// Runs the check only under `--deep`, where a cut search is allowed and reported as such.
-        pub fn deep(mut self) -> Self {
-            self$(.$within)?.deep = true;
+        /// Sets the tier, which decides whether `check --quick`, `check` or only `check --deep` runs the check. The default is
+        /// the quick tier.
+        pub fn in_tier(mut self, tier: quorate_spec::Tier) -> Self {
+            self$(.$within)?.tier = tier;
             self
+        }
+
+        /// Runs the check only under `--deep`, where a cut search is allowed and reported as such.
+        pub fn deep(self) -> Self {
+            self.in_tier(quorate_spec::Tier::Deep)
         }
     };
 }

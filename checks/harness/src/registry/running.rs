@@ -60,7 +60,7 @@ fn check(typed: Typed, live: Arc<AnyLive>, terms: Terms, (stop, limits): (Stop, 
     let claims = claims.into_iter().filter(|claim| terms.reports(&claim.id));
     let properties =
         claims.map(|claim| Property { expect: terms.expectation(&claim), id: claim.id, text: claim.text });
-    let (identity, properties, deep) = (terms.identity.clone(), properties.collect(), terms.deep);
+    let (identity, properties, tier) = (terms.identity.clone(), properties.collect(), terms.tier);
     let run = move |context: &Context, stem: &str| {
         let running = Running { terms: &terms, live: &live, context, stem };
         let mut claims = Claims::default();
@@ -72,7 +72,7 @@ fn check(typed: Typed, live: Arc<AnyLive>, terms: Terms, (stop, limits): (Stop, 
         }
         outcome
     };
-    Check { identity, properties, deep, sampled: false, live: Some(replays), run: Box::new(run) }
+    Check { identity, properties, tier, sampled: false, live: Some(replays), run: Box::new(run) }
 }
 
 /// One run of the check. The model is without its types, so that this is compiled once.
@@ -155,7 +155,7 @@ impl Running<'_> {
         result.triggers = finding.triggers;
         result.conclusion = match (&report.ended, conclusion(&finding.verdict)) {
             // The claim was not triggered before the search was cut; it may be triggered later.
-            (Ended::Bounded { limit, frontier }, Conclusion::Vacuous) if !self.terms.deep => {
+            (Ended::Bounded { limit, frontier }, Conclusion::Vacuous) if !self.terms.is_deep() => {
                 Conclusion::Bounded { limit: limit.clone(), frontier: *frontier }
             }
             (_, conclusion) => conclusion,
@@ -176,11 +176,11 @@ impl Running<'_> {
         }
         if let Some(run) = finding.verdict.run() {
             result.trace_steps = Some(run.len());
-            let unmet = result.unmet(self.terms.deep);
+            let unmet = result.unmet(self.terms.is_deep());
             let about = CheckInfo { property: claim.id().to_owned(), unmet, ..self.about(report, expect) };
             (result.trace, result.sentence) = self.save(run, about, claim.id());
         }
-        result.judge(self.terms.deep)
+        result.judge(self.terms.is_deep())
     }
 
     /// Whether the model has a known defect, which may also break claims that the check does not list. If the check expects
@@ -233,7 +233,7 @@ impl Running<'_> {
             _ if unhit.is_empty() && undeclared.is_empty() && result.triggers > 0 => Conclusion::Reached,
             _ => Conclusion::Unreached,
         };
-        let mut result = result.judge(self.terms.deep);
+        let mut result = result.judge(self.terms.is_deep());
         if matches!(result.judgement, Judgement::Unmet(_)) {
             result.judgement = Judgement::Unmet(match (unhit.is_empty(), undeclared.is_empty()) {
                 (false, _) => format!("never taken: {}", unhit.join(", ")),
@@ -271,7 +271,7 @@ impl Running<'_> {
         let pair = [&audit.alike, &audit.apart].into_iter().flatten().next();
         let states = pair.map_or_else(String::new, |pair| self.both(pair));
         result.sentence = (!audit.is_clean()).then(|| audit.failures().join("; ") + &states);
-        Some(result.judge(self.terms.deep))
+        Some(result.judge(self.terms.is_deep()))
     }
 
     /// Reports violations of the search's other premises: that the model is a function of its state, and that a
@@ -307,10 +307,10 @@ impl Running<'_> {
         let mut result = self.result(report, NO_PANIC, "the model does not panic", Expect::Holds);
         result.conclusion = Conclusion::Violated;
         result.trace_steps = Some(run.len());
-        let (panic, unmet) = (Some(message.clone()), result.unmet(self.terms.deep));
+        let (panic, unmet) = (Some(message.clone()), result.unmet(self.terms.is_deep()));
         let about = CheckInfo { panic, unmet, ..self.about(report, Expect::Holds) };
         (result.trace, result.sentence) = self.save(run, about, NO_PANIC);
-        Some(result.judge(self.terms.deep))
+        Some(result.judge(self.terms.is_deep()))
     }
 
     fn failure(&self, report: &Report<Untyped>, property: &str, sentence: String) -> PropertyResult {

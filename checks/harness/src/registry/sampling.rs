@@ -13,7 +13,7 @@ use super::result::Expect;
 use crate::guard::quietly;
 use crate::simulate::{Pick, Plan, Steering, Tally};
 use crate::trace::Form;
-use quorate_spec::{Claim, Claims, Remarks, Spec};
+use quorate_spec::{Claim, Claims, Remarks, Spec, Tier};
 use runs::{Demands, Runs};
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -60,7 +60,7 @@ const FAULTS: [&str; 8] =
 #[must_use = "a check runs only in a registry, or in `quorate::test::check`"]
 pub struct Sampling<M: Spec> {
     identity: Identity,
-    deep: bool,
+    tier: Tier,
     model: M,
     form: Form<M>,
     plan: Plan,
@@ -79,7 +79,7 @@ impl<M: Spec> Sampling<M> {
     pub fn new(protocol: &str, name: &str, model: M, form: Form<M>) -> Self {
         Sampling {
             identity: Identity::of(protocol, "random", name, &model),
-            deep: false,
+            tier: Tier::Quick,
             model,
             form,
             plan: Plan { seeds: 0..200, steps: 200 },
@@ -187,7 +187,7 @@ where
     M::Action: Clone + Debug + Send + Sync + 'static,
 {
     fn from(sampling: Sampling<M>) -> Check {
-        let Sampling { identity, deep, model, form, plan, mut steering, triggered, after, .. } = sampling;
+        let Sampling { identity, tier, model, form, plan, mut steering, triggered, after, .. } = sampling;
         let identity = identity.bound("seeds", format!("{:?}", plan.seeds)).bound("steps", plan.steps);
         let live = Live::new(Arc::new(model), form, identity.clone());
         // A panic of the model is ignored here; it occurs again when the check runs, and is reported there.
@@ -206,7 +206,7 @@ where
             let steering = Steering { until: to_break(live.model(), &demands.listed), ..steering };
             Runs { live: &live, plan, steering, demands: &demands, context, stem }.run()
         };
-        Check { deep, ..Check::custom(identity, vec![listed], run).replays_in(replays).sampled() }
+        Check { tier, ..Check::custom(identity, vec![listed], run).replays_in(replays).sampled() }
     }
 }
 

@@ -11,7 +11,7 @@ use crate::trace::export::RustModel;
 use crate::trace::{Form, MarksFn};
 use crate::world::{Event, World, WorldModel};
 pub use quorate_spec::Remarks;
-use quorate_spec::{Claim, Spec};
+use quorate_spec::{Claim, Spec, Tier};
 use serde::Serialize;
 use stateright::Model;
 use std::collections::BTreeMap;
@@ -42,7 +42,7 @@ pub(super) struct Terms {
     pub(super) identity: Identity,
     pub(super) expect: BTreeMap<String, Expect>,
     pub(super) only: Vec<String>,
-    pub(super) deep: bool,
+    pub(super) tier: Tier,
     pub(super) waived: Vec<(&'static str, &'static str)>,
     pub(super) hash_broken: bool,
     survives: bool,
@@ -65,7 +65,7 @@ where
                 identity,
                 expect: BTreeMap::new(),
                 only: Vec::new(),
-                deep: false,
+                tier: Tier::Quick,
                 waived: Vec::new(),
                 hash_broken: false,
                 survives: false,
@@ -205,6 +205,10 @@ where
 }
 
 impl Terms {
+    pub(super) fn is_deep(&self) -> bool {
+        self.tier == Tier::Deep
+    }
+
     fn must_have(&self, claims: &[ClaimInfo], property: &str) {
         let ids: Vec<&str> = claims.iter().map(|claim| claim.id.as_str()).collect();
         let (model, all) = (&self.identity.model, ids.join(", "));

@@ -9,7 +9,7 @@ use crate::steps::converted;
 use crate::trace::{Expected, Form, Mark};
 use crate::verdict::Run;
 use quorate_spec::{
-    Actor, Again, Claim, Claims, Kind, OfState, OfStep, Picture, Reason, Remarks, Shape, Spec, Trigger,
+    Actor, Claim, Claims, Counterpart, Diagram, Kind, OfState, OfStep, Reason, Remarks, Shape, Spec, Trigger,
 };
 use serde_json::Value;
 use stateright::Model;
@@ -99,7 +99,7 @@ trait Object: Send + Sync {
     fn kind(&self, action: &Action) -> Kind;
     fn is_fault(&self, action: &Action) -> bool;
     fn is_stutter(&self, before: &State, after: &State) -> bool;
-    fn again(&self, state: &State, action: &Action) -> Again<Action>;
+    fn again(&self, state: &State, action: &Action) -> Counterpart<Action>;
     fn listed(&self) -> Vec<Listed>;
     fn says(&self, at: usize, state: &State) -> Says;
     fn says_step(&self, at: usize, before: &State, action: &Action, after: &State) -> Says;
@@ -110,7 +110,7 @@ trait Object: Send + Sync {
     fn forget(&self);
     fn hindsight(&self, claim: &str, states: &[&State], action: &Action) -> Option<String>;
     fn actors(&self, init: &State) -> Vec<Actor>;
-    fn picture(&self, before: &State, action: &Action, after: &State) -> Picture;
+    fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram;
     fn state_value(&self, state: &State) -> Value;
     fn action_value(&self, action: &Action) -> Value;
     fn event(&self, action: &Action) -> Option<Value>;
@@ -183,11 +183,11 @@ where
         self.model.is_stutter(before.typed(), after.typed())
     }
 
-    fn again(&self, state: &State, action: &Action) -> Again<Action> {
+    fn again(&self, state: &State, action: &Action) -> Counterpart<Action> {
         match self.model.again(state.typed(), action.typed()) {
-            Again::Look => Again::Look,
-            Again::Gone => Again::Gone,
-            Again::Here(action) => Again::Here(Action::of(action)),
+            Counterpart::Look => Counterpart::Look,
+            Counterpart::Gone => Counterpart::Gone,
+            Counterpart::Here(action) => Counterpart::Here(Action::of(action)),
         }
     }
 
@@ -254,7 +254,7 @@ where
         self.model.hindsight(claim, &typed, action.typed())
     }
 
-    fn picture(&self, before: &State, action: &Action, after: &State) -> Picture {
+    fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {
         self.model.picture(before.typed(), action.typed(), after.typed())
     }
 

@@ -3,7 +3,7 @@
 use super::sample::{Panicked, Plan, Sample, Steering, runs_until};
 use crate::{
     engine::thread_nanoseconds,
-    threads::{Crew, Work, at_once},
+    threads::{ThreadBudget, Work, at_once},
 };
 use quorate_flat::Map;
 use quorate_spec::Spec;
@@ -27,7 +27,7 @@ pub(crate) struct Spread<M: Spec> {
 /// As [`runs_until`], on several threads, each of which takes a few seeds at a time. The result is that of a single
 /// thread: later seeds are ignored if a single thread would have stopped before them.
 pub(crate) fn runs_on<M>(
-    (threads, crew): (usize, Option<&Crew>),
+    (threads, crew): (usize, Option<&ThreadBudget>),
     model: &M,
     plan: &Plan,
     steering: &Steering<M>,
@@ -50,7 +50,7 @@ where
     // The first thread has its place already.
     let work = |is_first: bool| {
         loop {
-            let _place = if is_first { None } else { Crew::wait(crew, &is_done) };
+            let _place = if is_first { None } else { ThreadBudget::wait(crew, &is_done) };
             let at = next.fetch_add(1, Relaxed);
             let start = plan.seeds.start.saturating_add(at.saturating_mul(BLOCK));
             // Even without seeds, the first block is run, to find out whether the model can start at all.

@@ -19,7 +19,7 @@
 //! ```
 
 use super::Random;
-use crate::world::{Checkable, Event, Ghost, Links, Split, World, WorldModel};
+use crate::world::{Checkable, Event, Ghost, Links, Partition, World, WorldModel};
 use quorate_machine::NodeId;
 
 /// One of `items`, each equally likely.
@@ -108,7 +108,7 @@ pub fn links<M: Checkable, G: Ghost<M>>(
         return Some(Event::Heal);
     }
     if world.split().is_none() && random.below(2) == 0 {
-        return any(Split::all(replicas), random).map(Event::Partition);
+        return any(Partition::all(replicas), random).map(Event::Partition);
     }
     let works = |(from, to): &(NodeId, NodeId)| !world.down().is_down(*from, *to);
     let (from, to) = any(Links::all(replicas).filter(works), random)?;

@@ -16,7 +16,7 @@ use super::write::fingerprint;
 use crate::guard::quietly;
 use crate::steps;
 use crate::verdict::Run;
-use quorate_spec::{Actor, Picture, Shape, Spec};
+use quorate_spec::{Actor, Diagram, Shape, Spec};
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -222,7 +222,7 @@ impl Written {
     }
 
     /// Adds `step`, completed by its picture.
-    fn step(&mut self, picture: Picture, step: Step) {
+    fn step(&mut self, picture: Diagram, step: Step) {
         let index = self.steps.len();
         let recv = picture.receives.as_ref().map(|message| self.messages.receive(message, index));
         let read: Vec<usize> =
@@ -234,7 +234,7 @@ impl Written {
         let mut causes: Vec<usize> = previous.into_iter().chain(sent).chain(read).collect();
         causes.sort_unstable();
         causes.dedup();
-        let Picture { kind, label, actor, fault, refines, .. } = picture;
+        let Diagram { kind, label, actor, fault, refines, .. } = picture;
         if let Some(fault) = &fault {
             self.annotations.push(Annotation { at: index, actor: actor.clone(), text: fault.clone() });
         }

@@ -13,11 +13,11 @@ pub(super) const LEVELS: usize = 300;
 /// The reason why a value cannot be written to a trace.
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
 #[error("{0}")]
-pub struct Unfit(String);
+pub struct CaptureError(String);
 
-impl ser::Error for Box<Unfit> {
+impl ser::Error for Box<CaptureError> {
     fn custom<T: Display>(message: T) -> Self {
-        Box::new(Unfit(message.to_string()))
+        Box::new(CaptureError(message.to_string()))
     }
 }
 
@@ -64,23 +64,23 @@ pub(super) enum Shape {
 }
 
 /// `value` without its type.
-pub(super) fn capture<T: Serialize + ?Sized>(value: &T) -> Result<Captured, Unfit> {
+pub(super) fn capture<T: Serialize + ?Sized>(value: &T) -> Result<Captured, CaptureError> {
     capture_by(&|writer| value.serialize(writer))
 }
 
-fn capture_by(write: &dyn Fn(&mut Writer) -> Done) -> Result<Captured, Unfit> {
+fn capture_by(write: &dyn Fn(&mut Writer) -> Done) -> Result<Captured, CaptureError> {
     let mut writer = Writer { open: Vec::new(), root: None };
     write(&mut writer).map_err(|unfit| *unfit)?;
     writer.root.ok_or_else(unbalanced)
 }
 
 /// The `Serialize` of a value has gone on after the error of a part.
-fn unbalanced() -> Unfit {
-    Unfit("a value lacks a part that it has begun".to_owned())
+fn unbalanced() -> CaptureError {
+    CaptureError("a value lacks a part that it has begun".to_owned())
 }
 
 /// The error is one pointer, so that little code passes it on.
-type Done = Result<(), Box<Unfit>>;
+type Done = Result<(), Box<CaptureError>>;
 
 struct Writer {
     /// The values that have begun and not ended, the outermost first.
@@ -149,7 +149,7 @@ macro_rules! leaves {
 
 impl Serializer for &mut Writer {
     type Ok = ();
-    type Error = Box<Unfit>;
+    type Error = Box<CaptureError>;
     type SerializeSeq = Self;
     type SerializeTuple = Self;
     type SerializeTupleStruct = Self;
@@ -245,13 +245,13 @@ impl Serializer for &mut Writer {
     }
 }
 
-type Begun<W> = Result<W, Box<Unfit>>;
+type Begun<W> = Result<W, Box<CaptureError>>;
 
 macro_rules! parts {
     ($($kind:ident: $method:ident($($name:ident)?);)*) => {
         $(impl ser::$kind for &mut Writer {
             type Ok = ();
-            type Error = Box<Unfit>;
+            type Error = Box<CaptureError>;
 
             fn $method<T: Serialize + ?Sized>(&mut self, $($name: &'static str,)? part: &T) -> Done {
                 if self.enters(parts!(@name $($name)?)) { part.serialize(&mut **self) } else { Ok(()) }
@@ -277,7 +277,7 @@ parts! {
 
 impl ser::SerializeMap for &mut Writer {
     type Ok = ();
-    type Error = Box<Unfit>;
+    type Error = Box<CaptureError>;
 
     fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> Done {
         ser::SerializeStruct::serialize_field(self, "", key)

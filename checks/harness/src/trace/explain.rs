@@ -13,7 +13,7 @@ use crate::plural::plural;
 use crate::steps;
 use crate::verdict::Run;
 use quorate_flat::Set;
-use quorate_spec::{Again, Reason, Spec};
+use quorate_spec::{Counterpart, Reason, Spec};
 use serde_json::{Map, Value};
 use std::fmt::Debug;
 
@@ -143,9 +143,9 @@ where
         let mut run: Run<M> = Run { init: init.clone(), steps: Vec::new() };
         for action in actions {
             let here = match self.model.again(run.last(), action) {
-                Again::Here(action) => Some(action),
-                Again::Gone => None,
-                Again::Look => {
+                Counterpart::Here(action) => Some(action),
+                Counterpart::Gone => None,
+                Counterpart::Look => {
                     let (mut offers, texts) = self.on_offer(run.last());
                     let place = self.find(run.last(), &offers, &texts, action);
                     place.map(|place| offers.swap_remove(place))

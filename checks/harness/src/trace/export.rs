@@ -13,7 +13,7 @@
 //! ```
 
 use super::diff::changes;
-use super::format::{Fate, Harness, Step, Trace};
+use super::format::{Delivery, Harness, Step, Trace};
 use super::states::WHOLE;
 use crate::escape::visible;
 use crate::plural::plural;
@@ -158,9 +158,9 @@ fn mermaid(harness: &Harness) -> String {
             let Some(message) = harness.messages.iter().find(|message| message.id == *id) else { continue };
             let (src, dst) = (participant(&message.src), participant(&message.dst));
             let (arrow, note) = match message.fate {
-                Fate::Dropped => ("--x", " (lost)"),
-                Fate::Duplicated => ("->>", " (again)"),
-                Fate::Delivered | Fate::InFlight => ("->>", ""),
+                Delivery::Dropped => ("--x", " (lost)"),
+                Delivery::Duplicated => ("->>", " (again)"),
+                Delivery::Delivered | Delivery::InFlight => ("->>", ""),
             };
             let _ = writeln!(out, "  {src}{arrow}{dst}: {index}. {}{note}", plain(&message.label));
         }

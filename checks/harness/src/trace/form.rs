@@ -1,6 +1,6 @@
 //! Converts the states and actions of a model to data.
 
-use super::captured::{Captured, Unfit, capture};
+use super::captured::{CaptureError, Captured, capture};
 use super::debug::from_debug;
 use super::marks::{BesideFn, MarksFn};
 use super::tree::{record, tree_of, variant};
@@ -91,7 +91,7 @@ impl<M: Model> Form<M> {
     }
 }
 
-fn tree_or_debug(captured: Result<Captured, Unfit>, value: &dyn Debug) -> Value {
+fn tree_or_debug(captured: Result<Captured, CaptureError>, value: &dyn Debug) -> Value {
     captured.map_or_else(|_| from_debug(&value), tree_of)
 }
 
@@ -149,7 +149,7 @@ where
 }
 
 /// An action as plain JSON.
-fn event(action: Result<Captured, Unfit>) -> Option<Value> {
+fn event(action: Result<Captured, CaptureError>) -> Option<Value> {
     serde_json::to_value(action.ok()?).ok()
 }
 

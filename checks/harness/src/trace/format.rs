@@ -170,7 +170,7 @@ pub struct Lane {
 /// The fate of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Fate {
+pub enum Delivery {
     /// Received, once per copy sent.
     Delivered,
     /// Not received before the run ends.
@@ -200,7 +200,7 @@ pub struct Message {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recv: Option<usize>,
     /// Its fate.
-    pub fate: Fate,
+    pub fate: Delivery,
 }
 
 /// How one state was reached.

@@ -1,7 +1,7 @@
 //! Tracks the fate of each message: matches receipts and losses with sendings by the keys that pictures give.
 
-use super::format::{Fate, Message};
-use quorate_spec::Said;
+use super::format::{Delivery, Message};
+use quorate_spec::DiagramMessage;
 use std::collections::BTreeMap;
 
 /// All messages of a run so far.
@@ -14,43 +14,43 @@ pub(crate) struct Messages {
 
 impl Messages {
     /// Records that a message is sent at `step`, and returns its id.
-    pub(crate) fn send(&mut self, message: &Said, step: usize) -> String {
-        self.add(message, step, Fate::InFlight, None)
+    pub(crate) fn send(&mut self, message: &DiagramMessage, step: usize) -> String {
+        self.add(message, step, Delivery::InFlight, None)
     }
 
     /// Records that a message is received at `step`. This is the oldest copy in flight. If every copy has arrived, it
     /// is a duplicate; if there never was a copy, the message was in flight from the start.
-    pub(crate) fn receive(&mut self, message: &Said, step: usize) -> String {
-        if let Some(index) = self.oldest(message, Fate::InFlight) {
+    pub(crate) fn receive(&mut self, message: &DiagramMessage, step: usize) -> String {
+        if let Some(index) = self.oldest(message, Delivery::InFlight) {
             let message = &mut self.messages[index];
-            (message.fate, message.recv) = (Fate::Delivered, Some(step));
+            (message.fate, message.recv) = (Delivery::Delivered, Some(step));
             return message.id.clone();
         }
         match self.copies.get(&message.key).and_then(|copies| copies.last()) {
             Some(&index) => {
                 let sent = self.messages[index].sent;
-                self.add(message, sent, Fate::Duplicated, Some(step))
+                self.add(message, sent, Delivery::Duplicated, Some(step))
             }
-            None => self.add(message, 0, Fate::Delivered, Some(step)),
+            None => self.add(message, 0, Delivery::Delivered, Some(step)),
         }
     }
 
     /// Records that a message is taken into account at `step`, and returns the step that sent it. It arrives then, unless it
     /// did before. `None` if it is not in flight.
-    pub(crate) fn read(&mut self, message: &Said, step: usize) -> Option<usize> {
-        let index = self.oldest(message, Fate::InFlight)?;
+    pub(crate) fn read(&mut self, message: &DiagramMessage, step: usize) -> Option<usize> {
+        let index = self.oldest(message, Delivery::InFlight)?;
         let message = &mut self.messages[index];
-        (message.fate, message.recv) = (Fate::Delivered, Some(step));
+        (message.fate, message.recv) = (Delivery::Delivered, Some(step));
         Some(message.sent)
     }
 
     /// Records that a message is lost at `step`.
-    pub(crate) fn lose(&mut self, message: &Said, step: usize) -> String {
-        let Some(index) = self.oldest(message, Fate::InFlight) else {
-            return self.add(message, 0, Fate::Dropped, Some(step));
+    pub(crate) fn lose(&mut self, message: &DiagramMessage, step: usize) -> String {
+        let Some(index) = self.oldest(message, Delivery::InFlight) else {
+            return self.add(message, 0, Delivery::Dropped, Some(step));
         };
         let message = &mut self.messages[index];
-        (message.fate, message.recv) = (Fate::Dropped, Some(step));
+        (message.fate, message.recv) = (Delivery::Dropped, Some(step));
         message.id.clone()
     }
 
@@ -65,11 +65,11 @@ impl Messages {
         self.messages
     }
 
-    fn oldest(&self, message: &Said, fate: Fate) -> Option<usize> {
+    fn oldest(&self, message: &DiagramMessage, fate: Delivery) -> Option<usize> {
         self.copies.get(&message.key)?.iter().copied().find(|&index| self.messages[index].fate == fate)
     }
 
-    fn add(&mut self, message: &Said, sent: usize, fate: Fate, recv: Option<usize>) -> String {
+    fn add(&mut self, message: &DiagramMessage, sent: usize, fate: Delivery, recv: Option<usize>) -> String {
         let index = self.messages.len();
         let id = format!("m{index}");
         self.messages.push(Message {
@@ -91,9 +91,15 @@ impl Messages {
 mod tests {
     use super::*;
 
-    fn message(key: &str) -> Said {
+    fn message(key: &str) -> DiagramMessage {
         let text = || "Grant".to_owned();
-        Said { key: key.to_owned(), kind: text(), label: text(), from: "s".to_owned(), to: "c".to_owned() }
+        DiagramMessage {
+            key: key.to_owned(),
+            kind: text(),
+            label: text(),
+            from: "s".to_owned(),
+            to: "c".to_owned(),
+        }
     }
 
     #[test]
@@ -110,11 +116,11 @@ mod tests {
         assert_eq!(
             fates,
             [
-                (first, 1, Some(3), Fate::Delivered),
-                (second, 1, Some(5), Fate::Dropped),
-                (third, 2, None, Fate::InFlight),
-                (again, 1, Some(4), Fate::Duplicated),
-                (early, 0, Some(6), Fate::Delivered),
+                (first, 1, Some(3), Delivery::Delivered),
+                (second, 1, Some(5), Delivery::Dropped),
+                (third, 2, None, Delivery::InFlight),
+                (again, 1, Some(4), Delivery::Duplicated),
+                (early, 0, Some(6), Delivery::Delivered),
             ]
         );
     }
@@ -126,7 +132,7 @@ mod tests {
         assert_eq!((messages.read(&message("a"), 3), messages.read(&message("a"), 4)), (Some(1), None));
         assert_eq!(messages.read(&message("b"), 4), None);
         let all = messages.into_messages();
-        assert_eq!((all.len(), all[0].recv, all[0].fate), (1, Some(3), Fate::Delivered));
+        assert_eq!((all.len(), all[0].recv, all[0].fate), (1, Some(3), Delivery::Delivered));
     }
 
     #[test]

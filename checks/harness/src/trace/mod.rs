@@ -71,13 +71,13 @@ mod verify;
 mod write;
 
 pub(crate) use builder::shape_name;
-pub use captured::Unfit;
+pub use captured::CaptureError;
 pub use debug::{from_debug, parse as parse_debug};
 pub use diff::{Change, changes, show};
 pub use error::TraceError;
 pub use form::Form;
 pub use format::{
-    ACTION_TAKEN, Alternative, Annotation, CheckInfo, Evidence, Expected, Fate, Harness, Lane, Message,
+    ACTION_TAKEN, Alternative, Annotation, CheckInfo, Delivery, Evidence, Expected, Harness, Lane, Message,
     Minimised, Operation, PICKS, PropertyRow, SCHEMA, Span, Step, Trace,
 };
 pub use marks::{Mark, MarksFn};
@@ -90,3 +90,6 @@ pub use tree::{canonical, to_itf};
 pub use verify::{Divergence, Verified, replay, verify};
 pub(crate) use verify::{Named, is_named_by_value, offered};
 pub(crate) use write::digest;
+
+#[doc(hidden)]
+pub use crate::renamed::trace::*;

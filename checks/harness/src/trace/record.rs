@@ -8,7 +8,7 @@ use super::tokens::tokens;
 use crate::engine::fingerprint;
 use crate::guard::quietly;
 use crate::steps::{self, Attempt};
-use quorate_spec::{Claim, Claims, Picture, Reason, Shape, Spec, Truth};
+use quorate_spec::{Claim, Claims, Diagram, Reason, Shape, Spec, Truth};
 use serde_json::{Map, Value};
 use std::cell::RefCell;
 use std::fmt::Debug;
@@ -90,11 +90,11 @@ where
     }
 
     /// The picture of a step.
-    pub(crate) fn picture(&self, before: &M::State, action: &M::Action, after: &M::State) -> Picture {
-        let plain = |_: &str| Picture {
+    pub(crate) fn picture(&self, before: &M::State, action: &M::Action, after: &M::State) -> Diagram {
+        let plain = |_: &str| Diagram {
             kind: self.kind(action).to_owned(),
             label: self.text(action),
-            ..Picture::default()
+            ..Diagram::default()
         };
         self.guarded("the picture of a step", || self.model.picture(before, action, after), plain)
     }

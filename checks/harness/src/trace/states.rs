@@ -25,7 +25,7 @@ const KEYFRAME: usize = 100;
 /// One step of a path in a tree: a field's name or an index.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(untagged)]
-pub enum Place {
+pub enum PathSegment {
     /// A field of an object.
     Field(String),
     /// An index in an array.
@@ -36,7 +36,7 @@ pub enum Place {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Edit {
     /// The path.
-    pub path: Vec<Place>,
+    pub path: Vec<PathSegment>,
     /// For an array whose length changes: the index of the first change, and the number of elements removed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub splice: Option<(usize, usize)>,
@@ -176,12 +176,12 @@ pub fn difference(before: &Value, after: &Value) -> Vec<Edit> {
     edits
 }
 
-fn walk(before: &Value, after: &Value, path: &mut Vec<Place>, edits: &mut Vec<Edit>) {
+fn walk(before: &Value, after: &Value, path: &mut Vec<PathSegment>, edits: &mut Vec<Edit>) {
     match (before, after) {
         _ if before == after => {}
         (Value::Object(old), Value::Object(new)) => {
             for (name, value) in new {
-                path.push(Place::Field(name.clone()));
+                path.push(PathSegment::Field(name.clone()));
                 match old.get(name) {
                     Some(known) => walk(known, value, path, edits),
                     None => edits.push(Edit { path: path.clone(), splice: None, value: Some(value.clone()) }),
@@ -189,7 +189,7 @@ fn walk(before: &Value, after: &Value, path: &mut Vec<Place>, edits: &mut Vec<Ed
                 path.pop();
             }
             for name in old.keys().filter(|name| !new.contains_key(*name)) {
-                path.push(Place::Field(name.clone()));
+                path.push(PathSegment::Field(name.clone()));
                 edits.push(Edit { path: path.clone(), splice: None, value: None });
                 path.pop();
             }
@@ -200,13 +200,13 @@ fn walk(before: &Value, after: &Value, path: &mut Vec<Place>, edits: &mut Vec<Ed
 }
 
 /// Keeps an equal beginning and end. The part between is replaced, or compared one by one if its length is unchanged.
-fn walk_array(old: &[Value], new: &[Value], path: &mut Vec<Place>, edits: &mut Vec<Edit>) {
+fn walk_array(old: &[Value], new: &[Value], path: &mut Vec<PathSegment>, edits: &mut Vec<Edit>) {
     let front = old.iter().zip(new).take_while(|(a, b)| a == b).count();
     let back = old[front..].iter().rev().zip(new[front..].iter().rev()).take_while(|(a, b)| a == b).count();
     let (gone, come) = (&old[front..old.len() - back], &new[front..new.len() - back]);
     if gone.len() == come.len() {
         for (offset, (a, b)) in gone.iter().zip(come).enumerate() {
-            path.push(Place::Index(front + offset));
+            path.push(PathSegment::Index(front + offset));
             walk(a, b, path, edits);
             path.pop();
         }
@@ -234,13 +234,13 @@ fn apply(state: &mut Value, edit: &Edit) -> Result<(), String> {
         return Ok(());
     };
     match (resolve(state, parents).ok_or_else(nowhere)?, place, &edit.value) {
-        (Value::Object(fields), Place::Field(name), Some(value)) => {
+        (Value::Object(fields), PathSegment::Field(name), Some(value)) => {
             fields.insert(name.clone(), value.clone());
         }
-        (Value::Object(fields), Place::Field(name), None) => {
+        (Value::Object(fields), PathSegment::Field(name), None) => {
             fields.remove(name).ok_or_else(nowhere)?;
         }
-        (Value::Array(items), Place::Index(index), Some(value)) => {
+        (Value::Array(items), PathSegment::Index(index), Some(value)) => {
             *items.get_mut(*index).ok_or_else(nowhere)? = value.clone();
         }
         _ => return Err(nowhere()),
@@ -248,19 +248,22 @@ fn apply(state: &mut Value, edit: &Edit) -> Result<(), String> {
     Ok(())
 }
 
-fn resolve<'a>(state: &'a mut Value, path: &[Place]) -> Option<&'a mut Value> {
+fn resolve<'a>(state: &'a mut Value, path: &[PathSegment]) -> Option<&'a mut Value> {
     path.iter().try_fold(state, |value, place| match place {
-        Place::Field(name) => value.get_mut(name),
-        Place::Index(index) => value.get_mut(*index),
+        PathSegment::Field(name) => value.get_mut(name),
+        PathSegment::Index(index) => value.get_mut(*index),
     })
 }
 
 /// A readable path: `servers.s0.epoch`. The format's own wrappers are left out.
-pub fn path_text(path: &[Place]) -> String {
+pub fn path_text(path: &[PathSegment]) -> String {
     let parts = path.iter().filter_map(|place| match place {
-        Place::Field(name) if name.starts_with('#') || name == "value" => None,
-        Place::Field(name) => Some(name.clone()),
-        Place::Index(index) => Some(index.to_string()),
+        PathSegment::Field(name) if name.starts_with('#') || name == "value" => None,
+        PathSegment::Field(name) => Some(name.clone()),
+        PathSegment::Index(index) => Some(index.to_string()),
     });
     parts.collect::<Vec<_>>().join(".")
 }
+
+#[doc(hidden)]
+pub use crate::renamed::trace_states::*;

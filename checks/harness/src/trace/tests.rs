@@ -48,7 +48,7 @@ fn a_trace_records_verdict_values_messages_and_alternatives() {
     let rows: Vec<_> = harness.properties.iter().map(|row| row.values.as_str()).collect();
     assert_eq!(rows, ["TTTTTTTF", "?TTTTTTT", ".......T", "....TTTT"]);
     let fates: Vec<_> = harness.messages.iter().map(|m| (m.sent, m.recv, m.fate)).collect();
-    assert_eq!(fates, [(3, Some(4), Fate::Delivered), (6, Some(7), Fate::Delivered)]);
+    assert_eq!(fates, [(3, Some(4), Delivery::Delivered), (6, Some(7), Delivery::Delivered)]);
     assert_eq!(harness.annotations[0].text, "crash");
     assert_eq!(harness.steps[7].causes, [2, 6]);
     let offered = &harness.alternatives[6];

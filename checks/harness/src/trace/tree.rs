@@ -5,7 +5,7 @@
 //! `#set`. Sets and maps are sorted, so that equal values give equal bytes. Sources: Apalache's ADR-015, and the
 //! readers in the `itf` crate, Quint and the editor plug-in.
 
-use super::captured::{Captured, LEVELS, Shape, Unfit, Whole, capture};
+use super::captured::{CaptureError, Captured, LEVELS, Shape, Whole, capture};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 use std::fmt::Display;
@@ -15,7 +15,7 @@ use std::fmt::Display;
 /// # Errors
 /// The error of the value's own `Serialize`; nothing else fails. Values nested deeper than 300 levels are replaced by
 /// `#unserializable`.
-pub fn to_itf<T: Serialize + ?Sized>(value: &T) -> Result<Value, Unfit> {
+pub fn to_itf<T: Serialize + ?Sized>(value: &T) -> Result<Value, CaptureError> {
     capture(value).map(tree_of)
 }
 

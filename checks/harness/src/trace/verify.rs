@@ -2,7 +2,7 @@
 
 use super::diff::changes;
 use super::form::{Form, model_hash, text_or_panic};
-use super::format::{CheckInfo, Harness, Step, Trace};
+use super::format::{CheckInfo, Harness, PropertyRow, Step, Trace};
 use super::record::Recorder;
 use super::tokens::{init_index, ordinal};
 use crate::guard::quietly;
@@ -25,6 +25,14 @@ pub struct Divergence {
     pub what: String,
     /// The last step that replays.
     pub replayed: usize,
+}
+
+impl Divergence {
+    /// Whether every step, state and property value agrees, and only the description of the run differs: its labels, sentences,
+    /// messages or marks. Those change between releases.
+    pub(crate) fn is_in_description(&self) -> bool {
+        self.at.starts_with("harness.") || self.at.starts_with("#meta.")
+    }
 }
 
 /// A verified trace.
@@ -172,6 +180,7 @@ where
     let about = CheckInfo { model_hash: hash, ..recorded.check.clone() };
     let fresh = Recorder::new(model, *form).trace(&run.init, &run.steps, about);
     let last = run.len();
+    compare_truth(recorded, harness_of(&fresh)?)?;
     compare_harness(recorded, harness_of(&fresh)?, last).map_err(|mut divergence| {
         let hint = "; every step replays: if the file is older than this program, run its check again";
         divergence.what.push_str(hint);
@@ -260,22 +269,7 @@ fn compare_harness(recorded: &Harness, actual: &Harness, last: usize) -> Result<
         each("harness.evidence", evidence, &actual.evidence, last)?;
     }
     each("harness.messages", messages, &actual.messages, last)?;
-    for row in properties {
-        let Some(truth) = actual.properties.iter().find(|other| other.name == row.name) else {
-            return Err(differs(
-                "harness.properties",
-                format!("the model has no property {}", row.name),
-                last,
-            ));
-        };
-        let values = row.values.chars().zip(truth.values.chars()).enumerate();
-        if let Some((step, (recorded, actual))) =
-            values.into_iter().find(|(_, (recorded, actual))| recorded != actual)
-        {
-            let what =
-                format!("{} {} here, the trace says it {}", row.name, meaning(actual), meaning(recorded));
-            return Err(part_ways(step, what));
-        }
+    for (row, truth) in properties.iter().filter_map(|row| Some((row, row_of(actual, &row.name)?))) {
         same(&format!("harness.properties.{}", row.name), row, truth, last)?;
     }
     if properties.len() != actual.properties.len() {
@@ -291,6 +285,28 @@ fn compare_harness(recorded: &Harness, actual: &Harness, last: usize) -> Result<
     let mut check = check.clone();
     check.model_hash.clone_from(&actual.check.model_hash);
     same("harness.check", &check, &actual.check, last)
+}
+
+/// Compares the value of each recorded property at each step with the actual one.
+fn compare_truth(recorded: &Harness, actual: &Harness) -> Result<(), Divergence> {
+    for row in &recorded.properties {
+        let Some(truth) = row_of(actual, &row.name) else {
+            return Err(part_ways(0, format!("the model has no property {}", row.name)));
+        };
+        let values = row.values.chars().zip(truth.values.chars()).enumerate();
+        if let Some((step, (recorded, actual))) =
+            values.into_iter().find(|(_, (recorded, actual))| recorded != actual)
+        {
+            let what =
+                format!("{} {} here, the trace says it {}", row.name, meaning(actual), meaning(recorded));
+            return Err(part_ways(step, what));
+        }
+    }
+    Ok(())
+}
+
+fn row_of<'h>(harness: &'h Harness, property: &str) -> Option<&'h PropertyRow> {
+    harness.properties.iter().find(|row| row.name == property)
 }
 
 fn meaning(value: char) -> &'static str {

@@ -1,8 +1,8 @@
 //! A scope in one expression: each method sets one bound, and [`Scope::world`] makes a world of it.
 
 use super::{
-    Ask, Checkable, Comeback, Ghost, NetworkKind, Persistence, Postcard, Role, Scope, Streams, Within,
-    WorldModel,
+    BoundFn, Checkable, Ghost, NetworkKind, Persistence, Postcard, RequestsFn, RestartPolicy, Role, Scope,
+    Streams, WorldModel,
 };
 use quorate_machine::{Connected, Machine, NodeId};
 use std::sync::Arc;
@@ -16,7 +16,7 @@ impl<M: Machine, G> Scope<M, G> {
     }
 
     /// Once the script is over, clients ask `times` requests in all. `ask` adds those that may come next.
-    pub fn clients(mut self, times: u16, ask: Ask<M, G>) -> Self {
+    pub fn clients(mut self, times: u16, ask: RequestsFn<M, G>) -> Self {
         self.clients = Some((times, ask));
         self
     }
@@ -73,7 +73,7 @@ impl<M: Machine, G> Scope<M, G> {
     /// [`Scope::restarts_later`](Scope#method.restarts_later), because the clocks of the others run on.
     pub fn outlasts(mut self, longer: M::TimerKind, shorter: M::TimerKind) -> Self {
         self.outlasts.push((longer, shorter));
-        self.comeback = Comeback::Later;
+        self.comeback = RestartPolicy::Later;
         self
     }
 
@@ -91,7 +91,7 @@ impl<M: Machine, G> Scope<M, G> {
 
     /// A replica that has crashed stays down for a while: its restart is an event of its own.
     pub fn restarts_later(mut self) -> Self {
-        self.comeback = Comeback::Later;
+        self.comeback = RestartPolicy::Later;
         self
     }
 
@@ -143,7 +143,7 @@ impl<M: Machine, G> Scope<M, G> {
     /// A further bound, in words and as a predicate. No step leads to a world for which it does not hold: be it a timer, a message
     /// or a crash. So a bound can hide the very mistake that you look for, and the result names the kinds of steps that it keeps
     /// out. For the order of timers there is [`Scope::outlasts`](Scope#method.outlasts), which keeps out no message.
-    pub fn bound(mut self, words: &'static str, within: Within<M, G>) -> Self {
+    pub fn bound(mut self, words: &'static str, within: BoundFn<M, G>) -> Self {
         self.bound = Some((words, within));
         self
     }

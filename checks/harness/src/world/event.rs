@@ -1,6 +1,6 @@
 //! The events of a world, and the observations of an event.
 
-use super::{Shared, Split, network::Envelope};
+use super::{Partition, Shared, network::Envelope};
 use quorate_machine::{Connection, Machine, NodeId, RequestId};
 use serde::{Deserialize, Serialize};
 
@@ -15,7 +15,7 @@ pub enum Event<M: Machine> {
     /// The network loses a message for ever. Only on a lossy network.
     Drop(Shared<Envelope<M::Message>>),
     /// The network falls apart. Only on a lossy network.
-    Partition(Split),
+    Partition(Partition),
     /// A link fails, in one direction. On a monotone network for ever: there a link that fails for a while only delays.
     LinkDown {
         /// The sender whose messages no longer arrive.

@@ -1,19 +1,19 @@
 //! The world as a model: which events are possible, and what each does.
 
 use super::{
-    Checkable, Clocks, Connections, Event, Ghost, Left, Links, Memo, Network, NetworkKind, Observation,
-    Persistence, Scope, Shared, Split, World,
+    Checkable, Clocks, Connections, Event, Ghost, Links, Memo, Network, NetworkKind, Observation, Partition,
+    Persistence, RemainingBudgets, Scope, Shared, World,
     acting::step_of,
     asked::Asked,
     digest,
     kept_out::KeptOut,
-    left::Spent,
     local::{Fate, MOST_STEPS},
     network::Envelope,
     node::{self, Cut, Node, Step, Transition, Writes},
     orbits::Orbits,
     out_of_scope::OutOfScope,
     reducing::{Reducer, Reducing},
+    remaining::Spent,
 };
 use quorate_machine::{Driver, NodeId};
 use quorate_spec::{Claim, Claims, Spec};
@@ -217,7 +217,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         match event {
             Event::Partition(split) => next.split = *split,
             Event::LinkDown { from, to } => next.down = next.down.with(*from, *to),
-            Event::Heal => (next.split, next.down) = (Split::NONE, Links::NONE),
+            Event::Heal => (next.split, next.down) = (Partition::NONE, Links::NONE),
             _ => {}
         }
         let is_lossy = self.scope.network != NetworkKind::Monotone;
@@ -355,7 +355,7 @@ impl<M: Checkable, G: Ghost<M>> Model for WorldModel<M, G> {
         let world = |left| World {
             nodes: nodes.clone(),
             network: Shared::new(network.clone()),
-            split: Split::NONE,
+            split: Partition::NONE,
             down: Links::NONE,
             connections: connections.clone(),
             clocks: clocks.clone(),
@@ -363,7 +363,7 @@ impl<M: Checkable, G: Ghost<M>> Model for WorldModel<M, G> {
             ghost: Shared::new(ghost.clone()),
         };
         let mut worlds = Vec::new();
-        for left in Left::of(&self.scope) {
+        for left in RemainingBudgets::of(&self.scope) {
             worlds.push(world(left));
         }
         worlds

@@ -47,17 +47,17 @@ pub enum NetworkKind {
 /// it is whole again; one that is on its way there waits, or is lost. Replicas from 64 on stand with replica 0.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct Split(u64);
+pub struct Partition(u64);
 
-impl Split {
+impl Partition {
     /// The network is whole.
-    pub const NONE: Split = Split(0);
+    pub const NONE: Partition = Partition(0);
 
     /// Every way to split a network of `replicas` nodes in two.
-    pub fn all(replicas: u16) -> impl Iterator<Item = Split> {
+    pub fn all(replicas: u16) -> impl Iterator<Item = Partition> {
         // Replica 0 stands with the others, so that no split has two names.
         let others = u32::from(replicas.clamp(1, 64)) - 1;
-        (1..1u64 << others).map(|side| Split(side << 1))
+        (1..1u64 << others).map(|side| Partition(side << 1))
     }
 
     /// Whether it splits a network of `replicas` nodes.
@@ -67,7 +67,7 @@ impl Split {
 
     /// Is the network whole?
     pub fn is_none(&self) -> bool {
-        *self == Split::NONE
+        *self == Partition::NONE
     }
 
     /// Do the two stand on different sides?
@@ -77,10 +77,10 @@ impl Split {
     }
 
     /// This split with its nodes renamed.
-    pub(super) fn renamed(self, ids: &Renaming) -> Split {
+    pub(super) fn renamed(self, ids: &Renaming) -> Partition {
         let first = ids.pairs().find(|(_, new)| new.0 == 0).map_or(NodeId(0), |(old, _)| old);
         let apart = ids.pairs().filter(|(old, _)| self.parts(first, *old));
-        Split(apart.fold(0, |side, (_, new)| side | 1_u64.checked_shl(new.0.into()).unwrap_or(0)))
+        Partition(apart.fold(0, |side, (_, new)| side | 1_u64.checked_shl(new.0.into()).unwrap_or(0)))
     }
 }
 

@@ -3,7 +3,8 @@
 mod shown;
 
 use super::{
-    Codec, Observation, Persistence, Renaming, Scope, Shared, Symmetric, network::Envelope, scope::Comeback,
+    Codec, Observation, Persistence, Renaming, Scope, Shared, Symmetric, network::Envelope,
+    scope::RestartPolicy,
 };
 use quorate_machine::{Driver, Effect, Machine, NodeId, Output, RequestId};
 use std::{collections::VecDeque, fmt::Debug, hash::Hash, sync::atomic::AtomicBool};
@@ -328,7 +329,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
     }
 
     fn come_back(&mut self) {
-        if self.scope.comeback == Comeback::AtOnce && self.scope.role_of(self.id).comes_back {
+        if self.scope.comeback == RestartPolicy::AtOnce && self.scope.role_of(self.id).comes_back {
             self.outputs_left = None;
             self.restart();
         }

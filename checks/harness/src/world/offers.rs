@@ -1,12 +1,12 @@
 //! The events on offer in a world, and the counterpart of an event of another run.
 
 use super::{
-    Checkable, Event, Ghost, Links, NetworkKind, Shared, Split, World, WorldModel,
+    Checkable, Event, Ghost, Links, NetworkKind, Partition, Shared, World, WorldModel,
     network::Envelope,
-    scope::{Comeback, Takes},
+    scope::{CrashLoss, RestartPolicy},
 };
 use quorate_machine::{NodeId, RequestId};
-use quorate_spec::Again;
+use quorate_spec::Counterpart;
 
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     /// The possible next request: that of the script, or any that [`super::Scope::clients`] offers. Also returns the id
@@ -56,23 +56,25 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     }
 
     /// The counterpart in `world` of an event of another run. The id of a request is the number of requests before it.
-    pub(super) fn event_again(&self, world: &World<M, G>, event: &Event<M>) -> Again<Event<M>> {
+    pub(super) fn event_again(&self, world: &World<M, G>, event: &Event<M>) -> Counterpart<Event<M>> {
         // Where deliveries that change nothing are not on offer, it takes a look.
         if self.scope().network == NetworkKind::Monotone {
-            return Again::Look;
+            return Counterpart::Look;
         }
         let event = match event {
             Event::Request { node, request, .. } => {
                 Event::Request { node: *node, id: self.asks(world).0, request: request.clone() }
             }
             Event::CrashDuring { event, outputs, keep } => {
-                let Again::Here(event) = self.event_again(world, event) else { return Again::Gone };
+                let Counterpart::Here(event) = self.event_again(world, event) else {
+                    return Counterpart::Gone;
+                };
                 let unsynced = self.outputs(world, &event).get(*outputs).copied();
                 if *outputs == 0
                     || unsynced.is_none_or(|unsynced| *keep > unsynced)
                     || !self.scope().crash_within
                 {
-                    return Again::Gone;
+                    return Counterpart::Gone;
                 }
                 Event::CrashDuring { event: Box::new(event), outputs: *outputs, keep: *keep }
             }
@@ -81,7 +83,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let is_on_offer = self.possible(world, &event)
             && self.spend(world, &event).is_some()
             && !self.is_hidden(world, &event);
-        if is_on_offer { Again::Here(event) } else { Again::Gone }
+        if is_on_offer { Counterpart::Here(event) } else { Counterpart::Gone }
     }
 
     /// Every event that is on offer.
@@ -100,7 +102,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     fn push_local_events(&self, world: &World<M, G>, id: NodeId, events: &mut Vec<Event<M>>) {
         let node = world.node(id);
         let Some(driver) = node.driver() else {
-            if self.scope().comeback == Comeback::Later && self.scope().role_of(id).comes_back {
+            if self.scope().comeback == RestartPolicy::Later && self.scope().role_of(id).comes_back {
                 events.push(Event::Restart { node: id });
             }
             return;
@@ -164,7 +166,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             events.push(Event::Heal);
         }
         if is_lossy && world.split.is_none() && world.left.partitions > 0 {
-            for split in Split::all(self.scope().replicas) {
+            for split in Partition::all(self.scope().replicas) {
                 events.push(Event::Partition(split));
             }
         }
@@ -182,12 +184,12 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         for id in self.ids() {
             let node = world.node(id);
             if node.driver().is_some() && world.left.crashes.of(id) > 0 && self.scope().may_crash(id) {
-                if self.scope().crash_takes != Takes::Disk {
+                if self.scope().crash_takes != CrashLoss::Disk {
                     for keep in 0..=node.unsynced().len() {
                         events.push(Event::Crash { node: id, keep });
                     }
                 }
-                if self.scope().crash_takes != Takes::Memory {
+                if self.scope().crash_takes != CrashLoss::Memory {
                     events.push(Event::Wipe { node: id });
                 }
             }

@@ -2,14 +2,17 @@
 //! asked, and timers that it never fires. Nothing comes of any of it, so a search alone would not show it. The same holds for a message
 //! that leaves before a write is synced, if writes are atomic, and for a timer that waits for one whose budget is used up.
 
-use super::{Checkable, Left, Scope, TIMER_KINDS, clocks::Clocks, event::Observation, node::Transition};
+use super::{
+    Checkable, MAX_TIMER_BUDGETS, RemainingBudgets, Scope, clocks::Clocks, event::Observation,
+    node::Transition,
+};
 use quorate_flat::{Map, Set};
 use quorate_machine::{Machine, NodeId, RequestId};
 use quorate_spec::short;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-const _: () = assert!(TIMER_KINDS * TIMER_KINDS <= 64, "each pair of budgets needs a bit");
+const _: () = assert!(MAX_TIMER_BUDGETS * MAX_TIMER_BUDGETS <= 64, "each pair of budgets needs a bit");
 
 /// Everything of this kind that a step of the world has shown. It is the same for any number of threads.
 pub(super) struct OutOfScope<M: Machine> {
@@ -81,11 +84,16 @@ impl<M: Checkable> OutOfScope<M> {
     }
 
     /// Examines the timers that wait for shorter ones after a step. `left` has the budgets after it.
-    pub(super) fn note_clocks<G>(&self, scope: &Scope<M, G>, clocks: &Clocks<M::TimerKind>, left: &Left) {
+    pub(super) fn note_clocks<G>(
+        &self,
+        scope: &Scope<M, G>,
+        clocks: &Clocks<M::TimerKind>,
+        left: &RemainingBudgets,
+    ) {
         for ((node, longer), (other, shorter)) in clocks.pairs() {
             let budgets = (scope.timer_budget(*node, *longer), scope.timer_budget(*other, *shorter));
             let (Some(own), Some(awaited)) = budgets else { continue };
-            let bit = 1 << (own * TIMER_KINDS + awaited);
+            let bit = 1 << (own * MAX_TIMER_BUDGETS + awaited);
             if left.timers[own] > 0
                 && left.timers[awaited] == 0
                 && self.stuck_budgets.load(Relaxed) & bit == 0

@@ -1,8 +1,8 @@
 //! Whether an event is possible in a world, and what it uses up: budgets and messages.
 
 use super::{
-    Checkable, Event, Ghost, NetworkKind, Shared, World, WorldModel, left::Spent, network::Envelope,
-    scope::Takes,
+    Checkable, Event, Ghost, NetworkKind, Shared, World, WorldModel, network::Envelope, remaining::Spent,
+    scope::CrashLoss,
 };
 
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
@@ -91,14 +91,14 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             }
             Event::Sync { .. } => node.next_sync().is_some(),
             Event::Crash { keep, .. } => {
-                let takes_memory = scope.crash_takes != Takes::Disk;
+                let takes_memory = scope.crash_takes != CrashLoss::Disk;
                 takes_memory
                     && scope.may_crash(id)
                     && node.driver().is_some()
                     && *keep <= node.unsynced().len()
             }
             Event::Wipe { .. } => {
-                scope.crash_takes != Takes::Memory && scope.may_crash(id) && node.driver().is_some()
+                scope.crash_takes != CrashLoss::Memory && scope.may_crash(id) && node.driver().is_some()
             }
             Event::CrashDuring { event, .. } => {
                 scope.may_crash(id) && node.driver().is_some() && self.possible(world, event)

@@ -17,7 +17,7 @@ pub enum Persistence {
 
 /// When a crashed replica comes back.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub enum Comeback {
+pub enum RestartPolicy {
     /// In the same event. Sound for safety: a replica that is down does nothing, so any run in which it restarts
     /// later is also a run in which it idles until then, crashes and restarts at once; one that never restarts
     /// is one that idles for ever.
@@ -28,7 +28,7 @@ pub enum Comeback {
 
 /// The data that a crash destroys.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub enum Takes {
+pub enum CrashLoss {
     /// A replica's memory, and what was not synced.
     Memory,
     /// Its memory and its disk: it goes on, under its name, with an empty one.
@@ -42,10 +42,10 @@ pub type Disk<M> = fn(NodeId, u8) -> <M as Machine>::Durable;
 
 /// Adds what clients may ask now, by what the history says that they were told: a new command, one again, a read. Each
 /// may go to any replica that is up.
-pub type Ask<M, G> = fn(&World<M, G>, &mut Vec<<M as Machine>::Request>);
+pub type RequestsFn<M, G> = fn(&World<M, G>, &mut Vec<<M as Machine>::Request>);
 
 /// A bound that a scope sets by looking: does this world lie within it? Events that lead outside do not happen.
-pub type Within<M, G> = fn(&World<M, G>) -> bool;
+pub type BoundFn<M, G> = fn(&World<M, G>) -> bool;
 
 /// The bounds of a world. [`Scope::new`] has no requests, no timers and no faults; each method adds some, and [`Scope::world`]
 /// makes the model.
@@ -120,7 +120,7 @@ pub struct Scope<M: Machine, G = ()> {
     /// The same for the nodes of one role, by its name: see [`Scope::timer_of`].
     pub role_timers: Map<(M::TimerKind, &'static str), u8>,
     /// Kinds of timers, each with one that takes no longer: see [`Scope::outlasts`](Scope#method.outlasts), which also sets
-    /// [`Comeback::Later`].
+    /// [`RestartPolicy::Later`].
     pub outlasts: Vec<(M::TimerKind, M::TimerKind)>,
     /// How many crashes may happen.
     pub crashes: u8,
@@ -133,7 +133,7 @@ pub struct Scope<M: Machine, G = ()> {
     /// May a crash also fall between two outputs of one input?
     pub crash_within: bool,
     /// The data that a crash destroys. A crash between two outputs takes only the memory.
-    pub crash_takes: Takes,
+    pub crash_takes: CrashLoss,
     /// The initial contents of a disk. A replica gets a new disk at its first start, and whenever it
     /// comes back from a crash that took its disk.
     pub disk: Disk<M>,
@@ -142,7 +142,7 @@ pub struct Scope<M: Machine, G = ()> {
     /// The history at the start. A scope may keep more of it than another of the same machine.
     pub past: fn() -> G,
     /// When a crashed replica comes back.
-    pub comeback: Comeback,
+    pub comeback: RestartPolicy,
     /// When a write reaches the disk.
     pub persistence: Persistence,
     /// How messages travel.
@@ -161,7 +161,7 @@ pub struct Scope<M: Machine, G = ()> {
     /// The role of each node: who may be asked, who may crash and come back. [`Role::REPLICA`] unless said otherwise.
     pub role: fn(&M::Config, NodeId) -> Role,
     /// The number of requests after the script, and the function that offers them.
-    pub clients: Option<(u16, Ask<M, G>)>,
+    pub clients: Option<(u16, RequestsFn<M, G>)>,
     /// Passes every message and every log record through bytes.
     pub codec: Option<Arc<dyn Codec<M>>>,
     /// How a message is called: its kind and the one field that varies. Its shortened Debug text if absent.
@@ -169,7 +169,7 @@ pub struct Scope<M: Machine, G = ()> {
     /// How a request is called, after `is asked to`. Its shortened Debug text if absent.
     pub ask: Option<fn(&M::Request) -> String>,
     /// A further bound: in words, and as a predicate.
-    pub bound: Option<(&'static str, Within<M, G>)>,
+    pub bound: Option<(&'static str, BoundFn<M, G>)>,
     /// Drops messages on a monotone network from the state once nothing can come of their delivery any more. Which
     /// messages these are is derived from the machine that is searched, see the module `local`. On unless switched off:
     /// it leaves out stutters alone. Claims, bounds and [`Scope::clients`] may then not depend on messages that are dead;
@@ -212,11 +212,11 @@ impl<M: Machine, G: Default> Scope<M, G> {
             crashes: 0,
             foretold: false,
             crash_within: false,
-            crash_takes: Takes::Memory,
+            crash_takes: CrashLoss::Memory,
             disk: |_, _| M::Durable::default(),
             persist: M::persist,
             past: G::default,
-            comeback: Comeback::AtOnce,
+            comeback: RestartPolicy::AtOnce,
             persistence: Persistence::Atomic,
             network: NetworkKind::Monotone,
             partitions: 0,
@@ -293,13 +293,13 @@ impl<M: Machine, G> fmt::Display for Scope<M, G> {
         for (longer, shorter) in &self.outlasts {
             write!(f, ", {longer:?} outlasts {shorter:?}")?;
         }
-        let comeback = if self.comeback == Comeback::AtOnce { "" } else { " (restart later)" };
+        let comeback = if self.comeback == RestartPolicy::AtOnce { "" } else { " (restart later)" };
         let within = if self.crash_within { " (also between outputs)" } else { "" };
         let foretold = if self.foretold { " foretold (a bound)" } else { "" };
         let takes = match self.crash_takes {
-            Takes::Memory => "",
-            Takes::Disk => " that take the disk",
-            Takes::Either => " that may take the disk",
+            CrashLoss::Memory => "",
+            CrashLoss::Disk => " that take the disk",
+            CrashLoss::Either => " that may take the disk",
         };
         let crashes = count(self.crashes.into(), "crash");
         write!(f, ", {crashes}{takes}{foretold}{within}{comeback}")?;

@@ -1,10 +1,10 @@
 //! The world as a specification: kinds of events, claims, and pictures.
 
 use super::{
-    Checkable, Event, Ghost, NetworkKind, Persistence, WorldModel, picture,
-    scope::{Comeback, Takes},
+    Checkable, Event, Ghost, NetworkKind, Persistence, WorldModel, diagram,
+    scope::{CrashLoss, RestartPolicy},
 };
-use quorate_spec::{Actor, Again, Claims, Kind, Picture, Remarks, Spec, short};
+use quorate_spec::{Actor, Claims, Counterpart, Diagram, Kind, Remarks, Spec, short};
 
 impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
     fn runs_code(&self) -> bool {
@@ -29,10 +29,10 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
             (scope.timer_budgets().into_iter().max() > Some(0), "timer"),
             (!scope.requests.is_empty() || scope.clients.is_some(), "request"),
             (scope.persistence == Persistence::Asynchronous, "sync"),
-            (scope.crashes > 0 && scope.crash_takes != Takes::Disk, "crash"),
-            (scope.crashes > 0 && scope.crash_takes != Takes::Memory, "wipe"),
+            (scope.crashes > 0 && scope.crash_takes != CrashLoss::Disk, "crash"),
+            (scope.crashes > 0 && scope.crash_takes != CrashLoss::Memory, "wipe"),
             (scope.crashes > 0 && scope.crash_within, "crash-during"),
-            (scope.crashes > 0 && scope.comeback == Comeback::Later, "restart"),
+            (scope.crashes > 0 && scope.comeback == RestartPolicy::Later, "restart"),
             (scope.streams.is_some() && scope.cuts > 0, "cut"),
             (scope.streams.is_some() && scope.cuts.max(scope.crashes) > 0, "close"),
         ];
@@ -59,7 +59,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
         })
     }
 
-    fn again(&self, world: &Self::State, event: &Self::Action) -> Again<Self::Action> {
+    fn again(&self, world: &Self::State, event: &Self::Action) -> Counterpart<Self::Action> {
         self.event_again(world, event)
     }
 
@@ -152,11 +152,11 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
     }
 
     fn actors(&self, _init: &Self::State) -> Vec<Actor> {
-        picture::actors(self)
+        diagram::actors(self)
     }
 
-    fn picture(&self, before: &Self::State, event: &Self::Action, after: &Self::State) -> Picture {
-        picture::picture(self, before, event, after)
+    fn picture(&self, before: &Self::State, event: &Self::Action, after: &Self::State) -> Diagram {
+        diagram::picture(self, before, event, after)
     }
 }
 

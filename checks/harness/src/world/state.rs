@@ -1,6 +1,6 @@
 //! The state of a world.
 
-use super::{Clocks, Connections, Left, Links, Network, Node, Shared, Split};
+use super::{Clocks, Connections, Links, Network, Node, Partition, RemainingBudgets, Shared};
 use quorate_machine::{Driver, Machine, NodeId};
 use serde::Serialize;
 
@@ -10,8 +10,8 @@ use serde::Serialize;
 pub struct World<M: Machine, G = ()> {
     pub(crate) nodes: Vec<Shared<Node<M>>>,
     pub(crate) network: Shared<Network<M>>,
-    #[serde(skip_serializing_if = "Split::is_none")]
-    pub(crate) split: Split,
+    #[serde(skip_serializing_if = "Partition::is_none")]
+    pub(crate) split: Partition,
     #[serde(skip_serializing_if = "Links::is_none")]
     pub(crate) down: Links,
     /// `None` in a scope without streams.
@@ -20,7 +20,7 @@ pub struct World<M: Machine, G = ()> {
     /// `None` in a scope that compares no clocks.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) clocks: Option<Shared<Clocks<M::TimerKind>>>,
-    pub(crate) left: Left,
+    pub(crate) left: RemainingBudgets,
     pub(crate) ghost: Shared<G>,
 }
 
@@ -59,7 +59,7 @@ impl<M: Machine, G> World<M, G> {
     }
 
     /// How the network has fallen apart.
-    pub fn split(&self) -> Split {
+    pub fn split(&self) -> Partition {
         self.split
     }
 
@@ -79,7 +79,7 @@ impl<M: Machine, G> World<M, G> {
     }
 
     /// The remaining budgets.
-    pub fn left(&self) -> &Left {
+    pub fn left(&self) -> &RemainingBudgets {
         &self.left
     }
 

@@ -1,8 +1,8 @@
 //! A world with its nodes renamed, and the class of worlds that differ only in this way.
 
 use super::{
-    Checkable, Crashes, Ghost, Left, Network, Renaming, Shared, Symmetric, World, WorldModel, digest, mix,
-    orbits::Group,
+    Checkable, Crashes, Ghost, Network, RemainingBudgets, Renaming, Shared, Symmetric, World, WorldModel,
+    digest, mix, orbits::Group,
 };
 use crate::engine::Symmetry;
 
@@ -93,9 +93,9 @@ fn renamed_ghost<M: Checkable, G: Ghost<M>>(ghost: &G, ids: &Renaming) -> G {
     ghost
 }
 
-fn renamed_left(left: Left, ids: &Renaming) -> Left {
+fn renamed_left(left: RemainingBudgets, ids: &Renaming) -> RemainingBudgets {
     let Crashes::Foretold(before) = left.crashes else { return left };
     let mut after = before;
     ids.pairs().for_each(|(old, new)| after[usize::from(new.0)] = before[usize::from(old.0)]);
-    Left { crashes: Crashes::Foretold(after), ..left }
+    RemainingBudgets { crashes: Crashes::Foretold(after), ..left }
 }

@@ -33,7 +33,7 @@ pub struct Watch {
 
 /// The history.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
-pub struct Past {
+pub struct History {
     /// The state after the whole log.
     tree: Tree,
     /// Every place of the log. `None`: the command had no effect.
@@ -46,7 +46,7 @@ pub struct Past {
     pub ended_after: Option<u8>,
 }
 
-impl Past {
+impl History {
     /// The meaning of the next place in the log, and the tree after it.
     pub fn meaning(&self, entry: &sequencer::Entry<Command>) -> (Option<Entry>, Tree) {
         let sequencer::Entry::Command { command, .. } = entry else { return (None, self.tree.clone()) };
@@ -76,7 +76,7 @@ impl Past {
     }
 }
 
-impl Ghost<Server> for Past {
+impl Ghost<Server> for History {
     fn observe(&mut self, at: NodeId, seen: &Observation<Server>) {
         match seen {
             Observation::Durable(entry) => {
@@ -111,3 +111,6 @@ impl Ghost<Server> for Past {
         }
     }
 }
+
+#[doc(hidden)]
+pub use crate::renamed::expiry_history::*;

@@ -3,10 +3,11 @@
 use super::planted::Defect;
 use quorate::world::{
     Sequencer,
-    sequencer::{self, Entry, MessageOf, Request, Stamp},
+    sequencer::{self, CommandId, Entry, MessageOf, Request},
 };
 use quorate_core::lock::{
-    Clock, Command, Event, Expiry, ExpiryConfig, Notice, SessionId, Sign, Standing, Tree, Word,
+    Command, Event, Expiry, ExpiryConfig, ExpiryMessage, ExpiryRequest, ExpiryTimer, Notice, SessionId,
+    SessionStatus, Tree,
 };
 use quorate_machine::{Effect, Effects, Input, Machine, NodeId, RequestId};
 use serde::{Deserialize, Serialize};
@@ -25,16 +26,16 @@ pub struct Setup {
 
 /// A message between servers.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub enum Said {
+pub enum PeerMessage {
     /// Of the log.
     Log(MessageOf<Tree>),
     /// Of the clock.
-    Clock(Word),
+    Clock(ExpiryMessage),
 }
 
 /// A request of the client.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub enum Asked {
+pub enum ServerRequest {
     /// To open a session.
     Open,
     /// To write something in the session's name.
@@ -83,11 +84,11 @@ pub struct Server {
 
 impl Machine for Server {
     type Config = Setup;
-    type Message = Said;
+    type Message = PeerMessage;
     type Write = Entry<Command>;
     type Durable = Vec<Entry<Command>>;
-    type Request = Asked;
-    type Response = Standing;
+    type Request = ServerRequest;
+    type Response = SessionStatus;
     type Notice = Shown;
     type TimerKind = Timer;
 
@@ -159,12 +160,12 @@ impl Server {
                     effects.publish(Shown::Ticked);
                 }
                 let ticks = if self.setup.defect == Some(Defect::Early) { 2 } else { 1 };
-                (0..ticks).map(|_| Inner::Clock(Input::Timer(Clock))).collect()
+                (0..ticks).map(|_| Inner::Clock(Input::Timer(ExpiryTimer))).collect()
             }
-            Input::Message { from, message: Said::Log(message) } => {
+            Input::Message { from, message: PeerMessage::Log(message) } => {
                 vec![Inner::Log(Input::Message { from, message })]
             }
-            Input::Message { from, message: Said::Clock(message) } => {
+            Input::Message { from, message: PeerMessage::Clock(message) } => {
                 vec![Inner::Clock(Input::Message { from, message })]
             }
             Input::Request { id, request } => self.ask(id, request, effects).into_iter().collect(),
@@ -172,33 +173,33 @@ impl Server {
         inputs.into()
     }
 
-    fn ask(&mut self, id: RequestId, request: Asked, effects: &mut Effects<Self>) -> Option<Inner> {
+    fn ask(&mut self, id: RequestId, request: ServerRequest, effects: &mut Effects<Self>) -> Option<Inner> {
         match (request, self.session()) {
-            (Asked::Open, _) => {
-                effects.reply(id, Standing::Lives);
+            (ServerRequest::Open, _) => {
+                effects.reply(id, SessionStatus::Lives);
                 let timeout_ms = self.setup.timeout;
                 Some(self.propose(Command::Open { timeout_ms, password: [0; 16] }))
             }
             // Any entry of the session will do.
-            (Asked::Write, Some(session)) if !self.clock.is_closing(session) => {
-                effects.reply(id, Standing::Lives);
+            (ServerRequest::Write, Some(session)) if !self.clock.is_closing(session) => {
+                effects.reply(id, SessionStatus::Lives);
                 Some(self.propose(Command::Attach { session, password: [0; 16] }))
             }
-            (Asked::Life, Some(session)) => {
+            (ServerRequest::Life, Some(session)) => {
                 if self.setup.defect == Some(Defect::Closing) && self.clock.is_closing(session) {
                     effects.publish(Shown::Clock(Notice::Counted(session)));
                 }
-                Some(Inner::Clock(Input::Request { id, request: Sign::Life(session) }))
+                Some(Inner::Clock(Input::Request { id, request: ExpiryRequest::Life(session) }))
             }
-            (Asked::Write | Asked::Life, _) => {
-                effects.reply(id, Standing::Over);
+            (ServerRequest::Write | ServerRequest::Life, _) => {
+                effects.reply(id, SessionStatus::Over);
                 None
             }
         }
     }
 
     fn propose(&mut self, command: Command) -> Inner {
-        let stamp = Stamp { client: self.id.0.into(), sequence: self.proposed };
+        let stamp = CommandId { client: self.id.0.into(), sequence: self.proposed };
         self.proposed += 1;
         let request = Request::Propose { stamp, command };
         Inner::Log(Input::Request { id: RequestId(self.proposed), request })
@@ -213,12 +214,12 @@ impl Server {
     ) {
         for effect in wanted.drain() {
             match effect {
-                Effect::Send { to, message } => effects.send(to, Said::Log(message)),
+                Effect::Send { to, message } => effects.send(to, PeerMessage::Log(message)),
                 Effect::Persist(write) => effects.persist(write),
                 Effect::Barrier => effects.barrier(),
                 Effect::Publish(sequencer::Notice::Applied { command, output, .. }) => {
                     effects.publish(Shown::Applied);
-                    let event = Event::of(&command, &output, self.log.state()).map(Sign::Log);
+                    let event = Event::of(&command, &output, self.log.state()).map(ExpiryRequest::Log);
                     let input = |request| Inner::Clock(Input::Request { id: RequestId(0), request });
                     inputs.extend(event.map(input));
                 }
@@ -237,10 +238,10 @@ impl Server {
     ) {
         for effect in wanted.drain() {
             match effect {
-                Effect::Send { to, message } => effects.send(to, Said::Clock(message)),
+                Effect::Send { to, message } => effects.send(to, PeerMessage::Clock(message)),
                 Effect::Reply { id, response } => effects.reply(id, response),
-                Effect::SetTimer(Clock) => effects.set_timer(Timer::Tick),
-                Effect::CancelTimer(Clock) => effects.cancel_timer(Timer::Tick),
+                Effect::SetTimer(ExpiryTimer) => effects.set_timer(Timer::Tick),
+                Effect::CancelTimer(ExpiryTimer) => effects.cancel_timer(Timer::Tick),
                 Effect::Publish(notice) => {
                     effects.publish(Shown::Clock(notice));
                     inputs.extend(notice.command(0).map(|command| self.propose(command)));
@@ -250,3 +251,6 @@ impl Server {
         }
     }
 }
+
+#[doc(hidden)]
+pub use crate::renamed::expiry_machine::*;

@@ -9,9 +9,9 @@
 //! | `planted.rs` | known defects |
 //! | `picture.rs` | the reigns, for the board |
 
+pub mod diagram;
 pub mod history;
 pub mod machine;
-pub mod picture;
 pub mod planted;
 pub mod property;
 pub mod scopes;
@@ -20,8 +20,9 @@ use super::{
     PROTOCOL,
     refine::expiry::{Refining, refining},
 };
-use history::Past;
+use history::History;
 use machine::Server;
+use quorate::spec::Tier;
 use quorate::{
     engine::Stop,
     registry::{Check, Expect, Registry, Sampling, Search},
@@ -33,10 +34,11 @@ use quorate::{
 /// Adds the complete search, and the planted defects.
 #[inline]
 pub fn register(registry: &mut Registry) {
+    registry.scope_alias(PROTOCOL, "reign", "term").scope_alias(PROTOCOL, "long-reign", "long-term");
     let says = "the clock does what the model says, over a change of leader";
-    registry.add(search(scopes::reign(), says).kind("refinement"));
-    registry.add(search(scopes::long_reign(), says).kind("refinement").deep());
-    registry.add(random(RANDOM));
+    registry.add(search(scopes::term(), says).kind("refinement").in_tier(Tier::Full));
+    registry.add(search(scopes::long_term(), says).kind("refinement").deep());
+    registry.add(random(RANDOM).in_tier(Tier::Full));
     for (defect, name, says, steps) in planted::ALL {
         let search = search(scopes::planted(name, defect), says).planted(name).only(&["refines"]);
         let expect = Expect::Violated { steps: Some(steps) };
@@ -67,18 +69,21 @@ pub fn random(plan: Plan) -> Check {
 /// The intervals of a run, for the board.
 fn marks(
     model: &Refining,
-    before: &World<Server, Past>,
+    before: &World<Server, History>,
     event: &Event<Server>,
-    after: &World<Server, Past>,
+    after: &World<Server, History>,
 ) -> Vec<Mark> {
-    picture::marks(model.concrete(), before, event, after)
+    diagram::marks(model.concrete(), before, event, after)
 }
 
 #[inline]
-fn search(scope: Scope<Server, Past>, says: &str) -> Search<Refining> {
+fn search(scope: Scope<Server, History>, says: &str) -> Search<Refining> {
     let (name, servers, bounds) = (scope.name, scope.replicas, scope.to_string());
     Search::new(PROTOCOL, "expiry", refining(scope), Form::serde().beside_specification().marked(marks))
         .scope(name, says)
         .bound("servers", servers)
         .bound("scope", bounds)
 }
+
+#[doc(hidden)]
+pub use crate::renamed::expiry::*;

@@ -1,10 +1,10 @@
 //! The claims on servers, beside those of the specification.
 
-use super::{history::Past, machine::Server};
+use super::{history::History, machine::Server};
 use quorate::world::{World, WorldModel};
 use quorate_spec::Claims;
 
-type Model = WorldModel<Server, Past>;
+type Model = WorldModel<Server, History>;
 
 /// Adds the claims.
 pub(super) fn claims(claims: &mut Claims<Model>) {
@@ -18,7 +18,7 @@ pub(super) fn claims(claims: &mut Claims<Model>) {
 }
 
 /// LK-S11, between the proposal and the end. `SessionTrackerImpl.setSessionClosing` of ZooKeeper 3.8.
-pub fn refuses_in_time(_: &Model, world: &World<Server, Past>) -> bool {
+pub fn refuses_in_time(_: &Model, world: &World<Server, History>) -> bool {
     (0..).zip(world.nodes()).all(|(id, node)| {
         let has_proposed =
             world.ghost().servers.get(&quorate_machine::NodeId(id)).is_some_and(|watch| watch.closing);
@@ -27,7 +27,7 @@ pub fn refuses_in_time(_: &Model, world: &World<Server, Past>) -> bool {
     })
 }
 
-fn somebody_refuses(_: &Model, world: &World<Server, Past>) -> bool {
+fn somebody_refuses(_: &Model, world: &World<Server, History>) -> bool {
     world
         .nodes()
         .iter()

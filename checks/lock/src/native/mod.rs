@@ -14,6 +14,7 @@ use super::{
     PROTOCOL,
     refine::native::{Refining, refining},
 };
+use quorate::spec::Tier;
 use quorate::{
     engine::Stop,
     registry::{Expect, Registry, Search},
@@ -24,11 +25,20 @@ use quorate_core::lock::Service;
 /// Sequences of requests to the service.
 pub type Sequences = quorate::replicated::Sequences<Service>;
 
-/// Adds the complete search, and the planted defects.
+/// The length of the sequences in the quick tier.
+const QUICK_REQUESTS: u64 = 4;
+
+/// Adds the complete searches, and the planted defects.
 #[inline]
 pub fn register(registry: &mut Registry) {
     let says = "the locks do what the model says, in every sequence of requests of 3 clients";
-    registry.add(search(scopes::requests(scopes::LONGEST), "requests", says).kind("refinement"));
+    registry.add(
+        search(scopes::requests(scopes::MAX_REQUESTS), "requests", says)
+            .kind("refinement")
+            .in_tier(Tier::Full),
+    );
+    let says = "as requests, in shorter sequences";
+    registry.add(search(scopes::requests(QUICK_REQUESTS), "few-requests", says).kind("refinement"));
     for planted in planted::all() {
         let scope = Sequences { apply: Some(planted.apply), ..scopes::requests(planted.steps.into()) };
         let search = search(scope, planted.id, planted.says).planted(planted.id).only(&["refines"]);

@@ -1,7 +1,7 @@
 //! Known defects, planted around the service.
 
 use quorate::replicated::ApplyFn;
-use quorate_core::lock::{Ask, Command, Entry, Said, Service};
+use quorate_core::lock::{Command, Entry, LockRequest, Service, ServiceOutput};
 use quorate_machine::Replicated;
 
 /// A defect, and how soon the specification must refuse it.
@@ -26,21 +26,23 @@ pub fn all() -> Vec<Planted> {
 }
 
 /// Everybody who knows the token may release the lock.
-fn release_in_any_case(service: &mut Service, index: u64, entry: &Entry) -> Said {
-    let Entry::Lock { caller, name, ask: Ask::Release(token) } = entry else {
+fn release_in_any_case(service: &mut Service, index: u64, entry: &Entry) -> ServiceOutput {
+    let Entry::Lock { caller, name, ask: LockRequest::Release(token) } = entry else {
         return service.apply(index, entry);
     };
     let holders = service.locks.get(name).into_iter().flat_map(|lock| &lock.holders);
     let holder = holders.into_iter().find(|hold| hold.token == *token).map(|hold| hold.session);
     let mut caller = caller.clone();
     caller.session = holder.unwrap_or(caller.session);
-    service.apply(index, &Entry::Lock { caller, name: name.clone(), ask: Ask::Release(*token) })
+    service.apply(index, &Entry::Lock { caller, name: name.clone(), ask: LockRequest::Release(*token) })
 }
 
 /// Only the tree learns of the end of a session.
-fn keep_locks(service: &mut Service, index: u64, entry: &Entry) -> Said {
+fn keep_locks(service: &mut Service, index: u64, entry: &Entry) -> ServiceOutput {
     match entry {
-        Entry::Tree(command @ Command::Close { .. }) => Said::Tree(service.tree.apply(index, command)),
+        Entry::Tree(command @ Command::Close { .. }) => {
+            ServiceOutput::Tree(service.tree.apply(index, command))
+        }
         _ => service.apply(index, entry),
     }
 }

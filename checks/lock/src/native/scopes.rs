@@ -2,11 +2,11 @@
 
 use super::{Sequences, property};
 use quorate::replicated::Applied;
-use quorate_core::lock::{Ask, Caller, Command, Demand, Entry, Service, SessionId};
+use quorate_core::lock::{Caller, Command, Demand, Entry, LockRequest, Service, SessionId};
 use quorate_spec::Kind;
 
 /// The most requests in one run of the complete search.
-pub const LONGEST: u64 = 6;
+pub const MAX_REQUESTS: u64 = 6;
 /// The clients, each with a session.
 pub const CLIENTS: u64 = 3;
 /// The lock that all of them want.
@@ -30,9 +30,9 @@ pub fn requests(longest: u64) -> Sequences {
 
 fn kind(entry: &Entry) -> Kind {
     Kind(match entry {
-        Entry::Lock { ask: Ask::Acquire(_), .. } => "Acquire",
-        Entry::Lock { ask: Ask::Release(_), .. } => "Release",
-        Entry::Lock { ask: Ask::Cancel, .. } => "Cancel",
+        Entry::Lock { ask: LockRequest::Acquire(_), .. } => "Acquire",
+        Entry::Lock { ask: LockRequest::Release(_), .. } => "Release",
+        Entry::Lock { ask: LockRequest::Cancel, .. } => "Cancel",
         Entry::Elapsed { .. } => "Elapsed",
         Entry::Tree(Command::Expire { .. }) => "Expire",
         Entry::Tree(_) => "Close",
@@ -47,12 +47,18 @@ fn offer(applied: &Applied<Service>) -> Vec<Entry> {
     for session in (1..=CLIENTS).map(SessionId) {
         let caller = || Caller { session, connection: 0, identities: Vec::new() };
         let acquire = |share, until_ms, delay_ms| {
-            Ask::Acquire(Demand { share, capacity: CAPACITY, until_ms, delay_ms, asked_ms: 0 })
+            LockRequest::Acquire(Demand { share, capacity: CAPACITY, until_ms, delay_ms, asked_ms: 0 })
         };
-        let mut asks =
-            vec![acquire(1, None, 1), acquire(CAPACITY, Some(1), 0), acquire(1, Some(0), 0), Ask::Cancel];
+        let mut asks = vec![
+            acquire(1, None, 1),
+            acquire(CAPACITY, Some(1), 0),
+            acquire(1, Some(0), 0),
+            LockRequest::Cancel,
+        ];
         let lock = applied.machine.locks.get(NAME);
-        asks.extend(lock.into_iter().flat_map(|lock| &lock.holders).map(|hold| Ask::Release(hold.token)));
+        asks.extend(
+            lock.into_iter().flat_map(|lock| &lock.holders).map(|hold| LockRequest::Release(hold.token)),
+        );
         entries.extend(asks.into_iter().map(|ask| Entry::Lock { caller: caller(), name: name(), ask }));
         entries.push(Entry::Tree(Command::Close { session }));
         let tree = &applied.machine.tree;
@@ -61,3 +67,6 @@ fn offer(applied: &Applied<Service>) -> Vec<Entry> {
     }
     entries
 }
+
+#[doc(hidden)]
+pub use crate::renamed::native_scopes::*;

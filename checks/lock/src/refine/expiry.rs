@@ -1,7 +1,7 @@
 //! Servers with the clock of sessions refine the model of the clock.
 
 use crate::expiry::{
-    history::{Entry, Past},
+    history::{Entry, History},
     machine::{Server, Shown},
     scopes,
 };
@@ -25,7 +25,7 @@ pub type Refining = Refinement<OnWorld<RefinesClock>>;
 pub struct RefinesClock(Sessions);
 
 /// The claim that the servers of `scope` refine the model.
-pub fn refining(scope: Scope<Server, Past>) -> Refining {
+pub fn refining(scope: Scope<Server, History>) -> Refining {
     let (servers, timeout) = (scope.replicas as u8, scope.config.timeout as u8);
     let specification = Sessions { servers, timeout, ..Sessions::new() };
     Refinement::new(scopes::model(scope), OnWorld(RefinesClock(specification)))
@@ -33,7 +33,7 @@ pub fn refining(scope: Scope<Server, Past>) -> Refining {
 
 impl Refines for RefinesClock {
     type Machine = Server;
-    type Ghost = Past;
+    type Ghost = History;
     type Abstract = Sessions;
 
     fn specification(&self) -> &Sessions {
@@ -41,7 +41,7 @@ impl Refines for RefinesClock {
     }
 
     /// Commands without an effect have no place in the model's log.
-    fn abstraction(&self, _: &[&<Server as Machine>::Durable], past: &Past) -> State {
+    fn abstraction(&self, _: &[&<Server as Machine>::Durable], past: &History) -> State {
         let watch = |id: u8| {
             let watch = past.servers.get(&NodeId(id.into())).copied().unwrap_or_default();
             let applied = past.log[..watch.applied].iter().flatten().count() as u8;
@@ -55,7 +55,7 @@ impl Refines for RefinesClock {
         }
     }
 
-    fn witness(&self, at: NodeId, seen: &Observation<Server>, past: &Past, walk: &mut Walk<'_, Sessions>) {
+    fn witness(&self, at: NodeId, seen: &Observation<Server>, past: &History, walk: &mut Walk<'_, Sessions>) {
         let server = model::Server(at.0 as u8);
         let action = match seen {
             Observation::Durable(written) => past.meaning(written).0.map(|next| Action::Order(entry(next))),

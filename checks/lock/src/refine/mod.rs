@@ -7,7 +7,10 @@
 //! | `native.rs` | the locks of the service refine the model of the native lock |
 //! | `tree.rs` | the data tree refines the model of the tree |
 
-pub mod door;
 pub mod expiry;
+pub mod frontend;
 pub mod native;
 pub mod tree;
+
+#[doc(hidden)]
+pub use crate::renamed::refine::*;

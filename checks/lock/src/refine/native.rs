@@ -5,7 +5,9 @@ use quorate::{
     refine::{Mapping, Refinement, Walk},
     replicated::{Applied, Sequences},
 };
-use quorate_core::lock::{Ask, Command, Demand, Entry, Error, Output, Said, Service, SessionId, Told, Zxid};
+use quorate_core::lock::{
+    Command, Demand, Entry, Error, LockReply, LockRequest, Output, Service, ServiceOutput, SessionId, Zxid,
+};
 use quorate_model::lock::native::{
     Native,
     action::Action,
@@ -93,7 +95,7 @@ fn action(entry: &Entry) -> Action {
         Entry::Lock { caller, ask, .. } => {
             let client = client(caller.session);
             match ask {
-                Ask::Acquire(Demand { share, until_ms, delay_ms, .. }) => {
+                LockRequest::Acquire(Demand { share, until_ms, delay_ms, .. }) => {
                     let patience = match until_ms {
                         None => Patience::Endless,
                         Some(0) => Patience::None,
@@ -101,8 +103,8 @@ fn action(entry: &Entry) -> Action {
                     };
                     Action::Acquire { client, share: *share as u8, patience, is_delayed: *delay_ms > 0 }
                 }
-                Ask::Release(zxid) => Action::Release { client, token: token(*zxid) },
-                Ask::Cancel => Action::Cancel { client },
+                LockRequest::Release(zxid) => Action::Release { client, token: token(*zxid) },
+                LockRequest::Cancel => Action::Cancel { client },
             }
         }
         Entry::Tree(Command::Close { session }) => Action::Close { client: client(*session) },
@@ -112,14 +114,14 @@ fn action(entry: &Entry) -> Action {
     }
 }
 
-fn reply(said: &Said) -> Reply {
+fn reply(said: &ServiceOutput) -> Reply {
     match said {
-        Said::Lock(Told::Holds(zxid)) => Reply::Holds(token(*zxid)),
-        Said::Lock(Told::Waits) => Reply::Waits,
-        Said::Lock(Told::Free) => Reply::Free,
-        Said::Lock(Told::Unfit) => Reply::Unfit,
-        Said::Tree(Output::Refused(Error::SessionExpired)) => Reply::Expired,
-        Said::Tree(Output::Done | Output::Void) => Reply::Nothing,
+        ServiceOutput::Lock(LockReply::Holds(zxid)) => Reply::Holds(token(*zxid)),
+        ServiceOutput::Lock(LockReply::Waits) => Reply::Waits,
+        ServiceOutput::Lock(LockReply::Free) => Reply::Free,
+        ServiceOutput::Lock(LockReply::Unfit) => Reply::Unfit,
+        ServiceOutput::Tree(Output::Refused(Error::SessionExpired)) => Reply::Expired,
+        ServiceOutput::Tree(Output::Done | Output::Void) => Reply::Nothing,
         other => panic!("no scope leads to {other:?}"),
     }
 }

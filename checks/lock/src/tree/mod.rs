@@ -11,6 +11,7 @@ pub mod property;
 pub mod scopes;
 
 use super::{PROTOCOL, refine::tree::refining};
+use quorate::spec::Tier;
 use quorate::{
     engine::Stop,
     registry::{Expect, Registry, Search},
@@ -21,11 +22,18 @@ use quorate_core::lock::Tree;
 /// Sequences of writes to the tree.
 pub type Sequences = quorate::replicated::Sequences<Tree>;
 
-/// Adds the complete search, and the planted defects.
+/// The length of the sequences in the quick tier.
+const QUICK_WRITES: u64 = 5;
+
+/// Adds the complete searches, and the planted defects.
 #[inline]
 pub fn register(registry: &mut Registry) {
     let says = "the tree does what the model says, in every sequence of 14 writes of 2 sessions";
-    registry.add(search(scopes::writes(scopes::LONGEST), "writes", says).kind("refinement"));
+    registry.add(
+        search(scopes::writes(scopes::MAX_WRITES), "writes", says).kind("refinement").in_tier(Tier::Full),
+    );
+    let says = "as writes, in shorter sequences";
+    registry.add(search(scopes::writes(QUICK_WRITES), "few-writes", says).kind("refinement"));
     for planted in planted::all() {
         let scope = Sequences { apply: Some(planted.apply), ..scopes::writes(planted.steps.into()) };
         let search = search(scope, planted.id, planted.says).planted(planted.id).only(&["refines"]);

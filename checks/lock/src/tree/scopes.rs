@@ -7,7 +7,7 @@ use quorate_machine::NodeId;
 use quorate_spec::Kind;
 
 /// The most writes in one run of the complete search.
-pub const LONGEST: u64 = 6;
+pub const MAX_WRITES: u64 = 6;
 
 /// Every sequence of 14 writes of two sessions.
 pub fn writes(longest: u64) -> Sequences {
@@ -135,3 +135,6 @@ fn all_writes(applied: &Applied<Tree>) -> Vec<Command> {
     }
     writes
 }
+
+#[doc(hidden)]
+pub use crate::renamed::tree_scopes::*;

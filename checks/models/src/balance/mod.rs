@@ -4,27 +4,35 @@ use crate::scoped::scoped;
 use quorate::registry::{Registry, Search};
 use quorate_model::{
     Scope,
-    balance::{choose, health, keys, queries, registry as instances, requests, turns},
+    balance::{choose, health, keys, queries, registry as instances, requests, schedule},
 };
 
 /// The name under which load balancing is checked.
 pub const PROTOCOL: &str = "balance";
 
+/// Adds the protocol, with the earlier names of its models and scopes.
+pub fn describe(registry: &mut Registry) {
+    registry.protocol(PROTOCOL, "service discovery, health checks and load balancing");
+    registry.model_alias(PROTOCOL, "turns", "round-robin");
+    registry.scope_alias(PROTOCOL, "told-twice", "notified-twice");
+    registry.scope_alias(PROTOCOL, "told-late", "notified-late");
+}
+
 /// Adds the models.
 #[inline]
 pub fn register(registry: &mut Registry) {
-    registry.protocol(PROTOCOL, "load balancing: picks from snapshots, by loads that are out of date");
-    for scope in choose::scopes::all() {
-        registry.add(picks(scope));
+    describe(registry);
+    for (tier, scope) in choose::scopes::tiered() {
+        registry.add(picks(scope).in_tier(tier));
     }
     registry.add(picks(choose::scopes::deep()).deep());
     for planted in choose::planted::all() {
         registry.add(picks(planted.scope).planted(planted.id));
     }
-    for scope in turns::scopes::all() {
+    for scope in schedule::scopes::all() {
         registry.add(round_robin(scope));
     }
-    for planted in turns::planted::all() {
+    for planted in schedule::planted::all() {
         registry.add(round_robin(planted.scope).planted(planted.id));
     }
     for scope in health::scopes::all() {
@@ -33,12 +41,7 @@ pub fn register(registry: &mut Registry) {
     for planted in health::planted::all() {
         registry.add(check(planted.scope).planted(planted.id));
     }
-    for scope in instances::scopes::all() {
-        registry.add(service(scope));
-    }
-    for planted in instances::planted::all() {
-        registry.add(service(planted.scope).planted(planted.id));
-    }
+    register_instances(registry);
     for scope in keys::scopes::all() {
         registry.add(key(scope));
     }
@@ -56,6 +59,17 @@ pub fn register(registry: &mut Registry) {
     }
     for planted in queries::planted::all() {
         registry.add(watchers(planted.scope).planted(planted.id));
+    }
+}
+
+/// Adds the model of the service registry, with its planted defects.
+#[inline]
+pub fn register_instances(registry: &mut Registry) {
+    for scope in instances::scopes::all() {
+        registry.add(service(scope));
+    }
+    for planted in instances::planted::all() {
+        registry.add(service(planted.scope).planted(planted.id));
     }
 }
 
@@ -120,9 +134,14 @@ fn picks(scope: Scope<choose::Choose>) -> Search<choose::Choose> {
 }
 
 #[inline]
-fn round_robin(scope: Scope<turns::Turns>) -> Search<turns::Turns> {
+fn round_robin(scope: Scope<schedule::Schedule>) -> Search<schedule::Schedule> {
     let (hosts, heaviest) = (scope.model.hosts as u64, scope.model.heaviest);
-    scoped(PROTOCOL, "turns", scope, "use quorate_model::balance::turns::{Turns, planted::Defect::*};")
-        .bound("hosts", hosts)
-        .bound("greatest weight", heaviest)
+    scoped(
+        PROTOCOL,
+        "round-robin",
+        scope,
+        "use quorate_model::balance::schedule::{Schedule, planted::Defect::*};",
+    )
+    .bound("hosts", hosts)
+    .bound("greatest weight", heaviest)
 }

@@ -12,10 +12,16 @@ use quorate_model::{
 /// The name under which locks are checked.
 pub const PROTOCOL: &str = "lock";
 
+/// Adds the protocol, with the earlier names of its models and scopes.
+pub fn describe(registry: &mut Registry) {
+    registry.protocol(PROTOCOL, "locks and coordination: a tree of nodes, and sessions that may expire");
+    registry.scope_alias(PROTOCOL, "reigns", "terms").scope_alias(PROTOCOL, "L15-reign", "L15-term");
+}
+
 /// Adds the models.
 #[inline]
 pub fn register(registry: &mut Registry) {
-    registry.protocol(PROTOCOL, "locks and coordination: a tree of nodes, and sessions that may expire");
+    describe(registry);
     for scope in recipe::scopes::all() {
         registry.add(lock_recipe(scope));
     }
@@ -29,17 +35,23 @@ pub fn register(registry: &mut Registry) {
     for planted in clock::planted::all() {
         registry.add(session_clock(planted.scope).planted(planted.id));
     }
-    for scope in native::scopes::all() {
-        registry.add(native_lock(scope));
-    }
-    for planted in native::planted::all() {
-        registry.add(native_lock(planted.scope).planted(planted.id));
-    }
+    register_native(registry);
     for scope in tree::scopes::all() {
         registry.add(data_tree(scope));
     }
     for planted in tree::planted::all() {
         registry.add(data_tree(planted.scope).planted(planted.id));
+    }
+}
+
+/// Adds the model of the native locks, with its planted defects.
+#[inline]
+pub fn register_native(registry: &mut Registry) {
+    for scope in native::scopes::all() {
+        registry.add(native_lock(scope));
+    }
+    for planted in native::planted::all() {
+        registry.add(native_lock(planted.scope).planted(planted.id));
     }
 }
 

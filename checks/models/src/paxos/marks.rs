@@ -2,8 +2,8 @@
 
 use quorate::trace::Mark;
 use quorate_model::paxos::{
-    agreed::{self, Agreed, state::Stamp},
-    log::{self, Log, picture::CLIENTS, state::Value},
+    agreed::{self, Agreed, state::CommandId},
+    log::{self, Log, diagram::CLIENTS, state::Value},
 };
 
 /// The beginnings and ends of operations over slots.
@@ -59,8 +59,8 @@ pub(super) fn agreed(
     after: &agreed::state::State,
 ) -> Vec<Mark> {
     use agreed::action::Action;
-    let named = |stamp: &Stamp| format!("command {} of client {}", stamp.sequence, stamp.client.0);
-    let client = |stamp: &Stamp| format!("c{}", stamp.client.0);
+    let named = |stamp: &CommandId| format!("command {} of client {}", stamp.sequence, stamp.client.0);
+    let client = |stamp: &CommandId| format!("c{}", stamp.client.0);
     let mark = match action {
         Action::Ask { stamp } if !before.calls.contains_key(stamp) => {
             let label = format!("command {}", stamp.sequence);

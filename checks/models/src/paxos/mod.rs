@@ -16,17 +16,17 @@ pub const PROTOCOL: &str = "paxos";
 /// Adds the models, the readings of the article first.
 #[inline]
 pub fn register(registry: &mut Registry) {
-    registry.protocol(PROTOCOL, "consensus: the article's readings, Lamport's Paxos, and Paxos over slots");
-    article(registry);
+    register_tutorial(registry);
     lamport(registry);
     slots(registry);
     planted(registry);
     inductive::register(registry);
 }
 
-/// The Paxos of a popular article, which can be read in seven ways.
+/// Adds the protocol, and the Paxos of a popular tutorial, which can be read in seven ways.
 #[inline]
-fn article(registry: &mut Registry) {
+pub fn register_tutorial(registry: &mut Registry) {
+    registry.protocol(PROTOCOL, "consensus on one value, and on a replicated log");
     for (variant, scope) in naive::planted::all() {
         let bounds = [
             ("proposers", scope.model.proposers),
@@ -51,16 +51,22 @@ fn lamport(registry: &mut Registry) {
             .bound("values", 2)
             .rust("use quorate_model::paxos::voting::Voting;", "Voting"),
     );
-    for scope in single_decree::scopes::all() {
-        registry.add(decree(scope));
+    register_single_decree(registry);
+}
+
+/// Adds Lamport's Paxos for one value, without its planted defects.
+#[inline]
+pub fn register_single_decree(registry: &mut Registry) {
+    for (tier, scope) in single_decree::scopes::tiered() {
+        registry.add(decree(scope).in_tier(tier));
     }
 }
 
 /// Paxos over slots, and the agreed log that services run on.
 #[inline]
 fn slots(registry: &mut Registry) {
-    for scope in log::scopes::all() {
-        registry.add(over_slots(scope));
+    for (tier, scope) in log::scopes::tiered() {
+        registry.add(over_slots(scope).in_tier(tier));
     }
     for scope in agreed_model::scopes::all() {
         registry.add(agreed_log(scope));
@@ -70,14 +76,14 @@ fn slots(registry: &mut Registry) {
 /// Defects planted in Lamport's Paxos, in Paxos over slots and in the agreed log.
 #[inline]
 fn planted(registry: &mut Registry) {
-    for planted in single_decree::planted::all() {
+    for (tier, planted) in single_decree::planted::tiered() {
         // This half of P11 is harmless without the other.
         let is_harmless = planted.scope.name == "p11-promises";
-        let search = decree(planted.scope).planted(planted.id);
+        let search = decree(planted.scope).planted(planted.id).in_tier(tier);
         registry.add(if is_harmless { search.survives() } else { search });
     }
-    for planted in log::planted::all() {
-        registry.add(over_slots(planted.scope).planted(planted.id));
+    for (tier, planted) in log::planted::tiered() {
+        registry.add(over_slots(planted.scope).planted(planted.id).in_tier(tier));
     }
     for planted in agreed_model::planted::all() {
         registry.add(agreed_log(planted.scope).planted(planted.id));

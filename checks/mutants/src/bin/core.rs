@@ -23,7 +23,7 @@ fn main() -> ExitCode {
         ("three-commands", || checked(scopes::three_commands())),
         ("merged", || checked(merged())),
         ("parts", || checked(scopes::parts())),
-        ("lessons", || checked(scopes::lessons())),
+        ("catch-up", || checked(scopes::catch_up())),
         ("lost-disk", || checked(scopes::lost_disk())),
         ("lost-record", || checked(scopes::lost_record())),
         ("reads", || checked(scopes::reads())),

@@ -5,8 +5,8 @@ use quorate_mutants as search;
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    search::main(&[("reign", || {
-        let scope = scopes::long_reign();
+    search::main(&[("term", || {
+        let scope = scopes::long_term();
         (scope.to_string(), refining(scope))
     })])
 }

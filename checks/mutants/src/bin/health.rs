@@ -2,7 +2,7 @@
 
 use quorate::{engine::Stop, world::Scope};
 use quorate_checks_balance::{
-    health::{history::Past, machine::Party, scopes},
+    health::{history::History, machine::Party, scopes},
     refine::health::{Refining, refining},
 };
 use quorate_mutants as search;
@@ -15,6 +15,6 @@ fn main() -> ExitCode {
     )
 }
 
-fn checked(scope: Scope<Party, Past>) -> (String, Refining) {
+fn checked(scope: Scope<Party, History>) -> (String, Refining) {
     (scope.to_string(), refining(scope))
 }

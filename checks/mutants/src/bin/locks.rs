@@ -8,10 +8,10 @@ use quorate_mutants as search;
 use std::process::ExitCode;
 
 /// The most requests in one run.
-const LONGEST: u64 = 4;
+const MAX_REQUESTS: u64 = 4;
 
 fn main() -> ExitCode {
     search::main(&[("requests", || {
-        (format!("{LONGEST} requests, {CLIENTS} clients"), refining(requests(LONGEST)))
+        (format!("{MAX_REQUESTS} requests, {CLIENTS} clients"), refining(requests(MAX_REQUESTS)))
     })])
 }

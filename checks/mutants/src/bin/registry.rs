@@ -6,11 +6,13 @@ use quorate_mutants as search;
 use std::process::ExitCode;
 
 /// The most requests in one run.
-const LONGEST: u64 = 5;
+const MAX_REQUESTS: u64 = 5;
 
 fn main() -> ExitCode {
     search::refinement(
-        &[("requests", || (format!("{LONGEST} requests, 1 instance"), refining(1, requests(1, LONGEST))))],
+        &[("requests", || {
+            (format!("{MAX_REQUESTS} requests, 1 instance"), refining(1, requests(1, MAX_REQUESTS)))
+        })],
         Stop::FirstViolation,
     )
 }

@@ -3,7 +3,7 @@
 use quorate::{engine::Stop, world::Scope};
 use quorate_checks_balance::{
     refine::requests::{Refining, refining},
-    requests::{history::Past, machine::Party, scopes},
+    requests::{history::History, machine::Party, scopes},
 };
 use quorate_mutants as search;
 use std::process::ExitCode;
@@ -16,6 +16,6 @@ fn main() -> ExitCode {
     )
 }
 
-fn checked(scope: Scope<Party, Past>) -> (String, Refining) {
+fn checked(scope: Scope<Party, History>) -> (String, Refining) {
     (scope.to_string(), refining(scope))
 }

@@ -8,7 +8,7 @@
 use crate::log::core::Part;
 use crate::log::machine::Wrapped;
 use quorate::world::{Envelope, Node};
-use quorate_core::paxos::{Ballot, Message, Replica, Standing};
+use quorate_core::paxos::{Ballot, Message, Replica, ReplicaRole};
 use quorate_machine::Plain;
 
 /// Whether the receiver, a bare replica, will never react to this message again.
@@ -35,10 +35,10 @@ pub fn is_dead<C: Plain, S: Plain>(
     match message {
         // A ballot belongs to one life of a replica. A replica that no longer campaigns or leads at it never does again.
         Message::Promise { ballot, .. } => {
-            replica.standing() != Standing::Candidate || replica.promised() != *ballot
+            replica.standing() != ReplicaRole::Candidate || replica.promised() != *ballot
         }
         Message::Accepted { ballot, upto } => {
-            replica.standing() != Standing::Leader
+            replica.standing() != ReplicaRole::Leader
                 || replica.promised() != *ballot
                 // With windows per peer, the message also tells the leader how far the sender is; with a quorum check,
                 // that the sender is alive.
@@ -57,7 +57,7 @@ pub fn is_dead<C: Plain, S: Plain>(
         Message::Learn { chosen, .. } => keeps_memory && *chosen <= replica.chosen(),
         Message::Snapshot { upto, .. } => keeps_memory && *upto <= replica.chosen(),
         Message::Alive { ballot, .. } => {
-            replica.standing() != Standing::Leader || replica.promised() != *ballot
+            replica.standing() != ReplicaRole::Leader || replica.promised() != *ballot
         }
         // A replica asks for pre-votes for a ballot above its promise.
         Message::PreVote { ballot, .. } => is_silent && promised >= *ballot,

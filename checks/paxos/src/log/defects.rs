@@ -11,6 +11,7 @@ use quorate::{
     engine::Stop,
     registry::{Check, Expect},
 };
+use quorate_spec::Tier;
 
 /// A planted defect in a scope.
 pub struct Case {
@@ -24,6 +25,12 @@ pub struct Case {
     pub steps: Option<u32>,
     /// The check that verifies it.
     pub check: Check,
+}
+
+impl Case {
+    fn in_tier(self, tier: Tier) -> Case {
+        Case { check: self.check.in_tier(tier), ..self }
+    }
 }
 
 /// Every planted defect in the scope that catches it, and in smaller scopes that it escapes.
@@ -54,7 +61,7 @@ macro_rules! case {
 fn agreement() -> Vec<Case> {
     vec![
         case!(P01, scopes::duel(), Some(8)),
-        case!(P03, scopes::duel(), Some(12)),
+        case!(P03, scopes::duel(), Some(12)).in_tier(Tier::Full),
         case!(P03, scopes::two_ballots(scopes::duel()), None),
         case!(P05, scopes::crash(), Some(4)),
         // A foretold crash restricts the search. The defect is also caught without that restriction, with one campaign
@@ -66,11 +73,11 @@ fn agreement() -> Vec<Case> {
         case!(P11, scopes::duel(), Some(1)),
         case!(P13, scopes::five(), Some(5)),
         // Of three replicas, a quorum is the leader and one other. Counting that other one twice changes nothing.
-        case!(P13, scopes::duel(), None),
+        case!(P13, scopes::duel(), None).in_tier(Tier::Full),
         // With three replicas, the defect counts the leader's own vote and a vote of an earlier ballot. At that earlier
         // ballot its leader had voted too, so the value was chosen there, and every later ballot proposes it. The models
         // catch this defect.
-        case!(P15, scopes::duel(), None),
+        case!(P15, scopes::duel(), None).in_tier(Tier::Full),
         case!(P17, scopes::holes(), "PX-L2", Some(11)),
         // With one slot there is no hole.
         case!(P17, scopes::two_ballots(scopes::duel()), "PX-L2", None),

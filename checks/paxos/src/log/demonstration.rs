@@ -4,7 +4,7 @@
 //! The wild scope is too large for a search. The run is found at random and then shortened, until no event can be removed.
 
 use super::{
-    history::{Life, Model, Scope, World},
+    history::{Model, NodeIncarnation, Scope, World},
     scopes,
 };
 use crate::{
@@ -18,11 +18,11 @@ use quorate::{
     refine::{OnWorld, Refinement},
     registry::{Demonstration, Registry},
     simulate::Plan,
-    world::{Comeback, NetworkKind},
+    world::{NetworkKind, RestartPolicy},
 };
 use quorate_core::paxos::{Slot, Value};
 use quorate_flat::Set;
-use quorate_spec::Claims;
+use quorate_spec::{Claims, Tier};
 
 const SCOPE: &str = "storm";
 /// The claim that the run shows.
@@ -40,12 +40,12 @@ pub const COMPARED: usize = 12;
 pub fn register(registry: &mut Registry) {
     let says = "production code under loss, copies, crashes and a change of leader";
     let wild = Demonstration::new(PROTOCOL, "core", wild(), form(), ID).scope(SCOPE, says);
-    registry.add(wild.seeds(RUNS.seeds).steps(RUNS.steps).compared(COMPARED));
+    registry.add(wild.seeds(RUNS.seeds).steps(RUNS.steps).compared(COMPARED).in_tier(Tier::Full));
 }
 
 /// The wild scope, in which a crashed replica stays down for a while, with the claim that the cluster survives it.
 pub fn wild() -> Refining {
-    let mut scope: Scope = Scope { name: SCOPE, comeback: Comeback::Later, ..scopes::wild() };
+    let mut scope: Scope = Scope { name: SCOPE, comeback: RestartPolicy::Later, ..scopes::wild() };
     // With pre-votes two replicas hardly ever campaign against each other.
     scope.config.core.pre_vote = false;
     let mapping = RefinesLog::new(scope.replicas, scope.crashes);
@@ -66,7 +66,7 @@ fn survives(model: &Model, world: &World) -> bool {
     let proposers: Set<_> =
         ghost.proposed.keys().filter(|(_, slot)| *slot == first).map(|(ballot, _)| ballot.node).collect();
     let life = |ballot| ghost.started.get(ballot).copied().unwrap_or_default();
-    let ended = |(node, start): Life| ghost.starts.get(&node).is_some_and(|now| *now > start);
+    let ended = |(node, start): NodeIncarnation| ghost.starts.get(&node).is_some_and(|now| *now > start);
     let fallen = ghost.proposed.keys().any(|(ballot, slot)| *slot == first && ended(life(ballot)));
     let learned = |id| matches!(ghost.learned.get(&(id, first)), Some(Value::Command(_)));
     let all = model.ids().all(|id| world.node(id).driver().is_some() && learned(id));

@@ -26,7 +26,7 @@ pub type Scope = quorate::world::Scope<Wrapped, History>;
 pub type Model = WorldModel<Wrapped, History>;
 
 /// One life of one replica, from a start to the next crash: the replica, and the number of its starts so far.
-pub type Life = (NodeId, u8);
+pub type NodeIncarnation = (NodeId, u8);
 
 /// The observations of a run, as far as claims need them.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
@@ -36,7 +36,7 @@ pub struct History {
     /// The commands that clients handed to a replica.
     pub submitted: Set<u8>,
     /// The life that sent the first `Prepare` of each ballot.
-    pub started: Map<Ballot, Life>,
+    pub started: Map<Ballot, NodeIncarnation>,
     /// The votes that ever became durable.
     pub votes: Map<(NodeId, Slot, Ballot), Value<u8>>,
     /// The first proposal of each ballot in each slot.
@@ -66,7 +66,7 @@ impl History {
     }
 
     /// The current life of `node`.
-    pub fn life(&self, node: NodeId) -> Life {
+    pub fn life(&self, node: NodeId) -> NodeIncarnation {
         (node, self.starts.get(&node).copied().unwrap_or_default())
     }
 
@@ -197,3 +197,6 @@ impl History {
         }
     }
 }
+
+#[doc(hidden)]
+pub use crate::renamed::log_history::*;

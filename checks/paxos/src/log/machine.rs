@@ -8,13 +8,13 @@ use super::{
     planted::{Known, Planted},
     snapshots::Snapshots,
 };
-use quorate::around::{Around, Layer};
+use quorate::wrapper::{Layer, Wrapper};
 use quorate_core::paxos::{self, Durable};
 use quorate_machine::{Effects, Input, Machine, NodeId};
 use serde::Serialize;
 
 /// The core with its layers.
-pub type Wrapped = Around<Core, Layers>;
+pub type Wrapped = Wrapper<Core, Layers>;
 
 /// An event in a world of cores.
 pub type Event = quorate::world::Event<Wrapped>;

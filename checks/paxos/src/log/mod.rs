@@ -19,9 +19,9 @@ pub mod core;
 pub mod dead;
 pub mod defects;
 pub mod demonstration;
+pub mod diagram;
 pub mod history;
 pub mod machine;
-pub mod picture;
 pub mod planted;
 pub mod property;
 pub mod random;
@@ -50,10 +50,12 @@ pub fn register(registry: &mut Registry) {
 /// Adds the exhaustive searches of the core: every scope, and the planted defects.
 #[inline]
 pub fn register_searches(registry: &mut Registry) {
-    for named in scopes::all().into_iter().chain(scopes::mechanisms()) {
+    registry.scope_alias(PROTOCOL, "lessons", "catch-up");
+    registry.scope_alias(PROTOCOL, "taught-transfer", "catch-up-transfer");
+    for (tier, named) in scopes::tiered().into_iter().chain(scopes::tiered_mechanisms()) {
         // Each scope is a function of the same name, from which an exported test rebuilds the model.
         let function = named.scope.name.replace('-', "_");
-        registry.add(complete(named).rust(USES, &format!("refining(scopes::{function}())")));
+        registry.add(complete(named).rust(USES, &format!("refining(scopes::{function}())")).in_tier(tier));
     }
     for named in scopes::deep() {
         registry.add(complete(named).deep().limits(DEEP));
@@ -90,3 +92,6 @@ fn check(scope: Scope, kind: &str, says: &str, model: fn(Scope) -> Refining) -> 
         .bound("crashes", crashes)
         .bound("scope", bounds)
 }
+
+#[doc(hidden)]
+pub use crate::renamed::log::*;

@@ -8,9 +8,10 @@ use crate::{
         claim::{Refining, executing, form, refining, refining_by},
     },
 };
+use quorate::spec::Tier;
 use quorate::{
     lockstep::Reach,
-    registry::{Check, Following, Registry, Sampling},
+    registry::{Check, LockstepTest, Registry, Sampling},
     simulate::Plan,
 };
 
@@ -54,12 +55,12 @@ pub const WILD_MECHANISMS: &[(&str, &str)] = &[
 #[inline]
 pub fn register(registry: &mut Registry) {
     let says = "everything at once: crashes between outputs, loss, duplication, bytes, batches";
-    registry.add(random(scopes::wild(), RANDOM).untested(WILD).scope("wild", says));
+    registry.add(random(scopes::wild(), RANDOM).untested(WILD).scope("wild", says).in_tier(Tier::Full));
     let says = "as wild, more runs and longer ones";
     registry.add(random(scopes::wild(), LONG).untested(WILD).scope("wild-for-long", says).deep());
     let says = "as wild, with snapshots, an observer, reads, pre-votes, transfers, a stop and windows";
     let random = mechanisms(scopes::wild_mechanisms(1), RANDOM_MECHANISMS);
-    registry.add(random.untested(WILD_MECHANISMS).scope("wild-mechanisms", says));
+    registry.add(random.untested(WILD_MECHANISMS).scope("wild-mechanisms", says).in_tier(Tier::Full));
     let says = "as wild-mechanisms, more runs and longer ones";
     let long = mechanisms(scopes::wild_mechanisms(6), LONG);
     registry.add(long.untested(WILD_MECHANISMS).scope("wild-mechanisms-for-long", says).deep());
@@ -118,7 +119,7 @@ pub fn mechanisms(scope: Scope, plan: Plan) -> Sampling<Refining> {
 /// The core in lockstep with walks of its specification.
 #[inline]
 pub fn following() -> Check {
-    Following::new(PROTOCOL, "core", refining(scopes::persistent_holes()))
+    LockstepTest::new(PROTOCOL, "core", refining(scopes::persistent_holes()))
         .scope("holes", "the core follows random walks of the specification")
         .seeds(0..30)
         .steps(14)

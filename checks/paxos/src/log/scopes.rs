@@ -19,6 +19,7 @@ use quorate::world::{NetworkKind, Persistence, Postcard};
 use quorate_core::paxos::{Config, Message, Request, Slot, TimerKind, Value};
 use quorate_flat::{Map, Set};
 use quorate_machine::NodeId;
+use quorate_spec::Tier::{self, Full, Quick};
 use std::sync::Arc;
 
 /// Whether proposals stay within the first `SLOTS` slots.
@@ -113,8 +114,8 @@ pub fn two_slots() -> Scope {
 }
 
 /// As [`gap`], with messages of one command: a replica learns missing slots in several messages.
-pub fn lessons() -> Scope {
-    let mut scope: Scope = Scope { name: "lessons", ..gap() };
+pub fn catch_up() -> Scope {
+    let mut scope: Scope = Scope { name: "catch-up", ..gap() };
     scope.config.core.message_bytes = 1;
     scope
 }
@@ -274,28 +275,63 @@ const LATE_VOTE: [&str; 12] = [
 
 /// Every scope in which the core is searched completely.
 pub fn all() -> Vec<Named> {
+    Full.select(tiered())
+}
+
+/// As [`all`], each with its tier.
+pub fn tiered() -> Vec<(Tier, Named)> {
     let named = |scope: Scope, says, properties| Named { scope, says, properties };
     vec![
-        named(duel(), "three ballots for one slot", &SAFETY),
-        named(crash(), "two campaigns for one slot, and a crash that loses what was not synced", &WITH_CRASH),
-        named(
-            late_vote(),
-            "a value is learned while an older proposal for its slot is still on the way",
-            &LATE_VOTE,
+        (Full, named(duel(), "three ballots for one slot", &SAFETY)),
+        (
+            Full,
+            named(
+                crash(),
+                "two campaigns for one slot, and a crash that loses what was not synced",
+                &WITH_CRASH,
+            ),
         ),
-        named(holes(), "a leader change with two slots in flight; holes become no-ops", &WITH_HOLES),
-        named(three_commands(), "a leader change, with another command to propose in each slot", &WITH_HOLES),
-        named(parts(), "a promise in several messages, as each message holds one command", &IN_PARTS),
-        named(lessons(), "learning by several messages, as each message holds one command", &LESSONS),
-        named(gap(), "acknowledgements and learning over a gap", &ONE_LEADER),
-        named(five(), "a quorum of three among five", &ONE_LEADER),
-        named(lost_disk(), "a replica that lost its disk is refused while two others lead", &DISKS),
-        named(
-            lost_record(),
-            "a replica that knows another's disk still knows it after a crash",
-            &DISKS_OF_ONE_LEADER,
+        (
+            Full,
+            named(
+                late_vote(),
+                "a value is learned while an older proposal for its slot is still on the way",
+                &LATE_VOTE,
+            ),
         ),
-        named(new_disks(), "new replicas admit each other, and one may lose its disk", &DISKS_OF_ONE_LEADER),
+        (Full, named(holes(), "a leader change with two slots in flight; holes become no-ops", &WITH_HOLES)),
+        (
+            Full,
+            named(
+                three_commands(),
+                "a leader change, with another command to propose in each slot",
+                &WITH_HOLES,
+            ),
+        ),
+        (Full, named(parts(), "a promise in several messages, as each message holds one command", &IN_PARTS)),
+        (
+            Quick,
+            named(catch_up(), "learning by several messages, as each message holds one command", &LESSONS),
+        ),
+        (Quick, named(gap(), "acknowledgements and learning over a gap", &ONE_LEADER)),
+        (Quick, named(five(), "a quorum of three among five", &ONE_LEADER)),
+        (Quick, named(lost_disk(), "a replica that lost its disk is refused while two others lead", &DISKS)),
+        (
+            Quick,
+            named(
+                lost_record(),
+                "a replica that knows another's disk still knows it after a crash",
+                &DISKS_OF_ONE_LEADER,
+            ),
+        ),
+        (
+            Full,
+            named(
+                new_disks(),
+                "new replicas admit each other, and one may lose its disk",
+                &DISKS_OF_ONE_LEADER,
+            ),
+        ),
     ]
 }
 
@@ -357,3 +393,6 @@ pub fn campaigns(mut scope: Scope, count: u8) -> Scope {
     scope.timers.insert(TimerKind::Election, count);
     scope
 }
+
+#[doc(hidden)]
+pub use crate::renamed::log_scopes::*;

@@ -2,9 +2,9 @@
 
 use super::log::RefinesLog;
 use crate::log::{
+    diagram,
     history::{Model, Scope, World},
     machine::Event,
-    picture,
     property::{self, keeps_execution},
 };
 use quorate::{
@@ -56,5 +56,5 @@ pub fn form() -> Form<Refining> {
 }
 
 fn marks(model: &Refining, before: &World, event: &Event, after: &World) -> Vec<Mark> {
-    picture::marks(model.concrete(), before, event, after)
+    diagram::marks(model.concrete(), before, event, after)
 }

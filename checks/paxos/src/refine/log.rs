@@ -28,7 +28,7 @@ mod execution;
 
 use crate::log::{
     core::Part,
-    history::{History, Life, slots},
+    history::{History, NodeIncarnation, slots},
     machine::{Observation, Wrapped},
 };
 use quorate::refine::{Refines, Waiver, Walk};
@@ -147,7 +147,7 @@ fn learner(node: NodeId) -> Learner {
     Learner(acceptor(node).0)
 }
 
-fn incarnation((node, start): Life) -> Incarnation {
+fn incarnation((node, start): NodeIncarnation) -> Incarnation {
     Incarnation(u64::from(node.0) << 8 | u64::from(start))
 }
 

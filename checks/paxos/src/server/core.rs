@@ -3,7 +3,7 @@
 use quorate::linear::Ledger;
 use quorate_core::paxos::{
     self, Durable,
-    server::{Part, Request, Response, Server},
+    server::{Request, Response, Server, ServerChunk},
 };
 use quorate_machine::Replicated;
 
@@ -13,7 +13,7 @@ pub type Core<A = Ledger> = Server<A>;
 /// A command in the log.
 pub(super) type Command<A = Ledger> = paxos::server::Command<<A as Replicated>::Command>;
 /// A part of a snapshot.
-pub type Chunk<A = Ledger> = Part<<A as Replicated>::Output, <A as Replicated>::Chunk>;
+pub type Chunk<A = Ledger> = ServerChunk<<A as Replicated>::Output, <A as Replicated>::Chunk>;
 /// A message between servers.
 pub type Message<A = Ledger> = paxos::Message<Command<A>, Chunk<A>>;
 /// One record of the write-ahead log.

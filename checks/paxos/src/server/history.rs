@@ -20,15 +20,15 @@ use counts::{Counts, Mechanism};
 use quorate::linear::Ledger;
 use quorate::world::{Ghost, Shared, WorldModel};
 use quorate_core::{
-    paxos::server::clients::{ClientId, Refusal, Sequence, Stamp},
+    paxos::server::clients::{ClientId, CommandId, Refusal, Sequence},
     paxos::{
-        self, Slot, Standing, Value,
+        self, ReplicaRole, Slot, Value,
         server::{Notice, Request, Response},
     },
 };
 use quorate_flat::Map;
 use quorate_machine::{NodeId, RequestId};
-use reference::News;
+use reference::ReferenceEvent;
 use serde::Serialize;
 
 /// A world of servers, with its history.
@@ -157,7 +157,7 @@ impl<A: Workload> History<A> {
     }
 
     /// The function from a stamp in the log to the stamp of the client's command.
-    pub(super) fn meaning(&self) -> fn(&Stamp) -> Stamp {
+    pub(super) fn meaning(&self) -> fn(&CommandId) -> CommandId {
         if self.numbers_attempts { command_of } else { |stamp| *stamp }
     }
 
@@ -284,15 +284,15 @@ impl<A: Workload> History<A> {
             return;
         }
         let mut log = Reference::clone(&self.log);
-        let News { noops, repeated } = log.choose(first, values, self.meaning());
+        let ReferenceEvent { noops, repeated } = log.choose(first, values, self.meaning());
         self.log = Shared::new(log);
         self.counts.note_many(Mechanism::Noop, noops);
         self.counts.note_many(Mechanism::Repeated, repeated);
     }
 
-    fn plays(&mut self, at: NodeId, standing: Standing) {
+    fn plays(&mut self, at: NodeId, standing: ReplicaRole) {
         let life = &mut self.lives[usize::from(at.0)];
-        let (leads, led) = (standing == Standing::Leader, life.led);
+        let (leads, led) = (standing == ReplicaRole::Leader, life.led);
         if leads {
             self.counts.note(Mechanism::Elected);
             if led {

@@ -1,11 +1,11 @@
 //! The server as the checks run it, with an optional planted defect around it.
 
 use super::{core::Core, workload::Workload};
-use quorate::{around::Around, linear::Ledger};
+use quorate::{linear::Ledger, wrapper::Wrapper};
 use quorate_machine::RequestId;
 
 /// The server with its layer. All scopes share this type, so the world of servers and its search are compiled once.
-pub type Wrapped<A = Ledger> = Around<Core<A>, <A as Workload>::Layer>;
+pub type Wrapped<A = Ledger> = Wrapper<Core<A>, <A as Workload>::Layer>;
 
 /// The name of a request in traces.
 pub(super) fn operation(RequestId(id): RequestId) -> String {

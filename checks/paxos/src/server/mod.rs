@@ -23,11 +23,11 @@
 //! | `picture.rs` | the intervals of a run, for the board |
 
 pub mod core;
+pub mod diagram;
 pub mod history;
 mod ledger;
 mod limits;
 pub mod machine;
-pub mod picture;
 pub mod planted;
 pub mod property;
 pub mod scopes;
@@ -38,6 +38,7 @@ use super::PROTOCOL;
 use history::{Model, Scope, World};
 use limits::REPLICAS;
 use planted::Defect;
+use quorate::spec::Tier;
 use quorate::{
     engine::Stop,
     registry::{Check, Expect, Registry, Sampling, Search},
@@ -78,9 +79,9 @@ pub const EXERCISED: &[&str] = &[
 #[inline]
 pub fn register(registry: &mut Registry) {
     let says = "clients that retry, and every fault at once: partitions, crashes within a step, lost and copied messages";
-    registry.add(random(scopes::wild(), "wild", says, RANDOM));
+    registry.add(random(scopes::wild(), "wild", says, RANDOM).in_tier(Tier::Full));
     let says = "as wild, with all that is optional switched off";
-    registry.add(untallied(scopes::plain_wild(), "wild-plain", says, RANDOM));
+    registry.add(untallied(scopes::plain_wild(), "wild-plain", says, RANDOM).in_tier(Tier::Full));
     let says = "as wild, more runs";
     registry.add(random(scopes::wild(), "wild-for-long", says, LONG).deep());
     for (scope, says) in [scopes::retry(), scopes::read(), scopes::sessions()] {
@@ -114,7 +115,7 @@ pub fn complete(scope: Scope, kind: &str, says: &str) -> Search<Model> {
     let (name, bounds) = (scope.name, scope.to_string());
     let campaigns = scope.timers.get(&TimerKind::Election).copied().unwrap_or(0);
     let only = scopes::properties(name);
-    Search::new(PROTOCOL, "server", scopes::model(scope), Form::serde().marked(picture::marks))
+    Search::new(PROTOCOL, "server", scopes::model(scope), Form::serde().marked(diagram::marks))
         .kind(kind)
         .scope(name, says)
         .bound("replicas", REPLICAS)
@@ -153,7 +154,7 @@ pub fn caught(defect: Defect, label: &str, property: &'static str) -> Check {
 
 #[inline]
 fn sampling(scope: Scope, plan: Plan) -> Sampling<Model> {
-    Sampling::new(PROTOCOL, "server", scopes::model(scope).forgetting(), Form::serde().marked(picture::marks))
+    Sampling::new(PROTOCOL, "server", scopes::model(scope).forgetting(), Form::serde().marked(diagram::marks))
         .plan(plan)
         .faults(&["crash", "crash-during", "drop", "duplicate", "partition"])
         .pick(steer::pick)
@@ -162,3 +163,6 @@ fn sampling(scope: Scope, plan: Plan) -> Sampling<Model> {
 fn tally(_: &Model, world: &World) -> Vec<(&'static str, u64)> {
     world.ghost().counts.all()
 }
+
+#[doc(hidden)]
+pub use crate::renamed::server::*;

@@ -1,12 +1,12 @@
 //! Known defects, planted around a correct server: in its requests, and in the snapshots that it writes and sends.
 
 use super::core::{Answer, Asked, Chunk, Core, Disk};
-use quorate::around::Layer;
+use quorate::wrapper::Layer;
 use quorate_core::{
-    paxos::server::clients::{Sequence, Stamp},
+    paxos::server::clients::{CommandId, Sequence},
     paxos::{
-        self, Standing,
-        server::{Config, Part, Request, Response},
+        self, ReplicaRole,
+        server::{Config, Request, Response, ServerChunk},
     },
 };
 use quorate_flat::Set;
@@ -109,15 +109,15 @@ impl Layer<Core> for Planted {
 const ATTEMPTS: u64 = 1 << 20;
 
 /// The stamp of an attempt's command.
-pub(super) fn command_of(attempt: &Stamp) -> Stamp {
+pub(super) fn command_of(attempt: &CommandId) -> CommandId {
     let sequence = Sequence(attempt.sequence.0 % ATTEMPTS);
-    Stamp { sequence, acknowledged: attempt.acknowledged.min(sequence), ..*attempt }
+    CommandId { sequence, acknowledged: attempt.acknowledged.min(sequence), ..*attempt }
 }
 
 impl Planted {
     /// The request that the server receives instead, or in `Err` the response that is sent without asking it.
     fn request(&mut self, server: &Core, request: Asked) -> Result<Asked, Answer> {
-        let leads = server.replica().standing() == Standing::Leader;
+        let leads = server.replica().standing() == ReplicaRole::Leader;
         match (self.defect, request) {
             (Some(Defect::AtProposalOnly), Request::Execute { stamp, command }) => {
                 if !leads {
@@ -136,18 +136,18 @@ impl Planted {
     }
 
     /// A new number for an attempt: higher for later ballots, and then for later commands.
-    fn attempt(&self, server: &Core, stamp: Stamp) -> Stamp {
+    fn attempt(&self, server: &Core, stamp: CommandId) -> CommandId {
         let ballot = server.replica().promised();
         let attempt = (ballot.round << 16 | u64::from(ballot.node.0) << 12) + self.seen.len() as u64;
         let attempt = Sequence(attempt * ATTEMPTS + stamp.sequence.0);
-        Stamp { sequence: attempt, acknowledged: attempt, ..stamp }
+        CommandId { sequence: attempt, acknowledged: attempt, ..stamp }
     }
 }
 
 /// The effect, with an empty client table if it contains that part of a snapshot.
 fn without_table(effect: Effect<Core>) -> Effect<Core> {
     let empty = |chunk: Chunk| match chunk {
-        Part::Sessions(_) => Part::Sessions(Vec::new().into()),
+        ServerChunk::Sessions(_) => ServerChunk::Sessions(Vec::new().into()),
         chunk => chunk,
     };
     match effect {

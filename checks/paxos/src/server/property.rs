@@ -14,12 +14,12 @@ use super::{
     machine::{Event, Observation, Wrapped, operation},
     workload::Workload,
 };
-use quorate::world::{Calm, Shared};
+use quorate::world::{LivenessTimers, Shared};
 use quorate_core::{
     paxos::quorum::Quorums,
-    paxos::server::Part,
-    paxos::server::clients::{ClientId, Sequence, Stamp, Table},
-    paxos::{Slot, Snapshot, Standing, TimerKind, Value},
+    paxos::server::ServerChunk,
+    paxos::server::clients::{ClientId, CommandId, Sequence, Table},
+    paxos::{ReplicaRole, Slot, Snapshot, TimerKind, Value},
 };
 use quorate_machine::{Machine, NodeId, Replicated};
 use quorate_spec::{Claims, Reason};
@@ -87,7 +87,8 @@ fn is_whole_again<A: Workload>(step: &Step<A>) -> bool {
 }
 
 fn settles<A: Workload>(step: &Step<A>) -> bool {
-    let calm = Calm { rounds: ROUNDS, seldom: TimerKind::Election, links_stay_down: false, is_settled };
+    let calm =
+        LivenessTimers { rounds: ROUNDS, seldom: TimerKind::Election, links_stay_down: false, is_settled };
     if !is_whole_again(step) {
         return true;
     }
@@ -99,7 +100,7 @@ fn settles<A: Workload>(step: &Step<A>) -> bool {
 fn answers_a_client<A: Workload>(
     model: &Model<A>,
     settled: &World<A>,
-    calm: &Calm<Wrapped<A>, History<A>>,
+    calm: &LivenessTimers<Wrapped<A>, History<A>>,
 ) -> bool {
     let mut world = settled.clone();
     for _ in 0..TRIES {
@@ -125,7 +126,7 @@ fn next_request<A: Workload>(
     world: &World<A>,
 ) -> Option<(NodeId, <Wrapped<A> as Machine>::Request)> {
     let leads = |id: &NodeId| {
-        server(world, *id).is_some_and(|server| server.replica().standing() == Standing::Leader)
+        server(world, *id).is_some_and(|server| server.replica().standing() == ReplicaRole::Leader)
     };
     let leaders = model.ids().filter(leads);
     let leader = leaders.max_by_key(|id| server(world, *id).map(|server| server.replica().promised()))?;
@@ -143,7 +144,7 @@ const ROUNDS: usize = 40;
 fn is_settled<A: Workload>(model: &Model<A>, world: &World<A>) -> bool {
     let all: Option<Vec<_>> = model.ids().map(|id| server(world, id)).collect();
     let Some(all) = all else { return false };
-    let leader = all.iter().filter(|server| server.replica().standing() == Standing::Leader);
+    let leader = all.iter().filter(|server| server.replica().standing() == ReplicaRole::Leader);
     let Some(leader) = leader.max_by_key(|server| server.replica().promised()) else { return false };
     let (ballot, chosen) = (leader.replica().promised(), leader.replica().chosen());
     let follows = |server: &&Core<A>| server.replica().promised() <= ballot && server.applied() == chosen;
@@ -216,8 +217,8 @@ fn restored<A: Workload>(snapshot: &Snapshot<Chunk<A>>) -> Option<State<A>> {
     let (mut sessions, mut chunks) = (Vec::new(), Vec::new());
     for chunk in &snapshot.chunks {
         match chunk {
-            Part::Sessions(some) => sessions.extend(some.iter()),
-            Part::State(chunk) => chunks.push(chunk.clone()),
+            ServerChunk::Sessions(some) => sessions.extend(some.iter()),
+            ServerChunk::State(chunk) => chunks.push(chunk.clone()),
         }
     }
     Some(State { machine: Replicated::restore(&chunks)?, clients: Table::restore(LIMITS, sessions) })
@@ -253,7 +254,7 @@ fn is_durable<A: Workload>(step: &Step<A>) -> bool {
 fn is_command<A: Workload>(
     value: &Value<Command<A>>,
     (client, sequence): (ClientId, Sequence),
-    meaning: fn(&Stamp) -> Stamp,
+    meaning: fn(&CommandId) -> CommandId,
 ) -> bool {
     let Value::Command(Command::<A>::Execute { stamp, .. }) = value else { return false };
     let stamp = meaning(stamp);

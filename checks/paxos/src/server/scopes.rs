@@ -9,7 +9,7 @@ use super::{
     property::{at_last, claims},
 };
 use crate::log::{dead::is_dead, scopes::call};
-use quorate::world::{Comeback, Envelope, NetworkKind, Node, Persistence, Postcard};
+use quorate::world::{Envelope, NetworkKind, Node, Persistence, Postcard, RestartPolicy};
 use quorate_core::{
     paxos::server::clients::ClientId,
     paxos::{
@@ -70,7 +70,7 @@ pub fn wild() -> Scope {
     scope.clients = Some((2_000, ask_anything));
     scope.crashes = 100;
     scope.crash_within = true;
-    scope.comeback = Comeback::Later;
+    scope.comeback = RestartPolicy::Later;
     scope.persistence = Persistence::Asynchronous;
     scope.network = NetworkKind::Lossy { drops: 255, duplicates: 255 };
     scope.partitions = 50;

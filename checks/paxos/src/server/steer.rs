@@ -10,7 +10,7 @@ use quorate::simulate::{
     Random,
     steer::{self, any, up},
 };
-use quorate_core::paxos::{Replica, Standing, TimerKind, server::Request};
+use quorate_core::paxos::{Replica, ReplicaRole, TimerKind, server::Request};
 use quorate_machine::{NodeId, Plain};
 
 /// Picks the next event.
@@ -46,7 +46,7 @@ fn servers(world: &World, is: fn(&Core) -> bool) -> impl Iterator<Item = NodeId>
 
 /// A request of a client. Most requests are commands, and most go to the leader.
 fn client(model: &Model, world: &World, random: &mut Random) -> Option<Event> {
-    let leading = servers(world, |server| server.replica().standing() == Standing::Leader);
+    let leading = servers(world, |server| server.replica().standing() == ReplicaRole::Leader);
     let leader = any(leading, random).filter(|_| random.below(4) > 0);
     let node = leader.or_else(|| any(up(world), random))?;
     let (id, requests) = model.asks(world);

@@ -1,6 +1,6 @@
 //! The things that the history and the claims of servers need to know about a replicated state machine.
 
-use quorate::{around::Layer, linear::Sequential};
+use quorate::{linear::Sequential, wrapper::Layer};
 use quorate_core::paxos::server::Server;
 use quorate_machine::Replicated;
 

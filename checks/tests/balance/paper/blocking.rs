@@ -5,8 +5,8 @@ use quorate::world::sequencer;
 use quorate_checks::balance::queries::planted::Core;
 use quorate_core::balance::{
     keys,
-    queries::{Ask, Line, Order, Reply},
-    store::Question,
+    queries::{BlockingQuery, QueryMessage, Reply, ServerRequest},
+    store::Query,
     watch::{self, Watch},
 };
 use quorate_machine::{Connection, Driver, NodeId, Output, cluster::Cluster};
@@ -120,7 +120,7 @@ impl Servers {
         let (mut replies, mut held) = (Vec::new(), Vec::new());
         while let Some(letter) = self.cluster.network.pop_front() {
             match letter {
-                (.., Line::Reply(_, reply)) => replies.push(reply),
+                (.., QueryMessage::Reply(_, reply)) => replies.push(reply),
                 letter if self.is_cut => held.push(letter),
                 letter => self.cluster.deliver(letter),
             }
@@ -130,7 +130,7 @@ impl Servers {
     }
 
     fn execute(&mut self, command: keys::Command) -> Vec<Reply> {
-        self.cluster.ask(0, Order::Execute(command.into()));
+        self.cluster.ask(0, ServerRequest::Execute(command.into()));
         self.replies()
     }
 
@@ -140,17 +140,17 @@ impl Servers {
 
     /// Server 1 notes the time since the start.
     fn time(&mut self, ms: u64) -> Vec<Reply> {
-        self.cluster.ask(1, Order::Time(1_000 + ms));
+        self.cluster.ask(1, ServerRequest::Time(1_000 + ms));
         self.replies()
     }
 
-    fn ask_as(&mut self, client: u16, server: u16, ask: Ask) -> Vec<Reply> {
+    fn ask_as(&mut self, client: u16, server: u16, ask: BlockingQuery) -> Vec<Reply> {
         let on = Connection { client: NodeId(client), number: 0 };
-        self.cluster.deliver((on.client, NodeId(server), Line::Ask(on, ask)));
+        self.cluster.deliver((on.client, NodeId(server), QueryMessage::Ask(on, ask)));
         self.replies()
     }
 
-    fn ask(&mut self, server: u16, ask: Ask) -> Vec<Reply> {
+    fn ask(&mut self, server: u16, ask: BlockingQuery) -> Vec<Reply> {
         self.ask_as(7, server, ask)
     }
 
@@ -159,12 +159,12 @@ impl Servers {
     }
 }
 
-fn jobs() -> Question {
-    keys::Question::Below("jobs/".to_owned()).into()
+fn jobs() -> Query {
+    keys::Query::Below("jobs/".to_owned()).into()
 }
 
-fn after(index: u64) -> Ask {
-    Ask { question: jobs(), after: index, wait_ms: None, max_age_ms: None }
+fn after(index: u64) -> BlockingQuery {
+    BlockingQuery { question: jobs(), after: index, wait_ms: None, max_age_ms: None }
 }
 
 /// The index of the only reply.
@@ -207,7 +207,7 @@ fn a_write_that_changes_nothing_ends_no_wait() {
 #[test]
 fn a_wait_ends_after_its_time() {
     let mut servers = Servers::new();
-    servers.ask(1, Ask { wait_ms: Some(10), ..after(1) });
+    servers.ask(1, BlockingQuery { wait_ms: Some(10), ..after(1) });
     assert_eq!(servers.time(9), []);
     assert_eq!(servers.time(10), [Reply::Unchanged]);
 }
@@ -216,7 +216,7 @@ fn a_wait_ends_after_its_time() {
 fn waits_end_spread_over_a_sixteenth() {
     let mut servers = Servers::new();
     for client in 100..164 {
-        servers.ask_as(client, 1, Ask { wait_ms: Some(16_000), ..after(1) });
+        servers.ask_as(client, 1, BlockingQuery { wait_ms: Some(16_000), ..after(1) });
     }
     assert_eq!([15_999, 16_499, 17_000].map(|ms| servers.time(ms).len()), [0, 32, 32]);
 }
@@ -250,8 +250,8 @@ fn a_client_asks_again_at_once_with_its_index() {
     };
     let mut client = Driver::<Watch<()>>::start(&config, NodeId(7), &(), &mut Vec::new());
     let (on, mut out) = (client.machine().connection(), Vec::new());
-    client.message(NodeId(0), Line::Reply(on, Servers::new().ask(0, after(0)).remove(0)), &mut out);
-    let again = Line::Ask(on, Ask { wait_ms: Some(10), ..after(1) });
+    client.message(NodeId(0), QueryMessage::Reply(on, Servers::new().ask(0, after(0)).remove(0)), &mut out);
+    let again = QueryMessage::Ask(on, BlockingQuery { wait_ms: Some(10), ..after(1) });
     assert!(out.contains(&Output::Send { to: NodeId(0), message: again }), "{out:?}");
 }
 
@@ -268,11 +268,13 @@ fn a_client_asks_once_for_each_refill_after_its_burst() {
         let mut after_refills = |refills| {
             (0..refills).for_each(|_| client.timer(watch::Timer::Refill, &mut out));
             let answered = (0..100).take_while(|_| {
-                let is_asked =
-                    out.drain(..).any(|sent| matches!(sent, Output::Send { message: Line::Ask(..), .. }));
+                let is_asked = out
+                    .drain(..)
+                    .any(|sent| matches!(sent, Output::Send { message: QueryMessage::Ask(..), .. }));
                 let on = client.machine().connection();
-                let lines =
-                    [Line::Reply(on, answer.clone())].into_iter().chain(hangs_up.then_some(Line::Closed(on)));
+                let lines = [QueryMessage::Reply(on, answer.clone())]
+                    .into_iter()
+                    .chain(hangs_up.then_some(QueryMessage::Closed(on)));
                 lines.filter(|_| is_asked).for_each(|line| client.message(NodeId(0), line, &mut out));
                 is_asked
             });
@@ -295,7 +297,7 @@ fn a_consistent_read_waits_for_earlier_writes() {
     let mut servers = Servers::new();
     servers.is_cut = true;
     servers.set("jobs/1", 1);
-    assert_eq!(servers.ask(1, Ask { max_age_ms: Some(0), ..after(0) }), []);
+    assert_eq!(servers.ask(1, BlockingQuery { max_age_ms: Some(0), ..after(0) }), []);
     servers.is_cut = false;
     assert_eq!(index(&servers.replies()), servers.index(0));
 }
@@ -303,7 +305,7 @@ fn a_consistent_read_waits_for_earlier_writes() {
 #[test]
 fn a_stale_answer_has_its_age() {
     let mut servers = Servers::new();
-    servers.ask(1, Ask { max_age_ms: Some(0), ..after(0) });
+    servers.ask(1, BlockingQuery { max_age_ms: Some(0), ..after(0) });
     servers.time(300);
     let replies = servers.ask(1, after(0));
     assert!(matches!(replies[..], [Reply::Changed { age_ms: Some(300), .. }]), "{replies:?}");

@@ -2,7 +2,7 @@
 //! results up to a length.
 
 use quorate_core::balance::health::{
-    Config, Health, INSTANCE, Incarnation, Notice, Order, Source, Status, Timer, Word,
+    Config, Health, HealthRequest, INSTANCE, Incarnation, Notice, ProbeMessage, Source, Status, Timer,
 };
 use quorate_machine::{Driver, NodeId, Output, RequestId};
 
@@ -73,7 +73,7 @@ impl Check {
     fn of(config: &Config, status: Status) -> Check {
         let mut out = Vec::new();
         let mut driver = Driver::start(config, NodeId(0), &(), &mut out);
-        let registered = Order::Registered { incarnation: Incarnation(1), status, probe: 0 };
+        let registered = HealthRequest::Registered { incarnation: Incarnation(1), status, probe: 0 };
         driver.request(RequestId(0), registered, &mut out);
         Check(driver, out)
     }
@@ -87,10 +87,10 @@ impl Check {
         let Check(driver, out) = self;
         driver.timer(Timer::Next, out);
         let sent = out.drain(..).find_map(|output| match output {
-            Output::Send { message: Word::Probe(probe), .. } => Some(probe),
+            Output::Send { message: ProbeMessage::Probe(probe), .. } => Some(probe),
             _ => None,
         });
-        driver.message(INSTANCE, Word::Answer(sent.expect("a probe is sent"), result), out);
+        driver.message(INSTANCE, ProbeMessage::Answer(sent.expect("a probe is sent"), result), out);
         self.status()
     }
 }

@@ -6,7 +6,7 @@
 
 use quorate_core::balance::{
     self, Change, Host, HostId,
-    health::{Config, Health, INSTANCE, Incarnation, Order, Probe, Status, Timer, Word},
+    health::{Config, Health, HealthRequest, INSTANCE, Incarnation, Probe, ProbeMessage, Status, Timer},
 };
 use quorate_machine::{Driver, NodeId, RequestId};
 
@@ -57,14 +57,15 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str)] = &[
 fn after(config: &Config, answers: &[bool]) -> Health {
     let mut out = Vec::new();
     let mut check = Driver::<Health>::start(config, NodeId(0), &(), &mut out);
-    let registered = Order::Registered { incarnation: Incarnation(1), status: Status::Passing, probe: 0 };
+    let registered =
+        HealthRequest::Registered { incarnation: Incarnation(1), status: Status::Passing, probe: 0 };
     check.request(RequestId(0), registered, &mut out);
     for (probe, is_in_time) in (1..).zip(answers) {
         check.timer(Timer::Next, &mut out);
         if !is_in_time {
             check.timer(Timer::Deadline, &mut out);
         }
-        check.message(INSTANCE, Word::Answer(Probe(probe), Status::Passing), &mut out);
+        check.message(INSTANCE, ProbeMessage::Answer(Probe(probe), Status::Passing), &mut out);
     }
     check.machine().clone()
 }

@@ -7,7 +7,7 @@ use super::{
 };
 use quorate_core::lock::{
     Acl, Answer, Caller, Command, Create, Error, Grant, Holder, Lifetime, Operation, Operations, Outcome,
-    Output, Query, Question, SessionId, Stat, Tree, Zxid,
+    Output, Query, ReadRequest, SessionId, Stat, Tree, Zxid,
 };
 use quorate_machine::{NodeId, Replicated};
 use quorate_wire::zookeeper::{Access, Body, Creation, Part, Reply, Request, Stat as RealStat};
@@ -144,7 +144,7 @@ impl<'s> Both<'s> {
                 }
                 Asked::Read(query) => {
                     let identities = self.sessions[at].caller.identities.clone();
-                    self.answered(self.tree.query(&Question { query: query.clone(), identities }))
+                    self.answered(self.tree.query(&ReadRequest { query: query.clone(), identities }))
                 }
             };
             let theirs = self.renumbered(theirs);

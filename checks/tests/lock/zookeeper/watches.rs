@@ -7,15 +7,18 @@ use super::{
 };
 use quorate::world::sequencer::{self, Sequencer};
 use quorate_core::lock::{
-    Answer, Change, Create, Grant, Lifetime, Operation, Operations, Output as TreeOutput, Query, Said,
-    Service, SessionId, Zxid,
-    door::{Body, Call, Config, Disk, Door, Event as News, Hello, Line, Welcome, Wish},
+    Answer, Change, Create, Grant, Lifetime, Operation, Operations, Output as TreeOutput, Query, Service,
+    ServiceOutput, SessionId, Zxid,
+    frontend::{
+        Body, Call, ClientRequest, Config, ConnectRequest, ConnectResponse, Disk, Event as News, Frontend,
+        FrontendMessage,
+    },
     watches::Interest,
 };
 use quorate_machine::{Connection, Driver, NodeId, Output};
 use quorate_wire::zookeeper::{Creation, Event, Request, Watches};
 
-type Ours = Door<Sequencer<Service>>;
+type Ours = Frontend<Sequencer<Service>>;
 
 /// A door with two clients: 0 watches, and 1 writes.
 struct House {
@@ -47,12 +50,12 @@ impl House {
         &mut self,
         client: usize,
         out: &mut Vec<Output<Ours>>,
-    ) -> Option<Line<sequencer::MessageOf<Service>>> {
+    ) -> Option<FrontendMessage<sequencer::MessageOf<Service>>> {
         let mut last = None;
         loop {
             for output in out.drain(..) {
                 match output {
-                    Output::Send { to, message: Line::Event(_, News::Changed(change)) } => {
+                    Output::Send { to, message: FrontendMessage::Event(_, News::Changed(change)) } => {
                         self.events[usize::from(to.0) - 1].push(shown(&change));
                     }
                     Output::Send { to, message } if to == self.connections[client].client => {
@@ -70,24 +73,27 @@ impl House {
 
     fn greet(&mut self, client: usize, session: Option<SessionId>) {
         let (on, mut out) = (self.connections[client], Vec::new());
-        let hello = Hello { session, password: [0; 16], timeout_ms: 1 };
-        self.server.message(on.client, Line::Hello(on, hello), &mut out);
+        let hello = ConnectRequest { session, password: [0; 16], timeout_ms: 1 };
+        self.server.message(on.client, FrontendMessage::Hello(on, hello), &mut out);
         match self.settle(client, &mut out) {
-            Some(Line::Welcome(_, Welcome::Open { session, .. })) => self.sessions[client] = session,
+            Some(FrontendMessage::Welcome(_, ConnectResponse::Open { session, .. })) => {
+                self.sessions[client] = session
+            }
             other => panic!("{other:?}"),
         }
     }
 
     /// The events that come before the answer, and the error of the answer.
-    fn ask(&mut self, client: usize, wish: Wish) -> (Vec<Event>, i32) {
+    fn ask(&mut self, client: usize, wish: ClientRequest) -> (Vec<Event>, i32) {
         let (on, mut out) = (self.connections[client], Vec::new());
-        self.server.message(on.client, Line::Call(on, Call { xid: 0, wish }), &mut out);
-        let Some(Line::Reply(_, reply)) = self.settle(client, &mut out) else { panic!("there is an answer") };
+        self.server.message(on.client, FrontendMessage::Call(on, Call { xid: 0, wish }), &mut out);
+        let Some(FrontendMessage::Reply(_, reply)) = self.settle(client, &mut out) else {
+            panic!("there is an answer")
+        };
         self.seen[client] = reply.zxid;
         let error = match reply.body {
-            Body::Answer(Answer::Refused(error)) | Body::Said(Said::Tree(TreeOutput::Refused(error))) => {
-                error.code()
-            }
+            Body::Answer(Answer::Refused(error))
+            | Body::Said(ServiceOutput::Tree(TreeOutput::Refused(error))) => error.code(),
             _ => 0,
         };
         (std::mem::take(&mut self.events[client]), error)
@@ -103,7 +109,7 @@ impl House {
         let on = self.connections[client];
         let own = self.server.machine().watches().of(on);
         let own = own.map(|(path, interest)| (path.to_owned(), interest)).collect();
-        self.server.message(on.client, Line::Closed(on), &mut Vec::new());
+        self.server.message(on.client, FrontendMessage::Closed(on), &mut Vec::new());
         self.connections[client] = on.next();
         own
     }
@@ -122,7 +128,7 @@ fn shown(change: &Change) -> Event {
 const PATHS: [&str; 5] = ["/w", "/w/a", "/w/b", "/w/a/c", "/w/a/d"];
 
 /// A change, for the door and for ZooKeeper.
-fn write(draw: &mut Draw, path: &str) -> (Wish, Request) {
+fn write(draw: &mut Draw, path: &str) -> (ClientRequest, Request) {
     let path = path.to_owned();
     let (operation, request) = match draw.below(4) {
         0 | 1 => {
@@ -144,13 +150,13 @@ fn write(draw: &mut Draw, path: &str) -> (Wish, Request) {
             (set, Request::SetData { path, data: Vec::new(), version: -1 })
         }
     };
-    (Wish::Write(Operations::One(operation)), request)
+    (ClientRequest::Write(Operations::One(operation)), request)
 }
 
 /// A read that arms a watch, or a watch that stays.
-fn watch(draw: &mut Draw, path: &str) -> (Wish, Request) {
+fn watch(draw: &mut Draw, path: &str) -> (ClientRequest, Request) {
     let path = path.to_owned();
-    let read = |query| Wish::Read { query, watch: true };
+    let read = |query| ClientRequest::Read { query, watch: true };
     match draw.below(10) {
         0..=3 => (read(Query::Exists(path.clone())), Request::Exists { path, watch: true }),
         4 | 5 => (read(Query::Data(path.clone())), Request::GetData { path, watch: true }),
@@ -161,7 +167,7 @@ fn watch(draw: &mut Draw, path: &str) -> (Wish, Request) {
         _ => {
             let below = draw.below(2) == 1;
             let interest = if below { Interest::Below } else { Interest::Lasting };
-            (Wish::Arm { path: path.clone(), interest }, Request::AddWatch { path, below })
+            (ClientRequest::Arm { path: path.clone(), interest }, Request::AddWatch { path, below })
         }
     }
 }
@@ -189,7 +195,7 @@ fn every_watch_tells_the_same() {
         assert_eq!(house.ask(client, wish), theirs[client].ask_noting(&request), "step {step}: {request:?}");
         // Whatever is asked next shows all that was told before.
         let marker = || Query::Exists("/".to_owned());
-        let ours = house.ask(0, Wish::Read { query: marker(), watch: false });
+        let ours = house.ask(0, ClientRequest::Read { query: marker(), watch: false });
         let real = theirs[0].ask_noting(&Request::Exists { path: "/".to_owned(), watch: false });
         assert_eq!(ours, real, "after step {step}: {request:?}");
         told += ours.0.len();
@@ -225,9 +231,9 @@ fn come_back(server: &Server, draw: &mut Draw, house: &mut House, theirs: &mut [
     let (lasting, once): (Vec<_>, Vec<_>) =
         own.iter().cloned().partition(|(_, interest)| interest.is_lasting());
     for (path, interest) in lasting {
-        house.ask(0, Wish::Arm { path, interest });
+        house.ask(0, ClientRequest::Arm { path, interest });
     }
-    let (mut ours, _) = house.ask(0, Wish::Rearm { seen: ours_seen, watches: once });
+    let (mut ours, _) = house.ask(0, ClientRequest::Rearm { seen: ours_seen, watches: once });
     let watches = Watches {
         seen,
         data: of(Interest::Data),

@@ -3,51 +3,15 @@
 mod histories;
 mod unbounded;
 
-use super::{all_caught, as_expected, orbits, stateright_agrees};
-use quorate_model::Scope;
+use super::{all_agree, all_caught, orbits, tier};
 use quorate_model::paxos::log::property::quorums_intersect;
 use quorate_model::paxos::log::{Log, planted, scopes};
 use quorate_spec::{Claims, Spec};
 use std::collections::BTreeSet;
 
-/// One slot, and each thing that a configuration adds.
-const ALSO_BY_STATERIGHT: [&str; 8] = [
-    "one-slot",
-    "durability",
-    "acknowledgements",
-    "exactly-once",
-    "compaction",
-    "snapshots",
-    "reads",
-    "observer",
-];
-
 #[test]
 fn every_claim_holds_in_every_scope_and_stateright_agrees() {
-    let count = |scope: Scope<Log>| {
-        let report = as_expected(&scope);
-        if ALSO_BY_STATERIGHT.contains(&scope.name) {
-            stateright_agrees(scope.model, &report);
-        }
-        (scope.name, report.unique_states)
-    };
-    let counts: Vec<_> = scopes::all().into_iter().map(count).collect();
-    assert!(ALSO_BY_STATERIGHT.iter().all(|name| counts.iter().any(|(scope, _)| scope == name)));
-    let expected = [
-        ("one-slot", 3_323),
-        ("holes", 38_507),
-        ("three-ballots", 54_810),
-        ("leader-change", 273_879),
-        ("durability", 134_433),
-        ("acknowledgements", 67_453),
-        ("exactly-once", 16_640),
-        ("retries", 118_541),
-        ("compaction", 26_653),
-        ("snapshots", 105_706),
-        ("reads", 191_119),
-        ("observer", 38_692),
-    ];
-    assert_eq!(counts, expected);
+    all_agree(tier().select(scopes::tiered()));
 }
 
 #[test]
@@ -78,7 +42,7 @@ fn every_property_that_is_not_waived_is_put_to_the_test_in_some_scope() {
 
 #[test]
 fn every_planted_variant_is_caught_by_its_property_in_the_known_number_of_steps() {
-    all_caught(planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
+    all_caught(tier().select(planted::tiered()).into_iter().map(|planted| (planted.property, planted.scope)));
 }
 
 #[test]

@@ -1,7 +1,6 @@
 //! Lamport's `Paxos`.
 
-use super::{as_expected, orbits, stateright_agrees};
-use quorate::engine::{Options, search};
+use super::{all_agree, as_expected, orbits, tier};
 use quorate_model::paxos::single_decree::action::Action;
 use quorate_model::paxos::single_decree::planted::{self, Defect};
 use quorate_model::paxos::single_decree::property::{agreement, integrity, quorums_intersect};
@@ -24,17 +23,13 @@ fn it_has_443_and_17153_states_up_to_symmetry() {
 }
 
 #[test]
-fn stateright_agrees_on_two_ballots_and_three() {
-    for ballots in [2, 3] {
-        let model = Paxos { ballots, ..Paxos::new() };
-        let report = search(&model, &Options::default());
-        stateright_agrees(model, &report);
-    }
+fn stateright_agrees_in_every_scope() {
+    all_agree(tier().select(scopes::tiered()));
 }
 
 #[test]
 fn every_planted_variant_is_caught_by_its_property_in_the_known_number_of_steps() {
-    for planted in planted::all() {
+    for planted in tier().select(planted::tiered()) {
         let report = as_expected(&planted.scope);
         let Some(property) = planted.property else { continue };
         let caught = report.finding(property).is_some_and(|finding| finding.verdict.run().is_some());

@@ -5,7 +5,7 @@ use quorate_core::{
     lock::{
         Service, SessionId,
         client::{self, Client, Config, Lock, Notice},
-        door::{self, Call, Disk, Door, Hello, Line, Welcome},
+        frontend::{self, Call, ConnectRequest, ConnectResponse, Disk, Frontend, FrontendMessage},
     },
     paxos::{
         TimerKind,
@@ -24,7 +24,7 @@ use std::{
     thread::{JoinHandle, spawn},
 };
 
-type Server = Door<Forwarder<Service>>;
+type Server = Frontend<Forwarder<Service>>;
 type Word = <Forwarder<Service> as Machine>::Message;
 
 /// The number of a ping, which is answered at once.
@@ -121,7 +121,7 @@ struct Town {
 impl Town {
     fn new(folder: &str, events: Sender<Event>, news: Sender<Notice>) -> Town {
         let (mut from_server, mut from_client) = (Vec::new(), Vec::new());
-        let config = door::Config {
+        let config = frontend::Config {
             log: server::Config::new(1),
             queue: 1_000,
             greetings: 1_000,
@@ -177,7 +177,7 @@ impl Town {
         let Some(socket) = self.sockets.remove(&number) else { return };
         // The client may have closed it already.
         let _ = socket.stream.shutdown(std::net::Shutdown::Both);
-        self.server.message(GUEST, Line::Closed(on(number)), &mut self.from_server);
+        self.server.message(GUEST, FrontendMessage::Closed(on(number)), &mut self.from_server);
     }
 
     fn hear(&mut self, number: u32, bytes: &[u8]) -> Result<(), Malformed> {
@@ -190,7 +190,7 @@ impl Town {
             if !matches!(request, Request::Ping) {
                 socket.asked.push_back(request);
             }
-            Line::Call(on(number), Call { xid: header.xid, wish })
+            FrontendMessage::Call(on(number), Call { xid: header.xid, wish })
         } else {
             let (connect, _) = open::<Connect>(bytes)?;
             socket.has_greeted = true;
@@ -199,7 +199,10 @@ impl Town {
             socket.password = if session.is_some() { connect.password } else { secret().collect() };
             let mut password = [0; 16];
             password.iter_mut().zip(&socket.password).for_each(|(to, from)| *to = *from);
-            Line::Hello(on(number), Hello { session, password, timeout_ms: connect.timeout_ms as u32 })
+            FrontendMessage::Hello(
+                on(number),
+                ConnectRequest { session, password, timeout_ms: connect.timeout_ms as u32 },
+            )
         };
         self.server.message(GUEST, line, &mut self.from_server);
         Ok(())
@@ -230,23 +233,27 @@ impl Town {
     }
 
     /// Writes a line for a client to its socket.
-    fn write(&mut self, line: Line<Word>) {
+    fn write(&mut self, line: FrontendMessage<Word>) {
         let Some(number) = line.connection().map(|on| on.number) else { return };
         let Some(socket) = self.sockets.get_mut(&number) else { return };
         let bytes = match line {
-            Line::Welcome(_, Welcome::Open { session, timeout_ms }) => Some(frame(&Connected {
-                timeout_ms: timeout_ms as i32,
-                session: session.0 as i64,
-                password: socket.password.clone(),
-                read_only: false,
-            })),
-            Line::Welcome(_, Welcome::Over) => {
+            FrontendMessage::Welcome(_, ConnectResponse::Open { session, timeout_ms }) => {
+                Some(frame(&Connected {
+                    timeout_ms: timeout_ms as i32,
+                    session: session.0 as i64,
+                    password: socket.password.clone(),
+                    read_only: false,
+                }))
+            }
+            FrontendMessage::Welcome(_, ConnectResponse::Over) => {
                 Some(frame(&Connected { password: vec![0; 16], ..Connected::default() }))
             }
-            Line::Reply(_, reply) if reply.xid == PING => Some(answer(&Request::Ping, reply)),
-            Line::Reply(_, reply) => socket.asked.pop_front().map(|request| answer(&request, reply)),
-            Line::Event(_, news) => event(&news),
-            Line::Closed(_) => return self.part(number),
+            FrontendMessage::Reply(_, reply) if reply.xid == PING => Some(answer(&Request::Ping, reply)),
+            FrontendMessage::Reply(_, reply) => {
+                socket.asked.pop_front().map(|request| answer(&request, reply))
+            }
+            FrontendMessage::Event(_, news) => event(&news),
+            FrontendMessage::Closed(_) => return self.part(number),
             _ => None,
         };
         // A socket that takes nothing more is reported by its reader.

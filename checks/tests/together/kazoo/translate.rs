@@ -2,24 +2,24 @@
 
 use quorate_core::lock::{
     Acl, Answer, Change, Create, Grant, Holder, Lifetime, Operation, Operations, Outcome, Output,
-    Permissions, Query, Said, Stat, Zxid,
-    door::{self, Event as News, Wish},
+    Permissions, Query, ServiceOutput, Stat, Zxid,
+    frontend::{self, ClientRequest, Event as News},
     watches::Interest,
 };
 use quorate_wire::zookeeper::{Access, Body, Creation, Event, Part, Reply, Request, frame};
 
 /// The request as a door takes it; `None` if these tests have no use for it.
-pub(super) fn wish(request: &Request) -> Option<Wish> {
-    let read = |query, watch: &bool| Wish::Read { query, watch: *watch };
+pub(super) fn wish(request: &Request) -> Option<ClientRequest> {
+    let read = |query, watch: &bool| ClientRequest::Read { query, watch: *watch };
     Some(match request {
         Request::Exists { path, watch } => read(Query::Exists(path.clone()), watch),
         Request::GetData { path, watch } => read(Query::Data(path.clone()), watch),
         Request::GetChildren { path, watch, .. } => read(Query::Children(path.clone()), watch),
         Request::GetAcl { path } => read(Query::Acl(path.clone()), &false),
-        Request::Sync { .. } => Wish::Sync,
-        Request::Ping => Wish::Ping,
+        Request::Sync { .. } => ClientRequest::Sync,
+        Request::Ping => ClientRequest::Ping,
         Request::Multi(all) => {
-            Wish::Write(Operations::Many(all.iter().map(operation).collect::<Option<_>>()?))
+            ClientRequest::Write(Operations::Many(all.iter().map(operation).collect::<Option<_>>()?))
         }
         Request::SetWatches(watches) => {
             let kinds = [
@@ -32,15 +32,15 @@ pub(super) fn wish(request: &Request) -> Option<Wish> {
             let all = kinds
                 .into_iter()
                 .flat_map(|(paths, kind)| paths.iter().map(move |path| (path.clone(), kind)));
-            Wish::Rearm { seen: Zxid(watches.seen as u64), watches: all.collect() }
+            ClientRequest::Rearm { seen: Zxid(watches.seen as u64), watches: all.collect() }
         }
         Request::AddWatch { path, below } => {
             let interest = if *below { Interest::Below } else { Interest::Lasting };
-            Wish::Arm { path: path.clone(), interest }
+            ClientRequest::Arm { path: path.clone(), interest }
         }
-        Request::Close => Wish::Close,
+        Request::Close => ClientRequest::Close,
         Request::Auth { .. } => return None,
-        write => Wish::Write(Operations::One(operation(write)?)),
+        write => ClientRequest::Write(Operations::One(operation(write)?)),
     })
 }
 
@@ -92,7 +92,7 @@ fn acl(access: &[Access]) -> Acl {
 }
 
 /// The frame of an answer to `request`.
-pub(super) fn answer(request: &Request, door::Reply { xid, zxid, body }: door::Reply) -> Vec<u8> {
+pub(super) fn answer(request: &Request, frontend::Reply { xid, zxid, body }: frontend::Reply) -> Vec<u8> {
     let header = Reply { xid, zxid: zxid.0 as i64, error: 0 };
     match self::body(request, body) {
         Ok(body) => frame(&(header, body)),
@@ -100,16 +100,16 @@ pub(super) fn answer(request: &Request, door::Reply { xid, zxid, body }: door::R
     }
 }
 
-fn body(request: &Request, body: door::Body) -> Result<Body, i32> {
+fn body(request: &Request, body: frontend::Body) -> Result<Body, i32> {
     Ok(match body {
-        door::Body::Answer(Answer::Refused(error)) => return Err(error.code()),
-        door::Body::Answer(Answer::Exists(stat)) => Body::Stat(facts(&stat)),
-        door::Body::Answer(Answer::Data(data, stat)) => Body::Data(data.to_vec(), facts(&stat)),
-        door::Body::Answer(Answer::Children(names, stat)) => match request {
+        frontend::Body::Answer(Answer::Refused(error)) => return Err(error.code()),
+        frontend::Body::Answer(Answer::Exists(stat)) => Body::Stat(facts(&stat)),
+        frontend::Body::Answer(Answer::Data(data, stat)) => Body::Data(data.to_vec(), facts(&stat)),
+        frontend::Body::Answer(Answer::Children(names, stat)) => match request {
             Request::GetChildren { with_stat: false, .. } => Body::Names(names),
             _ => Body::Children(names, facts(&stat)),
         },
-        door::Body::Answer(Answer::Acl(acl, stat)) => {
+        frontend::Body::Answer(Answer::Acl(acl, stat)) => {
             let line = |grant: &Grant| {
                 let (scheme, id) = match &grant.to {
                     Holder::Digest(id) => ("digest", id.clone()),
@@ -119,7 +119,7 @@ fn body(request: &Request, body: door::Body) -> Result<Body, i32> {
             };
             Body::Acl(acl.iter().map(line).collect(), facts(&stat))
         }
-        door::Body::Said(Said::Tree(output)) => match (request, output) {
+        frontend::Body::Said(ServiceOutput::Tree(output)) => match (request, output) {
             (_, Output::Refused(error)) => return Err(error.code()),
             (Request::Sync { path }, _) => Body::Path(path.clone()),
             (Request::Multi(all), Output::Many(outcomes)) => {

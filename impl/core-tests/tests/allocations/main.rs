@@ -4,7 +4,7 @@
 
 use allocation_counter::measure;
 use quorate_core::batch::Batch;
-use quorate_core::paxos::server::clients::{ClientId, Limits, Sequence, Stamp};
+use quorate_core::paxos::server::clients::{ClientId, CommandId, Limits, Sequence};
 use quorate_core::paxos::server::{Config, Notice, Request, Response, Server};
 use quorate_core::paxos::{self, Durable, Message, TimerKind};
 use quorate_machine::{Driver, Machine, NodeId, Output, Replicated, RequestId};
@@ -125,7 +125,7 @@ impl Trio {
             while let Some(client) = self.idle.pop() {
                 let sequence = Sequence(self.next[client as usize]);
                 self.next[client as usize] += 1;
-                let stamp = Stamp { client: ClientId(client.into()), sequence, acknowledged: sequence };
+                let stamp = CommandId { client: ClientId(client.into()), sequence, acknowledged: sequence };
                 let request = Request::Execute { stamp, command: self.command.clone() };
                 self.drivers[0].request(RequestId(client.into()), request, &mut self.out);
                 self.perform(0);

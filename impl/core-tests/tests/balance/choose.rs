@@ -2,8 +2,8 @@
 
 use allocation_counter::measure;
 use quorate_core::balance::{
-    Ask, Change, Config, Draw, Ejection, Host, HostId, Invalid, Members, Near, Outcome, Picker, Policy,
-    Publisher, Refused, Retries, Snapshot, Turns, Why, decide, open,
+    Change, Config, Draw, Ejection, Host, HostId, Invalid, Members, Outcome, PickReason, PickRequest, Picker,
+    Policy, Publisher, Refused, Retries, Schedule, Snapshot, ZonePreference, decide, open,
 };
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -34,7 +34,7 @@ fn a_pick_allocates_nothing_and_every_policy_uses_every_host() {
             for key in 0..2_000 {
                 random =
                     random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-                let pick = picker.pick(Ask { random, key, now_ms: 0 }).expect("there are hosts");
+                let pick = picker.pick(PickRequest { random, key, now_ms: 0 }).expect("there are hosts");
                 picked[pick.host().0 as usize] += 1;
                 pick.took(1_000, 0);
                 pick.end(Outcome::Answered);
@@ -97,7 +97,7 @@ fn a_new_configuration_keeps_health_and_counters() {
         Change::Drain { host: HostId(2), is_draining: true },
     ]);
     let pick = picker.pick(0).expect("one is left");
-    assert_eq!((pick.host(), pick.why()), (HostId(1), Why::Only));
+    assert_eq!((pick.host(), pick.why()), (HostId(1), PickReason::Only));
     publisher.publish(&[Change::Hosts(vec![Host::new(0, 7), Host::new(1, 7), Host::new(2, 7)])]);
     assert_eq!(publisher.load(HostId(1)).map(|load| load.in_flight()), Some(1));
     assert_eq!(picker.peek(0), Ok(HostId(1)), "the others are as they were");
@@ -111,7 +111,7 @@ fn a_new_configuration_keeps_health_and_counters() {
 #[test]
 fn peak_ewma_avoids_a_host_that_was_slow_once() {
     let (_publisher, mut picker) = balancer(Config { policy: POLICIES[5], ..Config::default() }, 2);
-    let ask = |random| Ask { random, now_ms: 1, ..Ask::default() };
+    let ask = |random| PickRequest { random, now_ms: 1, ..PickRequest::default() };
     let slow = picker.pick(ask(0)).expect("there are hosts");
     let host = slow.host();
     slow.took(900_000, 1);
@@ -259,7 +259,7 @@ fn a_host_that_failed_once_is_soon_as_fast_as_it_was() {
     second.took(1_000, 300_000);
     first.end(Outcome::Answered);
     second.end(Outcome::Answered);
-    let ask = Ask { random: 1 << 40, now_ms: 300_000, ..Ask::default() };
+    let ask = PickRequest { random: 1 << 40, now_ms: 300_000, ..PickRequest::default() };
     assert_eq!(picker.peek(ask), Ok(failed), "five minutes later");
 }
 
@@ -277,7 +277,7 @@ fn a_whole_site_can_fail_at_once() {
 fn requests_stay_in_their_zone_as_long_as_enough_of_it_is_up() {
     for (down, threshold) in (0_u64..64).flat_map(|down| [0, 34, 67, 100].map(|threshold| (down, threshold)))
     {
-        let near = Some(Near { zone: 1, threshold });
+        let near = Some(ZonePreference { zone: 1, threshold });
         let (mut publisher, mut picker) =
             open(Config { near, panic_threshold: 0, ..Config::default() }).expect("it makes sense");
         let host = |id| Host { zone: 1 + id as u32 / 3, ..Host::new(id, 1) };
@@ -311,7 +311,7 @@ fn no_host_has_more_requests_than_its_limit() {
 /// One host is near, and two are far.
 #[test]
 fn a_request_that_finds_no_host_in_its_zone_goes_to_another() {
-    let near = Some(Near { zone: 1, threshold: 50 });
+    let near = Some(ZonePreference { zone: 1, threshold: 50 });
     for policy in POLICIES {
         let config = Config { policy, near, limit: 2, ..Config::default() };
         let (mut publisher, mut picker) = open(config).expect("it makes sense");
@@ -353,7 +353,7 @@ fn a_host_that_is_well_again_is_not_ejected_for_what_it_failed_before() {
 fn many_hosts_of_few_weights_take_the_turns_of_nginx() {
     let small = (0..4_u64.pow(6)).map(|code| (0..6).map(|host| 1 + (code >> (2 * host)) % 4).collect());
     for weights in small.chain([(0..2_000).map(|host| 1 + host * host % 7).collect::<Vec<u64>>()]) {
-        let (turns, mut credits) = (Turns::new(&weights), vec![0; weights.len()]);
+        let (turns, mut credits) = (Schedule::new(&weights), vec![0; weights.len()]);
         let total = weights.iter().sum::<u64>() as i64;
         for turn in 0..turns.cycle() {
             credits.iter_mut().zip(&weights).for_each(|(credit, weight)| *credit += *weight as i64);

@@ -1,7 +1,8 @@
 //! The promises of a health check to its users, with a test for each.
 
 use quorate_core::balance::health::{
-    Config, Health, INSTANCE, Incarnation, Notice, Order, Probe, Reception, Source, Status, Timer, Word,
+    Config, Health, HealthRequest, INSTANCE, Incarnation, Notice, Probe, ProbeMessage, ReportReply, Source,
+    Status, Timer,
 };
 use quorate_machine::{Driver, NodeId, Output, RequestId};
 
@@ -20,7 +21,7 @@ impl Check {
         check
     }
 
-    fn order(&mut self, order: Order) {
+    fn order(&mut self, order: HealthRequest) {
         self.out.clear();
         self.driver.request(RequestId(0), order, &mut self.out);
     }
@@ -34,7 +35,7 @@ impl Check {
     fn probe(&mut self, result: Status) -> Option<Status> {
         self.timer(Timer::Next);
         let sent = self.out.iter().find_map(|output| match output {
-            Output::Send { message: Word::Probe(probe), .. } => Some(*probe),
+            Output::Send { message: ProbeMessage::Probe(probe), .. } => Some(*probe),
             _ => None,
         });
         self.answer(sent.expect("a probe is sent"), result);
@@ -43,7 +44,7 @@ impl Check {
 
     fn answer(&mut self, probe: Probe, result: Status) {
         self.out.clear();
-        self.driver.message(INSTANCE, Word::Answer(probe, result), &mut self.out);
+        self.driver.message(INSTANCE, ProbeMessage::Answer(probe, result), &mut self.out);
     }
 
     fn sets(&self, timer: Timer) -> bool {
@@ -51,8 +52,8 @@ impl Check {
     }
 }
 
-fn registered(incarnation: u64, status: Status) -> Order {
-    Order::Registered { incarnation: Incarnation(incarnation), status, probe: 0 }
+fn registered(incarnation: u64, status: Status) -> HealthRequest {
+    HealthRequest::Registered { incarnation: Incarnation(incarnation), status, probe: 0 }
 }
 
 use Status::{Critical, Passing, Warning};
@@ -61,17 +62,17 @@ use Status::{Critical, Passing, Warning};
 fn a_report_begins_the_time_for_the_next_one_anew() {
     let config = Config { source: Source::Reports, ..Config::default() };
     let mut check = Check::of(&config, Critical);
-    check.order(Order::Report(Incarnation(1), Passing));
+    check.order(HealthRequest::Report(Incarnation(1), Passing));
     assert!(check.sets(Timer::Deadline), "the old timer would be over too early");
-    assert!(check.out.contains(&Output::Reply { id: RequestId(0), response: Reception::Counted }));
+    assert!(check.out.contains(&Output::Reply { id: RequestId(0), response: ReportReply::Counted }));
     check.timer(Timer::Deadline);
     assert_eq!(
         check.driver.machine().status(),
         Some(Critical),
         "silence counts at once, whatever the thresholds"
     );
-    check.order(Order::Report(Incarnation(2), Passing));
-    assert!(check.out.contains(&Output::Reply { id: RequestId(0), response: Reception::Unknown }));
+    check.order(HealthRequest::Report(Incarnation(2), Passing));
+    assert!(check.out.contains(&Output::Reply { id: RequestId(0), response: ReportReply::Unknown }));
 }
 
 #[test]
@@ -106,19 +107,19 @@ fn a_time_of_calm_begins_with_the_first_good_report_after_a_silence() {
     let mut check = Check::of(&config, Passing);
     check.timer(Timer::Deadline);
     check.timer(Timer::Calm);
-    check.order(Order::Report(Incarnation(1), Passing));
+    check.order(HealthRequest::Report(Incarnation(1), Passing));
     assert!(check.sets(Timer::Calm) && check.driver.machine().is_held());
-    check.order(Order::Report(Incarnation(1), Passing));
+    check.order(HealthRequest::Report(Incarnation(1), Passing));
     assert!(!check.sets(Timer::Calm));
     check.timer(Timer::Calm);
-    check.order(Order::Report(Incarnation(1), Passing));
+    check.order(HealthRequest::Report(Incarnation(1), Passing));
     assert_eq!(check.driver.machine().status(), Some(Passing));
 }
 
 #[test]
 fn a_restarted_check_keeps_the_status_and_ignores_answers_to_its_earlier_life() {
     let mut anew = Check::of(&Config::default(), Critical);
-    anew.order(Order::Registered { incarnation: Incarnation(2), status: Passing, probe: 1_000 });
+    anew.order(HealthRequest::Registered { incarnation: Incarnation(2), status: Passing, probe: 1_000 });
     assert_eq!(anew.driver.machine().status(), Some(Passing), "it passes on what the registry has");
     anew.timer(Timer::Next);
     anew.answer(Probe(1), Critical);
@@ -128,7 +129,7 @@ fn a_restarted_check_keeps_the_status_and_ignores_answers_to_its_earlier_life() 
 #[test]
 fn a_registration_that_has_ended_is_left_alone() {
     let mut check = Check::of(&Config::default(), Passing);
-    check.order(Order::Removed(Incarnation(1)));
+    check.order(HealthRequest::Removed(Incarnation(1)));
     check.order(registered(1, Passing));
     assert_eq!((check.driver.machine().status(), check.out.len()), (None, 0));
     check.order(registered(2, Critical));
@@ -210,9 +211,9 @@ fn silence_is_not_calm() {
     let mut check = Check::of(&config, Passing);
     check.timer(Timer::Deadline);
     check.timer(Timer::Calm);
-    check.order(Order::Report(Incarnation(1), Passing));
+    check.order(HealthRequest::Report(Incarnation(1), Passing));
     assert_eq!(check.driver.machine().status(), Some(Critical), "it was silent all the time");
     check.timer(Timer::Calm);
-    check.order(Order::Report(Incarnation(1), Passing));
+    check.order(HealthRequest::Report(Incarnation(1), Passing));
     assert_eq!(check.driver.machine().status(), Some(Passing));
 }

@@ -4,9 +4,9 @@ use quorate_core::{
     balance::{
         filter::{Comparison, Filter, Operator, Part, Selector},
         keys,
-        queries::{Ask, Line, Order, Queries, Reply},
+        queries::{BlockingQuery, Queries, QueryMessage, Reply, ServerRequest},
         registry::{self, Found, Instance, Name, Set},
-        store::{Answer, Command, Output as Stored, Question, Store},
+        store::{Answer, Command, Output as Stored, Query, Store},
         watch::{self, Watch},
     },
     paxos::{
@@ -44,7 +44,7 @@ impl House {
         while !self.out.is_empty() {
             for output in std::mem::take(&mut self.out) {
                 match output {
-                    Output::Send { message: Line::Reply(on, reply), .. } => answers.push((on, reply)),
+                    Output::Send { message: QueryMessage::Reply(on, reply), .. } => answers.push((on, reply)),
                     Output::Reply { response, .. } => self.told.push(response),
                     _ => {}
                 }
@@ -67,20 +67,20 @@ impl House {
     fn ask_for(
         &mut self,
         client: u16,
-        question: Question,
+        question: Query,
         after: u64,
         wait_ms: Option<u32>,
     ) -> Vec<(Connection, Reply)> {
-        self.send(client, Ask { question, after, wait_ms, max_age_ms: None });
+        self.send(client, BlockingQuery { question, after, wait_ms, max_age_ms: None });
         self.answers()
     }
 
-    fn send(&mut self, client: u16, ask: Ask) {
-        self.server.message(NodeId(client), Line::Ask(on(client), ask), &mut self.out);
+    fn send(&mut self, client: u16, ask: BlockingQuery) {
+        self.server.message(NodeId(client), QueryMessage::Ask(on(client), ask), &mut self.out);
     }
 
     fn apply(&mut self, command: impl Into<Command>) -> Vec<(Connection, Reply)> {
-        self.server.request(RequestId(0), Order::Execute(command.into()), &mut self.out);
+        self.server.request(RequestId(0), ServerRequest::Execute(command.into()), &mut self.out);
         self.answers()
     }
 
@@ -91,7 +91,7 @@ impl House {
     }
 
     fn time(&mut self, ms: u64) -> Vec<(Connection, Reply)> {
-        self.server.request(RequestId(0), Order::Time(ms), &mut self.out);
+        self.server.request(RequestId(0), ServerRequest::Time(ms), &mut self.out);
         self.answers()
     }
 
@@ -105,8 +105,8 @@ fn on(client: u16) -> Connection {
 }
 
 /// The instances of a service that pass.
-fn list(service: &str) -> Question {
-    registry::Question::Instances(passing(service)).into()
+fn list(service: &str) -> Query {
+    registry::Query::Instances(passing(service)).into()
 }
 
 fn passing(service: &str) -> Set {
@@ -118,12 +118,12 @@ fn register(service: &str) -> registry::Command {
     registry::Command::Register { instance: Arc::new(instance), seen: u64::MAX }
 }
 
-fn key(name: &str) -> Question {
-    keys::Question::Key(name.to_owned()).into()
+fn key(name: &str) -> Query {
+    keys::Query::Key(name.to_owned()).into()
 }
 
-fn below(start: &str) -> Question {
-    keys::Question::Below(start.to_owned()).into()
+fn below(start: &str) -> Query {
+    keys::Query::Below(start.to_owned()).into()
 }
 
 #[test]
@@ -146,13 +146,13 @@ fn a_client_with_a_filter_is_woken_by_a_change_of_its_list() {
     let filtered = |service, id: &str| {
         let operator = Operator::Equals(id.to_owned());
         let test = Part::Test(Comparison { selector: Selector::Id, operator, is_negated: false });
-        registry::Question::Filtered(passing(service), Filter::new([test]).expect("it is right")).into()
+        registry::Query::Filtered(passing(service), Filter::new([test]).expect("it is right")).into()
     };
     let questions = [
         filtered("web", "1"),
         filtered("db", "1"),
         filtered("web", "2"),
-        registry::Question::Filtered(passing("web"), Filter::default()).into(),
+        registry::Query::Filtered(passing("web"), Filter::default()).into(),
         filtered("xy", "1"),
     ];
     for (client, question) in (1..).zip(questions) {
@@ -219,7 +219,7 @@ fn a_wait_ends_with_its_time_or_its_connection() {
     }
     assert_eq!(house.ask(4, "web", 1, Some(0)), [(on(4), Reply::Unchanged)], "it does not wait");
     assert_eq!(house.time(1_009), []);
-    house.server.message(NodeId(2), Line::Closed(on(2)), &mut house.out);
+    house.server.message(NodeId(2), QueryMessage::Closed(on(2)), &mut house.out);
     assert_eq!(house.time(1_020), [(on(1), Reply::Unchanged)]);
     assert_eq!(house.time(2_000), [(on(3), Reply::Unchanged)]);
     assert_eq!(house.waiting(), 0);
@@ -240,8 +240,8 @@ fn a_clock_that_was_ahead_for_a_moment_delays_nobody() {
 }
 
 /// A question about a service that accepts a state of this age, and waits for ten milliseconds.
-fn bounded(max_age_ms: u32) -> Ask {
-    Ask { question: list("web"), after: 0, wait_ms: Some(10), max_age_ms: Some(max_age_ms) }
+fn bounded(max_age_ms: u32) -> BlockingQuery {
+    BlockingQuery { question: list("web"), after: 0, wait_ms: Some(10), max_age_ms: Some(max_age_ms) }
 }
 
 fn ages(replies: &[(Connection, Reply)]) -> Vec<Option<u64>> {
@@ -292,9 +292,9 @@ fn a_server_without_the_others_does_not_pretend_to_be_up_to_date() {
     house.send(1, bounded(0));
     house.send(2, bounded(100));
     house.send(3, bounded(0));
-    house.server.message(NodeId(3), Line::Closed(on(3)), &mut house.out);
+    house.server.message(NodeId(3), QueryMessage::Closed(on(3)), &mut house.out);
     assert_eq!(house.answers(), []);
-    let any = Ask { max_age_ms: None, ..bounded(0) };
+    let any = BlockingQuery { max_age_ms: None, ..bounded(0) };
     house.send(4, any);
     assert_eq!(house.answers(), [], "it has nothing, and does not say that there is nothing");
     assert_eq!(house.time(11), [1, 2, 4].map(|client| (on(client), Reply::Behind)));
@@ -327,8 +327,8 @@ fn a_server_asks_the_leader_again_for_those_who_came_later() {
         })
     };
     for client in [7, 8] {
-        let ask = Ask { wait_ms: None, ..bounded(0) };
-        town.deliver((NodeId(client), NodeId(1), Line::Ask(on(client), ask)));
+        let ask = BlockingQuery { wait_ms: None, ..bounded(0) };
+        town.deliver((NodeId(client), NodeId(1), QueryMessage::Ask(on(client), ask)));
     }
     assert!(answers(&mut town, 7));
     assert!(town.network.iter().any(|(from, ..)| *from == NodeId(1)), "it has begun for the other one");
@@ -359,7 +359,7 @@ fn a_client_that_hears_of_no_change_asks_the_next_server() {
     let mut client = Driver::<Watch<()>>::start(&config, NodeId(7), &(), &mut out);
     let asked = |client: &mut Driver<Watch<()>>, out: &mut Vec<Output<Watch<()>>>| {
         let mut asked = out.drain(..).filter_map(|output| match output {
-            Output::Send { to, message: Line::Ask(on, _) } => Some((to, on)),
+            Output::Send { to, message: QueryMessage::Ask(on, _) } => Some((to, on)),
             _ => None,
         });
         let asked = asked.next_back();
@@ -367,7 +367,7 @@ fn a_client_that_hears_of_no_change_asks_the_next_server() {
         asked.expect("it asks")
     };
     let (first, on) = asked(&mut client, &mut out);
-    client.message(first, Line::Reply(on, Reply::Unchanged), &mut out);
+    client.message(first, QueryMessage::Reply(on, Reply::Unchanged), &mut out);
     client.timer(watch::Timer::Connect, &mut out);
     let (second, _) = asked(&mut client, &mut out);
     assert_eq!((first, second), (NodeId(0), NodeId(1)));
@@ -438,7 +438,7 @@ fn commands_under_way_are_limited_by_weight() {
     let value: Arc<[u8]> = vec![0; 512 << 10].into();
     let set = || keys::Command::Set { key: "k".to_owned(), value: Arc::clone(&value), seen: None };
     let refused = (0..200).filter(|_| {
-        let id = cluster.ask(0, Order::Execute(set().into()));
+        let id = cluster.ask(0, ServerRequest::Execute(set().into()));
         cluster.replies.get(&id) == Some(&None)
     });
     assert_eq!(refused.count(), 200 - 128);

@@ -2,7 +2,7 @@
 
 use quorate_core::balance::{
     health::{Incarnation, Status},
-    registry::{Chunk, Command, Found, Instance, Invalid, Name, Output, Question, Registry, Set},
+    registry::{Chunk, Command, Found, Instance, Invalid, Name, Output, Query, Registry, Set},
 };
 use quorate_machine::Replicated;
 use std::sync::Arc;
@@ -37,8 +37,8 @@ impl Log {
     }
 }
 
-fn list(service: &str, tag: Option<&str>, is_passing: bool) -> Question {
-    Question::Instances(Set { service: service.into(), tag: tag.map(Into::into), is_passing })
+fn list(service: &str, tag: Option<&str>, is_passing: bool) -> Query {
+    Query::Instances(Set { service: service.into(), tag: tag.map(Into::into), is_passing })
 }
 
 fn instance(service: &str, id: &str) -> Instance {
@@ -83,7 +83,7 @@ fn a_change_moves_the_index_of_every_list_in_which_it_shows_and_of_no_other() {
 #[test]
 fn the_list_of_services_changes_with_their_names_and_tags() {
     let mut log = Log::default();
-    let index = |log: &Log| log.registry.index(&Question::Services);
+    let index = |log: &Log| log.registry.index(&Query::Services);
     assert_eq!(index(&log), 1, "an index is never 0");
     log.register(instance("web", "1").tag("new"));
     let first = index(&log);
@@ -91,7 +91,7 @@ fn the_list_of_services_changes_with_their_names_and_tags() {
     assert_eq!(index(&log), first, "there is one more instance, and no new name");
     log.register(instance("web", "3").tag("old"));
     assert!(index(&log) > first);
-    let Found::Services(services) = log.registry.query(&Question::Services).found else {
+    let Found::Services(services) = log.registry.query(&Query::Services).found else {
         panic!("that was asked")
     };
     assert_eq!(format!("{services:?}"), r#"{"web": {"new", "old"}}"#);

@@ -1,9 +1,10 @@
 //! Situations of a client of the lock service.
 
 use quorate_core::lock::{
-    Answer, Error, Operation, Operations, Outcome, Output as Written, Query, Said, SessionId, Stat, Zxid,
+    Answer, Error, Operation, Operations, Outcome, Output as Written, Query, ServiceOutput, SessionId, Stat,
+    Zxid,
     client::{Client, Config, Lock, Notice, Request, Response, Timer},
-    door::{Body, Call, Hello, Line, Reply, Welcome, Wish},
+    frontend::{Body, Call, ClientRequest, ConnectRequest, ConnectResponse, FrontendMessage, Reply},
 };
 use quorate_machine::{Connection, Driver, NodeId, Output, RequestId};
 
@@ -25,7 +26,9 @@ fn asking() -> (Driver<User>, Vec<Output<User>>) {
 /// The servers that were greeted, each with the session that the client wants.
 fn greeted(out: &[Output<User>]) -> Vec<(NodeId, Option<SessionId>)> {
     let greeting = |output: &Output<User>| match output {
-        Output::Send { to, message: Line::Hello(_, Hello { session, .. }) } => Some((*to, *session)),
+        Output::Send { to, message: FrontendMessage::Hello(_, ConnectRequest { session, .. }) } => {
+            Some((*to, *session))
+        }
         _ => None,
     };
     out.iter().filter_map(greeting).collect()
@@ -42,12 +45,12 @@ fn a_server_that_does_not_welcome_the_client_is_given_up() {
 const NAME: &str = "5-1__lock__0000000001";
 const TOKEN: Zxid = Zxid(7);
 
-fn welcome(on: Connection) -> Line<u8> {
-    Line::Welcome(on, Welcome::Open { session: SessionId(5), timeout_ms: 9 })
+fn welcome(on: Connection) -> FrontendMessage<u8> {
+    FrontendMessage::Welcome(on, ConnectResponse::Open { session: SessionId(5), timeout_ms: 9 })
 }
 
-fn reply(on: Connection, xid: i32, body: Body) -> Line<u8> {
-    Line::Reply(on, Reply { xid, zxid: TOKEN, body })
+fn reply(on: Connection, xid: i32, body: Body) -> FrontendMessage<u8> {
+    FrontendMessage::Reply(on, Reply { xid, zxid: TOKEN, body })
 }
 
 fn children(names: &[&str]) -> Body {
@@ -56,7 +59,7 @@ fn children(names: &[&str]) -> Body {
 }
 
 fn refused(error: Error) -> Body {
-    Body::Said(Said::Tree(Written::Refused(error)))
+    Body::Said(ServiceOutput::Tree(Written::Refused(error)))
 }
 
 /// A client that has its node, and then hears of this queue.
@@ -65,19 +68,23 @@ fn queued(names: &[&str]) -> (Driver<User>, Vec<Output<User>>) {
     client.message(NodeId(0), welcome(FIRST), &mut out);
     let stat = Stat { created: TOKEN, ..Stat::default() };
     let created = Outcome::Created { path: format!("/{NAME}"), stat };
-    client.message(NodeId(0), reply(FIRST, 1, Body::Said(Said::Tree(Written::One(created)))), &mut out);
+    client.message(
+        NodeId(0),
+        reply(FIRST, 1, Body::Said(ServiceOutput::Tree(Written::One(created)))),
+        &mut out,
+    );
     client.message(NodeId(0), reply(FIRST, 2, children(names)), &mut out);
     (client, out)
 }
 
 /// The news in these outputs, and the last request.
-fn news(out: &[Output<User>]) -> (Vec<Notice>, Option<&Wish>) {
+fn news(out: &[Output<User>]) -> (Vec<Notice>, Option<&ClientRequest>) {
     let told = out.iter().filter_map(|output| match output {
         Output::Publish(told) => Some(*told),
         _ => None,
     });
     let asked = out.iter().rev().find_map(|output| match output {
-        Output::Send { message: Line::Call(_, Call { wish, .. }), .. } => Some(wish),
+        Output::Send { message: FrontendMessage::Call(_, Call { wish, .. }), .. } => Some(wish),
         _ => None,
     });
     (told.collect(), asked)
@@ -92,7 +99,7 @@ fn a_holder_that_comes_back_looks_for_its_node_before_it_says_that_it_holds_the_
         let (mut client, mut out) = queued(&[NAME]);
         assert_eq!(news(&out).0, [Notice::Connected, Notice::Holds(TOKEN)]);
         out.clear();
-        client.message(NodeId(0), Line::Closed(FIRST), &mut out);
+        client.message(NodeId(0), FrontendMessage::Closed(FIRST), &mut out);
         client.message(NodeId(1), welcome(FIRST.next()), &mut out);
         assert_eq!(news(&out).0, [Notice::Suspended, Notice::Connected]);
         out.clear();
@@ -104,7 +111,7 @@ fn a_holder_that_comes_back_looks_for_its_node_before_it_says_that_it_holds_the_
 #[test]
 fn a_holder_that_gives_the_lock_back_and_wants_it_again_without_a_connection_hears_both_answers() {
     let (mut client, mut out) = queued(&[NAME]);
-    client.message(NodeId(0), Line::Closed(FIRST), &mut out);
+    client.message(NodeId(0), FrontendMessage::Closed(FIRST), &mut out);
     out.clear();
     client.request(RequestId(1), Request::Release, &mut out);
     client.request(RequestId(2), Request::Acquire, &mut out);
@@ -126,11 +133,11 @@ fn a_client_that_may_not_delete_its_node_ends_its_session_even_if_it_has_to_say_
     out.clear();
     client.request(RequestId(1), Request::Release, &mut out);
     client.message(NodeId(0), reply(FIRST, 3, refused(Error::NoAuth)), &mut out);
-    assert_eq!(news(&out), (vec![Notice::Free], Some(&Wish::Close)));
+    assert_eq!(news(&out), (vec![Notice::Free], Some(&ClientRequest::Close)));
     out.clear();
-    client.message(NodeId(0), Line::Closed(FIRST), &mut out);
+    client.message(NodeId(0), FrontendMessage::Closed(FIRST), &mut out);
     client.message(NodeId(1), welcome(FIRST.next()), &mut out);
-    assert_eq!(news(&out).1, Some(&Wish::Close));
+    assert_eq!(news(&out).1, Some(&ClientRequest::Close));
 }
 
 #[test]
@@ -143,14 +150,14 @@ fn a_client_that_stops_waiting_and_wants_the_lock_again_queues_anew() {
     client.message(NodeId(0), reply(FIRST, 4, refused(Error::NoNode)), &mut out);
     let (told, asked) = news(&out);
     assert_eq!(told, []);
-    assert!(matches!(asked, Some(Wish::Write(_))), "it queues again: {asked:?}");
+    assert!(matches!(asked, Some(ClientRequest::Write(_))), "it queues again: {asked:?}");
 }
 
 #[test]
 fn a_server_that_does_not_answer_a_ping_is_given_up_at_the_next() {
     let (mut client, mut out) = asking();
     let session = SessionId(5);
-    let welcome = Line::Welcome(FIRST, Welcome::Open { session, timeout_ms: 9 });
+    let welcome = FrontendMessage::Welcome(FIRST, ConnectResponse::Open { session, timeout_ms: 9 });
     client.message(NodeId(0), welcome, &mut out);
     out.clear();
     client.timer(Timer::Ping, &mut out);
@@ -160,7 +167,7 @@ fn a_server_that_does_not_answer_a_ping_is_given_up_at_the_next() {
     assert!(out.contains(&Output::Publish(Notice::Suspended)));
     // Nothing that the first server says is heard any more.
     out.clear();
-    client.message(NodeId(0), Line::Closed(FIRST), &mut out);
+    client.message(NodeId(0), FrontendMessage::Closed(FIRST), &mut out);
     assert_eq!(out, []);
 }
 
@@ -171,7 +178,7 @@ fn a_request_whose_answer_is_lost_is_answered_as_unknown_and_one_without_a_conne
     client.request(RequestId(5), Request::Sync, &mut out);
     client.request(RequestId(6), Request::Read(Query::Exists("/".to_owned())), &mut out);
     client.message(NodeId(0), reply(FIRST, 3, Body::Done), &mut out);
-    client.message(NodeId(0), Line::Closed(FIRST), &mut out);
+    client.message(NodeId(0), FrontendMessage::Closed(FIRST), &mut out);
     client.request(RequestId(7), Request::Sync, &mut out);
     let replies = out.iter().filter_map(|output| match output {
         Output::Reply { id, response } => Some((id.0, response.clone())),
@@ -189,7 +196,7 @@ fn a_guarded_write_is_sent_by_a_holder_alone_and_bears_the_proof() {
     assert!(out.contains(&Output::Reply { id: RequestId(5), response: Response::NotHeld }));
     let (mut client, mut out) = queued(&[NAME]);
     client.request(RequestId(5), Request::Guarded(delete()), &mut out);
-    let Some(Wish::Write(Operations::Many(operations))) = news(&out).1 else { panic!("{out:?}") };
+    let Some(ClientRequest::Write(Operations::Many(operations))) = news(&out).1 else { panic!("{out:?}") };
     assert_eq!(operations[0], Operation::Check { path: format!("/{NAME}"), expected: None });
 }
 

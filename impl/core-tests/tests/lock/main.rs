@@ -1,6 +1,6 @@
 //! The lock service of the core, and its client.
 
 mod client;
-mod door;
+mod frontend;
 mod service;
 mod watches;

@@ -1,9 +1,9 @@
 //! Situations of the lock service that went wrong once.
 
 use quorate_core::lock::{
-    Ask, Caller, Chunk, Clock, Command, Create, Demand, Entry, Error, Event, Expiry, ExpiryConfig, Grant,
-    Lifetime, Limits, Notice, Operation, Operations, Output, Said, Service, SessionId, Sign, Told, Tree,
-    Zxid,
+    Caller, Chunk, Command, Create, Demand, Entry, Error, Event, Expiry, ExpiryConfig, ExpiryRequest,
+    ExpiryTimer, Grant, Lifetime, Limits, LockReply, LockRequest, Notice, Operation, Operations, Output,
+    Service, ServiceOutput, SessionId, Tree, Zxid,
 };
 use quorate_machine::{Effect, Effects, Input, Machine, NodeId, Replicated, RequestId};
 
@@ -19,7 +19,7 @@ impl Log {
         log
     }
 
-    fn apply(&mut self, entry: Entry) -> Said {
+    fn apply(&mut self, entry: Entry) -> ServiceOutput {
         self.1 += 1;
         let said = self.0.apply_noting(self.1 - 1, &entry, &mut Vec::new());
         self.0.tree.check_invariants();
@@ -27,14 +27,14 @@ impl Log {
         said
     }
 
-    fn ask(&mut self, session: u64, ask: Ask) -> Said {
+    fn ask(&mut self, session: u64, ask: LockRequest) -> ServiceOutput {
         self.apply(Entry::Lock { caller: caller(session), name: "printer".to_owned(), ask })
     }
 
     fn write(&mut self, operation: Operation) -> Output {
         let operations = Operations::One(operation);
         match self.apply(Entry::Tree(Command::Write { caller: caller(1), at_ms: 0, operations })) {
-            Said::Tree(output) => output,
+            ServiceOutput::Tree(output) => output,
             other => panic!("{other:?}"),
         }
     }
@@ -44,8 +44,8 @@ fn caller(session: u64) -> Caller {
     Caller { session: SessionId(session), connection: 0, identities: Vec::new() }
 }
 
-fn acquire(until_ms: Option<u64>) -> Ask {
-    Ask::Acquire(Demand { share: 1, capacity: 1, until_ms, delay_ms: 0, asked_ms: 0 })
+fn acquire(until_ms: Option<u64>) -> LockRequest {
+    LockRequest::Acquire(Demand { share: 1, capacity: 1, until_ms, delay_ms: 0, asked_ms: 0 })
 }
 
 fn create(path: &str, lifetime: Lifetime) -> Operation {
@@ -56,10 +56,12 @@ fn create(path: &str, lifetime: Lifetime) -> Operation {
 #[test]
 fn a_lock_can_be_released_after_the_limit_on_names_was_lowered() {
     let mut log = Log::new();
-    let Said::Lock(Told::Holds(token)) = log.ask(1, acquire(None)) else { panic!("it is free") };
+    let ServiceOutput::Lock(LockReply::Holds(token)) = log.ask(1, acquire(None)) else {
+        panic!("it is free")
+    };
     log.apply(Entry::Tree(Command::Limit(Limits { path_bytes: 3, ..Limits::default() })));
-    assert_eq!(log.ask(1, Ask::Release(token)), Said::Lock(Told::Free));
-    assert_eq!(log.ask(1, acquire(None)), Said::Lock(Told::Unfit));
+    assert_eq!(log.ask(1, LockRequest::Release(token)), ServiceOutput::Lock(LockReply::Free));
+    assert_eq!(log.ask(1, acquire(None)), ServiceOutput::Lock(LockReply::Unfit));
 }
 
 #[test]
@@ -69,7 +71,7 @@ fn a_session_that_asks_again_is_told_what_it_has_although_no_more_may_ask() {
     log.ask(2, acquire(None));
     log.apply(Entry::Tree(Command::Limit(Limits { path_bytes: 3, ..Limits::default() })));
     assert_eq!(log.ask(1, acquire(None)), held);
-    assert_eq!(log.ask(2, acquire(None)), Said::Lock(Told::Waits));
+    assert_eq!(log.ask(2, acquire(None)), ServiceOutput::Lock(LockReply::Waits));
 }
 
 #[test]
@@ -87,13 +89,16 @@ fn those_whose_time_is_over_leave_together_and_none_is_granted_the_lock() {
 fn a_lock_delay_lasts_for_its_time_and_over_a_snapshot() {
     let mut log = Log::new();
     log.apply(Entry::Tree(Command::Lead { reign: 1, leader: NodeId(0) }));
-    log.ask(1, Ask::Acquire(Demand { share: 1, capacity: 1, until_ms: None, delay_ms: 10, asked_ms: 0 }));
+    log.ask(
+        1,
+        LockRequest::Acquire(Demand { share: 1, capacity: 1, until_ms: None, delay_ms: 10, asked_ms: 0 }),
+    );
     log.apply(Entry::Tree(Command::Expire { session: SessionId(1), reign: 1, touches: 1, at_ms: 5 }));
     assert_eq!(log.0.locks.due(14).count(), 0);
 
     let parts: Vec<_> = (0..Service::chunks(&log.0)).map(|at| Service::chunk(&log.0, at)).collect();
     log.0 = Service::restore(&parts).expect("a lock without users is kept for its delay");
-    assert_eq!(log.ask(2, acquire(None)), Said::Lock(Told::Waits));
+    assert_eq!(log.ask(2, acquire(None)), ServiceOutput::Lock(LockReply::Waits));
     assert_eq!(log.0.locks.due(15).collect::<Vec<_>>(), ["printer"]);
     log.apply(Entry::Elapsed { name: "printer".to_owned(), at_ms: 14 });
     assert_eq!(log.0.locks.holds(SessionId(2), "printer"), None);
@@ -113,9 +118,9 @@ fn a_guarded_write_that_is_refused_is_a_sign_of_life() {
         at_ms: 0,
         operations,
     };
-    assert_eq!(log.apply(guarded), Said::NotHeld);
+    assert_eq!(log.apply(guarded), ServiceOutput::NotHeld);
     let expire = Command::Expire { session: SessionId(1), reign: 1, touches: 0, at_ms: 0 };
-    assert_eq!(log.apply(Entry::Tree(expire)), Said::Tree(Output::Void));
+    assert_eq!(log.apply(Entry::Tree(expire)), ServiceOutput::Tree(Output::Void));
 }
 
 #[test]
@@ -150,11 +155,11 @@ fn a_server_without_a_leader_drops_its_clients_in_time() {
     let mut effects = Effects::default();
     let events =
         [Event::Opened { session, timeout_ms: 6 }, Event::Led { reign: 1, leader: NodeId(0) }, Event::Alone];
-    for sign in events.into_iter().map(Sign::Log).chain([Sign::Life(session)]) {
+    for sign in events.into_iter().map(ExpiryRequest::Log).chain([ExpiryRequest::Life(session)]) {
         expiry.handle(Input::Request { id: RequestId(0), request: sign }, &mut effects);
     }
     let mut dropped = |ticks: usize| {
-        (0..ticks).for_each(|_| expiry.handle(Input::Timer(Clock), &mut effects));
+        (0..ticks).for_each(|_| expiry.handle(Input::Timer(ExpiryTimer), &mut effects));
         effects.drain().any(|effect| effect == Effect::Publish(Notice::Drop(session)))
     };
     assert!(!dropped(2), "a third of the timeout has not passed for certain");
@@ -168,9 +173,12 @@ fn a_refused_write_is_a_sign_of_life_and_one_of_an_old_connection_is_none() {
     let mut effects = Effects::default();
     let mut proposed = |sign: Option<Event>| {
         if let Some(event) = sign {
-            expiry.handle(Input::Request { id: RequestId(0), request: Sign::Log(event) }, &mut effects);
+            expiry.handle(
+                Input::Request { id: RequestId(0), request: ExpiryRequest::Log(event) },
+                &mut effects,
+            );
         }
-        expiry.handle(Input::Timer(Clock), &mut effects);
+        expiry.handle(Input::Timer(ExpiryTimer), &mut effects);
         effects.drain().find_map(|effect| match effect {
             Effect::Publish(notice) => notice.command(0),
             _ => None,
@@ -178,7 +186,7 @@ fn a_refused_write_is_a_sign_of_life_and_one_of_an_old_connection_is_none() {
     };
     let ask = |log: &mut Log, connection| {
         let caller = Caller { connection, ..caller(1) };
-        let entry = Entry::Lock { caller, name: "printer".to_owned(), ask: Ask::Cancel };
+        let entry = Entry::Lock { caller, name: "printer".to_owned(), ask: LockRequest::Cancel };
         let said = log.apply(entry.clone());
         entry.event(&said, &log.0.tree)
     };
@@ -189,15 +197,16 @@ fn a_refused_write_is_a_sign_of_life_and_one_of_an_old_connection_is_none() {
     let expire = proposed(ask(&mut log, 7)).expect("it was silent for three ticks");
     assert_eq!(expire, Command::Expire { session, reign: 1, touches: 1, at_ms: 0 });
     log.apply(Entry::Tree(Command::Lead { reign: 1, leader: NodeId(0) }));
-    assert_eq!(log.apply(Entry::Tree(expire)), Said::Tree(Output::Done));
+    assert_eq!(log.apply(Entry::Tree(expire)), ServiceOutput::Tree(Output::Done));
 }
 
 /// The clocks of two leaders differ by two seconds.
 #[test]
 fn a_clock_that_is_a_little_behind_ends_no_lock_delay() {
     let mut log = Log::new();
-    let held = Ask::Acquire(Demand { share: 1, capacity: 1, until_ms: None, delay_ms: 60_000, asked_ms: 0 });
-    assert!(matches!(log.ask(1, held), Said::Lock(Told::Holds(_))));
+    let held =
+        LockRequest::Acquire(Demand { share: 1, capacity: 1, until_ms: None, delay_ms: 60_000, asked_ms: 0 });
+    assert!(matches!(log.ask(1, held), ServiceOutput::Lock(LockReply::Holds(_))));
     log.ask(2, acquire(None));
     log.apply(Entry::Tree(Command::Lead { reign: 1, leader: NodeId(0) }));
     let touches = log.0.tree.session(SessionId(1)).expect("it is open").touches;
@@ -228,14 +237,14 @@ fn the_clock_learns_the_sessions_of_a_snapshot() {
             })
             .collect::<Vec<Notice>>()
     };
-    let sign = |event| Input::Request { id: RequestId(0), request: Sign::Log(event) };
+    let sign = |event| Input::Request { id: RequestId(0), request: ExpiryRequest::Log(event) };
     log.apply(Entry::Tree(Command::Lead { reign: 1, leader: NodeId(0) }));
     let missing = Expiry::recover(&config, NodeId(0), &()).behind(&log.0.tree);
     assert_eq!(missing[0], Event::Led { reign: 1, leader: NodeId(0) });
     assert_eq!(missing.len(), 4, "also two sessions, and a write of the first: {missing:?}");
     missing.into_iter().for_each(|event| drop(tell(sign(event))));
     let ended: Vec<Command> =
-        (0..9).flat_map(|_| tell(Input::Timer(Clock))).filter_map(|notice| notice.command(0)).collect();
-    assert_eq!(log.apply(Entry::Tree(ended[0].clone())), Said::Tree(Output::Done));
+        (0..9).flat_map(|_| tell(Input::Timer(ExpiryTimer))).filter_map(|notice| notice.command(0)).collect();
+    assert_eq!(log.apply(Entry::Tree(ended[0].clone())), ServiceOutput::Tree(Output::Done));
     assert_eq!(log.0.locks.holds(SessionId(1), "printer"), None);
 }

@@ -3,7 +3,7 @@
 use crate::cluster::{Cluster, Letter, ballot, command, commands, telling};
 use quorate_core::paxos::quorum::Quorums;
 use quorate_core::paxos::{
-    Config, Durable, Message, Replica, Request, Response, Slot, Standing, TimerKind, Write,
+    Config, Durable, Message, Replica, ReplicaRole, Request, Response, Slot, TimerKind, Write,
 };
 use quorate_machine::NodeId;
 
@@ -55,7 +55,7 @@ fn a_replica_that_lost_its_disk_does_not_choose_a_slot_a_second_time() {
     assert_eq!(cluster.history.refused, [(1, 2, 11)], "replica 2 knows its first disk, and says so");
     cluster.timer(2, TimerKind::Election);
     cluster.deliver_among(&[1, 2]);
-    assert_eq!(cluster.replica(2).standing(), Standing::Candidate, "its own promise is no quorum");
+    assert_eq!(cluster.replica(2).standing(), ReplicaRole::Candidate, "its own promise is no quorum");
     cluster.lose_all();
     // With replica 0 it is one, and finds what was chosen.
     cluster.elect_among(2, &[0, 2]);
@@ -87,7 +87,7 @@ fn new_replicas_admit_each_other_and_none_votes_before() {
         cluster.deliver((NodeId(1), NodeId(0), Message::Prepare { ballot: ballot(1, 1), from: Slot(0) }));
         assert_eq!(said(&cluster, 0, |message| matches!(message, Message::Promise { .. })), 0);
         cluster.timer(0, TimerKind::Election);
-        assert_eq!(cluster.replica(0).standing(), Standing::Follower, "it does not campaign");
+        assert_eq!(cluster.replica(0).standing(), ReplicaRole::Follower, "it does not campaign");
         assert!(matches!(cluster.submit(0, 1), Response::NotLeader { .. }));
         cluster.deliver_all();
         assert_eq!(cluster.history.admitted.len(), usize::from(replicas));

@@ -1,7 +1,7 @@
 //! A scripted cluster of replicas. Agreement is asserted at each announcement.
 
 use quorate_core::paxos::{
-    Ballot, Chunk, Config, Durable, Entry, Message, Notice, Replica, Request, Response, Slot, Standing,
+    Ballot, Chunk, Config, Durable, Entry, Message, Notice, Replica, ReplicaRole, Request, Response, Slot,
     TimerKind, Value, Write,
 };
 use quorate_machine::cluster::{self, History};
@@ -180,7 +180,7 @@ impl<M: Member> Cluster<M> {
         }
         self.timer(node, TimerKind::Election);
         self.deliver_among(nodes);
-        assert_eq!(self.replica(node).standing(), Standing::Leader, "replica {node} was elected");
+        assert_eq!(self.replica(node).standing(), ReplicaRole::Leader, "replica {node} was elected");
     }
 }
 

@@ -1,7 +1,7 @@
 //! A leader that no quorum answers steps down, and one that is answered goes on.
 
 use crate::cluster::{Cluster, Letter, commands, telling};
-use quorate_core::paxos::{Config, ConfigError, Message, Request, Response, Standing, TimerKind};
+use quorate_core::paxos::{Config, ConfigError, Message, ReplicaRole, Request, Response, TimerKind};
 
 fn checked(replicas: u16) -> Config {
     Config {
@@ -38,19 +38,19 @@ fn where_links_are_partial_a_leader_without_a_quorum_makes_way_for_one_that_has_
     assert!(matches!(waiting, Response::Queued { .. }));
     cluster.lose_all();
     (0..2).for_each(|_| period(&mut cluster, 0, &arrives));
-    assert_eq!(cluster.replica(0).standing(), Standing::Follower, "it hears replica 1 and nobody else");
+    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Follower, "it hears replica 1 and nobody else");
     assert_eq!(cluster.replica(0).leader(), None, "and claims nothing");
     // Nobody hears of a leader now, and replica 1 is the one that reaches a quorum.
     [2, 3].into_iter().for_each(|node| cluster.timer(node, TimerKind::Election));
     cluster.lose_all();
     cluster.timer(1, TimerKind::Election);
     cluster.deliver_where(&arrives);
-    assert_eq!(cluster.replica(1).standing(), Standing::Leader);
+    assert_eq!(cluster.replica(1).standing(), ReplicaRole::Leader);
     cluster.submit(1, 8);
     cluster.deliver_where(&arrives);
     assert_eq!(cluster.history.learned[2].last(), commands([8]).last());
     (0..3).for_each(|_| period(&mut cluster, 1, &arrives));
-    assert_eq!(cluster.replica(1).standing(), Standing::Leader, "it hears a quorum of four");
+    assert_eq!(cluster.replica(1).standing(), ReplicaRole::Leader, "it hears a quorum of four");
 }
 
 #[test]
@@ -64,8 +64,8 @@ fn without_the_check_it_leads_for_ever_and_nobody_else_does() {
         cluster.deliver_where(&arrives);
         cluster.lose_all();
     }
-    assert_eq!(cluster.replica(0).standing(), Standing::Leader);
-    assert!((1..5).all(|node| cluster.replica(node).standing() != Standing::Leader));
+    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Leader);
+    assert!((1..5).all(|node| cluster.replica(node).standing() != ReplicaRole::Leader));
     cluster.submit(0, 7);
     cluster.deliver_where(&arrives);
     assert!(cluster.history.learned[0].is_empty(), "and nothing is chosen");
@@ -77,7 +77,7 @@ fn a_leader_that_can_only_send_steps_down_and_tells_who_waits() {
     cluster.elect(0);
     let read = cluster.ask(0, Request::Confirm);
     (0..2).for_each(|_| period(&mut cluster, 0, |(_, to, _)| to.0 != 0));
-    assert_eq!(cluster.replica(0).standing(), Standing::Follower);
+    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Follower);
     assert_eq!(cluster.replies.get(&read), Some(&Response::NotLeader { leader: None }));
     assert_eq!(cluster.submit(0, 1), Response::NotLeader { leader: None });
     // The old leader's messages no longer prevent an election.
@@ -85,7 +85,7 @@ fn a_leader_that_can_only_send_steps_down_and_tells_who_waits() {
     cluster.lose_all();
     [0, 1].into_iter().for_each(|node| cluster.timer(node, TimerKind::Election));
     cluster.deliver_where(|(_, to, _)| to.0 != 0);
-    assert_eq!(cluster.replica(1).standing(), Standing::Leader);
+    assert_eq!(cluster.replica(1).standing(), ReplicaRole::Leader);
 }
 
 #[test]
@@ -93,7 +93,7 @@ fn a_leader_that_is_answered_leads_on_and_says_one_word_to_each_in_a_period() {
     let mut cluster = Cluster::new(checked(3));
     cluster.elect(0);
     (0..5).for_each(|_| period(&mut cluster, 0, |_| true));
-    assert_eq!(cluster.replica(0).standing(), Standing::Leader);
+    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Leader);
     let before = cluster.sent.len();
     period(&mut cluster, 0, |_| true);
     let said = &cluster.sent[before..];
@@ -115,7 +115,7 @@ fn votes_are_answers_so_a_busy_leader_probes_nobody() {
         cluster.deliver_all();
         period(&mut cluster, 0, |(.., message)| !matches!(message, Message::Probe { .. }));
     }
-    assert_eq!(cluster.replica(0).standing(), Standing::Leader);
+    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Leader);
     assert!(!cluster.sent[before..].iter().any(|(.., message)| matches!(message, Message::Probe { .. })));
 }
 
@@ -136,7 +136,7 @@ fn answers_of_an_earlier_period_or_ballot_do_not_count() {
     period(&mut cluster, 0, |_| true);
     answers.into_iter().for_each(|answer| cluster.deliver(answer));
     period(&mut cluster, 0, |(_, to, _)| to.0 != 0);
-    assert_eq!(cluster.replica(0).standing(), Standing::Follower, "they answer another ballot");
+    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Follower, "they answer another ballot");
 }
 
 #[test]
@@ -144,7 +144,7 @@ fn a_lone_replica_is_its_own_quorum() {
     let mut cluster = Cluster::new(checked(1));
     cluster.elect(0);
     (0..3).for_each(|_| period(&mut cluster, 0, |_| true));
-    assert_eq!(cluster.replica(0).standing(), Standing::Leader);
+    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Leader);
 }
 
 #[test]
@@ -159,9 +159,9 @@ fn a_leader_whose_disk_hangs_makes_way() {
     let mut cluster = Cluster::new(Config { peer_window: 8, ..checked(3) });
     cluster.elect(0);
     period(&mut cluster, 0, |_| true);
-    assert_eq!(cluster.replica(0).standing(), Standing::Leader);
+    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Leader);
     cluster.sync_at_once = false;
     cluster.submit(0, 7);
     (0..2).for_each(|_| period(&mut cluster, 0, |_| true));
-    assert_eq!(cluster.replica(0).standing(), Standing::Follower);
+    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Follower);
 }

@@ -1,7 +1,7 @@
 //! The conditions under which a replica campaigns.
 
 use crate::cluster::{Cluster, ballot, bare, commands, telling};
-use quorate_core::paxos::{Config, Message, Slot, Standing, TimerKind};
+use quorate_core::paxos::{Config, Message, ReplicaRole, Slot, TimerKind};
 use quorate_machine::NodeId;
 
 fn polite() -> Config {
@@ -17,7 +17,7 @@ fn who_returns_does_not_depose_a_leader_who_is_well() {
     cluster.lose_all();
     (0..5).for_each(|_| cluster.timer(2, TimerKind::Election));
     cluster.deliver_all();
-    assert_eq!(cluster.replica(0).standing(), Standing::Leader);
+    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Leader);
     assert_eq!(cluster.replica(0).promised(), ballot(1, 0));
     assert_eq!(cluster.replica(2).promised(), ballot(1, 0), "it has promised nothing, not even to itself");
     assert_eq!(cluster.unsynced(2), 0);
@@ -35,10 +35,10 @@ fn a_leader_that_died_is_succeeded_once_a_quorum_misses_it() {
     cluster.crash(0, 0);
     cluster.timer(1, TimerKind::Election);
     cluster.deliver_all();
-    assert_eq!(cluster.replica(1).standing(), Standing::Follower, "replica 2 has not missed it yet");
+    assert_eq!(cluster.replica(1).standing(), ReplicaRole::Follower, "replica 2 has not missed it yet");
     cluster.timer(2, TimerKind::Election);
     cluster.deliver_all();
-    assert_eq!(cluster.replica(2).standing(), Standing::Leader);
+    assert_eq!(cluster.replica(2).standing(), ReplicaRole::Leader);
     cluster.submit(2, 2);
     cluster.deliver_all();
     assert_eq!(cluster.history.learned[1], commands([1, 2]));
@@ -56,8 +56,8 @@ fn one_that_was_granted_and_hears_of_the_leader_lets_it_be() {
     cluster.timer(0, TimerKind::Heartbeat);
     cluster.deliver_all();
     grants.into_iter().for_each(|grant| cluster.deliver(grant));
-    assert_eq!(cluster.replica(1).standing(), Standing::Follower);
-    assert_eq!(cluster.replica(2).standing(), Standing::Follower);
+    assert_eq!(cluster.replica(1).standing(), ReplicaRole::Follower);
+    assert_eq!(cluster.replica(2).standing(), ReplicaRole::Follower);
 }
 
 #[test]
@@ -76,7 +76,7 @@ fn a_grant_of_a_ballot_that_is_too_low_by_now_makes_no_higher_one() {
     cluster.timer(0, TimerKind::Election);
     cluster.deliver_among(&[0, 1]);
     cluster.lose_all();
-    assert_eq!(cluster.replica(0).standing(), Standing::Leader);
+    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Leader);
     assert_eq!(cluster.replica(0).promised(), ballot(2, 0));
     // Replica 2 asks again, hears of that ballot, and only then are the old grants delivered.
     cluster.timer(2, TimerKind::Election);
@@ -84,8 +84,8 @@ fn a_grant_of_a_ballot_that_is_too_low_by_now_makes_no_higher_one() {
     assert_eq!(cluster.replica(2).heard(), ballot(2, 0));
     grants.into_iter().for_each(|grant| cluster.deliver(grant));
     cluster.deliver_all();
-    assert_eq!(cluster.replica(2).standing(), Standing::Follower, "nobody granted it a ballot above that");
-    assert_eq!(cluster.replica(0).standing(), Standing::Leader);
+    assert_eq!(cluster.replica(2).standing(), ReplicaRole::Follower, "nobody granted it a ballot above that");
+    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Leader);
 }
 
 #[test]
@@ -98,12 +98,12 @@ fn a_pre_vote_below_what_was_promised_is_told_so() {
     cluster.deliver_among(&[0, 2]);
     assert_eq!(
         (cluster.replica(0).standing(), cluster.replica(0).heard()),
-        (Standing::Follower, ballot(1, 1))
+        (ReplicaRole::Follower, ballot(1, 1))
     );
     cluster.timer(0, TimerKind::Election);
     cluster.deliver_among(&[0, 2]);
     assert_eq!(cluster.replica(0).promised(), ballot(2, 0));
-    assert_eq!(cluster.replica(0).standing(), Standing::Leader);
+    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Leader);
 }
 
 #[test]
@@ -119,10 +119,10 @@ fn who_lags_too_far_is_taught_when_it_asks() {
     cluster.timer(2, TimerKind::Election);
     cluster.deliver_all();
     let (chosen, standing) = (cluster.replica(2).chosen(), cluster.replica(2).standing());
-    assert_eq!((chosen, standing), (Slot(5), Standing::Follower), "taught, and not granted");
+    assert_eq!((chosen, standing), (Slot(5), ReplicaRole::Follower), "taught, and not granted");
     cluster.timer(2, TimerKind::Election);
     cluster.deliver_all();
-    assert_eq!(cluster.replica(2).standing(), Standing::Leader);
+    assert_eq!(cluster.replica(2).standing(), ReplicaRole::Leader);
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use crate::cluster::{commands, telling};
 use crate::host::Hosts;
-use quorate_core::paxos::{Config, Message, Slot, Standing, TimerKind};
+use quorate_core::paxos::{Config, Message, ReplicaRole, Slot, TimerKind};
 use std::cell::Cell;
 
 /// One chunk an answer, and this much of the log for who receives it.
@@ -97,7 +97,7 @@ fn who_receives_one_and_campaigns_goes_on_with_it() {
     cluster.deliver_all();
     cluster.timer(2, TimerKind::Election);
     cluster.deliver_all();
-    assert_eq!(cluster.replica(2).standing(), Standing::Leader);
+    assert_eq!(cluster.replica(2).standing(), ReplicaRole::Leader);
     assert_eq!(first_chunks(&cluster), 3, "both others offer it again");
     assert!(cluster.history.anew.is_empty(), "and it is not begun again");
     assert_eq!(cluster.history.learned[2], commands(0..9));

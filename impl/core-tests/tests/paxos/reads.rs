@@ -1,7 +1,7 @@
 //! Linearizable reads: what they wait for, and what becomes of those that wait in vain.
 
 use crate::cluster::{Cluster, ballot, bare, telling};
-use quorate_core::paxos::{Config, Message, Request, Response, Slot, Standing, TimerKind};
+use quorate_core::paxos::{Config, Message, ReplicaRole, Request, Response, Slot, TimerKind};
 use quorate_machine::{NodeId, RequestId};
 
 fn reading() -> Config {
@@ -52,7 +52,7 @@ fn a_leader_that_was_cut_off_confirms_nothing() {
     cluster.deliver_among(&[1, 2]);
     assert_eq!(cluster.replica(1).chosen(), Slot(1));
     let read = cluster.ask(0, Request::Confirm);
-    assert_eq!(cluster.replica(0).standing(), Standing::Leader, "it believes so");
+    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Leader, "it believes so");
     cluster.deliver_where(|(.., m)| matches!(m, Message::Probe { .. } | Message::Alive { .. }));
     assert_eq!(answer(&cluster, read), None, "who has promised more does not answer");
     cluster.deliver_all();
@@ -112,7 +112,7 @@ fn a_new_leader_confirms_only_when_what_it_proposed_again_is_chosen() {
     cluster.deliver_where(|(from, to, m)| {
         matches!(m, Message::Prepare { .. } | Message::Promise { .. }) && from.0 + to.0 == 3
     });
-    assert_eq!((cluster.replica(1).standing(), cluster.replica(1).chosen()), (Standing::Leader, Slot(0)));
+    assert_eq!((cluster.replica(1).standing(), cluster.replica(1).chosen()), (ReplicaRole::Leader, Slot(0)));
     let read = cluster.ask(1, Request::Confirm);
     cluster.deliver_where(|(.., m)| matches!(m, Message::Probe { .. } | Message::Alive { .. }));
     assert_eq!(answer(&cluster, read), None, "slot 0 is not known to be chosen");

@@ -1,7 +1,7 @@
 //! The main paths, one scenario a test.
 
 use crate::cluster::{Cluster, ballot, bare, command, commands, entry, telling};
-use quorate_core::paxos::{Config, Message, Response, Slot, Standing, TimerKind, Value};
+use quorate_core::paxos::{Config, Message, ReplicaRole, Response, Slot, TimerKind, Value};
 use quorate_machine::NodeId;
 
 #[test]
@@ -9,7 +9,7 @@ fn a_campaign_wins_with_a_quorum_and_only_one_leads() {
     let mut cluster = Cluster::new(bare());
     cluster.elect(0);
     cluster.elect(1);
-    assert_eq!(cluster.replica(0).standing(), Standing::Follower);
+    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Follower);
     assert_eq!(cluster.replica(2).leader(), Some(NodeId(1)));
     assert_eq!(cluster.submit(2, 1), Response::NotLeader { leader: Some(NodeId(1)) });
 }
@@ -122,7 +122,7 @@ fn a_candidate_that_lags_too_far_is_taught_before_it_is_promised() {
     cluster.timer(2, TimerKind::Election);
     cluster.timer(2, TimerKind::Election);
     cluster.deliver_all();
-    assert_eq!(cluster.replica(2).standing(), Standing::Candidate);
+    assert_eq!(cluster.replica(2).standing(), ReplicaRole::Candidate);
     assert_eq!(cluster.history.learned[2], commands(0..5));
     cluster.elect(2);
 }
@@ -197,7 +197,7 @@ fn a_rejected_leader_steps_down_and_overtakes() {
     cluster.elect_among(1, &[1, 2]);
     cluster.submit(0, 1);
     cluster.deliver_where(|(_, _, m)| matches!(m, Message::Accept { .. } | Message::Reject { .. }));
-    assert_eq!(cluster.replica(0).standing(), Standing::Follower);
+    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Follower);
     assert_eq!(cluster.replica(0).leader(), Some(NodeId(1)));
     assert!(cluster.driver(0).armed().contains(&TimerKind::Election));
     cluster.lose_all();

@@ -1,15 +1,15 @@
 //! A scripted cluster of servers. Any two that have executed the same slots are equal.
 
 use crate::ledger::Ledger;
-use quorate_core::paxos::server::clients::{ClientId, Limits, Sequence, Stamp, Table};
-use quorate_core::paxos::server::{self, Config, Notice, Part, Request, Response, Server};
-use quorate_core::paxos::{self, Message, Standing, TimerKind};
+use quorate_core::paxos::server::clients::{ClientId, CommandId, Limits, Sequence, Table};
+use quorate_core::paxos::server::{self, Config, Notice, Request, Response, Server, ServerChunk};
+use quorate_core::paxos::{self, Message, ReplicaRole, TimerKind};
 use quorate_machine::cluster::{Cluster, History};
 use std::collections::BTreeMap;
 use std::ops::{Deref, DerefMut};
 
 pub(crate) type Command = server::Command<u8>;
-pub(crate) type Chunk = Part<u64, Vec<u8>>;
+pub(crate) type Chunk = ServerChunk<u64, Vec<u8>>;
 pub(crate) type Ask = Request<u8, ()>;
 pub(crate) type Answer = Response<u64, u64>;
 
@@ -82,12 +82,12 @@ impl Ledgers {
 
     fn leads(&self, node: u16) {
         let standing = self.machine(node).replica().standing();
-        assert_eq!(standing, Standing::Leader, "server {node} was elected");
+        assert_eq!(standing, ReplicaRole::Leader, "server {node} was elected");
     }
 }
 
-pub(crate) fn stamp(client: u64, sequence: u64, acknowledged: u64) -> Stamp {
-    Stamp { client: ClientId(client), sequence: Sequence(sequence), acknowledged: Sequence(acknowledged) }
+pub(crate) fn stamp(client: u64, sequence: u64, acknowledged: u64) -> CommandId {
+    CommandId { client: ClientId(client), sequence: Sequence(sequence), acknowledged: Sequence(acknowledged) }
 }
 
 /// The command `add` of a client that has every earlier answer.

@@ -3,7 +3,7 @@
 use crate::cluster::{ballot, command, commands, telling};
 use crate::host::{Hosts, compacted};
 use quorate_core::batch::Batch;
-use quorate_core::paxos::{Config, Durable, Message, Slot, Standing, TimerKind, Write};
+use quorate_core::paxos::{Config, Durable, Message, ReplicaRole, Slot, TimerKind, Write};
 use quorate_machine::NodeId;
 
 /// A leader that compacted, and replica 2 that missed everything.
@@ -228,7 +228,7 @@ fn a_compacted_acceptor_teaches_and_does_not_promise() {
     let promises = cluster.network.iter().filter(|(.., m)| matches!(m, Message::Promise { .. })).count();
     assert_eq!(promises, 0, "what was cut off cannot be reported");
     cluster.deliver_all();
-    assert_eq!(cluster.replica(2).standing(), Standing::Candidate);
+    assert_eq!(cluster.replica(2).standing(), ReplicaRole::Candidate);
     assert_eq!(cluster.history.learned[2], commands(0..4), "it was taught instead");
     cluster.elect(2);
     cluster.submit(2, 4);

@@ -1,7 +1,7 @@
 //! Handing over, and stopping.
 
 use crate::cluster::{Cluster, ballot, commands, telling};
-use quorate_core::paxos::{Config, Message, Request, Response, Slot, Standing, TimerKind};
+use quorate_core::paxos::{Config, Message, ReplicaRole, Request, Response, Slot, TimerKind};
 use quorate_machine::NodeId;
 
 fn handing() -> Config {
@@ -30,7 +30,7 @@ fn a_leader_that_is_idle_hands_over_at_once() {
     cluster.deliver_all();
     assert_eq!(
         cluster.replica(2).standing(),
-        Standing::Leader,
+        ReplicaRole::Leader,
         "without a timer, and without asking for grants"
     );
     assert_eq!(cluster.replies[&asked], Response::Transferred { leader: Some(NodeId(2)) });
@@ -51,7 +51,7 @@ fn a_leader_finishes_what_it_took_before_it_hands_over() {
     assert_eq!(cluster.replica(0).chosen(), Slot(5), "chosen without the successor");
     assert!(!cluster.sent.iter().any(|(.., m)| matches!(m, Message::TimeoutNow { .. })), "it has none of it");
     cluster.deliver_all();
-    assert_eq!(cluster.replica(1).standing(), Standing::Leader);
+    assert_eq!(cluster.replica(1).standing(), ReplicaRole::Leader);
     assert_eq!(cluster.replica(1).proposed(), Some((Slot(5), Slot(5))), "nothing to repair");
 }
 
@@ -71,7 +71,7 @@ fn a_successor_that_was_taught_is_told_once_it_says_that_it_has_everything() {
     cluster.timer(0, TimerKind::Heartbeat);
     cluster.deliver_all();
     assert!(told(&cluster));
-    assert_eq!(cluster.replica(1).standing(), Standing::Leader);
+    assert_eq!(cluster.replica(1).standing(), ReplicaRole::Leader);
     assert_eq!(cluster.history.learned[1], commands(0..1));
 }
 
@@ -87,7 +87,7 @@ fn a_successor_that_does_not_take_over_is_given_up() {
     assert!(cluster.driver(0).armed().contains(&TimerKind::Election));
     cluster.timer(0, TimerKind::Election);
     assert_eq!(cluster.replies[&asked], Response::NotTransferred);
-    assert_eq!(cluster.replica(0).standing(), Standing::Leader);
+    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Leader);
     assert_eq!(cluster.submit(0, 1), Response::Queued { slot: Slot(0) }, "it serves again");
 }
 
@@ -99,7 +99,7 @@ fn the_word_to_the_successor_is_repeated() {
     cluster.lose_all();
     cluster.timer(0, TimerKind::Resend);
     cluster.deliver_all();
-    assert_eq!(cluster.replica(1).standing(), Standing::Leader);
+    assert_eq!(cluster.replica(1).standing(), ReplicaRole::Leader);
 }
 
 #[test]
@@ -125,7 +125,7 @@ fn a_late_word_to_a_successor_moves_nobody() {
     cluster.elect(1);
     cluster.deliver((NodeId(0), NodeId(2), Message::TimeoutNow { ballot: ballot(1, 0) }));
     cluster.deliver_all();
-    assert_eq!(cluster.replica(1).standing(), Standing::Leader);
+    assert_eq!(cluster.replica(1).standing(), ReplicaRole::Leader);
 }
 
 #[test]
@@ -140,7 +140,7 @@ fn a_follower_stops_at_once_and_still_votes() {
     assert_eq!(cluster.replica(0).chosen(), Slot(1), "its vote counts");
     cluster.timer(2, TimerKind::Election);
     cluster.deliver((NodeId(0), NodeId(2), Message::TimeoutNow { ballot: ballot(1, 0) }));
-    assert_eq!(cluster.replica(2).standing(), Standing::Follower, "it never campaigns");
+    assert_eq!(cluster.replica(2).standing(), ReplicaRole::Follower, "it never campaigns");
     assert!(cluster.driver(2).armed().is_empty());
     cluster.ask(2, Request::Stop);
     assert_eq!(cluster.history.stopped, [2], "it says so once");
@@ -158,7 +158,7 @@ fn a_follower_that_has_stopped_lets_another_lead() {
     cluster.crash(0, 0);
     cluster.timer(1, TimerKind::Election);
     cluster.deliver_all();
-    assert_eq!(cluster.replica(1).standing(), Standing::Leader);
+    assert_eq!(cluster.replica(1).standing(), ReplicaRole::Leader);
 }
 
 #[test]
@@ -171,7 +171,7 @@ fn a_leader_stops_when_everything_is_chosen_and_another_leads() {
     assert_eq!(cluster.submit(0, 9), Response::NotLeader { leader: None });
     cluster.deliver_where(|(from, to, _)| from.0 != 1 && to.0 != 1);
     assert_eq!(cluster.history.learned[0], commands(0..5), "what it took is chosen");
-    assert_eq!(cluster.replica(2).standing(), Standing::Leader, "the one that had acknowledged most");
+    assert_eq!(cluster.replica(2).standing(), ReplicaRole::Leader, "the one that had acknowledged most");
     assert_eq!(cluster.history.stopped, [0]);
     assert!(cluster.driver(0).armed().is_empty());
 }
@@ -199,7 +199,7 @@ fn a_candidate_and_a_replica_alone_stop_at_once() {
     cluster.timer(0, TimerKind::Election);
     cluster.ask(0, Request::Stop);
     cluster.deliver_all();
-    assert_eq!((cluster.replica(0).standing(), &cluster.history.stopped), (Standing::Follower, &vec![0]));
+    assert_eq!((cluster.replica(0).standing(), &cluster.history.stopped), (ReplicaRole::Follower, &vec![0]));
     let mut cluster = Cluster::new(Config::new(1));
     cluster.elect(0);
     cluster.submit(0, 0);

@@ -11,7 +11,7 @@ const CORE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../core");
 /// Where the walk leads, relative to this package: each folder alone.
 const FOLDERS: [&str; 8] = [
     "src",
-    "src/desk",
+    "src/channel",
     "src/paxos",
     "src/paxos/message",
     "src/paxos/server",

@@ -3,7 +3,7 @@
 use crate::cluster::{Cluster, ballot, command, commands, telling};
 use crate::host::Hosts;
 use quorate_core::batch::Batch;
-use quorate_core::paxos::{Config, Durable, Entry, Message, Replica, Slot, Standing, TimerKind, Value};
+use quorate_core::paxos::{Config, Durable, Entry, Message, Replica, ReplicaRole, Slot, TimerKind, Value};
 use quorate_machine::{Driver, NodeId, Output, Weigh};
 
 /// Two commands fit into a message, and three do not.
@@ -132,9 +132,9 @@ fn a_promise_in_parts_counts_when_the_last_has_come() {
     let mut cluster = voted_in_parts();
     cluster.timer(2, TimerKind::Election);
     cluster.deliver_where(|(.., message)| !matches!(message, Message::Prepare { from: Slot(4..), .. }));
-    assert_eq!(cluster.replica(2).standing(), Standing::Candidate, "it has not heard of every vote");
+    assert_eq!(cluster.replica(2).standing(), ReplicaRole::Candidate, "it has not heard of every vote");
     cluster.deliver_all();
-    assert_eq!(cluster.replica(2).standing(), Standing::Leader);
+    assert_eq!(cluster.replica(2).standing(), ReplicaRole::Leader);
     assert_eq!(parts(&cluster), [(0, 2, true), (2, 3, true), (5, 1, false)]);
     let wanted: Vec<_> = (0..6).map(|n| if n == 2 { Value::Noop } else { command(n) }).collect();
     assert_eq!(cluster.history.learned[2], wanted);
@@ -155,7 +155,7 @@ fn a_part_that_arrives_twice_or_late_changes_nothing() {
         cluster.deliver(letter);
         early.clone().into_iter().for_each(|part| cluster.deliver(part));
     }
-    assert_eq!(cluster.replica(2).standing(), Standing::Leader);
+    assert_eq!(cluster.replica(2).standing(), ReplicaRole::Leader);
     assert_eq!(cluster.history.learned[2].len(), 6);
 }
 

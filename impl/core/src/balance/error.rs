@@ -75,7 +75,7 @@ pub enum Refused {
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize, thiserror::Error,
 )]
-pub enum Passed {
+pub enum SkipReason {
     /// Its weight is 0.
     #[error("its weight is 0")]
     Weightless,

@@ -79,7 +79,7 @@ pub enum Policy {
     /// Within a very long cycle a host may be a few requests ahead of its share: 5.3 for the weights 1 to 1,000.
     SmoothRoundRobin,
     /// The host with the fewest requests for its weight. It compares all hosts up to [`Policy::EXACT`] of them, and
-    /// beyond that [`Policy::SAMPLE`] that are drawn by chance, and then says [`Why::Sampled`](super::Why::Sampled).
+    /// beyond that [`Policy::SAMPLE`] that are drawn by chance, and then says [`Why::Sampled`](super::PickReason::Sampled).
     LeastRequests,
     /// The one with fewer requests for its weight, of two that are drawn by chance.
     TwoChoices,
@@ -106,7 +106,7 @@ impl Policy {
     /// The hosts of which a retry finds the least loaded one, if its policy gives one that has failed.
     pub const OTHERS: usize = 8;
     /// The most points of a host on the ring of [`Policy::Hash`].
-    pub const MOST_POINTS: u32 = 4_096;
+    pub const MAX_POINTS: u32 = 4_096;
 }
 
 /// The reaction while too many hosts are down for the others to carry the load.
@@ -172,7 +172,7 @@ impl Retries {
 
 /// A preference for the hosts of one zone.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub struct Near {
+pub struct ZonePreference {
     /// The zone, mostly that of the balancer.
     pub zone: u32,
     /// Requests stay there as long as so many percent of its hosts are up, and one at least. A new or returned host counts once it is
@@ -205,7 +205,7 @@ pub struct Config {
     /// The most requests that a host may have at a time. Others go elsewhere, or are refused. 0: no limit.
     pub limit: u32,
     /// The zone whose hosts are preferred. `None`: they are all alike.
-    pub near: Option<Near>,
+    pub near: Option<ZonePreference>,
 }
 
 impl Default for Config {
@@ -227,7 +227,7 @@ impl Default for Config {
 
 impl Config {
     /// The longest slow start, in ticks. Weights are multiplied by its steps, and their sum must fit into 64 bits.
-    pub const SLOWEST_START: u32 = 3_600;
+    pub const MAX_SLOW_START: u32 = 3_600;
 
     /// Checks the configuration.
     ///
@@ -244,12 +244,12 @@ impl Config {
         if let Some((what, percent)) = parts.into_iter().find(|(_, percent)| *percent > 100) {
             return Err(Invalid::Percent { what, percent });
         }
-        if self.slow_start > Config::SLOWEST_START {
-            return Err(Invalid::SlowStart { ticks: self.slow_start, most: Config::SLOWEST_START });
+        if self.slow_start > Config::MAX_SLOW_START {
+            return Err(Invalid::SlowStart { ticks: self.slow_start, most: Config::MAX_SLOW_START });
         }
         match (self.policy, self.ejection) {
-            (Policy::Hash { points, .. }, _) if !(1..=Policy::MOST_POINTS).contains(&points) => {
-                Err(Invalid::Points { points, most: Policy::MOST_POINTS })
+            (Policy::Hash { points, .. }, _) if !(1..=Policy::MAX_POINTS).contains(&points) => {
+                Err(Invalid::Points { points, most: Policy::MAX_POINTS })
             }
             (Policy::PeakEwma { decay_ms: 0 }, _) => Err(Invalid::Decay),
             (Policy::Hash { bound, .. }, _) if bound < 100 => Err(Invalid::Bound { percent: bound }),

@@ -41,7 +41,7 @@
 //! * **Slow start.** A host that joins or recovers gets a small share first, and a larger one with each tick.
 //! * **Retries.** A request that fails on one host is tried on another one, within a budget that all requests share.
 //! * **Limits.** A host has at most [`Config::limit`] requests at a time; others go elsewhere, or are refused.
-//! * **Zones.** Requests stay in the zone of the balancer as long as enough of its hosts are up ([`Near`]).
+//! * **Zones.** Requests stay in the zone of the balancer as long as enough of its hosts are up ([`ZonePreference`]).
 //! * **Reload.** [`Publisher::reload`] changes the policy and all bounds, and forgets nothing about the hosts.
 //! * **Draining.** A host gets no new requests, and [`Publisher::load`] says when the last one has ended.
 //!
@@ -77,33 +77,36 @@
 pub mod choose;
 mod error;
 pub mod filter;
-mod graves;
 pub mod health;
 pub mod keys;
 mod latency;
 mod message;
 mod policy;
 pub mod queries;
+mod reason;
 pub mod registry;
 mod reporter;
 pub mod requests;
 mod ring;
+mod schedule;
 mod snapshot;
 mod state;
 mod step;
 pub mod store;
-mod turns;
+mod tombstones;
 pub mod watch;
-mod why;
 
-pub use choose::{Ask, Load, Pick, Picker, Publisher, Running, open};
-pub use error::{Invalid, Passed, Refused};
+pub use choose::{InFlight, Load, Pick, PickRequest, Picker, Publisher, open};
+pub use error::{Invalid, Refused, SkipReason};
 pub use latency::{Decay, Latency};
-pub use message::{Change, Config, Ejection, Host, HostId, Near, Outcome, Panic, Policy, Retries};
+pub use message::{Change, Config, Ejection, Host, HostId, Outcome, Panic, Policy, Retries, ZonePreference};
 pub use policy::{Decision, Draw, decide, decide_again};
+pub use reason::PickReason;
 pub use reporter::Reporter;
 pub use ring::Ring;
+pub use schedule::{Schedule, Shares, below};
 pub use snapshot::{Candidate, Method, Snapshot};
 pub use state::{Member, Members};
-pub use turns::{Shares, Turns, below};
-pub use why::Why;
+
+#[doc(hidden)]
+pub use crate::renamed::balance::*;

@@ -2,10 +2,10 @@
 
 use super::latency::Decay;
 use super::message::{HostId, Policy};
+use super::reason::{Grounds, PickReason, shown};
 use super::ring::Ring;
+use super::schedule::below;
 use super::snapshot::{Candidate, Comparison, Method, Snapshot};
-use super::turns::below;
-use super::why::{Grounds, Why, shown};
 use serde::{Deserialize, Serialize};
 use std::hint::select_unpredictable;
 
@@ -28,7 +28,7 @@ pub struct Decision {
     /// The place of the host in [`Snapshot::hosts`].
     pub index: usize,
     /// The reason.
-    pub why: Why,
+    pub why: PickReason,
 }
 
 /// Picks a host. `cost` reads what a host costs now; it is asked only for the hosts that are compared, and once for
@@ -145,7 +145,7 @@ pub fn decide_again<L>(
         let mut of = 0;
         let (index, cost) =
             cheapest(hosts, others.inspect(|_| of += 1).map(|index| (index, cost(&hosts[index]))))?;
-        Some(Decision { index, why: Why::Sampled { of, cost: shown(cost) } })
+        Some(Decision { index, why: PickReason::Sampled { of, cost: shown(cost) } })
     })
 }
 

@@ -1,7 +1,7 @@
 //! Connects a health check to the registry: notices become commands, and records become orders.
 
 use super::{
-    health::{Incarnation, Notice, Order},
+    health::{HealthRequest, Incarnation, Notice},
     registry::{Command, Name, Record},
 };
 use serde::{Deserialize, Serialize};
@@ -53,19 +53,19 @@ impl Reporter {
         Reporter { name, check: check.into(), incarnation: Incarnation::default(), number: 0 }
     }
 
-    /// The order that tells the check what the registry has. `probe` is as in [`Order::Registered`].
+    /// The order that tells the check what the registry has. `probe` is as in [`HealthRequest::Registered`].
     ///
     /// Call it when the check starts, when the record changes, and when one of this reporter's commands has ended or was lost. If the
     /// registry has missed a status, the check then announces it again.
-    pub fn order(&mut self, record: Option<&Record>, probe: u64) -> Order {
+    pub fn order(&mut self, record: Option<&Record>, probe: u64) -> HealthRequest {
         let found = record.and_then(|record| {
             let at = record.instance.checks.iter().position(|check| *check == self.check)?;
             Some((record.incarnation, *record.checks.get(at)?))
         });
-        let Some((incarnation, checked)) = found else { return Order::Removed(self.incarnation) };
+        let Some((incarnation, checked)) = found else { return HealthRequest::Removed(self.incarnation) };
         self.incarnation = incarnation;
         self.number = self.number.max(checked.number);
-        Order::Registered { incarnation, status: checked.status, probe }
+        HealthRequest::Registered { incarnation, status: checked.status, probe }
     }
 
     /// The command for a notice of the check; `None` if the notice does not concern the registry.

@@ -1,12 +1,12 @@
 //! A snapshot of the hosts: everything that a pick needs, prepared once and never changed.
 
-use super::error::{Passed, Refused};
+use super::error::{Refused, SkipReason};
 use super::latency::Decay;
 use super::message::{HostId, Panic, Policy};
+use super::reason::PickReason;
 use super::ring::Ring;
+use super::schedule::{Schedule, Shares, divisor};
 use super::state::{Member, Members};
-use super::turns::{Shares, Turns, divisor};
-use super::why::Why;
 use serde::{Deserialize, Serialize};
 
 /// The greatest common multiple of weights that is used. Times such a number, costs below 2^44 fit into 64 bits: for
@@ -39,7 +39,7 @@ pub enum Method {
     /// One host after the other.
     Round,
     /// One turn after the other.
-    Turns(Turns),
+    Turns(Schedule),
     /// The host with the fewest requests, of two.
     Two(Comparison),
     /// The host with the fewest requests, of [`Policy::SAMPLE`].
@@ -56,20 +56,20 @@ pub enum Method {
 
 impl Method {
     /// The reason that this method gives among `count` hosts, with the number 0.
-    fn why(&self, count: usize) -> Why {
+    fn why(&self, count: usize) -> PickReason {
         match self {
-            Method::Only => Why::Only,
-            Method::Chance(_) => Why::Chance,
-            Method::Round | Method::Turns(_) => Why::Turn,
+            Method::Only => PickReason::Only,
+            Method::Chance(_) => PickReason::Chance,
+            Method::Round | Method::Turns(_) => PickReason::Turn,
             Method::Two(rule)
             | Method::Sample(rule)
             | Method::All(rule)
             | Method::Timed(rule, _)
             | Method::ByWeights(rule, _) => match rule.of {
-                of if of == count => Why::Least { cost: 0 },
-                of => Why::Sampled { of: of as u8, cost: 0 },
+                of if of == count => PickReason::Least { cost: 0 },
+                of => PickReason::Sampled { of: of as u8, cost: 0 },
             },
-            Method::Ring(_) => Why::Ring { passed: 0 },
+            Method::Ring(_) => PickReason::Ring { passed: 0 },
         }
     }
 }
@@ -91,14 +91,14 @@ pub struct Snapshot<L = ()> {
     /// The hosts that may be picked, in the order of their numbers.
     pub hosts: Vec<Candidate<L>>,
     /// The other ones, each with the reason.
-    pub passed: Vec<(HostId, Passed)>,
+    pub passed: Vec<(HostId, SkipReason)>,
     /// Too many hosts are down for the others to carry the load.
     pub is_panic: bool,
     /// The hosts of other zones, while requests stay in one: for those that have failed everywhere there, or find it full.
     pub far: Option<Box<Snapshot<L>>>,
     pub(super) method: Method,
     /// The reason that the method gives, with the number 0.
-    pub(super) why: Why,
+    pub(super) why: PickReason,
 }
 
 impl<L> Snapshot<L> {
@@ -113,7 +113,7 @@ impl<L> Snapshot<L> {
             match reason(member, is_panic.then_some(config.panic)) {
                 Some(reason) => passed.push((id, reason)),
                 None if near.is_some_and(|zone| zone != member.zone) => {
-                    passed.push((id, Passed::Far));
+                    passed.push((id, SkipReason::Far));
                     distant.push(candidate(load(id)));
                 }
                 None => hosts.push(candidate(load(id))),
@@ -132,22 +132,23 @@ impl<L> Snapshot<L> {
     ///
     /// # Errors
     /// The reason why they may not.
-    pub fn explain(&self, host: HostId) -> Result<&Candidate<L>, Passed> {
+    pub fn explain(&self, host: HostId) -> Result<&Candidate<L>, SkipReason> {
         if let Ok(at) = self.hosts.binary_search_by_key(&host, |candidate| candidate.id) {
             return Ok(&self.hosts[at]);
         }
         let at = self.passed.binary_search_by_key(&host, |(id, _)| *id);
-        Err(at.map_or(Passed::Unknown, |at| self.passed[at].1))
+        Err(at.map_or(SkipReason::Unknown, |at| self.passed[at].1))
     }
 
     /// The reason why a request gets no host, if there is none.
     pub fn refusal(&self) -> Option<Refused> {
-        let takes =
-            |(_, passed): &&(HostId, Passed)| !matches!(passed, Passed::Weightless | Passed::Draining);
+        let takes = |(_, passed): &&(HostId, SkipReason)| {
+            !matches!(passed, SkipReason::Weightless | SkipReason::Draining)
+        };
         match (self.hosts.is_empty(), self.passed.iter().find(takes)) {
             (false, _) => None,
             (true, None) => Some(Refused::NoHosts),
-            (true, Some(_)) if self.passed.iter().any(|(_, passed)| *passed == Passed::Panic) => {
+            (true, Some(_)) if self.passed.iter().any(|(_, passed)| *passed == SkipReason::Panic) => {
                 Some(Refused::Panic)
             }
             (true, Some(_)) => Some(Refused::AllDown),
@@ -175,14 +176,14 @@ impl<L> Snapshot<L> {
 }
 
 /// Why a host gets no new requests, if it gets none.
-fn reason(member: &Member, panic: Option<Panic>) -> Option<Passed> {
+fn reason(member: &Member, panic: Option<Panic>) -> Option<SkipReason> {
     match (member, panic) {
-        (Member { weight: 0, .. }, _) => Some(Passed::Weightless),
-        (Member { is_draining: true, .. }, _) => Some(Passed::Draining),
+        (Member { weight: 0, .. }, _) => Some(SkipReason::Weightless),
+        (Member { is_draining: true, .. }, _) => Some(SkipReason::Draining),
         (_, Some(Panic::Spread)) => None,
-        (Member { is_healthy: false, .. }, _) => Some(Passed::Unhealthy),
-        (Member { ejected: ticks @ 1.., .. }, _) => Some(Passed::Ejected { ticks: *ticks }),
-        (_, Some(Panic::Refuse)) => Some(Passed::Panic),
+        (Member { is_healthy: false, .. }, _) => Some(SkipReason::Unhealthy),
+        (Member { ejected: ticks @ 1.., .. }, _) => Some(SkipReason::Ejected { ticks: *ticks }),
+        (_, Some(Panic::Refuse)) => Some(SkipReason::Panic),
         (_, None) => None,
     }
 }
@@ -194,7 +195,7 @@ fn prepare<L>(policy: Policy, hosts: &mut [Candidate<L>]) -> Method {
         _ if count < 2 => Method::Only,
         Policy::Random => Method::Chance(Shares::new(&weights())),
         Policy::RoundRobin => Method::Round,
-        Policy::SmoothRoundRobin => Method::Turns(Turns::new(&weights())),
+        Policy::SmoothRoundRobin => Method::Turns(Schedule::new(&weights())),
         Policy::LeastRequests if count <= Policy::EXACT => compare(count, policy, hosts),
         Policy::LeastRequests => compare(Policy::SAMPLE, policy, hosts),
         Policy::TwoChoices | Policy::PeakEwma { .. } => compare(2, policy, hosts),

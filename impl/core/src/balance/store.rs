@@ -4,7 +4,7 @@
 //! use quorate_core::balance::{
 //!     keys,
 //!     registry::{self, Instance, Name},
-//!     store::{Command, Question, Store},
+//!     store::{Command, Query, Store},
 //! };
 //! use quorate_machine::Replicated;
 //! use std::sync::Arc;
@@ -16,8 +16,8 @@
 //! store.apply(1, &set("web/limit").into());
 //!
 //! // Each answer has an index of its own, and all of them come from the one log.
-//! let services = Question::Registry(registry::Question::Services);
-//! let settings = Question::Keys(keys::Question::Below("web/".to_owned()));
+//! let services = Query::Registry(registry::Query::Services);
+//! let settings = Query::Keys(keys::Query::Below("web/".to_owned()));
 //! assert!(store.query(&services).index() < store.query(&settings).index());
 //! ```
 
@@ -61,14 +61,14 @@ pub enum Output {
 
 /// Something that can be asked, and waited for.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub enum Question {
+pub enum Query {
     /// About services.
-    Registry(registry::Question),
+    Registry(registry::Query),
     /// About keys.
-    Keys(keys::Question),
+    Keys(keys::Query),
 }
 
-/// The answer to a [`Question`].
+/// The answer to a [`Query`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Answer {
     /// About services.
@@ -94,10 +94,10 @@ impl Store {
     }
 
     /// The index of an answer, without the answer.
-    pub fn index(&self, question: &Question) -> u64 {
+    pub fn index(&self, question: &Query) -> u64 {
         match question {
-            Question::Registry(question) => self.registry.index(question),
-            Question::Keys(question) => self.keys.index(question),
+            Query::Registry(question) => self.registry.index(question),
+            Query::Keys(question) => self.keys.index(question),
         }
     }
 }
@@ -114,15 +114,15 @@ impl From<keys::Command> for Command {
     }
 }
 
-impl From<registry::Question> for Question {
-    fn from(question: registry::Question) -> Question {
-        Question::Registry(question)
+impl From<registry::Query> for Query {
+    fn from(question: registry::Query) -> Query {
+        Query::Registry(question)
     }
 }
 
-impl From<keys::Question> for Question {
-    fn from(question: keys::Question) -> Question {
-        Question::Keys(question)
+impl From<keys::Query> for Query {
+    fn from(question: keys::Query) -> Query {
+        Query::Keys(question)
     }
 }
 
@@ -148,38 +148,38 @@ pub enum Chunk {
 impl Replicated for Store {
     type Command = Command;
     type Output = Output;
-    type Query = Question;
+    type Query = Query;
     type Answer = Answer;
     type View = Store;
     type Chunk = Chunk;
-    type Change = Question;
+    type Change = Query;
 
     fn apply(&mut self, index: u64, command: &Command) -> Output {
         self.apply_noting(index, command, &mut Vec::new())
     }
 
-    fn apply_noting(&mut self, index: u64, command: &Command, changed: &mut Vec<Question>) -> Output {
+    fn apply_noting(&mut self, index: u64, command: &Command, changed: &mut Vec<Query>) -> Output {
         match command {
             Command::Registry(command) => {
                 let mut own = Vec::new();
                 let output = self.registry.apply_noting(index, command, &mut own);
-                changed.extend(own.into_iter().map(Question::Registry));
+                changed.extend(own.into_iter().map(Query::Registry));
                 Output::Registry(output)
             }
             Command::Keys(command) => {
                 let mut own = Vec::new();
                 let output = self.keys.apply_noting(index, command, &mut own);
-                changed.extend(own.into_iter().map(Question::Keys));
+                changed.extend(own.into_iter().map(Query::Keys));
                 Output::Keys(output)
             }
             Command::Sync => Output::Synced,
         }
     }
 
-    fn query(&self, question: &Question) -> Answer {
+    fn query(&self, question: &Query) -> Answer {
         match question {
-            Question::Registry(question) => Answer::Registry(self.registry.answer(question)),
-            Question::Keys(question) => Answer::Keys(self.keys.answer(question)),
+            Query::Registry(question) => Answer::Registry(self.registry.answer(question)),
+            Query::Keys(question) => Answer::Keys(self.keys.answer(question)),
         }
     }
 
@@ -210,3 +210,6 @@ impl Replicated for Store {
         Some(Store { registry: Registry::restore(&registry)?, keys: Keys::restore(&keys)? })
     }
 }
+
+#[doc(hidden)]
+pub use crate::renamed::balance_store::*;

@@ -21,10 +21,10 @@
 use super::{
     health::Status,
     message::{Change, Host},
-    queries::{Ask, Line, Reply},
+    queries::{BlockingQuery, QueryMessage, Reply},
     registry::Record,
     state::Members,
-    store::{Answer, Question},
+    store::{Answer, Query},
 };
 use quorate_machine::{Connection, Effects, Input, Machine, NodeId, Plain};
 use serde::{Deserialize, Serialize};
@@ -36,11 +36,11 @@ pub struct Config {
     /// The servers, in the order in which it tries them. After the last it begins anew.
     pub servers: Vec<NodeId>,
     /// What it wants to know.
-    pub question: Question,
+    pub question: Query,
     /// The time after which a server says that nothing has changed, in milliseconds. [`Timer::Silence`] should take
     /// an eighth longer: servers spread the answers over a sixteenth.
     pub wait_ms: u32,
-    /// The oldest state that it accepts when it asks, as in [`Ask::max_age_ms`].
+    /// The oldest state that it accepts when it asks, as in [`BlockingQuery::max_age_ms`].
     pub max_age_ms: Option<u32>,
     /// The answers in a row after which it asks again at once. Further questions wait for [`Timer::Refill`], so an answer that changes
     /// all the time does not keep a server busy. Consul's documentation of blocking queries suggests 2. `None`: it never waits.
@@ -75,7 +75,7 @@ pub struct Watch<M> {
 
 impl<M: Plain + Ord> Machine for Watch<M> {
     type Config = Config;
-    type Message = Line<M>;
+    type Message = QueryMessage<M>;
     type Write = ();
     type Durable = ();
     type Request = ();
@@ -93,11 +93,11 @@ impl<M: Plain + Ord> Machine for Watch<M> {
             Input::Start | Input::Timer(Timer::Connect) => self.ask(effects),
             Input::Timer(Timer::Refill) => self.refill(effects),
             Input::Timer(Timer::Silence) => {
-                self.send(Line::Closed(self.on), effects);
+                self.send(QueryMessage::Closed(self.on), effects);
                 self.leave(effects);
             }
             Input::Message { message, .. } if message.connection() == Some(self.on) => match message {
-                Line::Reply(_, Reply::Changed { answer, .. }) => {
+                QueryMessage::Reply(_, Reply::Changed { answer, .. }) => {
                     self.is_heard = true;
                     if answer.index() > self.known {
                         self.known = answer.index();
@@ -105,12 +105,12 @@ impl<M: Plain + Ord> Machine for Watch<M> {
                     }
                     self.ask_again(effects);
                 }
-                Line::Reply(_, Reply::Unchanged | Reply::Behind) => {
-                    self.send(Line::Closed(self.on), effects);
+                QueryMessage::Reply(_, Reply::Unchanged | Reply::Behind) => {
+                    self.send(QueryMessage::Closed(self.on), effects);
                     self.leave(effects);
                 }
-                Line::Closed(_) => self.leave(effects),
-                Line::Log(_) | Line::Ask(..) | Line::Born => {}
+                QueryMessage::Closed(_) => self.leave(effects),
+                QueryMessage::Log(_) | QueryMessage::Ask(..) | QueryMessage::Born => {}
             },
             // Of a connection that it has given up.
             Input::Message { .. } | Input::Request { .. } => {}
@@ -122,7 +122,7 @@ impl<M: Plain + Ord> Machine for Watch<M> {
 
 impl<M> Watch<M> {
     /// The question whose answer it wants to know.
-    pub fn question(&self) -> &Question {
+    pub fn question(&self) -> &Query {
         &self.config.question
     }
 
@@ -146,8 +146,8 @@ impl<M: Plain + Ord> Watch<M> {
     fn ask(&self, effects: &mut Effects<Self>) {
         let Config { question, wait_ms, max_age_ms, .. } = &self.config;
         let (question, wait_ms) = (question.clone(), Some(*wait_ms));
-        let ask = Ask { question, after: self.known, wait_ms, max_age_ms: *max_age_ms };
-        self.send(Line::Ask(self.on, ask), effects);
+        let ask = BlockingQuery { question, after: self.known, wait_ms, max_age_ms: *max_age_ms };
+        self.send(QueryMessage::Ask(self.on, ask), effects);
         effects.set_timer(Timer::Silence);
     }
 
@@ -177,7 +177,7 @@ impl<M: Plain + Ord> Watch<M> {
     }
 
     /// To the server of this connection.
-    fn send(&self, line: Line<M>, effects: &mut Effects<Self>) {
+    fn send(&self, line: QueryMessage<M>, effects: &mut Effects<Self>) {
         let servers = &self.config.servers;
         if let Some(server) = servers.get(self.on.number as usize % servers.len().max(1)) {
             effects.send(*server, line);

@@ -16,19 +16,19 @@
 //! once, after a change of leader).
 //!
 //! ```
-//! use quorate_core::lock::{Expiry, ExpiryConfig, Event, Notice, SessionId, Sign, Clock};
+//! use quorate_core::lock::{Expiry, ExpiryConfig, Event, Notice, SessionId, ExpiryRequest, ExpiryTimer};
 //! use quorate_machine::{Effect, Effects, Input, Machine, NodeId, RequestId};
 //!
 //! let (me, session) = (NodeId(0), SessionId(1));
 //! let mut expiry = Expiry::recover(&ExpiryConfig { tick_ms: 500 }, me, &());
 //! let mut effects = Effects::default();
 //! for event in [Event::Opened { session, timeout_ms: 1_000 }, Event::Led { reign: 1, leader: me }] {
-//!     expiry.handle(Input::Request { id: RequestId(0), request: Sign::Log(event) }, &mut effects);
+//!     expiry.handle(Input::Request { id: RequestId(0), request: ExpiryRequest::Log(event) }, &mut effects);
 //! }
-//! (0..2).for_each(|_| expiry.handle(Input::Timer(Clock), &mut effects));
+//! (0..2).for_each(|_| expiry.handle(Input::Timer(ExpiryTimer), &mut effects));
 //! let is_proposed = |effect: Effect<Expiry>| matches!(effect, Effect::Publish(Notice::Expire { .. }));
 //! assert!(!effects.drain().any(is_proposed), "two ticks may be less than two whole ones");
-//! expiry.handle(Input::Timer(Clock), &mut effects);
+//! expiry.handle(Input::Timer(ExpiryTimer), &mut effects);
 //! assert!(effects.drain().any(is_proposed));
 //! ```
 
@@ -49,7 +49,7 @@ pub struct ExpiryConfig {
 
 /// The only timer: the next tick.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub struct Clock;
+pub struct ExpiryTimer;
 
 /// News for the clock, nearly always from the log that the server applies.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -111,7 +111,7 @@ impl Event {
 
 /// An input from the server around the clock.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub enum Sign {
+pub enum ExpiryRequest {
     /// A client of this server has shown that it lives. It is answered.
     Life(SessionId),
     /// The server has applied an entry of the log. Nothing is answered.
@@ -120,7 +120,7 @@ pub enum Sign {
 
 /// The answer to a sign of life.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub enum Standing {
+pub enum SessionStatus {
     /// The session lives, as far as this server knows.
     Lives,
     /// The session has ended, or is about to.
@@ -129,7 +129,7 @@ pub enum Standing {
 
 /// A message between servers.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub enum Word {
+pub enum ExpiryMessage {
     /// To the leader: a client has shown that it lives.
     Life {
         /// The session.
@@ -212,7 +212,7 @@ impl Expiry {
         self.sessions.get(&session).is_some_and(|watched| watched.closing)
     }
 
-    /// The events of this state that the clock has missed. Give them to it, each as [`Sign::Log`], after the server has started, has
+    /// The events of this state that the clock has missed. Give them to it, each as [`ExpiryRequest::Log`], after the server has started, has
     /// installed a snapshot, or hears a quorum again after [`Event::Alone`]: the entries that the state stands for are never
     /// announced.
     pub fn behind(&self, tree: &Tree) -> Vec<Event> {
@@ -265,10 +265,10 @@ impl Expiry {
     }
 
     /// A client of this server lives.
-    fn life(&mut self, session: SessionId, effects: &mut Effects<Self>) -> Standing {
+    fn life(&mut self, session: SessionId, effects: &mut Effects<Self>) -> SessionStatus {
         let (leads, leader, reign) = (self.leads(), self.leader, self.reign);
         let Some(watched) = self.sessions.get_mut(&session).filter(|watched| !watched.closing) else {
-            return Standing::Over;
+            return SessionStatus::Over;
         };
         if leads {
             watched.silent = 0;
@@ -276,27 +276,27 @@ impl Expiry {
         } else {
             watched.unheard.get_or_insert(0);
             if let Some(leader) = leader {
-                effects.send(leader, Word::Life { session, reign });
+                effects.send(leader, ExpiryMessage::Life { session, reign });
             }
         }
-        Standing::Lives
+        SessionStatus::Lives
     }
 
-    fn hear(&mut self, from: NodeId, word: Word, effects: &mut Effects<Self>) {
+    fn hear(&mut self, from: NodeId, word: ExpiryMessage, effects: &mut Effects<Self>) {
         match word {
-            Word::Life { session, reign } if self.leads() && reign == self.reign => {
+            ExpiryMessage::Life { session, reign } if self.leads() && reign == self.reign => {
                 // The sender hears nothing of a session that is about to end, and drops the connection in time.
-                if self.life(session, effects) == Standing::Lives {
-                    effects.send(from, Word::Counted { session, reign });
+                if self.life(session, effects) == SessionStatus::Lives {
+                    effects.send(from, ExpiryMessage::Counted { session, reign });
                 }
             }
-            Word::Counted { session, reign } if reign == self.reign => {
+            ExpiryMessage::Counted { session, reign } if reign == self.reign => {
                 if let Some(watched) = self.sessions.get_mut(&session) {
                     watched.unheard = None;
                 }
             }
             // Of another reign.
-            Word::Life { .. } | Word::Counted { .. } => {}
+            ExpiryMessage::Life { .. } | ExpiryMessage::Counted { .. } => {}
         }
     }
 
@@ -317,19 +317,19 @@ impl Expiry {
                 }
             }
         }
-        effects.set_timer(Clock);
+        effects.set_timer(ExpiryTimer);
     }
 }
 
 impl Machine for Expiry {
     type Config = ExpiryConfig;
-    type Message = Word;
+    type Message = ExpiryMessage;
     type Write = ();
     type Durable = ();
-    type Request = Sign;
-    type Response = Standing;
+    type Request = ExpiryRequest;
+    type Response = SessionStatus;
     type Notice = Notice;
-    type TimerKind = Clock;
+    type TimerKind = ExpiryTimer;
 
     fn recover(config: &ExpiryConfig, id: NodeId, (): &()) -> Self {
         Expiry { config: *config, id, reign: 0, leader: None, sessions: BTreeMap::new() }
@@ -337,11 +337,11 @@ impl Machine for Expiry {
 
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
         match input {
-            Input::Start => effects.set_timer(Clock),
-            Input::Timer(Clock) => self.tick(effects),
+            Input::Start => effects.set_timer(ExpiryTimer),
+            Input::Timer(ExpiryTimer) => self.tick(effects),
             Input::Message { from, message } => self.hear(from, message, effects),
-            Input::Request { request: Sign::Log(event), .. } => self.learn(event),
-            Input::Request { id, request: Sign::Life(session) } => {
+            Input::Request { request: ExpiryRequest::Log(event), .. } => self.learn(event),
+            Input::Request { id, request: ExpiryRequest::Life(session) } => {
                 let standing = self.life(session, effects);
                 effects.reply(id, standing);
             }

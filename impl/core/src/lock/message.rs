@@ -6,7 +6,7 @@ mod operation;
 
 pub(super) use access::acl_weight;
 pub use access::{Acl, Grant, Holder, Permissions};
-pub use answer::{Answer, Change, Outcome, Output, Query, Question, Stat};
+pub use answer::{Answer, Change, Outcome, Output, Query, ReadRequest, Stat};
 pub use operation::{Create, Data, Lifetime, Operation};
 
 use crate::pages::Key;

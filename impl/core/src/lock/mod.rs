@@ -10,7 +10,7 @@
 //!
 //! # How a lock is taken with one request
 //!
-//! [`Ask::Acquire`] puts the session into the lock's queue and, if the lock is free, grants it. `service.rs` refuses
+//! [`LockRequest::Acquire`] puts the session into the lock's queue and, if the lock is free, grants it. `service.rs` refuses
 //! a session that has ended. `Locks::acquire` in `native.rs` grants a lock that is free, and `Lock::grant` in `native/queue.rs` grants
 //! it later, to the first in the queue. `Locks::end` takes a session that ends out of both.
 //!
@@ -59,9 +59,9 @@
 
 mod access;
 pub mod client;
-pub mod door;
 mod error;
 mod expiry;
+pub mod frontend;
 mod message;
 mod native;
 mod read;
@@ -74,12 +74,19 @@ pub mod watches;
 mod write;
 
 pub use error::Error;
-pub use expiry::{Clock, Event, Expiry, ExpiryConfig, Notice, Sign, Standing, Word};
+pub use expiry::{
+    Event, Expiry, ExpiryConfig, ExpiryMessage, ExpiryRequest, ExpiryTimer, Notice, SessionStatus,
+};
 pub use message::{
     Acl, Answer, Caller, Change, Command, Create, Data, Grant, Holder, Lifetime, Limits, Operation,
-    Operations, Outcome, Output, Password, Permissions, Query, Question, SessionId, Stat, Zxid,
+    Operations, Outcome, Output, Password, Permissions, Query, ReadRequest, SessionId, Stat, Zxid,
 };
-pub use native::{Ask, Delay, Demand, EVERYBODY, Hold, LONGEST_DELAY_MS, Lock, Locks, Settled, Told, Wait};
-pub use service::{Entry, News, Part, Said, Service};
+pub use native::{
+    Delay, Demand, EXCLUSIVE, Hold, Lock, LockReply, LockRequest, Locks, MAX_DELAY_MS, Wait, WaitOutcome,
+};
+pub use service::{Entry, Service, ServiceChunk, ServiceEvent, ServiceOutput};
 pub use snapshot::Chunk;
 pub use state::{Kind, Node, Path, Session, Tree};
+
+#[doc(hidden)]
+pub use crate::renamed::lock::*;

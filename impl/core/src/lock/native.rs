@@ -8,7 +8,7 @@
 //! |---|---|---|
 //! | lock | 1 | 1 |
 //! | semaphore | the permits | as many as are asked for |
-//! | read/write lock | [`EVERYBODY`] | a reader 1, a writer [`EVERYBODY`] |
+//! | read/write lock | [`EXCLUSIVE`] | a reader 1, a writer [`EXCLUSIVE`] |
 //!
 //! A client that ends its session gives its locks back at once. If its session *expires*, the client may only be slow, and
 //! requests that it sent while it held the lock may still be on their way. For those who cannot check tokens a lock has a
@@ -20,14 +20,14 @@
 //! any order; what they guard can be written through [`Entry::Guarded`](super::Entry::Guarded), which asks the lock itself.
 //!
 //! ```
-//! use quorate_core::lock::{Ask, Demand, Locks, SessionId, Told, Zxid};
+//! use quorate_core::lock::{LockRequest, Demand, Locks, SessionId, LockReply, Zxid};
 //!
 //! let mut locks = Locks::default();
 //! let (one, two) = (SessionId(1), SessionId(2));
-//! let acquire = || Ask::Acquire(Demand { share: 1, capacity: 1, until_ms: None, delay_ms: 0, asked_ms: 0 });
+//! let acquire = || LockRequest::Acquire(Demand { share: 1, capacity: 1, until_ms: None, delay_ms: 0, asked_ms: 0 });
 //! let mut granted = Vec::new();
-//! assert_eq!(locks.ask(Zxid(3), one, "printer", &acquire(), &mut granted), Told::Holds(Zxid(3)));
-//! assert_eq!(locks.ask(Zxid(4), two, "printer", &acquire(), &mut granted), Told::Waits);
+//! assert_eq!(locks.ask(Zxid(3), one, "printer", &acquire(), &mut granted), LockReply::Holds(Zxid(3)));
+//! assert_eq!(locks.ask(Zxid(4), two, "printer", &acquire(), &mut granted), LockReply::Waits);
 //!
 //! // The lock goes with the session, to the next in the queue.
 //! locks.end(Zxid(5), one, None, &mut granted);
@@ -45,10 +45,10 @@ use serde::{Deserialize, Serialize};
 use std::cmp::Ordering;
 
 /// The capacity of a read/write lock, and the share of a writer.
-pub const EVERYBODY: u32 = u32::MAX;
+pub const EXCLUSIVE: u32 = u32::MAX;
 
 /// The longest lock-delay: a minute, as in Chubby and Consul, so that a faulty client cannot take a lock away for long.
-pub const LONGEST_DELAY_MS: u32 = 60_000;
+pub const MAX_DELAY_MS: u32 = 60_000;
 
 /// The part of a lock that a client wants, and its patience.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -60,16 +60,16 @@ pub struct Demand {
     /// The leader's clock at which it gives up, in milliseconds since 1970. A client that gives up at once passes 0.
     pub until_ms: Option<u64>,
     /// The lock-delay in milliseconds: how long the share stays taken if the session expires while it holds the lock. 0: not
-    /// at all. At most [`LONGEST_DELAY_MS`].
+    /// at all. At most [`MAX_DELAY_MS`].
     pub delay_ms: u32,
     /// The leader's clock at the request, in milliseconds since 1970: so everybody can see who has waited for how long. A
-    /// [`Door`](super::door::Door) fills it in.
+    /// [`Door`](super::frontend::Frontend) fills it in.
     pub asked_ms: u64,
 }
 
 /// A request to one lock.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub enum Ask {
+pub enum LockRequest {
     /// Joins the queue, or does nothing if the session is in it or holds the lock.
     Acquire(Demand),
     /// Gives the lock back, if the session holds it with this token.
@@ -78,9 +78,9 @@ pub enum Ask {
     Cancel,
 }
 
-/// The answer to an [`Ask`].
+/// The answer to an [`LockRequest`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub enum Told {
+pub enum LockReply {
     /// The session holds the lock, with this token.
     Holds(Zxid),
     /// The session is in the queue. It is told when it holds the lock.
@@ -94,7 +94,7 @@ pub enum Told {
 
 /// A session that was granted a lock it waited for, or that gave up. It is no part of the state.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub struct Settled {
+pub struct WaitOutcome {
     /// The session.
     pub session: SessionId,
     /// The name of the lock.
@@ -169,13 +169,13 @@ impl Locks {
     }
 
     /// The fate of a session that had to wait for a lock; `None` while it waits.
-    pub(super) fn settled(&self, session: SessionId, name: &str) -> Option<Settled> {
+    pub(super) fn settled(&self, session: SessionId, name: &str) -> Option<WaitOutcome> {
         let token = match self.standing(session, name) {
-            Told::Holds(token) => Some(token),
-            Told::Waits => return None,
-            Told::Free | Told::Unfit => None,
+            LockReply::Holds(token) => Some(token),
+            LockReply::Waits => return None,
+            LockReply::Free | LockReply::Unfit => None,
         };
-        Some(Settled { session, name: name.to_owned(), token })
+        Some(WaitOutcome { session, name: name.to_owned(), token })
     }
 
     /// Answers a session that is open. Sessions that are granted a lock they waited for are added to `settled`.
@@ -184,38 +184,38 @@ impl Locks {
         now: Zxid,
         session: SessionId,
         name: &str,
-        ask: &Ask,
-        settled: &mut Vec<Settled>,
-    ) -> Told {
+        ask: &LockRequest,
+        settled: &mut Vec<WaitOutcome>,
+    ) -> LockReply {
         let standing = self.standing(session, name);
         match (ask, standing) {
-            (Ask::Acquire(demand), Told::Free) => self.acquire(now, session, name, *demand),
+            (LockRequest::Acquire(demand), LockReply::Free) => self.acquire(now, session, name, *demand),
             // A reader that asks for everything must not believe that it has it.
-            (Ask::Acquire(demand), _) if !self.is_as_asked(session, name, demand) => Told::Unfit,
-            (Ask::Acquire(_), _) => standing,
-            (Ask::Release(token), Told::Holds(own)) if *token == own => {
+            (LockRequest::Acquire(demand), _) if !self.is_as_asked(session, name, demand) => LockReply::Unfit,
+            (LockRequest::Acquire(_), _) => standing,
+            (LockRequest::Release(token), LockReply::Holds(own)) if *token == own => {
                 self.leave(now, &[session], name, settled);
-                Told::Free
+                LockReply::Free
             }
-            (Ask::Release(_), _) => standing,
-            (Ask::Cancel, Told::Waits) => {
+            (LockRequest::Release(_), _) => standing,
+            (LockRequest::Cancel, LockReply::Waits) => {
                 self.leave(now, &[session], name, settled);
-                Told::Free
+                LockReply::Free
             }
-            (Ask::Cancel, _) => standing,
+            (LockRequest::Cancel, _) => standing,
         }
     }
 
-    pub(super) fn standing(&self, session: SessionId, name: &str) -> Told {
+    pub(super) fn standing(&self, session: SessionId, name: &str) -> LockReply {
         // Most who ask are new, and need not be looked for in a long queue.
         if !self.uses.contains(&Use { session, name: name.to_owned() }) {
-            return Told::Free;
+            return LockReply::Free;
         }
         let waits = |lock: &Lock| lock.queue.iter().any(|wait| wait.session == session);
         match self.holds(session, name) {
-            Some(token) => Told::Holds(token),
-            None if self.get(name).is_some_and(waits) => Told::Waits,
-            None => Told::Free,
+            Some(token) => LockReply::Holds(token),
+            None if self.get(name).is_some_and(waits) => LockReply::Waits,
+            None => LockReply::Free,
         }
     }
 
@@ -229,23 +229,23 @@ impl Locks {
         })
     }
 
-    fn acquire(&mut self, now: Zxid, session: SessionId, name: &str, demand: Demand) -> Told {
+    fn acquire(&mut self, now: Zxid, session: SessionId, name: &str, demand: Demand) -> LockReply {
         let Demand { share, capacity, until_ms, delay_ms, asked_ms } = demand;
         let agrees = self.get(name).is_none_or(|lock| lock.capacity == capacity);
-        if share == 0 || share > capacity || !agrees || delay_ms > LONGEST_DELAY_MS {
-            return Told::Unfit;
+        if share == 0 || share > capacity || !agrees || delay_ms > MAX_DELAY_MS {
+            return LockReply::Unfit;
         }
         let join = |lock: &mut Lock| {
             let is_free = lock.queue.is_empty() && lock.taken() + u64::from(share) <= u64::from(capacity);
             match (is_free, until_ms) {
                 (true, _) => {
                     lock.holders.push(Hold { session, token: now, share, delay_ms, asked_ms });
-                    Told::Holds(now)
+                    LockReply::Holds(now)
                 }
-                (false, Some(0)) => Told::Free,
+                (false, Some(0)) => LockReply::Free,
                 (false, _) => {
                     lock.queue.push(Wait { session, demand });
-                    Told::Waits
+                    LockReply::Waits
                 }
             }
         };
@@ -256,7 +256,7 @@ impl Locks {
             self.locks.insert(name.to_owned(), lock);
             told
         });
-        if told != Told::Free {
+        if told != LockReply::Free {
             self.uses.insert(Use { session, name: name.to_owned() }, ());
         }
         told
@@ -269,7 +269,7 @@ impl Locks {
         now: Zxid,
         session: SessionId,
         expired_ms: Option<u64>,
-        settled: &mut Vec<Settled>,
+        settled: &mut Vec<WaitOutcome>,
     ) {
         let order = |other: &Use| other.session.cmp(&session).then(Ordering::Greater);
         let own = self.uses.from(order).take_while(|(used, ())| used.session == session);
@@ -285,14 +285,14 @@ impl Locks {
 
     /// The leader's clock shows `at_ms`: sessions whose time is over leave the queue of a lock, and so do its delays. The leader
     /// proposes it.
-    pub fn elapse(&mut self, now: Zxid, name: &str, at_ms: u64, settled: &mut Vec<Settled>) {
+    pub fn elapse(&mut self, now: Zxid, name: &str, at_ms: u64, settled: &mut Vec<WaitOutcome>) {
         let expire = |lock: &mut Lock| lock.delays.retain(|delay| !delay.is_over(at_ms));
         self.locks.update_at(|other| other.as_str().cmp(name), expire);
         let waits = self.get(name).map_or(&[][..], |lock| &lock.queue);
         let mut late: Vec<SessionId> =
             waits.iter().filter(|wait| wait.is_late(at_ms)).map(|wait| wait.session).collect();
         let told =
-            late.iter().map(|session| Settled { session: *session, name: name.to_owned(), token: None });
+            late.iter().map(|session| WaitOutcome { session: *session, name: name.to_owned(), token: None });
         settled.extend(told);
         late.sort();
         self.leave(now, &late, name, settled);
@@ -305,11 +305,11 @@ impl Locks {
 
     /// The sessions, which are sorted, neither hold the lock nor wait for it any more. What became free is granted, and a lock
     /// that nobody uses is dropped.
-    fn leave(&mut self, now: Zxid, sessions: &[SessionId], name: &str, settled: &mut Vec<Settled>) {
+    fn leave(&mut self, now: Zxid, sessions: &[SessionId], name: &str, settled: &mut Vec<WaitOutcome>) {
         let grant = |lock: &mut Lock| {
             lock.forget(sessions);
             lock.grant(now, |session, token| {
-                settled.push(Settled { session, name: name.to_owned(), token });
+                settled.push(WaitOutcome { session, name: name.to_owned(), token });
             });
             lock.is_unused()
         };

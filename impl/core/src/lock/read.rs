@@ -3,12 +3,12 @@
 use super::{
     access::{masked, permit},
     error::Error,
-    message::{Answer, Permissions, Query, Question},
+    message::{Answer, Permissions, Query, ReadRequest},
     state::{Node, Tree},
 };
 
 impl Tree {
-    pub(super) fn answer(&self, question: &Question) -> Result<Answer, Error> {
+    pub(super) fn answer(&self, question: &ReadRequest) -> Result<Answer, Error> {
         let readable = |path: &str| -> Result<&Node, Error> {
             let node = self.node(path).ok_or(Error::NoNode)?;
             permit(&node.acl, &question.identities, Permissions::READ).map(|()| node)

@@ -3,8 +3,8 @@
 use super::{
     error::Error,
     expiry::Event,
-    message::{Acl, Answer, Caller, Change, Command, Operations, Output, Question, SessionId, Zxid},
-    native::{Ask, Lock, Locks, Settled, Told},
+    message::{Acl, Answer, Caller, Change, Command, Operations, Output, ReadRequest, SessionId, Zxid},
+    native::{Lock, LockReply, LockRequest, Locks, WaitOutcome},
     snapshot::Chunk,
     state::Tree,
     write::{Moment, Noted},
@@ -34,7 +34,7 @@ pub enum Entry {
         /// The name of the lock.
         name: String,
         /// The request.
-        ask: Ask,
+        ask: LockRequest,
     },
     /// A write to the tree that takes effect only if the client holds the lock with this token.
     Guarded {
@@ -60,23 +60,23 @@ pub enum Entry {
 
 /// The output of an [`Entry`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub enum Said {
+pub enum ServiceOutput {
     /// Of the tree.
     Tree(Output),
     /// Of a lock.
-    Lock(Told),
+    Lock(LockReply),
     /// The client does not hold the lock with that token, so nothing was written.
     NotHeld,
 }
 
 /// News for the clients of a server. They are no part of the state.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub enum News {
+pub enum ServiceEvent {
     /// A node has changed. Whoever its access list does not let read is not told: the name of a node may be a secret, as
     /// CVE-2024-23944 says of ZooKeeper.
     Node(Change, Acl),
     /// A session waits no longer for a lock.
-    Settled(Settled),
+    Settled(WaitOutcome),
     /// A session has ended, or another connection has taken it over.
     Owned {
         /// The session.
@@ -93,8 +93,8 @@ impl Service {
         index: u64,
         entry: &Entry,
         changes: &mut Vec<Noted>,
-        settled: &mut Vec<Settled>,
-    ) -> Said {
+        settled: &mut Vec<WaitOutcome>,
+    ) -> ServiceOutput {
         let now = Zxid(index + 1);
         match entry {
             Entry::Tree(command) => {
@@ -102,19 +102,19 @@ impl Service {
                 if let (Some((session, expired_ms)), Output::Done) = (ended(command), &output) {
                     self.locks.end(now, session, expired_ms, settled);
                 }
-                Said::Tree(output)
+                ServiceOutput::Tree(output)
             }
             Entry::Lock { caller, name, ask } => match self.tree.admit(caller) {
                 // A session that has or wants the lock already is told so: it may have lost the first answer.
                 Ok(())
-                    if matches!(ask, Ask::Acquire(_))
-                        && self.locks.standing(caller.session, name) == Told::Free
+                    if matches!(ask, LockRequest::Acquire(_))
+                        && self.locks.standing(caller.session, name) == LockReply::Free
                         && !(self.tree.has_room_for_name(name)
                             && self.locks.uses() < self.tree.limits().nodes.into()) =>
                 {
-                    Said::Lock(Told::Unfit)
+                    ServiceOutput::Lock(LockReply::Unfit)
                 }
-                Ok(()) => Said::Lock(self.locks.ask(now, caller.session, name, ask, settled)),
+                Ok(()) => ServiceOutput::Lock(self.locks.ask(now, caller.session, name, ask, settled)),
                 Err(error) => refused(error),
             },
             Entry::Guarded { caller, name, token, at_ms, operations } => {
@@ -122,14 +122,14 @@ impl Service {
                     return refused(error);
                 }
                 if self.locks.holds(caller.session, name) != Some(*token) {
-                    return Said::NotHeld;
+                    return ServiceOutput::NotHeld;
                 }
                 let now = Moment { zxid: now, ms: *at_ms };
-                Said::Tree(self.tree.write(now, caller, operations, changes))
+                ServiceOutput::Tree(self.tree.write(now, caller, operations, changes))
             }
             Entry::Elapsed { name, at_ms } => {
                 self.locks.elapse(now, name, *at_ms, settled);
-                Said::Tree(Output::Done)
+                ServiceOutput::Tree(Output::Done)
             }
         }
     }
@@ -137,9 +137,9 @@ impl Service {
 
 impl Entry {
     /// The meaning of this entry for the clock of sessions, as [`Event::of`] has it for commands to the tree.
-    pub fn event(&self, said: &Said, tree: &Tree) -> Option<Event> {
+    pub fn event(&self, said: &ServiceOutput, tree: &Tree) -> Option<Event> {
         match (self, said) {
-            (Entry::Tree(command), Said::Tree(output)) => Event::of(command, output, tree),
+            (Entry::Tree(command), ServiceOutput::Tree(output)) => Event::of(command, output, tree),
             (Entry::Lock { caller, .. } | Entry::Guarded { caller, .. }, _) => {
                 Event::wrote(caller.session, tree)
             }
@@ -156,14 +156,14 @@ impl Service {
 }
 
 /// The session that this entry took from a connection, and the connection that has it now.
-fn owned(entry: &Entry, said: &Said) -> Option<News> {
-    let (Entry::Tree(command), Said::Tree(output)) = (entry, said) else { return None };
+fn owned(entry: &Entry, said: &ServiceOutput) -> Option<ServiceEvent> {
+    let (Entry::Tree(command), ServiceOutput::Tree(output)) = (entry, said) else { return None };
     match (command, output) {
         (Command::Attach { session, .. }, Output::Attached { connection, .. }) => {
-            Some(News::Owned { session: *session, connection: Some(*connection) })
+            Some(ServiceEvent::Owned { session: *session, connection: Some(*connection) })
         }
         (Command::Close { session } | Command::Expire { session, .. }, Output::Done) => {
-            Some(News::Owned { session: *session, connection: None })
+            Some(ServiceEvent::Owned { session: *session, connection: None })
         }
         _ => None,
     }
@@ -178,8 +178,8 @@ fn ended(command: &Command) -> Option<(SessionId, Option<u64>)> {
     }
 }
 
-fn refused(error: Error) -> Said {
-    Said::Tree(Output::Refused(error))
+fn refused(error: Error) -> ServiceOutput {
+    ServiceOutput::Tree(Output::Refused(error))
 }
 
 impl Weigh for Entry {
@@ -197,7 +197,7 @@ impl Weigh for Entry {
 
 /// A part of a snapshot of the service.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub enum Part {
+pub enum ServiceChunk {
     /// Of the tree.
     Tree(Chunk),
     /// Some of the locks.
@@ -206,27 +206,27 @@ pub enum Part {
 
 impl Replicated for Service {
     type Command = Entry;
-    type Output = Said;
-    type Query = Question;
+    type Output = ServiceOutput;
+    type Query = ReadRequest;
     type Answer = Answer;
     type View = Service;
-    type Chunk = Part;
-    type Change = News;
+    type Chunk = ServiceChunk;
+    type Change = ServiceEvent;
 
-    fn apply(&mut self, index: u64, entry: &Entry) -> Said {
+    fn apply(&mut self, index: u64, entry: &Entry) -> ServiceOutput {
         self.perform(index, entry, &mut Vec::new(), &mut Vec::new())
     }
 
-    fn apply_noting(&mut self, index: u64, entry: &Entry, news: &mut Vec<News>) -> Said {
+    fn apply_noting(&mut self, index: u64, entry: &Entry, news: &mut Vec<ServiceEvent>) -> ServiceOutput {
         let (mut changes, mut settled) = (Vec::new(), Vec::new());
         let said = self.perform(index, entry, &mut changes, &mut settled);
-        news.extend(changes.into_iter().map(|(change, acl)| News::Node(change, acl)));
-        news.extend(settled.into_iter().map(News::Settled));
+        news.extend(changes.into_iter().map(|(change, acl)| ServiceEvent::Node(change, acl)));
+        news.extend(settled.into_iter().map(ServiceEvent::Settled));
         news.extend(owned(entry, &said));
         said
     }
 
-    fn query(&self, question: &Question) -> Answer {
+    fn query(&self, question: &ReadRequest) -> Answer {
         self.tree.query(question)
     }
 
@@ -238,19 +238,19 @@ impl Replicated for Service {
         Tree::chunks(&view.tree) + view.locks.pages().pages() as u32
     }
 
-    fn chunk(view: &Service, at: u32) -> Part {
+    fn chunk(view: &Service, at: u32) -> ServiceChunk {
         let after = at.checked_sub(Tree::chunks(&view.tree));
         let locks = after.and_then(|at| view.locks.pages().page(at as usize));
-        locks.map_or_else(|| Part::Tree(Tree::chunk(&view.tree, at)), Part::Locks)
+        locks.map_or_else(|| ServiceChunk::Tree(Tree::chunk(&view.tree, at)), ServiceChunk::Locks)
     }
 
-    fn restore(parts: &[Part]) -> Option<Service> {
+    fn restore(parts: &[ServiceChunk]) -> Option<Service> {
         let (mut tree, mut locks) = (Vec::new(), Vec::new());
         for part in parts {
             match part {
-                Part::Tree(chunk) if locks.is_empty() => tree.push(chunk.clone()),
-                Part::Tree(_) => return None,
-                Part::Locks(page) => locks.push(page.clone()),
+                ServiceChunk::Tree(chunk) if locks.is_empty() => tree.push(chunk.clone()),
+                ServiceChunk::Tree(_) => return None,
+                ServiceChunk::Locks(page) => locks.push(page.clone()),
             }
         }
         let (tree, locks) = (Tree::restore(&tree)?, Locks::restore(locks)?);

@@ -1,7 +1,7 @@
 //! The effect of each entry of the log.
 
 use super::{
-    message::{Answer, Change, Command, Output, Question, Zxid},
+    message::{Answer, Change, Command, Output, ReadRequest, Zxid},
     snapshot::Chunk,
     state::Tree,
     write::{Moment, Noted},
@@ -11,7 +11,7 @@ use quorate_machine::Replicated;
 impl Replicated for Tree {
     type Command = Command;
     type Output = Output;
-    type Query = Question;
+    type Query = ReadRequest;
     type Answer = Answer;
     /// The tree itself: a copy shares all of its pages.
     type View = Tree;
@@ -56,7 +56,7 @@ impl Replicated for Tree {
         output
     }
 
-    fn query(&self, question: &Question) -> Answer {
+    fn query(&self, question: &ReadRequest) -> Answer {
         self.answer(question).unwrap_or_else(Answer::Refused)
     }
 

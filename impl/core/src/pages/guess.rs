@@ -3,12 +3,12 @@
 //! In a large map a search waits for memory at each stage: for the marks of a page, and then for the entry. A processor can wait for
 //! many places at a time, if it is told them together.
 
-use super::{Key, Pages, Spot};
+use super::{Cursor, Key, Pages};
 use std::hint::black_box;
 
 /// The spot at which a key probably is. No entry was opened for it.
 #[derive(Clone, Copy)]
-pub(crate) struct Guess(Spot);
+pub(crate) struct Guess(Cursor);
 
 /// A guess for a key in each of two maps.
 pub(crate) fn guess_both<A: Key, B: Key, V, W>(
@@ -19,15 +19,15 @@ pub(crate) fn guess_both<A: Key, B: Key, V, W>(
     let (one, other) = (one.pages.get(first), other.pages.get(second));
     black_box((one.map(|page| page.0.touch()), other.map(|page| page.0.touch())));
     (
-        Guess(Spot { page: first, place: one.and_then(|page| page.0.guess(a)) }),
-        Guess(Spot { page: second, place: other.and_then(|page| page.0.guess(b)) }),
+        Guess(Cursor { page: first, place: one.and_then(|page| page.0.guess(a)) }),
+        Guess(Cursor { page: second, place: other.and_then(|page| page.0.guess(b)) }),
     )
 }
 
 impl Guess {
     /// The spot from which [`Pages::seek_after`] tries this guess first.
-    pub(crate) fn before(self) -> Spot {
-        Spot { place: self.0.place.and_then(|place| place.checked_sub(1)), ..self.0 }
+    pub(crate) fn before(self) -> Cursor {
+        Cursor { place: self.0.place.and_then(|place| place.checked_sub(1)), ..self.0 }
     }
 }
 
@@ -36,7 +36,7 @@ impl<K: Key, V> Pages<K, V> {
     #[inline]
     pub(crate) fn touch<T>(
         &self,
-        Guess(Spot { page, place }): Guess,
+        Guess(Cursor { page, place }): Guess,
         count: usize,
         read: impl Fn(&K, &V) -> T,
     ) {

@@ -4,7 +4,7 @@
 //! reveals a promise. Chosen values, which it may teach instead, need none.
 
 use super::message::{
-    Ballot, Chunk, Entry, Message, Notice, Payload, Response, Slot, Standing, TimerKind, Value,
+    Ballot, Chunk, Entry, Message, Notice, Payload, ReplicaRole, Response, Slot, TimerKind, Value,
 };
 use super::state::{Replica, Role, Write};
 use crate::batch::Batch;
@@ -152,7 +152,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             return;
         }
         self.await_leader(effects);
-        effects.publish(Notice::Role(Standing::Follower));
+        effects.publish(Notice::Role(ReplicaRole::Follower));
         if let Role::Leader(leader) = role {
             effects.cancel_timer(TimerKind::Heartbeat);
             effects.cancel_timer(TimerKind::Resend);

@@ -1,7 +1,7 @@
 //! Metrics for a server: counts of a replica's inputs and outputs. They are not part of the replica, whose
 //! state must not differ because of them: its shell feeds them.
 
-use super::message::{Chunk, Message, Notice, Payload, Request, Response, Standing, TimerKind};
+use super::message::{Chunk, Message, Notice, Payload, ReplicaRole, Request, Response, TimerKind};
 use super::state::{Replica, Write};
 use quorate_machine::{Input, Output};
 use serde::{Deserialize, Serialize};
@@ -212,9 +212,9 @@ impl Counters {
     pub fn notice<C>(&mut self, notice: &Notice<C>) {
         match notice {
             Notice::Chosen { values, .. } => self.chosen += values.len() as u64,
-            Notice::Role(Standing::Candidate) => self.elections += 1,
-            Notice::Role(Standing::Leader) => self.won += 1,
-            Notice::Role(Standing::Follower) => self.step_downs += 1,
+            Notice::Role(ReplicaRole::Candidate) => self.elections += 1,
+            Notice::Role(ReplicaRole::Leader) => self.won += 1,
+            Notice::Role(ReplicaRole::Follower) => self.step_downs += 1,
             Notice::Installed { .. } => self.installed += 1,
             Notice::StartedAnew { .. } => self.started_anew += 1,
             Notice::Refused { .. } => self.refused += 1,

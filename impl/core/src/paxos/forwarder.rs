@@ -20,18 +20,18 @@ use super::{
     message::{self, Slot, TimerKind, Value},
     server::{
         Command, Config, Notice, Request, Response, Server,
-        clients::{ClientId, Known, Sequence, Stamp},
+        clients::{ClientId, CommandId, CommandStatus, Sequence},
     },
 };
 use quorate_machine::{
-    Agreed, Effect, Effects, Input, Machine, News, NodeId, Outcome, Replicated, RequestId,
+    Agreed, Effect, Effects, Input, LogEvent, Machine, NodeId, Outcome, Replicated, RequestId,
 };
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// A message between forwarders. `M` is one of the log, `C` a command.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub enum Word<M, C> {
+pub enum ForwarderMessage<M, C> {
     /// Of the log.
     Log(M),
     /// To the leader: open a session for the life of a server that has this name.
@@ -46,7 +46,7 @@ pub enum Word<M, C> {
     /// To the leader: execute this once.
     Forward {
         /// Its name.
-        stamp: Stamp,
+        stamp: CommandId,
         /// The command.
         command: C,
     },
@@ -124,7 +124,7 @@ struct Asked {
     fruitless: u8,
 }
 
-type WordOf<A> = Word<<Server<A> as Machine>::Message, <A as Replicated>::Command>;
+type WordOf<A> = ForwarderMessage<<Server<A> as Machine>::Message, <A as Replicated>::Command>;
 
 /// The name of requests whose answer is of no interest: this server learns from its log.
 const UNNAMED: RequestId = RequestId(u64::MAX);
@@ -162,14 +162,14 @@ impl<A: Replicated> Machine for Forwarder<A> {
                 };
             }
             Input::Message { from, message } => match message {
-                Word::Log(message) => self.drive(Input::Message { from, message }, effects),
-                Word::Open(name) => self.open(name, effects),
-                Word::Opened { name, session } if Some(name) == self.name => {
+                ForwarderMessage::Log(message) => self.drive(Input::Message { from, message }, effects),
+                ForwarderMessage::Open(name) => self.open(name, effects),
+                ForwarderMessage::Opened { name, session } if Some(name) == self.name => {
                     self.session.get_or_insert(session);
                 }
                 // Of an earlier life.
-                Word::Opened { .. } => {}
-                Word::Forward { stamp, command } => self.execute(stamp, command, effects),
+                ForwarderMessage::Opened { .. } => {}
+                ForwarderMessage::Forward { stamp, command } => self.execute(stamp, command, effects),
             },
             Input::Request { id, request: Propose { name, sequence, command } } => {
                 self.name = Some(name);
@@ -221,7 +221,7 @@ impl<A: Replicated> Forwarder<A> {
             match std::mem::replace(&mut self.asked.session, true) {
                 true => return false,
                 false if leader == own => self.open(name, effects),
-                false => effects.send(leader, Word::Open(name)),
+                false => effects.send(leader, ForwarderMessage::Open(name)),
             }
             return leader == own;
         };
@@ -229,12 +229,12 @@ impl<A: Replicated> Forwarder<A> {
         let first = self.asked.commands.max(oldest);
         let next = self.pending.range(first..oldest + u64::from(room)).next();
         let Some((number, Pending { command, .. })) = next else { return false };
-        let stamp = Stamp { client, sequence: Sequence(*number), acknowledged: Sequence(oldest) };
+        let stamp = CommandId { client, sequence: Sequence(*number), acknowledged: Sequence(oldest) };
         let command = command.clone();
         self.asked.commands = number + 1;
         match leader == own {
             true => self.execute(stamp, command, effects),
-            false => effects.send(leader, Word::Forward { stamp, command }),
+            false => effects.send(leader, ForwarderMessage::Forward { stamp, command }),
         }
         true
     }
@@ -243,7 +243,7 @@ impl<A: Replicated> Forwarder<A> {
         self.drive(Input::Request { id: RequestId(name), request: Request::Open }, effects);
     }
 
-    fn execute(&mut self, stamp: Stamp, command: A::Command, effects: &mut Effects<Self>) {
+    fn execute(&mut self, stamp: CommandId, command: A::Command, effects: &mut Effects<Self>) {
         let request = Request::Execute { stamp, command };
         self.drive(Input::Request { id: UNNAMED, request }, effects);
     }
@@ -254,7 +254,7 @@ impl<A: Replicated> Forwarder<A> {
         self.server.handle(input, &mut wanted);
         for effect in wanted.drain() {
             match effect {
-                Effect::Send { to, message } => effects.send(to, Word::Log(message)),
+                Effect::Send { to, message } => effects.send(to, ForwarderMessage::Log(message)),
                 Effect::Persist(write) => effects.persist(write),
                 Effect::Barrier => effects.barrier(),
                 Effect::SetTimer(kind) => effects.set_timer(Timer::Log(kind)),
@@ -263,7 +263,7 @@ impl<A: Replicated> Forwarder<A> {
                     if Some(name) == self.name {
                         self.session.get_or_insert(session);
                     } else {
-                        effects.send(NodeId(name as u16), Word::Opened { name, session });
+                        effects.send(NodeId(name as u16), ForwarderMessage::Opened { name, session });
                     }
                 }
                 // Whatever else the leader says, the log will tell.
@@ -322,9 +322,10 @@ impl<A: Replicated> Forwarder<A> {
     }
 
     fn settle(&mut self, number: u64, index: u64) -> Option<(RequestId, Execution<A::Output>)> {
-        let stamp = Stamp { client: self.session?, sequence: Sequence(number), acknowledged: Sequence(0) };
+        let stamp =
+            CommandId { client: self.session?, sequence: Sequence(number), acknowledged: Sequence(0) };
         let id = self.pending.get(&number)?.id;
-        let Known::Executed(output) = self.server.clients().known(&stamp) else { return None };
+        let CommandStatus::Executed(output) = self.server.clients().known(&stamp) else { return None };
         let told = Execution::Done { index, output: output.clone() };
         self.pending.remove(&number);
         Some((id, told))
@@ -352,11 +353,13 @@ impl<A: Replicated> Agreed for Forwarder<A> {
         }
     }
 
-    fn news(notice: &Self::Notice) -> Option<News<'_, A::Change>> {
+    fn news(notice: &Self::Notice) -> Option<LogEvent<'_, A::Change>> {
         match notice {
-            Notice::Changed { at: Slot(index), changes } => Some(News::Applied { index: *index, changes }),
+            Notice::Changed { at: Slot(index), changes } => {
+                Some(LogEvent::Applied { index: *index, changes })
+            }
             Notice::Log(message::Notice::Installed { upto: Slot(index) }) => {
-                Some(News::Installed { index: *index })
+                Some(LogEvent::Installed { index: *index })
             }
             _ => None,
         }
@@ -379,3 +382,6 @@ impl<A: Replicated> Agreed for Forwarder<A> {
         true
     }
 }
+
+#[doc(hidden)]
+pub use crate::renamed::paxos_forwarder::*;

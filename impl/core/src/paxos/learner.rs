@@ -1,6 +1,6 @@
 //! The learner: it knows a contiguous prefix of the log to be chosen, and announces it in order.
 
-use super::message::{Ballot, Chunk, Entry, Message, Notice, Payload, Slot, Standing};
+use super::message::{Ballot, Chunk, Entry, Message, Notice, Payload, ReplicaRole, Slot};
 use super::state::{Replica, Write};
 use crate::batch::Batch;
 use quorate_machine::{Effects, NodeId, Weigh};
@@ -21,7 +21,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             self.is_outlived = ballot < self.heard;
         }
         self.note_leader();
-        if self.standing() == Standing::Follower {
+        if self.standing() == ReplicaRole::Follower {
             self.await_leader(effects);
         }
         self.settle(ballot, chosen, effects);
@@ -90,7 +90,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     ) {
         let start = self.chosen();
         let known = usize::try_from(start.since(first)).unwrap_or(usize::MAX);
-        if self.standing() == Standing::Leader || first > start || known >= entries.len() {
+        if self.standing() == ReplicaRole::Leader || first > start || known >= entries.len() {
             return;
         }
         let entries = if known == 0 { entries } else { entries[known..].iter().cloned().collect() };
@@ -98,7 +98,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.write(Write::Learned { first: start, entries }, effects);
         self.announce(start, effects);
         self.ask_for_more(from, chosen, effects);
-        let has_all = self.standing() == Standing::Follower && self.chosen() >= chosen;
+        let has_all = self.standing() == ReplicaRole::Follower && self.chosen() >= chosen;
         if has_all && (self.config.peer_window > 0 || self.config.pin_bytes > 0) {
             // A member casts no votes for learned slots, so it reports its progress by asking for the next one.
             effects.barrier();

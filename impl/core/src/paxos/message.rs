@@ -3,7 +3,7 @@
 mod above;
 mod plausible;
 
-pub use above::{Notice, Request, Response, Standing, TimerKind};
+pub use above::{Notice, ReplicaRole, Request, Response, TimerKind};
 
 use crate::batch::Batch;
 use quorate_machine::{NodeId, Plain, Weigh};

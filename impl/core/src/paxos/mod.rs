@@ -51,7 +51,7 @@
 //! ```
 //!
 //! Every decision on the way is made in `Server::handle`, which is called once for each input. Three parts only carry inputs to
-//! it and effects from it: the [desk](crate::desk), where client threads queue requests through a `Handle`; the `Driver`, which
+//! it and effects from it: the [desk](crate::channel), where client threads queue requests through a `Handle`; the `Driver`, which
 //! calls the server; and the program around them, which does the I/O. The numbers are those of the steps below.
 //!
 //! | step | the claims about it |
@@ -248,7 +248,10 @@ mod transfer;
 pub use counters::Counters;
 pub use error::ConfigError;
 pub use message::{
-    Ballot, Chunk, Entry, Message, Notice, Payload, Request, Response, Slot, Standing, TimerKind, Value,
+    Ballot, Chunk, Entry, Message, Notice, Payload, ReplicaRole, Request, Response, Slot, TimerKind, Value,
 };
 pub use state::{Config, Durable, Partial, Replica, Snapshot, Write};
 pub use status::Status;
+
+#[doc(hidden)]
+pub use crate::renamed::paxos::*;

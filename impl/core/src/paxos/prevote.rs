@@ -4,7 +4,7 @@
 //! Source: Ongaro, *Consensus: Bridging Theory and Practice* (2014), section 9.6; there a log must also be recent
 //! enough, which phase 1 does not need.
 
-use super::message::{Ballot, Chunk, Message, Payload, Slot, Standing, TimerKind};
+use super::message::{Ballot, Chunk, Message, Payload, ReplicaRole, Slot, TimerKind};
 use super::quorum::Tally;
 use super::state::{Poll, Replica};
 use quorate_machine::{Effects, NodeId};
@@ -13,7 +13,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// The election timer fired: nothing was heard of a leader for long. A leader arms it to wait for its successor, and
     /// to see whether it is still heard.
     pub(super) fn election_timeout(&mut self, effects: &mut Effects<Self>) {
-        if self.standing() == Standing::Leader {
+        if self.standing() == ReplicaRole::Leader {
             self.end_period(effects);
         } else if !self.is_admitted() {
             self.introduce(effects);

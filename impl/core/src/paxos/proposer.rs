@@ -1,6 +1,6 @@
 //! The proposer before it leads: phase 1, over all open slots at once.
 
-use super::message::{Ballot, Chunk, Entry, Message, Notice, Payload, Slot, Standing, TimerKind, Value};
+use super::message::{Ballot, Chunk, Entry, Message, Notice, Payload, ReplicaRole, Slot, TimerKind, Value};
 use super::state::{Candidate, Leader, Reads, Replica, Role, Write};
 use crate::batch::Batch;
 use quorate_machine::{Effects, NodeId};
@@ -26,7 +26,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         let from = self.chosen();
         self.role = Role::Candidate(Candidate::default());
         self.await_leader(effects);
-        effects.publish(Notice::Role(Standing::Candidate));
+        effects.publish(Notice::Role(ReplicaRole::Candidate));
         effects.barrier();
         for node in 0..self.config.replicas {
             effects.send(NodeId(node), Message::Prepare { ballot, from });
@@ -37,7 +37,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// higher round.
     pub(super) fn next_ballot(&self) -> Option<Ballot> {
         let round = self.promised().max(self.heard).round + 1;
-        let may_lead = self.standing() != Standing::Leader && !self.stopped && self.is_admitted();
+        let may_lead = self.standing() != ReplicaRole::Leader && !self.stopped && self.is_admitted();
         let may_lead = may_lead && !self.is_observer();
         let ballot = Ballot { round, node: self.id, incarnation: self.incarnation };
         (may_lead && round <= Ballot::LAST_ROUND).then_some(ballot)
@@ -107,7 +107,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         };
         effects.cancel_timer(TimerKind::Election);
         self.await_answers(effects);
-        effects.publish(Notice::Role(Standing::Leader));
+        effects.publish(Notice::Role(ReplicaRole::Leader));
         if self.config.resend {
             effects.set_timer(TimerKind::Resend);
         }

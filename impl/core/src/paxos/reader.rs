@@ -8,7 +8,7 @@
 //!
 //! Source: Ongaro, *Consensus: Bridging Theory and Practice* (2014), section 6.4.
 
-use super::message::{Ballot, Chunk, Message, Payload, Response, Slot, Standing};
+use super::message::{Ballot, Chunk, Message, Payload, ReplicaRole, Response, Slot};
 use super::quorum::Tally;
 use super::state::{Leader, Reads, Replica, Role, Waiting};
 use quorate_machine::{Effects, NodeId, RequestId};
@@ -57,7 +57,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
         self.hear(ballot, effects);
         self.note_leader();
-        if self.standing() == Standing::Follower {
+        if self.standing() == ReplicaRole::Follower {
             self.await_leader(effects);
         }
         effects.barrier();

@@ -36,11 +36,11 @@ mod executor;
 mod snapshots;
 mod waiters;
 
-pub use command::{Command, Config, Notice, Part, Request, Response};
+pub use command::{Command, Config, Notice, Request, Response, ServerChunk};
 
-use super::message::{self, Slot, Standing, TimerKind, Value};
+use super::message::{self, ReplicaRole, Slot, TimerKind, Value};
 use super::state::Replica;
-use clients::{Known, Opened, Refusal, Stamp, Table};
+use clients::{CommandId, CommandStatus, Opened, Refusal, Table};
 use executor::{Audience, Capture, Executor, PartOf};
 use quorate_machine::{Effect, Effects, Input, Machine, NodeId, Replicated, RequestId, Weigh};
 use serde::{Deserialize, Serialize};
@@ -129,7 +129,7 @@ impl<A: Replicated> Machine for Server<A> {
         let (id, applied, chosen) = (self.replica.id(), self.executor.applied, self.replica.chosen());
         assert!(applied <= chosen, "server {id} executed up to {applied}, chosen is {chosen}");
         let (waiting, first) = (self.waiters.len(), self.waiters.first());
-        let is_idle = waiting == 0 || self.replica.standing() == Standing::Leader;
+        let is_idle = waiting == 0 || self.replica.standing() == ReplicaRole::Leader;
         assert!(is_idle, "server {id} does not lead, and {waiting} wait for it");
         assert!(first.is_none_or(|first| first >= applied), "server {id} owes an answer for slot {first:?}");
         let captured = self.capture.as_ref().map_or(Slot(0), |capture| capture.upto);
@@ -227,11 +227,11 @@ impl<A: Replicated> Server<A> {
     /// The immediate response of any replica to a command that is sent again. It is only a shortcut: a
     /// command that passes here may have been chosen already, and is recognised when it is executed.
     #[inline(always)]
-    fn known(&self, stamp: &Stamp) -> Option<ResponseOf<A>> {
+    fn known(&self, stamp: &CommandId) -> Option<ResponseOf<A>> {
         match self.executor.known(stamp) {
-            Known::New => None,
-            Known::Executed(output) => Some(Response::Done { output: output.clone() }),
-            Known::Stale => Some(Response::Refused(Refusal::Stale)),
+            CommandStatus::New => None,
+            CommandStatus::Executed(output) => Some(Response::Done { output: output.clone() }),
+            CommandStatus::Stale => Some(Response::Refused(Refusal::Stale)),
         }
     }
 
@@ -295,7 +295,7 @@ impl<A: Replicated> Server<A> {
     fn announce(&mut self, notice: message::Notice<Command<A::Command>>, effects: &mut Effects<Self>) {
         match &notice {
             message::Notice::Chosen { first, values } => self.execute(*first, values, effects),
-            message::Notice::Role(standing) if *standing != Standing::Leader => {
+            message::Notice::Role(standing) if *standing != ReplicaRole::Leader => {
                 let leader = self.replica.leader();
                 let waiters = self.waiters.take_all();
                 waiters.for_each(|id| effects.reply(id, Response::NotLeader { leader }));
@@ -379,3 +379,6 @@ impl<A: Replicated> Audience<A::Output, A::Change> for Answers<'_, A> {
         }
     }
 }
+
+#[doc(hidden)]
+pub use crate::renamed::paxos_server::*;

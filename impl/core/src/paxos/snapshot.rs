@@ -3,7 +3,7 @@
 //! A receiver drives: it has each chunk on its disk before it asks for the next ones, and goes on where it was after
 //! a restart. Nothing else waits for a snapshot: votes and heartbeats go on beside it.
 
-use super::message::{Chunk, Message, Notice, Payload, Slot, Standing};
+use super::message::{Chunk, Message, Notice, Payload, ReplicaRole, Slot};
 use super::state::{Config, Partial, Replica, Write};
 use quorate_machine::{Effects, NodeId, Weigh};
 
@@ -93,7 +93,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 
     /// A chunk of another replica's snapshot arrived. A leader leaves it alone: what it proposed it learns from votes.
     pub(super) fn receive_chunk(&mut self, from: NodeId, piece: Piece<S>, effects: &mut Effects<Self>) {
-        if self.standing() == Standing::Leader || piece.upto <= self.chosen() {
+        if self.standing() == ReplicaRole::Leader || piece.upto <= self.chosen() {
             return;
         }
         let next = self.next_chunk(from, &piece);

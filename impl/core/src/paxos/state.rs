@@ -7,7 +7,7 @@ mod invariants;
 pub use config::Config;
 pub use durable::{Durable, Partial, Snapshot, Write};
 
-use super::message::{Ballot, Entry, Slot, Standing, Value};
+use super::message::{Ballot, Entry, ReplicaRole, Slot, Value};
 use super::quorum::Tally;
 use quorate_flat::Map;
 use quorate_machine::{NodeId, Plain, RequestId};
@@ -197,11 +197,11 @@ impl<C: Plain, S: Plain> Replica<C, S> {
     }
 
     /// The part that it plays.
-    pub fn standing(&self) -> Standing {
+    pub fn standing(&self) -> ReplicaRole {
         match self.role {
-            Role::Follower => Standing::Follower,
-            Role::Candidate(_) => Standing::Candidate,
-            Role::Leader(_) => Standing::Leader,
+            Role::Follower => ReplicaRole::Follower,
+            Role::Candidate(_) => ReplicaRole::Candidate,
+            Role::Leader(_) => ReplicaRole::Leader,
         }
     }
 

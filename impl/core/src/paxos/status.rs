@@ -1,8 +1,8 @@
-//! The status that a replica shows to every thread of its process, through a [desk](crate::desk).
+//! The status that a replica shows to every thread of its process, through a [desk](crate::channel).
 
-use super::message::{Ballot, Slot, Standing};
+use super::message::{Ballot, ReplicaRole, Slot};
 use super::state::Replica;
-use crate::desk;
+use crate::channel;
 use quorate_machine::{NodeId, Plain};
 
 /// The status of a replica, which everybody may read at any time.
@@ -13,7 +13,7 @@ pub struct Status {
     /// The leader, as far as the replica knows.
     pub leader: Option<NodeId>,
     /// The part that it plays.
-    pub standing: Standing,
+    pub standing: ReplicaRole,
     /// The highest ballot that it promised.
     pub promised: Ballot,
 }
@@ -26,15 +26,15 @@ impl Status {
     }
 }
 
-impl desk::Status for Status {
+impl channel::Status for Status {
     type Words = [u64; 4];
 
     fn to_words(self) -> [u64; 4] {
         let leader = self.leader.map_or(0, |node| u64::from(node.0) + 1);
         let standing = match self.standing {
-            Standing::Follower => 0,
-            Standing::Candidate => 1,
-            Standing::Leader => 2,
+            ReplicaRole::Follower => 0,
+            ReplicaRole::Candidate => 1,
+            ReplicaRole::Leader => 2,
         };
         let Ballot { round, node, incarnation } = self.promised;
         [self.chosen.0, leader << 2 | standing, round, u64::from(node.0) << 32 | u64::from(incarnation)]
@@ -42,9 +42,9 @@ impl desk::Status for Status {
 
     fn from_words([chosen, part, round, owner]: [u64; 4]) -> Self {
         let standing = match part & 3 {
-            0 => Standing::Follower,
-            1 => Standing::Candidate,
-            _ => Standing::Leader,
+            0 => ReplicaRole::Follower,
+            1 => ReplicaRole::Candidate,
+            _ => ReplicaRole::Leader,
         };
         // The casts cut off what `to_words` put into the same word.
         let leader = (part >> 2).checked_sub(1).map(|node| NodeId(node as u16));

@@ -12,7 +12,7 @@
 //!
 //! Source: Ongaro, *Consensus: Bridging Theory and Practice* (2014), section 3.10.
 
-use super::message::{Ballot, Chunk, Message, Notice, Payload, Response, Standing, TimerKind};
+use super::message::{Ballot, Chunk, Message, Notice, Payload, ReplicaRole, Response, TimerKind};
 use super::state::{Leader, Replica, Role, Transfer};
 use quorate_machine::{Effects, NodeId, RequestId};
 use std::cmp::Reverse;
@@ -114,7 +114,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             return self.reject(ballot.node, effects);
         }
         self.hear(ballot, effects);
-        if self.standing() == Standing::Follower {
+        if self.standing() == ReplicaRole::Follower {
             self.campaign(effects);
         }
     }

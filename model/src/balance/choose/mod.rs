@@ -56,7 +56,7 @@
 //! | RB-R1, RB-R3, RB-R4 | [`property`] | |
 
 pub mod action;
-mod picture;
+mod diagram;
 pub mod planted;
 pub mod property;
 pub mod scopes;
@@ -65,8 +65,8 @@ mod step;
 
 use action::Action;
 use planted::Defect;
-use quorate_spec::{Actor, Claims, Kind, Picture, Spec};
-use state::{Request, Standing, State};
+use quorate_spec::{Actor, Claims, Diagram, Kind, Spec};
+use state::{HostStatus, Request, State};
 use stateright::{Model, Property};
 
 /// How a request chooses among the eligible hosts.
@@ -149,7 +149,8 @@ impl Model for Choose {
 
     fn init_states(&self) -> Vec<State> {
         let hosts = self.weights.len();
-        let standing = Standing { is_healthy: true, is_draining: false, ejected: 0, warmth: self.slow_start };
+        let standing =
+            HostStatus { is_healthy: true, is_draining: false, ejected: 0, warmth: self.slow_start };
         vec![State {
             newest: vec![standing; hosts],
             previous: vec![standing; hosts],
@@ -198,11 +199,11 @@ impl Spec for Choose {
     }
 
     fn actors(&self, _: &State) -> Vec<Actor> {
-        picture::actors(self)
+        diagram::actors(self)
     }
 
-    fn picture(&self, _: &State, action: &Action, after: &State) -> Picture {
-        picture::picture(action, after)
+    fn picture(&self, _: &State, action: &Action, after: &State) -> Diagram {
+        diagram::picture(action, after)
     }
 }
 

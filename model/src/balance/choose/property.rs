@@ -1,7 +1,7 @@
 //! The claims.
 
 use super::action::Action;
-use super::state::{Candidate, Host, Request, Standing, State};
+use super::state::{Candidate, Host, HostStatus, Request, State};
 use super::{Choose, Panic, Policy};
 use quorate_spec::Claims;
 
@@ -77,8 +77,9 @@ pub fn no_replaced_snapshot(_: &Choose, before: &State, action: &Action, _: &Sta
 pub fn no_host_that_is_down(model: &Choose, before: &State, action: &Action, _: &State) -> bool {
     let Action::Look { hosts, .. } = action else { return true };
     let snapshots = [&before.newest, &before.previous];
-    let is_calm =
-        |snapshot: &&Vec<Standing>| available(model, snapshot).next().is_some() && !is_panic(model, snapshot);
+    let is_calm = |snapshot: &&Vec<HostStatus>| {
+        available(model, snapshot).next().is_some() && !is_panic(model, snapshot)
+    };
     let is_up = |host: &Host| snapshots.iter().any(|snapshot| snapshot[usize::from(host.0)].is_up());
     !snapshots.iter().all(is_calm) || hosts.iter().all(is_up)
 }
@@ -178,23 +179,23 @@ pub fn cancelled_in_flight(_: &Choose, state: &State) -> bool {
 }
 
 /// The hosts that have a weight and are not draining.
-fn members<'s>(model: &'s Choose, snapshot: &'s [Standing]) -> impl Iterator<Item = &'s Standing> {
+fn members<'s>(model: &'s Choose, snapshot: &'s [HostStatus]) -> impl Iterator<Item = &'s HostStatus> {
     let weighed = model.weights.iter().zip(snapshot).filter(|(weight, _)| **weight > 0);
     weighed.map(|(_, standing)| standing).filter(|standing| !standing.is_draining)
 }
 
-fn available<'s>(model: &'s Choose, snapshot: &'s [Standing]) -> impl Iterator<Item = &'s Standing> {
+fn available<'s>(model: &'s Choose, snapshot: &'s [HostStatus]) -> impl Iterator<Item = &'s HostStatus> {
     members(model, snapshot).filter(|standing| standing.is_up())
 }
 
 /// Fewer members are available than the threshold demands.
-fn is_panic(model: &Choose, snapshot: &[Standing]) -> bool {
+fn is_panic(model: &Choose, snapshot: &[HostStatus]) -> bool {
     let percent = |part: usize, whole: usize| part * 100 < whole * usize::from(model.threshold);
     percent(available(model, snapshot).count(), members(model, snapshot).count())
 }
 
 /// The snapshot that a pick takes, and the hosts that it considers.
-fn look<'s>(before: &'s State, action: &'s Action) -> Option<(&'s [Standing], &'s [Host])> {
+fn look<'s>(before: &'s State, action: &'s Action) -> Option<(&'s [HostStatus], &'s [Host])> {
     let Action::Look { is_behind, hosts, .. } = action else { return None };
     Some((if *is_behind { &before.previous } else { &before.newest }, hosts))
 }
@@ -213,7 +214,7 @@ fn somebody_looks(_: &Choose, _: &State, action: &Action, _: &State) -> bool {
 }
 
 fn somebody_is_down(_: &Choose, before: &State, action: &Action, _: &State) -> bool {
-    matches!(action, Action::Look { .. }) && !before.newest.iter().all(Standing::is_up)
+    matches!(action, Action::Look { .. }) && !before.newest.iter().all(HostStatus::is_up)
 }
 
 fn somebody_compares(_: &Choose, before: &State, action: &Action, after: &State) -> bool {

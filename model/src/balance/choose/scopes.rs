@@ -3,9 +3,15 @@
 
 use super::{Choose, Panic, Policy};
 use crate::Scope;
+use quorate_spec::Tier::{self, Full, Quick};
 
 /// Every scope.
 pub fn all() -> Vec<Scope<Choose>> {
+    Full.select(tiered())
+}
+
+/// As [`all`], each with its tier.
+pub fn tiered() -> Vec<(Tier, Scope<Choose>)> {
     let changing = |weights: &[u8]| Choose {
         changes: 4,
         threshold: 60,
@@ -13,54 +19,78 @@ pub fn all() -> Vec<Scope<Choose>> {
         ..Choose::new(Policy::Random, weights, 2)
     };
     vec![
-        scope(
-            "two-choices",
-            "3 requests compare two of 3 hosts each, by loads that may have changed since they were read",
-            Choose::new(Policy::TwoChoices, &[1, 1, 2], 3),
+        (
+            Quick,
+            scope(
+                "two-choices",
+                "3 requests compare two of 3 hosts each, by loads that may have changed since they were read",
+                Choose::new(Policy::TwoChoices, &[1, 1, 2], 3),
+            ),
         ),
-        scope(
-            "least-requests",
-            "3 requests compare all hosts, by loads that may have changed since they were read",
-            Choose::new(Policy::LeastRequests, &[1, 2], 3),
+        (
+            Quick,
+            scope(
+                "least-requests",
+                "3 requests compare all hosts, by loads that may have changed since they were read",
+                Choose::new(Policy::LeastRequests, &[1, 2], 3),
+            ),
         ),
         // The production code compares two hosts in one way, and more in another.
-        scope(
-            "least-of-three",
-            "3 requests compare all of 3 hosts, by loads that may have changed since they were read",
-            Choose::new(Policy::LeastRequests, &[1, 1, 2], 3),
+        (
+            Quick,
+            scope(
+                "least-of-three",
+                "3 requests compare all of 3 hosts, by loads that may have changed since they were read",
+                Choose::new(Policy::LeastRequests, &[1, 1, 2], 3),
+            ),
         ),
-        scope(
-            "spread",
-            "health changes 4 times; in a panic all hosts are used that have a weight",
-            changing(&[1, 1, 0]),
+        (
+            Full,
+            scope(
+                "spread",
+                "health changes 4 times; in a panic all hosts are used that have a weight",
+                changing(&[1, 1, 0]),
+            ),
         ),
-        scope(
-            "refuse",
-            "health changes 4 times; in a panic requests are refused",
-            Choose { panic: Panic::Refuse, ..changing(&[1, 1]) },
+        (
+            Quick,
+            scope(
+                "refuse",
+                "health changes 4 times; in a panic requests are refused",
+                Choose { panic: Panic::Refuse, ..changing(&[1, 1]) },
+            ),
         ),
-        scope(
-            "threshold",
-            "exactly as many hosts are up as the threshold demands, which is no panic",
-            Choose { threshold: 50, requests: 1, ..changing(&[1, 1]) },
+        (
+            Quick,
+            scope(
+                "threshold",
+                "exactly as many hosts are up as the threshold demands, which is no panic",
+                Choose { threshold: 50, requests: 1, ..changing(&[1, 1]) },
+            ),
         ),
-        scope(
-            "no-panics",
-            "a threshold of 0 disables panics, even if every host is down",
-            Choose { threshold: 0, requests: 1, ..changing(&[1, 1]) },
+        (
+            Quick,
+            scope(
+                "no-panics",
+                "a threshold of 0 disables panics, even if every host is down",
+                Choose { threshold: 0, requests: 1, ..changing(&[1, 1]) },
+            ),
         ),
-        scope(
-            "ejection",
-            "hosts that fail twice in a row are ejected for a tick, one at a time",
-            Choose {
-                ticks: 3,
-                slow_start: 2,
-                failures: 2,
-                ejected: 50,
-                ..Choose::new(Policy::Random, &[1, 1], 4)
-            },
+        (
+            Full,
+            scope(
+                "ejection",
+                "hosts that fail twice in a row are ejected for a tick, one at a time",
+                Choose {
+                    ticks: 3,
+                    slow_start: 2,
+                    failures: 2,
+                    ejected: 50,
+                    ..Choose::new(Policy::Random, &[1, 1], 4)
+                },
+            ),
         ),
-        scope("together", "loads, health, ejection, panic and slow start", together()),
+        (Full, scope("together", "loads, health, ejection, panic and slow start", together())),
     ]
 }
 

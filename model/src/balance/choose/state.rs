@@ -8,7 +8,7 @@ pub struct Host(pub u8);
 
 /// One host in a snapshot.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub struct Standing {
+pub struct HostStatus {
     /// Its health checks pass.
     pub is_healthy: bool,
     /// It finishes its requests and gets no new ones.
@@ -19,7 +19,7 @@ pub struct Standing {
     pub warmth: u8,
 }
 
-impl Standing {
+impl HostStatus {
     /// Neither its health checks nor its requests speak against it.
     pub fn is_up(&self) -> bool {
         self.is_healthy && self.ejected == 0
@@ -60,9 +60,9 @@ pub enum Request {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct State {
     /// The snapshot that was published last.
-    pub newest: Vec<Standing>,
+    pub newest: Vec<HostStatus>,
     /// The one before it.
-    pub previous: Vec<Standing>,
+    pub previous: Vec<HostStatus>,
     /// The version of the newest snapshot is published, so that no pick begins with the previous one.
     pub is_announced: bool,
     /// The requests in flight, as each host's counter says.
@@ -76,3 +76,6 @@ pub struct State {
     /// How often the clock may still tick.
     pub ticks: u8,
 }
+
+#[doc(hidden)]
+pub use crate::renamed::balance_choose_state::*;

@@ -2,7 +2,7 @@
 
 use super::action::Action;
 use super::planted::Defect;
-use super::state::{Candidate, Host, Request, Standing, State};
+use super::state::{Candidate, Host, HostStatus, Request, State};
 use super::{Choose, Panic, Policy};
 
 impl Choose {
@@ -99,7 +99,7 @@ impl Choose {
     }
 
     /// The snapshot that a request may take: the previous one only while the newest is not announced.
-    fn snapshot<'s>(&self, state: &'s State, is_behind: bool) -> Option<&'s [Standing]> {
+    fn snapshot<'s>(&self, state: &'s State, is_behind: bool) -> Option<&'s [HostStatus]> {
         let is_replaced = self.planted == Some(Defect::B03) && state.previous != state.newest;
         let may_be_behind = !state.is_announced || is_replaced;
         match is_behind {
@@ -110,7 +110,7 @@ impl Choose {
     }
 
     /// The hosts that take requests, and those of them that are up.
-    fn members(&self, snapshot: &[Standing]) -> (Vec<Host>, Vec<Host>) {
+    fn members(&self, snapshot: &[HostStatus]) -> (Vec<Host>, Vec<Host>) {
         let members: Vec<Host> = self.hosts().filter(|host| self.is_member(snapshot, *host)).collect();
         let is_used = |host: &Host| snapshot[at(*host)].is_up() || self.planted == Some(Defect::Blind);
         let available = members.iter().copied().filter(is_used).collect();
@@ -118,7 +118,7 @@ impl Choose {
     }
 
     /// So many hosts are down that the others cannot carry the load.
-    fn is_panic(&self, snapshot: &[Standing]) -> bool {
+    fn is_panic(&self, snapshot: &[HostStatus]) -> bool {
         let (members, available) = self.members(snapshot);
         let (part, whole) = (available.len() * 100, members.len() * usize::from(self.threshold));
         match self.planted {
@@ -128,7 +128,7 @@ impl Choose {
     }
 
     /// The hosts among which a pick chooses.
-    fn eligible(&self, snapshot: &[Standing]) -> Vec<Host> {
+    fn eligible(&self, snapshot: &[HostStatus]) -> Vec<Host> {
         let (members, available) = self.members(snapshot);
         match (self.is_panic(snapshot), self.panic) {
             (false, _) => available,
@@ -138,7 +138,7 @@ impl Choose {
         }
     }
 
-    fn is_member(&self, snapshot: &[Standing], host: Host) -> bool {
+    fn is_member(&self, snapshot: &[HostStatus], host: Host) -> bool {
         self.weights[at(host)] > 0 && !snapshot[at(host)].is_draining
     }
 
@@ -164,7 +164,7 @@ impl Choose {
     }
 
     /// The weight of a host, in steps of its slow start. In a panic it is the whole weight.
-    fn share(&self, snapshot: &[Standing], host: Host) -> u8 {
+    fn share(&self, snapshot: &[HostStatus], host: Host) -> u8 {
         let steps = if self.is_panic(snapshot) { 0 } else { snapshot[at(host)].warmth };
         self.weights[at(host)] * (steps + 1)
     }
@@ -243,7 +243,7 @@ impl Choose {
         Some(())
     }
 
-    fn age(&self, standing: &mut Standing) {
+    fn age(&self, standing: &mut HostStatus) {
         if standing.is_up() {
             standing.warmth = (standing.warmth + 1).min(self.slow_start);
         } else if self.planted != Some(Defect::B19) {
@@ -252,7 +252,7 @@ impl Choose {
     }
 
     /// The failures of a host do not count while it is down: they are those of earlier requests.
-    fn forgive(&self, next: &mut State, before: &[Standing]) {
+    fn forgive(&self, next: &mut State, before: &[HostStatus]) {
         for (failures, (before, now)) in next.failures.iter_mut().zip(before.iter().zip(&next.newest)) {
             let (was_up, is_up) = (before.is_up(), now.is_up());
             let is_forgiven = match self.planted {
@@ -266,7 +266,7 @@ impl Choose {
     }
 
     /// Ejected hosts return at once if no other is left.
-    fn settle(&self, newest: &mut [Standing]) {
+    fn settle(&self, newest: &mut [HostStatus]) {
         let is_available = |host: Host| self.is_member(newest, host) && newest[at(host)].is_up();
         if self.planted == Some(Defect::Last) || self.hosts().any(is_available) {
             return;
@@ -275,7 +275,7 @@ impl Choose {
     }
 
     /// Ejects the hosts that failed too often, as far as the bound allows, and never the last one.
-    fn eject(&self, next: &mut State, before: &[Standing]) {
+    fn eject(&self, next: &mut State, before: &[HostStatus]) {
         let most = match self.planted {
             Some(Defect::Rounded) => (self.weights.len() * usize::from(self.ejected)).div_ceil(100),
             _ => self.weights.len() * usize::from(self.ejected) / 100,

@@ -38,7 +38,7 @@
 //! `checks/src/balance/health/registered.rs` decides RB-L1 and RB-L4 at the ends of fair runs of the production check and registry.
 
 pub mod action;
-mod picture;
+mod diagram;
 pub mod planted;
 pub mod property;
 pub mod scopes;
@@ -47,7 +47,7 @@ mod step;
 
 use action::Action;
 use planted::Defect;
-use quorate_spec::{Actor, Claims, Kind, Picture, Spec};
+use quorate_spec::{Actor, Claims, Diagram, Kind, Spec};
 use state::{State, Status};
 use stateright::{Model, Property};
 
@@ -173,10 +173,10 @@ impl Spec for Check {
     }
 
     fn actors(&self, _: &State) -> Vec<Actor> {
-        picture::actors()
+        diagram::actors()
     }
 
-    fn picture(&self, _: &State, action: &Action, after: &State) -> Picture {
-        picture::picture(self, action, after)
+    fn picture(&self, _: &State, action: &Action, after: &State) -> Diagram {
+        diagram::picture(self, action, after)
     }
 }

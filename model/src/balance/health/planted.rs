@@ -45,8 +45,8 @@ pub fn all() -> Vec<Planted> {
         plant("B19-check", Defect::B19, "an instance that was critical never returns", ("RB-L1", 5)),
         plant("B23", Defect::B23, "the result of an earlier probe counts", ("RB-S14", 4)),
         old_deadline,
-        plant("told-twice", Defect::Twice, "a check that is told twice begins anew", ("RB-S13", 2)),
-        plant("told-late", Defect::Resurrected, "an instance that was removed returns", ("RB-S16", 2)),
+        plant("notified-twice", Defect::Twice, "a check that is told twice begins anew", ("RB-S13", 2)),
+        plant("notified-late", Defect::Resurrected, "an instance that was removed returns", ("RB-S16", 2)),
         plant(
             "critical-on-and-off",
             Defect::Unforgotten,

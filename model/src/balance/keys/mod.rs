@@ -32,7 +32,7 @@
 //! | RB-R7 a key is taken after a session has ended | [`property::taken_over`] | |
 
 pub mod action;
-mod picture;
+mod diagram;
 pub mod planted;
 pub mod property;
 pub mod scopes;
@@ -41,7 +41,7 @@ mod step;
 
 use action::Action;
 use planted::Defect;
-use quorate_spec::{Actor, Claims, Kind, Picture, Spec};
+use quorate_spec::{Actor, Claims, Diagram, Kind, Spec};
 use state::{Index, State};
 use stateright::{Model, Property};
 
@@ -130,11 +130,11 @@ impl Spec for Keys {
     }
 
     fn actors(&self, _: &State) -> Vec<Actor> {
-        picture::actors(self)
+        diagram::actors(self)
     }
 
-    fn picture(&self, _: &State, action: &Action, after: &State) -> Picture {
-        picture::picture(action, after)
+    fn picture(&self, _: &State, action: &Action, after: &State) -> Diagram {
+        diagram::picture(action, after)
     }
 }
 

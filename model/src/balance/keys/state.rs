@@ -32,12 +32,12 @@ pub enum Reply {
     /// It is done. After an acquisition, with the token.
     Done(Index),
     /// Nothing has changed.
-    Refused(Why),
+    Refused(Refusal),
 }
 
 /// The reason for a refusal.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub enum Why {
+pub enum Refusal {
     /// The session has ended.
     Ended,
     /// There is no such key.
@@ -80,3 +80,6 @@ impl State {
         self.entry.and_then(|entry| entry.holder)
     }
 }
+
+#[doc(hidden)]
+pub use crate::renamed::balance_keys_state::*;

@@ -3,7 +3,7 @@
 use super::Keys;
 use super::action::Action;
 use super::planted::Defect;
-use super::state::{Entry, Holder, Index, Reply, State, Why};
+use super::state::{Entry, Holder, Index, Refusal, Reply, State};
 
 impl Keys {
     /// The state after a request. Every request gets a place in the order and an answer.
@@ -21,19 +21,19 @@ impl Keys {
         next
     }
 
-    fn delete(&self, next: &mut State, seen: Option<Index>) -> Result<Index, Why> {
+    fn delete(&self, next: &mut State, seen: Option<Index>) -> Result<Index, Refusal> {
         is_seen(next, seen)?;
-        next.entry.take().ok_or(Why::Unknown)?;
+        next.entry.take().ok_or(Refusal::Unknown)?;
         next.deleted = if self.planted == Some(Defect::Vanished) { Index(0) } else { next.now };
         Ok(next.now)
     }
 
-    fn acquire(&self, next: &mut State, session: u8, is_late: bool) -> Result<Index, Why> {
-        next.open[usize::from(session)].then_some(()).ok_or(Why::Ended)?;
+    fn acquire(&self, next: &mut State, session: u8, is_late: bool) -> Result<Index, Refusal> {
+        next.open[usize::from(session)].then_some(()).ok_or(Refusal::Ended)?;
         let holder = match next.holder() {
             Some(holder) if holder.session == session => holder,
-            Some(_) if self.planted != Some(Defect::Stolen) => return Err(Why::Taken),
-            _ if next.is_resting && !is_late => return Err(Why::Delayed),
+            Some(_) if self.planted != Some(Defect::Stolen) => return Err(Refusal::Taken),
+            _ if next.is_resting && !is_late => return Err(Refusal::Delayed),
             _ if self.planted == Some(Defect::Token) => Holder { session, token: Index(1) },
             _ => Holder { session, token: next.now },
         };
@@ -42,9 +42,9 @@ impl Keys {
         Ok(holder.token)
     }
 
-    fn end(&self, next: &mut State, session: u8) -> Result<Index, Why> {
+    fn end(&self, next: &mut State, session: u8) -> Result<Index, Refusal> {
         let open = &mut next.open[usize::from(session)];
-        std::mem::replace(open, false).then_some(()).ok_or(Why::Ended)?;
+        std::mem::replace(open, false).then_some(()).ok_or(Refusal::Ended)?;
         if next.holder().is_none_or(|holder| holder.session != session)
             || self.planted == Some(Defect::Outlives)
         {
@@ -61,9 +61,9 @@ impl Keys {
 }
 
 /// Is `seen` the index of the key?
-fn is_seen(state: &State, seen: Option<Index>) -> Result<(), Why> {
+fn is_seen(state: &State, seen: Option<Index>) -> Result<(), Refusal> {
     let known = state.entry.map_or(Index(0), |entry| entry.modified);
-    if seen.is_some_and(|seen| seen != known) { Err(Why::Changed) } else { Ok(()) }
+    if seen.is_some_and(|seen| seen != known) { Err(Refusal::Changed) } else { Ok(()) }
 }
 
 /// Writes the key. It changes only if something in it does.
@@ -74,13 +74,13 @@ fn write(next: &mut State, value: u8, holder: Option<Holder>) -> Index {
     modified
 }
 
-fn set(next: &mut State, value: u8, seen: Option<Index>) -> Result<Index, Why> {
+fn set(next: &mut State, value: u8, seen: Option<Index>) -> Result<Index, Refusal> {
     is_seen(next, seen)?;
     Ok(write(next, value, next.holder()))
 }
 
-fn release(next: &mut State, session: u8) -> Result<Index, Why> {
-    let holder = next.entry.ok_or(Why::Unknown)?.holder;
-    holder.filter(|holder| holder.session == session).ok_or(Why::NotHeld)?;
+fn release(next: &mut State, session: u8) -> Result<Index, Refusal> {
+    let holder = next.entry.ok_or(Refusal::Unknown)?.holder;
+    holder.filter(|holder| holder.session == session).ok_or(Refusal::NotHeld)?;
     Ok(write(next, 0, None))
 }

@@ -33,7 +33,7 @@
 //! | RB-L5 no lost wake-up | [`property::watchers_have_the_last_answer`] | Consul's documentation; shuttle#167 |
 
 pub mod action;
-mod picture;
+mod diagram;
 pub mod planted;
 pub mod property;
 pub mod scopes;
@@ -42,7 +42,7 @@ mod step;
 
 use action::Action;
 use planted::Defect;
-use quorate_spec::{Actor, Claims, Kind, Picture, Spec};
+use quorate_spec::{Actor, Claims, Diagram, Kind, Spec};
 use state::{Call, Index, LISTS, Replica, State, Watcher};
 use stateright::{Model, Property};
 
@@ -144,10 +144,10 @@ impl Spec for Queries {
     }
 
     fn actors(&self, _: &State) -> Vec<Actor> {
-        picture::actors(self)
+        diagram::actors(self)
     }
 
-    fn picture(&self, before: &State, action: &Action, after: &State) -> Picture {
-        picture::picture(self, before, action, after)
+    fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {
+        diagram::picture(self, before, action, after)
     }
 }

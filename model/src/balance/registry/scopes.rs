@@ -4,17 +4,24 @@ use super::Registry;
 use crate::Scope;
 
 /// The most requests in one run with one instance, and with two.
-pub const LONGEST: [u64; 2] = [7, 4];
+pub const MAX_REQUESTS: [u64; 2] = [7, 4];
 
 /// Every scope.
 pub fn all() -> Vec<Scope<Registry>> {
     let scope = |name, says, model| Scope { name, says, model, depth: None, expect: Vec::new() };
     vec![
-        scope("one-instance", "every sequence of requests about one instance", Registry::new(1, LONGEST[0])),
+        scope(
+            "one-instance",
+            "every sequence of requests about one instance",
+            Registry::new(1, MAX_REQUESTS[0]),
+        ),
         scope(
             "two-instances",
             "every sequence of requests about two instances",
-            Registry::new(2, LONGEST[1]),
+            Registry::new(2, MAX_REQUESTS[1]),
         ),
     ]
 }
+
+#[doc(hidden)]
+pub use crate::renamed::balance_registry_scopes::*;

@@ -38,7 +38,7 @@
 //! | RB-R4 | [`property`] | |
 
 pub mod action;
-mod picture;
+mod diagram;
 pub mod planted;
 pub mod property;
 pub mod scopes;
@@ -47,7 +47,7 @@ mod step;
 
 use action::Action;
 use planted::Defect;
-use quorate_spec::{Actor, Claims, Kind, Picture, Spec};
+use quorate_spec::{Actor, Claims, Diagram, Kind, Spec};
 use state::{Fate, Host, Request, State};
 use stateright::{Model, Property};
 
@@ -136,10 +136,10 @@ impl Spec for Requests {
     }
 
     fn actors(&self, _: &State) -> Vec<Actor> {
-        picture::actors(self)
+        diagram::actors(self)
     }
 
-    fn picture(&self, _: &State, action: &Action, after: &State) -> Picture {
-        picture::picture(action, after)
+    fn picture(&self, _: &State, action: &Action, after: &State) -> Diagram {
+        diagram::picture(action, after)
     }
 }

@@ -25,7 +25,7 @@ pub enum Fate {
 
 /// One try.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub struct Try {
+pub struct Attempt {
     /// The host.
     pub host: Host,
     /// How it went.
@@ -56,7 +56,7 @@ pub struct Request {
     /// It may be executed twice.
     pub is_safe: bool,
     /// Its tries so far.
-    pub tries: Vec<Try>,
+    pub tries: Vec<Attempt>,
 }
 
 impl Request {
@@ -91,3 +91,6 @@ impl State {
         self.requests.iter().filter(|request| !request.tries.is_empty()).count()
     }
 }
+
+#[doc(hidden)]
+pub use crate::renamed::balance_requests_state::*;

@@ -3,7 +3,7 @@
 use super::Requests;
 use super::action::Action;
 use super::planted::Defect;
-use super::state::{Client, Fate, Host, Request, State, Try};
+use super::state::{Attempt, Client, Fate, Host, Request, State};
 
 impl Requests {
     /// The state after `action`; `None` if it is impossible. The bounds of a search play no part.
@@ -27,7 +27,7 @@ impl Requests {
                 } else if self.planted != Some(Defect::Unbounded) {
                     next.left = state.left.saturating_sub(100);
                 }
-                next.requests[request].tries.push(Try { host, fate: Fate::Running });
+                next.requests[request].tries.push(Attempt { host, fate: Fate::Running });
             }
             Action::End { request, fate } => {
                 let request = next.requests.get_mut(usize::from(request))?;

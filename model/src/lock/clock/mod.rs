@@ -36,7 +36,7 @@
 //! | LK-R7, LK-R8 | [`property`] | |
 
 pub mod action;
-mod picture;
+mod diagram;
 pub mod planted;
 pub mod property;
 pub mod scopes;
@@ -45,7 +45,7 @@ mod step;
 
 use action::Action;
 use planted::Defect;
-use quorate_spec::{Actor, Claims, Kind, Picture, Spec};
+use quorate_spec::{Actor, Claims, Diagram, Kind, Spec};
 use state::{Entry, Server, State, Watch};
 use stateright::{Model, Property};
 
@@ -132,11 +132,11 @@ impl Spec for Sessions {
     }
 
     fn actors(&self, _: &State) -> Vec<Actor> {
-        picture::actors(self)
+        diagram::actors(self)
     }
 
-    fn picture(&self, _: &State, action: &Action, _: &State) -> Picture {
-        picture::picture(action)
+    fn picture(&self, _: &State, action: &Action, _: &State) -> Diagram {
+        diagram::picture(action)
     }
 }
 

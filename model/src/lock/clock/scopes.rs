@@ -6,7 +6,7 @@ use crate::Scope;
 /// Every scope.
 pub fn all() -> Vec<Scope<Sessions>> {
     vec![Scope {
-        name: "reigns",
+        name: "terms",
         says: "a session, two reigns of two servers, a write, and five ticks of each clock",
         model: Sessions::new(),
         depth: None,

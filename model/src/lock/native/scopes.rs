@@ -4,15 +4,18 @@ use super::Native;
 use crate::Scope;
 
 /// The most requests in one run.
-pub const LONGEST: u64 = 7;
+pub const MAX_REQUESTS: u64 = 7;
 
 /// Every scope.
 pub fn all() -> Vec<Scope<Native>> {
     vec![Scope {
         name: "requests",
         says: "every sequence of requests of 3 clients to a lock that two may share",
-        model: Native::new(LONGEST),
+        model: Native::new(MAX_REQUESTS),
         depth: None,
         expect: Vec::new(),
     }]
 }
+
+#[doc(hidden)]
+pub use crate::renamed::lock_native_scopes::*;

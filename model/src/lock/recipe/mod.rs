@@ -26,7 +26,7 @@
 //!
 //! # What refines it
 //!
-//! `quorate_core::lock::client::Client`, connected to a `quorate_core::lock::door::Door`. `checks/src/lock/refine/door.rs` maps
+//! `quorate_core::lock::client::Client`, connected to a `quorate_core::lock::frontend::Frontend`. `checks/src/lock/refine/door.rs` maps
 //! their steps to actions. `Recipe::look` in `impl/core/src/lock/client/recipe.rs` decides who holds the lock.
 //!
 //! # What it teaches
@@ -53,7 +53,7 @@
 //! | LK-R1 to LK-R6, `two-believers` | [`property`] | |
 
 pub mod action;
-mod picture;
+mod diagram;
 pub mod planted;
 pub mod property;
 pub mod scopes;
@@ -62,7 +62,7 @@ mod step;
 
 use action::Action;
 use planted::Defect;
-use quorate_spec::{Actor, Claims, Kind, Picture, Spec};
+use quorate_spec::{Actor, Claims, Diagram, Kind, Spec};
 use state::{Member, Phase, Server, State};
 use stateright::{Model, Property};
 
@@ -152,11 +152,11 @@ impl Spec for Recipe {
     }
 
     fn actors(&self, _: &State) -> Vec<Actor> {
-        picture::actors(self)
+        diagram::actors(self)
     }
 
-    fn picture(&self, _: &State, action: &Action, after: &State) -> Picture {
-        picture::picture(action, after)
+    fn picture(&self, _: &State, action: &Action, after: &State) -> Diagram {
+        diagram::picture(action, after)
     }
 }
 

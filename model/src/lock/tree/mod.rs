@@ -41,7 +41,7 @@
 //! | LK-S19 all or nothing | [`property::whole`] | *ZooKeeper* §2.3 |
 
 pub mod action;
-mod picture;
+mod diagram;
 pub mod planted;
 pub mod property;
 pub mod scopes;
@@ -50,7 +50,7 @@ mod step;
 
 use action::{Action, Lifetime, Operation};
 use planted::Defect;
-use quorate_spec::{Actor, Claims, Kind, Picture, Spec};
+use quorate_spec::{Actor, Claims, Diagram, Kind, Spec};
 use state::{Point, Session, State};
 use stateright::{Model, Property};
 
@@ -158,11 +158,11 @@ impl Spec for Tree {
     }
 
     fn actors(&self, _: &State) -> Vec<Actor> {
-        picture::actors()
+        diagram::actors()
     }
 
-    fn picture(&self, _: &State, action: &Action, after: &State) -> Picture {
-        picture::picture(action, after)
+    fn picture(&self, _: &State, action: &Action, after: &State) -> Diagram {
+        diagram::picture(action, after)
     }
 }
 

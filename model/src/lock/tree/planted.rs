@@ -41,7 +41,7 @@ pub fn all() -> Vec<Planted> {
         plant("L11", Defect::L11, "a token is smaller than one before", ("LK-S3", 1)),
         plant("L13", Defect::L13, "a node is created for a session that has ended", ("LK-S11", 2)),
         plant("L13-close", Defect::L13Close, "a node outlives its session", ("LK-S6", 3)),
-        plant("L15-reign", Defect::L15Reign, "a deposed leader expires a session", ("LK-S10", 1)),
+        plant("L15-term", Defect::L15Reign, "a deposed leader expires a session", ("LK-S10", 1)),
         plant("L15-touch", Defect::L15Touch, "a session expires that has just written", ("LK-S10", 2)),
         plant("container-delete", Defect::Reap, "a container goes, and its child stays", ("LK-S19", 3)),
         plant("multi-partial", Defect::Partial, "half of several operations take effect", ("LK-S19", 2)),

@@ -1,6 +1,6 @@
 //! Everything that can happen.
 
-use super::state::{Client, Index, ReadId, Server, Stamp};
+use super::state::{Client, CommandId, Index, ReadId, Server};
 use serde::{Deserialize, Serialize};
 
 /// One step.
@@ -9,12 +9,12 @@ pub enum Action {
     /// A client asks for a command, for the first time or again.
     Ask {
         /// The command.
-        stamp: Stamp,
+        stamp: CommandId,
     },
     /// A command gets the next place in the order.
     Order {
         /// The command.
-        stamp: Stamp,
+        stamp: CommandId,
     },
     /// A client leaves the client table, at the next place in the order.
     Evict {
@@ -43,7 +43,7 @@ pub enum Action {
     /// A server that has applied a command answers its client.
     Answer {
         /// The command.
-        stamp: Stamp,
+        stamp: CommandId,
         /// The server.
         server: Server,
     },
@@ -51,12 +51,12 @@ pub enum Action {
     /// yet come to.
     Lose {
         /// The command.
-        stamp: Stamp,
+        stamp: CommandId,
     },
     /// A server tells a client that it is no longer in the client table.
     Refuse {
         /// The command that the client asked for.
-        stamp: Stamp,
+        stamp: CommandId,
         /// The server.
         server: Server,
     },

@@ -61,7 +61,7 @@
 //! In production code `Table::execute` decides both (`impl/core/src/paxos/server/clients.rs`).
 
 pub mod action;
-mod picture;
+mod diagram;
 pub mod planted;
 pub mod property;
 pub mod scopes;
@@ -70,8 +70,8 @@ mod step;
 
 use action::Action;
 use planted::Defect;
-use quorate_spec::{Actor, Claims, Kind, Picture, Spec};
-use state::{Client, Stamp, State};
+use quorate_spec::{Actor, Claims, Diagram, Kind, Spec};
+use state::{Client, CommandId, State};
 use stateright::{Model, Property};
 
 /// The agreed log with its bounds. They bound what a search tries; [`Agreed::apply`] knows none but `servers`.
@@ -116,10 +116,10 @@ impl Agreed {
     }
 
     /// Every command of every client.
-    pub fn stamps(&self) -> impl Iterator<Item = Stamp> + use<> {
+    pub fn stamps(&self) -> impl Iterator<Item = CommandId> + use<> {
         let commands = self.commands;
         let clients = (0..self.clients).map(Client);
-        clients.flat_map(move |client| (0..commands).map(move |sequence| Stamp { client, sequence }))
+        clients.flat_map(move |client| (0..commands).map(move |sequence| CommandId { client, sequence }))
     }
 }
 
@@ -175,11 +175,11 @@ impl Spec for Agreed {
     }
 
     fn actors(&self, _: &State) -> Vec<Actor> {
-        picture::actors(self)
+        diagram::actors(self)
     }
 
-    fn picture(&self, _: &State, action: &Action, _: &State) -> Picture {
-        picture::picture(action)
+    fn picture(&self, _: &State, action: &Action, _: &State) -> Diagram {
+        diagram::picture(action)
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::Agreed;
 use super::action::Action;
-use super::state::{Applied, Call, Client, Entry, Index, Read, Stamp, State};
+use super::state::{Applied, Call, Client, CommandId, Entry, Index, Read, State};
 use quorate_spec::{Claims, Reason};
 
 /// Makes the claims that the model as configured can be put to.
@@ -66,7 +66,7 @@ pub fn executed_prefix(_: &Agreed, state: &State) -> bool {
 /// PX-S14. *Paxos Made Moderately Complex* §2.1; *Viewstamped Replication Revisited* §4.1: the client table.
 pub fn exactly_once(_: &Agreed, state: &State) -> bool {
     let stand_once = |(at, entry)| !state.order[..at].contains(entry);
-    let are_first = |(stamp, call): (&Stamp, &Call)| {
+    let are_first = |(stamp, call): (&CommandId, &Call)| {
         call.answers.iter().all(|answer| state.place(*stamp) == Some(*answer))
     };
     state.order.iter().enumerate().all(stand_once) && state.calls.iter().all(are_first)
@@ -108,7 +108,7 @@ pub fn a_retry_is_answered(_: &Agreed, state: &State) -> bool {
 
 /// PX-R9. The client cannot find out what became of its command.
 pub fn refused_unknowing(_: &Agreed, state: &State) -> bool {
-    let unknown = |(stamp, call): (&Stamp, &Call)| {
+    let unknown = |(stamp, call): (&CommandId, &Call)| {
         call.refused && call.answers.is_empty() && state.place(*stamp).is_some()
     };
     state.calls.iter().any(unknown)

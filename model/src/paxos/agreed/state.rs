@@ -9,7 +9,7 @@ pub struct Client(pub u64);
 
 /// Names one command of one client. It is the same in every attempt.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub struct Stamp {
+pub struct CommandId {
     /// The client.
     pub client: Client,
     /// The client's number for the command, from 0.
@@ -32,7 +32,7 @@ pub struct Index(pub u64);
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Entry {
     /// A command takes effect.
-    Command(Stamp),
+    Command(CommandId),
     /// A client leaves the client table.
     Evict(Client),
 }
@@ -45,7 +45,7 @@ pub struct State {
     /// The part of the order that each server has applied, by server.
     pub servers: Vec<Applied>,
     /// The commands that clients asked for.
-    pub calls: Map<Stamp, Call>,
+    pub calls: Map<CommandId, Call>,
     /// The reads that clients asked for.
     pub reads: Map<ReadId, Read>,
 }
@@ -99,7 +99,7 @@ impl State {
     }
 
     /// The point at which a command took effect first, if it did.
-    pub fn place(&self, stamp: Stamp) -> Option<Index> {
+    pub fn place(&self, stamp: CommandId) -> Option<Index> {
         place(&self.order, stamp)
     }
 
@@ -118,7 +118,7 @@ impl State {
 
 impl Applied {
     /// The answer that this server's client table has for a command.
-    pub fn knows(&self, stamp: Stamp) -> Option<Index> {
+    pub fn knows(&self, stamp: CommandId) -> Option<Index> {
         if self.has_evicted(stamp.client) { None } else { place(&self.entries, stamp) }
     }
 
@@ -128,7 +128,10 @@ impl Applied {
     }
 }
 
-fn place(entries: &[Entry], stamp: Stamp) -> Option<Index> {
+fn place(entries: &[Entry], stamp: CommandId) -> Option<Index> {
     let place = entries.iter().position(|entry| *entry == Entry::Command(stamp))?;
     Some(Index(place as u64))
 }
+
+#[doc(hidden)]
+pub use crate::renamed::paxos_agreed_state::*;

@@ -3,7 +3,7 @@
 use super::Agreed;
 use super::action::Action;
 use super::planted::Defect;
-use super::state::{Applied, Call, Client, Entry, Index, Read, ReadId, Server, Stamp, State};
+use super::state::{Applied, Call, Client, CommandId, Entry, Index, Read, ReadId, Server, State};
 
 impl Agreed {
     /// The state after `action`, or `None` where the action is not possible or changes nothing (a stutter).
@@ -64,7 +64,7 @@ impl Agreed {
     ///
     /// A command that a real log has chosen twice has one place here, whatever the server did with the second. If the server
     /// has executed it again, that shows in the next answer, read or snapshot.
-    fn order(&self, state: &mut State, stamp: Stamp) -> Option<()> {
+    fn order(&self, state: &mut State, stamp: CommandId) -> Option<()> {
         let is_new = state.place(stamp).is_none() || self.planted == Some(Defect::P19);
         let is_known = !state.order.contains(&Entry::Evict(stamp.client))
             || (self.planted == Some(Defect::P19Evicted) && state.place(stamp).is_none());
@@ -96,7 +96,7 @@ impl Agreed {
     }
 
     /// A command that is asked again is answered as it was the first time.
-    fn answer(&self, state: &mut State, stamp: Stamp, server: Server) -> Option<()> {
+    fn answer(&self, state: &mut State, stamp: CommandId, server: Server) -> Option<()> {
         let applied = state.applied(server)?;
         let mut place = applied.knows(stamp)?;
         if self.planted == Some(Defect::P19Answer) {
@@ -106,7 +106,7 @@ impl Agreed {
         Some(())
     }
 
-    fn lose(&self, state: &mut State, stamp: Stamp) -> Option<()> {
+    fn lose(&self, state: &mut State, stamp: CommandId) -> Option<()> {
         attempt(state, stamp)?.lost = true;
         if self.planted == Some(Defect::P01) {
             state.order.pop();
@@ -134,7 +134,7 @@ impl Agreed {
 }
 
 /// An attempt at a command ends. `None` if none waits: nobody is answered who did not ask.
-fn attempt(state: &mut State, stamp: Stamp) -> Option<&mut Call> {
+fn attempt(state: &mut State, stamp: CommandId) -> Option<&mut Call> {
     let call = state.calls.get_mut(&stamp)?;
     call.open = call.open.checked_sub(1)?;
     Some(call)
@@ -154,7 +154,7 @@ fn restart(state: &mut State, server: Server, upto: Index) -> Option<()> {
     Some(())
 }
 
-fn refuse(state: &mut State, stamp: Stamp, server: Server) -> Option<()> {
+fn refuse(state: &mut State, stamp: CommandId, server: Server) -> Option<()> {
     state.applied(server)?.has_evicted(stamp.client).then_some(())?;
     attempt(state, stamp)?.refused = true;
     Some(())

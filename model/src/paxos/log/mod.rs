@@ -97,7 +97,7 @@
 //! production code under each of these ids.
 
 pub mod action;
-pub mod picture;
+pub mod diagram;
 pub mod planted;
 pub mod property;
 pub mod scopes;
@@ -107,7 +107,7 @@ mod symmetry;
 
 use action::Action;
 use planted::Defect;
-use quorate_spec::{Actor, Claims, Kind, Picture, Spec};
+use quorate_spec::{Actor, Claims, Diagram, Kind, Spec};
 use state::{Call, Operation, Replica, State};
 use stateright::{Model, Property};
 
@@ -306,11 +306,11 @@ impl Spec for Log {
     }
 
     fn actors(&self, _: &State) -> Vec<Actor> {
-        picture::actors(self)
+        diagram::actors(self)
     }
 
-    fn picture(&self, before: &State, action: &Action, after: &State) -> Picture {
-        picture::picture(self, before, action, after)
+    fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {
+        diagram::picture(self, before, action, after)
     }
 }
 
@@ -336,3 +336,6 @@ fn kind(action: &Action) -> Kind {
         Action::Read { .. } => "Read",
     })
 }
+
+#[doc(hidden)]
+pub use crate::renamed::paxos_log::*;

@@ -2,6 +2,7 @@
 
 use super::Log;
 use crate::{Expectation, Scope};
+use quorate_spec::Tier::{self, Full, Quick};
 
 /// A rule broken on purpose. The ids are those of the table in [`crate::paxos`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -58,12 +59,17 @@ pub struct Planted {
 
 /// Every planted variant, in order.
 pub fn all() -> Vec<Planted> {
+    Full.select(tiered())
+}
+
+/// As [`all`], each with its tier.
+pub fn tiered() -> Vec<(Tier, Planted)> {
     let mut all = agreement();
     all.extend(durability());
     all.extend(execution());
     all.extend(snapshots());
     all.extend(reads());
-    all.sort_by_key(|planted| planted.id);
+    all.sort_by_key(|(_, planted)| planted.id);
     all
 }
 
@@ -84,160 +90,217 @@ fn broken(defect: Defect, model: Log) -> Log {
     Log { planted: Some(defect), ..model }
 }
 
-fn agreement() -> Vec<Planted> {
+fn agreement() -> Vec<(Tier, Planted)> {
     vec![
-        plant(
-            "P01",
-            "PX-S10",
-            "a leader that ignores reported votes overwrites a chosen value",
-            broken(Defect::P01, Log::one_slot()),
-            &[("PX-S10", 9), ("PX-S1", 12), ("PX-S4", 14)],
+        (
+            Quick,
+            plant(
+                "P01",
+                "PX-S10",
+                "a leader that ignores reported votes overwrites a chosen value",
+                broken(Defect::P01, Log::one_slot()),
+                &[("PX-S10", 9), ("PX-S1", 12), ("PX-S4", 14)],
+            ),
         ),
-        plant(
-            "P07",
-            "PX-S7",
-            "an acceptor that lowers its promise votes at a ballot that it promised to ignore",
-            broken(Defect::P07, Log::one_slot()),
-            &[("PX-S7", 4), ("PX-S10", 6), ("PX-S9", 9), ("PX-S1", 12), ("PX-S4", 14)],
+        (
+            Quick,
+            plant(
+                "P07",
+                "PX-S7",
+                "an acceptor that lowers its promise votes at a ballot that it promised to ignore",
+                broken(Defect::P07, Log::one_slot()),
+                &[("PX-S7", 4), ("PX-S10", 6), ("PX-S9", 9), ("PX-S1", 12), ("PX-S4", 14)],
+            ),
         ),
-        plant(
-            "P09",
-            "PX-S1",
-            "two quorums of one need not intersect",
-            Log { phase1: 1, phase2: 1, ..Log::one_slot() },
-            &[("PX-S10", 4), ("PX-S1", 8), ("PX-S4", 10)],
+        (
+            Quick,
+            plant(
+                "P09",
+                "PX-S1",
+                "two quorums of one need not intersect",
+                Log { phase1: 1, phase2: 1, ..Log::one_slot() },
+                &[("PX-S10", 4), ("PX-S1", 8), ("PX-S4", 10)],
+            ),
         ),
-        plant(
-            "P15",
-            "PX-S3",
-            "votes at different ballots do not choose a value",
-            broken(Defect::P15, Log::one_slot()),
-            &[("PX-S3", 9), ("PX-S12", 9)],
+        (
+            Quick,
+            plant(
+                "P15",
+                "PX-S3",
+                "votes at different ballots do not choose a value",
+                broken(Defect::P15, Log::one_slot()),
+                &[("PX-S3", 9), ("PX-S12", 9)],
+            ),
         ),
-        plant(
-            "P17",
-            "PX-L2",
-            "a hole that is never filled stops execution forever",
-            broken(Defect::P17, Log::holes()),
-            &[("PX-L2", 12)],
+        (
+            Quick,
+            plant(
+                "P17",
+                "PX-L2",
+                "a hole that is never filled stops execution forever",
+                broken(Defect::P17, Log::holes()),
+                &[("PX-L2", 12)],
+            ),
         ),
     ]
 }
 
-fn durability() -> Vec<Planted> {
+fn durability() -> Vec<(Tier, Planted)> {
     vec![
-        plant(
-            "P05-early",
-            "PX-S19",
-            "a message sent before its write is synced reveals state that a crash undoes",
-            broken(Defect::P05Early, Log::durability()),
-            &[("PX-S19", 3), ("PX-S12", 6), ("PX-S10", 7), ("PX-S3", 11), ("PX-S16", 11)],
+        (
+            Quick,
+            plant(
+                "P05-early",
+                "PX-S19",
+                "a message sent before its write is synced reveals state that a crash undoes",
+                broken(Defect::P05Early, Log::durability()),
+                &[("PX-S19", 3), ("PX-S12", 6), ("PX-S10", 7), ("PX-S3", 11), ("PX-S16", 11)],
+            ),
         ),
-        plant(
-            "P27",
-            "PX-S16",
-            "a vote above a gap acknowledges slots that no acceptor has voted for",
-            broken(Defect::P27, Log::acknowledgements()),
-            &[("PX-S16", 16), ("PX-S3", 16), ("PX-S12", 16)],
+        (
+            Quick,
+            plant(
+                "P27",
+                "PX-S16",
+                "a vote above a gap acknowledges slots that no acceptor has voted for",
+                broken(Defect::P27, Log::acknowledgements()),
+                &[("PX-S16", 16), ("PX-S3", 16), ("PX-S12", 16)],
+            ),
         ),
     ]
 }
 
-fn execution() -> Vec<Planted> {
+fn execution() -> Vec<(Tier, Planted)> {
     vec![
-        plant(
-            "P09-observer",
-            "PX-S12",
-            "counting an observer makes a quorum of too few acceptors",
-            broken(Defect::P09Observer, Log::observer()),
-            &[("PX-S12", 4), ("PX-S3", 7), ("PX-S16", 7), ("PX-S13", 8)],
+        (
+            Quick,
+            plant(
+                "P09-observer",
+                "PX-S12",
+                "counting an observer makes a quorum of too few acceptors",
+                broken(Defect::P09Observer, Log::observer()),
+                &[("PX-S12", 4), ("PX-S3", 7), ("PX-S16", 7), ("PX-S13", 8)],
+            ),
         ),
-        plant(
-            "P17-skip",
-            "PX-S13",
-            "a replica that does not wait at a hole executes another log",
-            broken(Defect::P17Skip, Log::exactly_once()),
-            &[("PX-S13", 8)],
+        (
+            Quick,
+            plant(
+                "P17-skip",
+                "PX-S13",
+                "a replica that does not wait at a hole executes another log",
+                broken(Defect::P17Skip, Log::exactly_once()),
+                &[("PX-S13", 8)],
+            ),
         ),
-        plant(
-            "P19",
-            "PX-S14",
-            "a command that is decided in two slots takes effect twice",
-            broken(Defect::P19, Log::exactly_once()),
-            &[("PX-S14", 14), ("PX-S17", 16)],
+        (
+            Quick,
+            plant(
+                "P19",
+                "PX-S14",
+                "a command that is decided in two slots takes effect twice",
+                broken(Defect::P19, Log::exactly_once()),
+                &[("PX-S14", 14), ("PX-S17", 16)],
+            ),
         ),
-        plant(
-            "P19-last",
-            "PX-S14",
-            "a client table that forgets clients lets their retries take effect again",
-            broken(Defect::P19Last, Log::retries()),
-            &[("PX-S14", 18), ("PX-S17", 20)],
+        (
+            Full,
+            plant(
+                "P19-last",
+                "PX-S14",
+                "a client table that forgets clients lets their retries take effect again",
+                broken(Defect::P19Last, Log::retries()),
+                &[("PX-S14", 18), ("PX-S17", 20)],
+            ),
         ),
     ]
 }
 
-fn snapshots() -> Vec<Planted> {
+fn snapshots() -> Vec<(Tier, Planted)> {
     vec![
-        plant(
-            "P19-table",
-            "PX-S15",
-            "after a snapshot without the client table a retry takes effect again",
-            broken(Defect::P19Table, Log::snapshots()),
-            &[("PX-S15", 9), ("PX-S14", 15)],
+        (
+            Quick,
+            plant(
+                "P19-table",
+                "PX-S15",
+                "after a snapshot without the client table a retry takes effect again",
+                broken(Defect::P19Table, Log::snapshots()),
+                &[("PX-S15", 9), ("PX-S14", 15)],
+            ),
         ),
-        plant(
-            "P21",
-            "PX-S1",
-            "a leader treats the silence of an acceptor that compacted a slot as a report of no vote",
-            broken(Defect::P21, Log::compaction()),
-            &[("PX-S10", 13), ("PX-S1", 15), ("PX-S13", 15)],
+        (
+            Quick,
+            plant(
+                "P21",
+                "PX-S1",
+                "a leader treats the silence of an acceptor that compacted a slot as a report of no vote",
+                broken(Defect::P21, Log::compaction()),
+                &[("PX-S10", 13), ("PX-S1", 15), ("PX-S13", 15)],
+            ),
         ),
-        plant(
-            "P21-label",
-            "PX-S15",
-            "a snapshot that is one slot ahead of its label",
-            broken(Defect::P21Label, Log::snapshots()),
-            &[("PX-S15", 9), ("PX-S13", 11)],
+        (
+            Quick,
+            plant(
+                "P21-label",
+                "PX-S15",
+                "a snapshot that is one slot ahead of its label",
+                broken(Defect::P21Label, Log::snapshots()),
+                &[("PX-S15", 9), ("PX-S13", 11)],
+            ),
         ),
-        plant(
-            "P21-older",
-            "PX-S16",
-            "an older snapshot, installed over a newer one, loses the slots compacted in between",
-            broken(Defect::P21Older, Log::snapshots()),
-            &[("PX-S16", 17)],
+        (
+            Full,
+            plant(
+                "P21-older",
+                "PX-S16",
+                "an older snapshot, installed over a newer one, loses the slots compacted in between",
+                broken(Defect::P21Older, Log::snapshots()),
+                &[("PX-S16", 17)],
+            ),
         ),
-        plant(
-            "P21-unsaved",
-            "PX-S16",
-            "a vote that is forgotten before a snapshot holds it is not durable",
-            broken(Defect::P21Unsaved, Log::compaction()),
-            &[("PX-S16", 9)],
+        (
+            Quick,
+            plant(
+                "P21-unsaved",
+                "PX-S16",
+                "a vote that is forgotten before a snapshot holds it is not durable",
+                broken(Defect::P21Unsaved, Log::compaction()),
+                &[("PX-S16", 9)],
+            ),
         ),
     ]
 }
 
-fn reads() -> Vec<Planted> {
+fn reads() -> Vec<(Tier, Planted)> {
     vec![
-        plant(
-            "P23",
-            "PX-S17",
-            "a deposed leader answers a read from its outdated state",
-            broken(Defect::P23, Log::reads()),
-            &[("PX-S17", 13)],
+        (
+            Quick,
+            plant(
+                "P23",
+                "PX-S17",
+                "a deposed leader answers a read from its outdated state",
+                broken(Defect::P23, Log::reads()),
+                &[("PX-S17", 13)],
+            ),
         ),
-        plant(
-            "P23-early",
-            "PX-S17",
-            "a slow replica answers a read before it has executed up to the index",
-            broken(Defect::P23Early, Log::reads()),
-            &[("PX-S17", 14)],
+        (
+            Full,
+            plant(
+                "P23-early",
+                "PX-S17",
+                "a slow replica answers a read before it has executed up to the index",
+                broken(Defect::P23Early, Log::reads()),
+                &[("PX-S17", 14)],
+            ),
         ),
-        plant(
-            "P23-index",
-            "PX-S17",
-            "a new leader that has decided nothing yet takes too low an index",
-            broken(Defect::P23Index, Log::reads()),
-            &[("PX-S17", 16)],
+        (
+            Full,
+            plant(
+                "P23-index",
+                "PX-S17",
+                "a new leader that has decided nothing yet takes too low an index",
+                broken(Defect::P23Index, Log::reads()),
+                &[("PX-S17", 16)],
+            ),
         ),
     ]
 }

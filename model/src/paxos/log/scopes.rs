@@ -2,9 +2,15 @@
 
 use super::Log;
 use crate::{Expectation, Scope};
+use quorate_spec::Tier::{self, Full, Quick};
 
 /// Every scope: first those for agreement, by size, then those for each optional part.
 pub fn all() -> Vec<Scope<Log>> {
+    Full.select(tiered())
+}
+
+/// As [`all`], each with its tier.
+pub fn tiered() -> Vec<(Tier, Scope<Log>)> {
     let mut scopes = agreement();
     scopes.extend(durability());
     scopes.extend(execution());
@@ -17,88 +23,121 @@ fn scope(name: &'static str, says: &'static str, model: Log, reached: &[(&'stati
 }
 
 /// Scopes for agreement: the log alone.
-fn agreement() -> Vec<Scope<Log>> {
+fn agreement() -> Vec<(Tier, Scope<Log>)> {
     let reached = [("PX-R1", 6), ("PX-R2", 7), ("PX-R3", 5), ("PX-R5", 6)];
     let again = [("PX-R1", 6), ("PX-R2", 7), ("PX-R3", 5), ("PX-R5", 6), ("PX-R7", 8)];
     vec![
-        scope(
-            "one-slot",
-            "1 slot, 2 ballots, a command and the no-op, 2 learners",
-            Log::one_slot(),
-            &reached,
+        (
+            Quick,
+            scope(
+                "one-slot",
+                "1 slot, 2 ballots, a command and the no-op, 2 learners",
+                Log::one_slot(),
+                &reached,
+            ),
         ),
-        scope("holes", "2 slots, 2 ballots, no-ops only, 1 learner", Log::holes(), &reached),
-        scope(
-            "three-ballots",
-            "1 slot, 3 ballots of 2 proposers, a command and the no-op, 2 learners",
-            Log { ballots: 3, ..Log::one_slot() },
-            &again,
+        (Quick, scope("holes", "2 slots, 2 ballots, no-ops only, 1 learner", Log::holes(), &reached)),
+        (
+            Full,
+            scope(
+                "three-ballots",
+                "1 slot, 3 ballots of 2 proposers, a command and the no-op, 2 learners",
+                Log { ballots: 3, ..Log::one_slot() },
+                &again,
+            ),
         ),
-        scope(
-            "leader-change",
-            "2 slots, 2 ballots, a command and the no-op, 1 learner",
-            Log::two_slots(),
-            &reached,
+        (
+            Full,
+            scope(
+                "leader-change",
+                "2 slots, 2 ballots, a command and the no-op, 1 learner",
+                Log::two_slots(),
+                &reached,
+            ),
         ),
     ]
 }
 
 /// Scopes with slow disks.
-fn durability() -> Vec<Scope<Log>> {
+fn durability() -> Vec<(Tier, Scope<Log>)> {
     vec![
-        scope(
-            "durability",
-            "1 slot, 2 ballots, disks slower than memory; a restart loses unsynced writes",
-            Log::durability(),
-            &[("PX-R1", 12), ("PX-R2", 12), ("PX-R3", 9), ("PX-R4", 11), ("PX-R5", 12)],
+        (
+            Full,
+            scope(
+                "durability",
+                "1 slot, 2 ballots, disks slower than memory; a restart loses unsynced writes",
+                Log::durability(),
+                &[("PX-R1", 12), ("PX-R2", 12), ("PX-R3", 9), ("PX-R4", 11), ("PX-R5", 12)],
+            ),
         ),
-        scope(
-            "acknowledgements",
-            "2 slots, 1 ballot, disks slower than memory: which slots a vote acknowledges",
-            Log::acknowledgements(),
-            &[("PX-R1", 12), ("PX-R4", 11), ("PX-R5", 12)],
+        (
+            Full,
+            scope(
+                "acknowledgements",
+                "2 slots, 1 ballot, disks slower than memory: which slots a vote acknowledges",
+                Log::acknowledgements(),
+                &[("PX-R1", 12), ("PX-R4", 11), ("PX-R5", 12)],
+            ),
         ),
     ]
 }
 
 /// Scopes with replicas that execute the log, take snapshots and answer clients.
-fn execution() -> Vec<Scope<Log>> {
+fn execution() -> Vec<(Tier, Scope<Log>)> {
     vec![
-        scope(
-            "exactly-once",
-            "2 slots, 2 commands, each perhaps in both; 2 replicas execute and answer",
-            Log::exactly_once(),
-            &[("PX-R1", 6), ("PX-R5", 6), ("PX-R8", 15)],
+        (
+            Quick,
+            scope(
+                "exactly-once",
+                "2 slots, 2 commands, each perhaps in both; 2 replicas execute and answer",
+                Log::exactly_once(),
+                &[("PX-R1", 6), ("PX-R5", 6), ("PX-R8", 15)],
+            ),
         ),
-        scope(
-            "retries",
-            "3 slots, 2 commands, each perhaps again after the other; 1 replica executes and answers",
-            Log::retries(),
-            &[("PX-R1", 6), ("PX-R5", 6), ("PX-R8", 14)],
+        (
+            Full,
+            scope(
+                "retries",
+                "3 slots, 2 commands, each perhaps again after the other; 1 replica executes and answers",
+                Log::retries(),
+                &[("PX-R1", 6), ("PX-R5", 6), ("PX-R8", 14)],
+            ),
         ),
-        scope(
-            "compaction",
-            "1 slot, 2 ballots: a new leader asks acceptors that have compacted the slot away",
-            Log::compaction(),
-            &[("PX-R1", 6), ("PX-R2", 7), ("PX-R3", 5), ("PX-R5", 6), ("PX-R6", 10)],
+        (
+            Quick,
+            scope(
+                "compaction",
+                "1 slot, 2 ballots: a new leader asks acceptors that have compacted the slot away",
+                Log::compaction(),
+                &[("PX-R1", 6), ("PX-R2", 7), ("PX-R3", 5), ("PX-R5", 6), ("PX-R6", 10)],
+            ),
         ),
-        scope(
-            "snapshots",
-            "2 slots, a command perhaps in both; 2 replicas install snapshots and restart from them",
-            Log::snapshots(),
-            &[("PX-R1", 6), ("PX-R5", 6), ("PX-R6", 10), ("PX-R8", 14)],
+        (
+            Full,
+            scope(
+                "snapshots",
+                "2 slots, a command perhaps in both; 2 replicas install snapshots and restart from them",
+                Log::snapshots(),
+                &[("PX-R1", 6), ("PX-R5", 6), ("PX-R6", 10), ("PX-R8", 14)],
+            ),
         ),
-        scope(
-            "reads",
-            "1 slot, 2 ballots, a command, and a read that takes no slot; 2 replicas",
-            Log::reads(),
-            &[("PX-R1", 6), ("PX-R2", 7), ("PX-R3", 5), ("PX-R5", 6)],
+        (
+            Full,
+            scope(
+                "reads",
+                "1 slot, 2 ballots, a command, and a read that takes no slot; 2 replicas",
+                Log::reads(),
+                &[("PX-R1", 6), ("PX-R2", 7), ("PX-R3", 5), ("PX-R5", 6)],
+            ),
         ),
-        scope(
-            "observer",
-            "2 slots, a command perhaps in both; a replica, and an observer that never votes",
-            Log::observer(),
-            &[("PX-R1", 6), ("PX-R5", 6), ("PX-R6", 10), ("PX-R8", 14)],
+        (
+            Full,
+            scope(
+                "observer",
+                "2 slots, a command perhaps in both; a replica, and an observer that never votes",
+                Log::observer(),
+                &[("PX-R1", 6), ("PX-R5", 6), ("PX-R6", 10), ("PX-R8", 14)],
+            ),
         ),
     ]
 }

@@ -44,14 +44,14 @@
 //! The model has no loss or duplication of messages, and no restarts. The readings fail without them.
 
 pub mod action;
-mod picture;
+mod diagram;
 pub mod planted;
 pub mod property;
 pub mod state;
 mod step;
 
 use action::Action;
-use quorate_spec::{Actor, Claims, Kind, Picture, Spec};
+use quorate_spec::{Actor, Claims, Diagram, Kind, Spec};
 use serde::{Deserialize, Serialize};
 use state::{Acceptor, Learner, Number, State};
 use stateright::{Model, Property};
@@ -198,11 +198,11 @@ impl Spec for Naive {
     }
 
     fn actors(&self, init: &State) -> Vec<Actor> {
-        picture::actors(init)
+        diagram::actors(init)
     }
 
-    fn picture(&self, before: &State, action: &Action, after: &State) -> Picture {
-        picture::picture(before, action, after)
+    fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {
+        diagram::picture(before, action, after)
     }
 }
 

@@ -60,8 +60,8 @@
 //!   after 10.
 
 pub mod action;
+mod diagram;
 mod learner;
-mod picture;
 pub mod planted;
 pub mod property;
 pub mod scopes;
@@ -71,7 +71,7 @@ mod symmetry;
 
 use action::Action;
 use planted::Defect;
-use quorate_spec::{Actor, Claims, Kind, Picture, Spec};
+use quorate_spec::{Actor, Claims, Diagram, Kind, Spec};
 use state::{Ballot, Memory, Proposer, State, Value};
 use stateright::{Model, Property};
 
@@ -159,11 +159,11 @@ impl Spec for Paxos {
     }
 
     fn actors(&self, _: &State) -> Vec<Actor> {
-        picture::actors(self)
+        diagram::actors(self)
     }
 
-    fn picture(&self, before: &State, action: &Action, after: &State) -> Picture {
-        picture::picture(before, action, after)
+    fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {
+        diagram::picture(before, action, after)
     }
 }
 

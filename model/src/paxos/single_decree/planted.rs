@@ -2,6 +2,7 @@
 
 use super::Paxos;
 use crate::{Expectation, Scope};
+use quorate_spec::Tier::{self, Full, Quick};
 
 /// A rule broken on purpose. The ids are those of the table in [`crate::paxos`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -66,15 +67,20 @@ fn broken(defect: Defect) -> Paxos {
 
 /// Every planted variant, in order.
 pub fn all() -> Vec<Planted> {
+    Full.select(tiered())
+}
+
+/// As [`all`], each with its tier.
+pub fn tiered() -> Vec<(Tier, Planted)> {
     let mut all = of_proposers();
     all.extend(of_acceptors());
     all.extend(of_ballots());
     all.extend(of_learners());
-    all.sort_by_key(|planted| planted.id);
+    all.sort_by_key(|(_, planted)| planted.id);
     all
 }
 
-fn of_proposers() -> Vec<Planted> {
+fn of_proposers() -> Vec<(Tier, Planted)> {
     let ignored = "a proposer that ignores reported votes overwrites a chosen value";
     let one = "two quorums of one need not intersect";
     let half = "two halves of four acceptors need not intersect";
@@ -83,14 +89,17 @@ fn of_proposers() -> Vec<Planted> {
     let four_acceptors = Paxos { acceptors: 4, ..Paxos::new() };
     let twice = broken(Defect::P13);
     vec![
-        Planted::new("P01", "p01", ignored, broken(Defect::P01), &[("PX-S1", 12), ("PX-S10", 9)]),
-        Planted::new("P09", "p09", one, quorum_of_one, &[("PX-S1", 8), ("PX-S10", 3)]),
-        Planted::new("P09", "p09-four-acceptors", half, four_acceptors, &[("PX-S1", 12), ("PX-S10", 4)]),
-        Planted::new("P13", "p13", counted, twice, &[("PX-S12", 3), ("PX-S10", 3), ("PX-S1", 10)]),
+        (Quick, Planted::new("P01", "p01", ignored, broken(Defect::P01), &[("PX-S1", 12), ("PX-S10", 9)])),
+        (Quick, Planted::new("P09", "p09", one, quorum_of_one, &[("PX-S1", 8), ("PX-S10", 3)])),
+        (
+            Quick,
+            Planted::new("P09", "p09-four-acceptors", half, four_acceptors, &[("PX-S1", 12), ("PX-S10", 4)]),
+        ),
+        (Quick, Planted::new("P13", "p13", counted, twice, &[("PX-S12", 3), ("PX-S10", 3), ("PX-S1", 10)])),
     ]
 }
 
-fn of_acceptors() -> Vec<Planted> {
+fn of_acceptors() -> Vec<(Tier, Planted)> {
     let newest = "an old vote that is reported at a new ballot looks newest";
     let harmless = "with two ballots an old vote that is reported at a new ballot does no harm";
     let forgets = "an acceptor that forgets its vote lets another value be chosen";
@@ -100,33 +109,42 @@ fn of_acceptors() -> Vec<Planted> {
     let lowering = broken(Defect::P07);
     let lowered = [("PX-S7", 4), ("PX-S10", 6), ("PX-S9", 10), ("PX-S1", 12)];
     vec![
-        Planted::new("P03", "p03", newest, three_ballots, &[("PX-S9", 7), ("PX-S10", 14), ("PX-S1", 17)]),
-        Planted::new("P03", "p03-two-ballots", harmless, broken(Defect::P03), &[("PX-S9", 7)])
-            .and_nothing_else(),
-        Planted::new("P05", "p05", forgets, restart, &[("PX-S1", 13), ("PX-S9", 6), ("PX-S10", 10)]),
-        Planted::new("P07", "p07", lowers, lowering, &lowered),
+        (
+            Full,
+            Planted::new("P03", "p03", newest, three_ballots, &[("PX-S9", 7), ("PX-S10", 14), ("PX-S1", 17)]),
+        ),
+        (
+            Quick,
+            Planted::new("P03", "p03-two-ballots", harmless, broken(Defect::P03), &[("PX-S9", 7)])
+                .and_nothing_else(),
+        ),
+        (Quick, Planted::new("P05", "p05", forgets, restart, &[("PX-S1", 13), ("PX-S9", 6), ("PX-S10", 10)])),
+        (Quick, Planted::new("P07", "p07", lowers, lowering, &lowered)),
     ]
 }
 
 /// Defects that give one ballot to two proposers, and the two halves of that defect.
-fn of_ballots() -> Vec<Planted> {
+fn of_ballots() -> Vec<(Tier, Planted)> {
     let both = "two proposers at one ballot, each with promises, propose two values at it";
     let shared = "two proposers at one ballot, of which only one gets promises, only break its uniqueness";
     let twice = "a second answer at the same ballot breaks nothing";
     let one_ballot = Paxos { ballots: 1, ..broken(Defect::P11) };
     let (numbering, answering) = (broken(Defect::P11Ballots), broken(Defect::P11Promises));
     vec![
-        Planted::new("P11", "p11", both, one_ballot, &[("PX-S5", 2), ("PX-S6", 8), ("PX-S1", 12)]),
-        Planted::new("P11", "p11-ballots", shared, numbering, &[("PX-S5", 2)]).and_nothing_else(),
-        Planted::new("P11", "p11-promises", twice, answering, &[]),
+        (Quick, Planted::new("P11", "p11", both, one_ballot, &[("PX-S5", 2), ("PX-S6", 8), ("PX-S1", 12)])),
+        (Full, Planted::new("P11", "p11-ballots", shared, numbering, &[("PX-S5", 2)]).and_nothing_else()),
+        (Quick, Planted::new("P11", "p11-promises", twice, answering, &[])),
     ]
 }
 
-fn of_learners() -> Vec<Planted> {
+fn of_learners() -> Vec<(Tier, Planted)> {
     let anything = "acceptors that voted for anything do not make a quorum for the last value";
     let whenever = "votes for one value at different ballots do not make a quorum for it";
     vec![
-        Planted::new("P15", "p15a", anything, broken(Defect::P15a), &[("PX-S3", 10), ("PX-S1", 10)]),
-        Planted::new("P15", "p15b", whenever, broken(Defect::P15b), &[("PX-S3", 10)]).and_nothing_else(),
+        (Quick, Planted::new("P15", "p15a", anything, broken(Defect::P15a), &[("PX-S3", 10), ("PX-S1", 10)])),
+        (
+            Quick,
+            Planted::new("P15", "p15b", whenever, broken(Defect::P15b), &[("PX-S3", 10)]).and_nothing_else(),
+        ),
     ]
 }

@@ -35,7 +35,7 @@
 //! | PX-R2 a value is adopted | [`property::a_value_is_adopted`] | |
 
 pub mod action;
-mod picture;
+mod diagram;
 pub mod planted;
 pub mod property;
 pub mod state;
@@ -43,7 +43,7 @@ mod step;
 mod symmetry;
 
 use action::Action;
-use quorate_spec::{Actor, Claims, Kind, Picture, Spec};
+use quorate_spec::{Actor, Claims, Diagram, Kind, Spec};
 use state::State;
 use stateright::{Model, Property};
 
@@ -86,11 +86,11 @@ impl Spec for Voting {
     }
 
     fn actors(&self, _: &State) -> Vec<Actor> {
-        picture::actors()
+        diagram::actors()
     }
 
-    fn picture(&self, _: &State, action: &Action, _: &State) -> Picture {
-        picture::picture(action)
+    fn picture(&self, _: &State, action: &Action, _: &State) -> Diagram {
+        diagram::picture(action)
     }
 }
 

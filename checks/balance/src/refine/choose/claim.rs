@@ -12,7 +12,7 @@ use quorate_core::balance::{Config, Ejection, HostId, Outcome, Policy, Snapshot}
 use quorate_model::balance::choose::{
     self, Choose,
     action::Action,
-    state::{Candidate, Host, Standing, State},
+    state::{Candidate, Host, HostStatus, State},
 };
 
 /// The system, with the claim that it refines the model.
@@ -59,7 +59,7 @@ impl Mapping for RefinesChoose {
 
     fn abstraction(&self, _: &System, state: &system::State) -> State {
         let standings = |members: &quorate_core::balance::Members| {
-            let standing = |member: &quorate_core::balance::Member| Standing {
+            let standing = |member: &quorate_core::balance::Member| HostStatus {
                 is_healthy: member.is_healthy,
                 is_draining: member.is_draining,
                 ejected: member.ejected as u8,

@@ -8,7 +8,8 @@
 
 use super::choice::{Choice, Rival};
 use quorate_core::balance::{
-    Ask, Change, Config, Ejection, Host, HostId, Outcome, Passed, Pick, Picker, Policy, Publisher, open,
+    Change, Config, Ejection, Host, HostId, Outcome, Pick, PickRequest, Picker, Policy, Publisher,
+    SkipReason, open,
 };
 use quorate_flat::Set;
 use quorate_spec::{Claims, Kind, Spec};
@@ -77,7 +78,7 @@ pub struct State {
     /// The version that was published last.
     version: usize,
     /// The hosts in the picker's snapshot, each with its weight or the reason why it gets no requests.
-    shown: Vec<Result<u64, Passed>>,
+    shown: Vec<Result<u64, SkipReason>>,
     /// The counters of the hosts.
     counts: Vec<Count>,
     /// The number of requests in flight.
@@ -181,7 +182,7 @@ impl Balancer {
             let half = (request << 32).div_ceil(REQUESTS);
             // A minute has passed, in which the latencies are forgotten.
             let (random, now_ms) = (half << 32 | half, 60_000);
-            if let Ok(pick) = self.picker.pick(Ask { random, key: random, now_ms }) {
+            if let Ok(pick) = self.picker.pick(PickRequest { random, key: random, now_ms }) {
                 pick.took(latency_us(pick.host()), now_ms);
                 self.served.insert(pick.host().0);
                 pick.end(Outcome::Answered);
@@ -322,11 +323,11 @@ fn is_conserved(_: &Handles, state: &State) -> bool {
 fn is_of_one_version(_: &Handles, state: &State) -> bool {
     (0..).zip(&state.shown).all(|(id, shown)| {
         match VERSIONS[state.version].iter().find(|host| host.0 == id) {
-            None => *shown == Err(Passed::Unknown),
-            Some((_, 0, _)) => *shown == Err(Passed::Weightless),
-            Some((_, _, false)) => *shown == Err(Passed::Unhealthy),
+            None => *shown == Err(SkipReason::Unknown),
+            Some((_, 0, _)) => *shown == Err(SkipReason::Weightless),
+            Some((_, _, false)) => *shown == Err(SkipReason::Unhealthy),
             Some((_, weight, true)) => {
-                *shown == Ok((*weight).into()) || matches!(shown, Err(Passed::Ejected { .. }))
+                *shown == Ok((*weight).into()) || matches!(shown, Err(SkipReason::Ejected { .. }))
             }
         }
     })

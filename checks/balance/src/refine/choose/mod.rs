@@ -20,8 +20,8 @@ use quorate_spec::Spec;
 /// Adds the complete searches, and the planted defects.
 #[inline]
 pub fn register(registry: &mut Registry) {
-    for scope in choose::scopes::all() {
-        registry.add(search(scope.model, None, scope.name, scope.says).kind("refinement"));
+    for (tier, scope) in choose::scopes::tiered() {
+        registry.add(search(scope.model, None, scope.name, scope.says).kind("refinement").in_tier(tier));
     }
     for (name, policy) in handles::POLICIES {
         let search = Search::new(PROTOCOL, "handles", Handles(policy), Form::serde());

@@ -6,7 +6,7 @@
 
 use super::planted::Defect;
 use quorate_core::balance::{
-    Change, Config, Decision, Draw, Host, HostId, Load, Members, Outcome, Policy, Running, Snapshot, decide,
+    Change, Config, Decision, Draw, Host, HostId, InFlight, Load, Members, Outcome, Policy, Snapshot, decide,
 };
 use quorate_spec::{Claims, Kind, Spec};
 use serde::{Deserialize, Serialize};
@@ -163,7 +163,7 @@ fn randoms(snapshot: &Snapshot) -> Vec<u64> {
 }
 
 /// A host that has these requests and failures: some requests fail there, and some run.
-fn counted((in_flight, failures): (u64, u64)) -> (std::sync::Arc<Load>, Vec<Running>) {
+fn counted((in_flight, failures): (u64, u64)) -> (std::sync::Arc<Load>, Vec<InFlight>) {
     let load = std::sync::Arc::new(Load::default());
     for _ in 0..failures {
         load.begin().into_iter().for_each(|request| request.end(Outcome::Failed));

@@ -1,7 +1,7 @@
 //! A model without its types is a model, too.
 
 use super::{Action, State, Untyped};
-use quorate_spec::{Actor, Again, Claims, Kind, Picture, Remarks, Spec};
+use quorate_spec::{Actor, Claims, Counterpart, Diagram, Kind, Remarks, Spec};
 use stateright::Model;
 
 impl Model for Untyped {
@@ -46,7 +46,7 @@ impl Spec for Untyped {
         self.0.is_stutter(before, after)
     }
 
-    fn again(&self, state: &State, action: &Action) -> Again<Action> {
+    fn again(&self, state: &State, action: &Action) -> Counterpart<Action> {
         self.0.again(state, action)
     }
 
@@ -76,7 +76,7 @@ impl Spec for Untyped {
         self.0.actors(init)
     }
 
-    fn picture(&self, before: &State, action: &Action, after: &State) -> Picture {
+    fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {
         self.0.picture(before, action, after)
     }
 }

@@ -3,12 +3,12 @@
 use super::super::{
     Checkable, Envelope, Node, Shared,
     node::{Cut, Step, Transition},
-    scope::Takes,
+    scope::CrashLoss,
 };
 use super::Reduction;
 use super::label::{Budgets, Used};
 use super::parts::{Surprise, is_idle};
-use super::web::{Dirty, Edge, Local, Web};
+use super::transitions::{Dirty, Edge, Local, Web};
 use quorate_flat::Map;
 use quorate_machine::{Driver, Machine, NodeId, RequestId};
 use std::sync::Arc;
@@ -34,7 +34,7 @@ pub(crate) struct Builder<'a, M: Machine> {
     /// May a crash fall between two outputs?
     pub(in super::super) crash_within: bool,
     /// The data that a crash destroys.
-    pub(in super::super) crash_takes: Takes,
+    pub(in super::super) crash_takes: CrashLoss,
     /// Does a crash of one replica take a crash from all?
     pub(in super::super) shares_crashes: bool,
     /// Local steps after which the graph is cut.
@@ -63,7 +63,7 @@ impl<'a, M: Checkable> Builder<'a, M> {
             timers: Map::new(),
             requests: Vec::new(),
             crash_within: false,
-            crash_takes: Takes::Memory,
+            crash_takes: CrashLoss::Memory,
             shares_crashes: false,
             most: MOST_STEPS,
             web: Web::new(budgets, replicas),
@@ -74,7 +74,12 @@ impl<'a, M: Checkable> Builder<'a, M> {
     }
 
     /// A replica starts like this.
-    pub(in super::super) fn root(&mut self, id: NodeId, node: &Shared<Node<M>>, left: &super::super::Left) {
+    pub(in super::super) fn root(
+        &mut self,
+        id: NodeId,
+        node: &Shared<Node<M>>,
+        left: &super::super::RemainingBudgets,
+    ) {
         let label = self.web.budgets.start(id, left);
         let place = self.place(id, node, left.crashes.of(id));
         self.web.reach(place, label);
@@ -178,12 +183,12 @@ impl<'a, M: Checkable> Builder<'a, M> {
         }
         if crashes > 0 {
             let used = || Used { crash: true, ..Used::default() };
-            if self.crash_takes != Takes::Disk {
+            if self.crash_takes != CrashLoss::Disk {
                 for keep in 0..=node.unsynced().len() {
                     self.take(place, &Step::Crash { keep }, used(), None, None, false);
                 }
             }
-            if self.crash_takes != Takes::Memory {
+            if self.crash_takes != CrashLoss::Memory {
                 self.take(place, &Step::Wipe, used(), None, None, false);
             }
         }

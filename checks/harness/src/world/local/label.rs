@@ -4,7 +4,7 @@
 //! says who was asked what. Two pasts that meet are joined; a past that spends more than the scope's budgets
 //! is impossible. Labels only prune: a smaller label allows more.
 
-use super::super::{Left, Scope, TIMER_KINDS};
+use super::super::{MAX_TIMER_BUDGETS, RemainingBudgets, Scope};
 use quorate_machine::{Machine, NodeId};
 
 /// Fields of a label; a scope that needs more is not reduced.
@@ -45,7 +45,7 @@ impl Budgets {
     }
 
     /// The past of replica `id` at its start; `left` says which crashes are foretold.
-    pub(super) fn start(&self, id: NodeId, left: &Left) -> Label {
+    pub(super) fn start(&self, id: NodeId, left: &RemainingBudgets) -> Label {
         let mut label = Label([0; FIELDS]);
         if self.foretold {
             label.0[self.fixed() + usize::from(id.0)] = 1 + left.crashes.of(id);
@@ -95,7 +95,7 @@ impl Budgets {
 
     fn fits(&self, label: &Label, crashes_left: u8) -> bool {
         let kinds = self.timers.len();
-        assert!(kinds <= TIMER_KINDS);
+        assert!(kinds <= MAX_TIMER_BUDGETS);
         let fired =
             |kind: usize| -> u32 { (0..self.replicas).map(|id| u32::from(label.0[id * kinds + kind])).sum() };
         if self.timers.iter().enumerate().any(|(kind, budget)| fired(kind) > *budget) {

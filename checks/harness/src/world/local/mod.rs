@@ -25,7 +25,7 @@ mod cut;
 mod graph;
 mod label;
 mod parts;
-mod web;
+mod transitions;
 
 pub(super) use checked::{Checked, Refuted};
 pub(super) use graph::{Builder, MOST_STEPS};

@@ -1,13 +1,13 @@
 //! The sequencer as the service above it sees it.
 
-use super::{FIRST, Notice, Request, Response, Sequencer, Stamp};
-use quorate_machine::{Agreed, News, Outcome, Replicated};
+use super::{CommandId, FIRST, Notice, Request, Response, Sequencer};
+use quorate_machine::{Agreed, LogEvent, Outcome, Replicated};
 
 impl<A: Replicated> Agreed for Sequencer<A> {
     type State = A;
 
     fn propose(client: u64, sequence: u64, command: A::Command) -> Self::Request {
-        Request::Propose { stamp: Stamp { client, sequence }, command }
+        Request::Propose { stamp: CommandId { client, sequence }, command }
     }
 
     fn outcome(response: Self::Response) -> Outcome<A::Output> {
@@ -18,11 +18,11 @@ impl<A: Replicated> Agreed for Sequencer<A> {
         }
     }
 
-    fn news(notice: &Self::Notice) -> Option<News<'_, A::Change>> {
+    fn news(notice: &Self::Notice) -> Option<LogEvent<'_, A::Change>> {
         match notice {
-            Notice::Applied { index, changes, .. } => Some(News::Applied { index: *index, changes }),
-            Notice::Evicted { index, .. } => Some(News::Applied { index: *index, changes: &[] }),
-            Notice::Installed { index } => Some(News::Installed { index: *index }),
+            Notice::Applied { index, changes, .. } => Some(LogEvent::Applied { index: *index, changes }),
+            Notice::Evicted { index, .. } => Some(LogEvent::Applied { index: *index, changes: &[] }),
+            Notice::Installed { index } => Some(LogEvent::Installed { index: *index }),
         }
     }
 

@@ -31,7 +31,7 @@ impl Config {
 
 /// Names one command of one client. The same in every attempt, and never the same for two commands.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub struct Stamp {
+pub struct CommandId {
     /// The client: a server that proposes for its own clients, or one of these.
     pub client: u64,
     /// The client's number for the command.
@@ -44,7 +44,7 @@ pub enum Entry<C> {
     /// A command takes effect.
     Command {
         /// Its name.
-        stamp: Stamp,
+        stamp: CommandId,
         /// The command.
         command: C,
     },
@@ -61,7 +61,7 @@ pub enum Message<C, O, K> {
     /// To server 0: this command is to be ordered, unless it was.
     Propose {
         /// Its name.
-        stamp: Stamp,
+        stamp: CommandId,
         /// The command.
         command: C,
     },
@@ -79,7 +79,7 @@ pub enum Message<C, O, K> {
         /// The state, in chunks.
         state: Vec<K>,
         /// The client table: commands with their places and outputs.
-        table: Vec<(Stamp, (u64, O))>,
+        table: Vec<(CommandId, (u64, O))>,
         /// The clients that were evicted.
         evicted: Vec<u64>,
     },
@@ -103,7 +103,7 @@ pub enum Request<C> {
     /// Execute a command once. After [`Response::Lost`] ask again, any server, under the same stamp.
     Propose {
         /// Its name.
-        stamp: Stamp,
+        stamp: CommandId,
         /// The command.
         command: C,
     },
@@ -142,7 +142,7 @@ pub enum Notice<C, O, D> {
         /// Its place.
         index: u64,
         /// Its name.
-        stamp: Stamp,
+        stamp: CommandId,
         /// The command.
         command: C,
         /// Its output.

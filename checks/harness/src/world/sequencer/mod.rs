@@ -25,7 +25,7 @@
 mod agreed;
 mod message;
 
-pub use message::{Config, Entry, Message, MessageOf, Notice, NoticeOf, Request, Response, Stamp, Timer};
+pub use message::{CommandId, Config, Entry, Message, MessageOf, Notice, NoticeOf, Request, Response, Timer};
 
 use quorate_flat::{Map, Set};
 use quorate_machine::{Effects, Input, Machine, NodeId, Replicated, RequestId};
@@ -40,7 +40,7 @@ const FIRST: NodeId = NodeId(0);
 /// does what the log wants done, as it would with a server of Paxos.
 ///
 /// ```
-/// use quorate::world::sequencer::{Config, Notice, Request, Response, Sequencer, Stamp};
+/// use quorate::world::sequencer::{Config, Notice, Request, Response, Sequencer, CommandId};
 /// use quorate_machine::{Effect, Effects, Input, Machine, NodeId, Replicated, RequestId};
 /// use serde::{Deserialize, Serialize};
 ///
@@ -80,7 +80,7 @@ const FIRST: NodeId = NodeId(0);
 ///
 /// let mut log = Sequencer::<Tickets>::recover(&Config::new(1), NodeId(0), &Vec::new());
 /// let mut effects = Effects::default();
-/// let stamp = Stamp { client: 7, sequence: 0 };
+/// let stamp = CommandId { client: 7, sequence: 0 };
 /// let request = Request::Propose { stamp, command: () };
 /// log.handle(Input::Request { id: RequestId(0), request }, &mut effects);
 ///
@@ -107,7 +107,7 @@ pub struct Sequencer<A: Replicated> {
     applied: u64,
     state: A,
     /// The client table: the place and the output of each command, until its client is evicted.
-    table: Map<Stamp, (u64, A::Output)>,
+    table: Map<CommandId, (u64, A::Output)>,
     evicted: Set<u64>,
     /// On server 0: the entries that may travel together with the next one.
     newest: Vec<Entry<A::Command>>,
@@ -121,7 +121,7 @@ pub struct Sequencer<A: Replicated> {
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 enum Waiting {
     /// For this command to take effect.
-    Command(Stamp),
+    Command(CommandId),
     /// For an index, and then until everything before it is applied.
     Read(Option<u64>),
 }
@@ -156,7 +156,7 @@ impl<A: Replicated> Sequencer<A> {
     }
 
     /// Has the command taken effect, or can it no longer?
-    fn is_settled(&self, stamp: &Stamp) -> bool {
+    fn is_settled(&self, stamp: &CommandId) -> bool {
         self.table.contains_key(stamp) || self.evicted.contains(&stamp.client)
     }
 }
@@ -224,7 +224,7 @@ impl<A: Replicated> Machine for Sequencer<A> {
 
 // Inputs.
 impl<A: Replicated> Sequencer<A> {
-    fn propose(&mut self, id: RequestId, stamp: Stamp, command: A::Command, effects: &mut Effects<Self>) {
+    fn propose(&mut self, id: RequestId, stamp: CommandId, command: A::Command, effects: &mut Effects<Self>) {
         if self.is_settled(&stamp) {
             return effects.reply(id, self.outcome(&stamp));
         }
@@ -293,7 +293,7 @@ impl<A: Replicated> Sequencer<A> {
         &mut self,
         index: u64,
         state: &[A::Chunk],
-        table: Vec<(Stamp, (u64, A::Output))>,
+        table: Vec<(CommandId, (u64, A::Output))>,
         evicted: Vec<u64>,
         effects: &mut Effects<Self>,
     ) {
@@ -344,7 +344,7 @@ impl<A: Replicated> Sequencer<A> {
     }
 
     /// The answer to a command that is settled.
-    fn outcome(&self, stamp: &Stamp) -> Response<A::Output> {
+    fn outcome(&self, stamp: &CommandId) -> Response<A::Output> {
         match self.table.get(stamp) {
             Some((index, output)) => Response::Done { index: *index, output: output.clone() },
             None => Response::Refused,
@@ -396,3 +396,6 @@ impl<A: Replicated> Sequencer<A> {
         (1..self.config.servers).map(NodeId)
     }
 }
+
+#[doc(hidden)]
+pub use crate::renamed::world_sequencer::*;

@@ -1,7 +1,7 @@
 //! A client: it does what it has planned, one thing after the other, and asks again elsewhere when its connection is gone.
 
 use super::{
-    line::{Ask, Line},
+    message::{ClientRequest, Message},
     model::Write,
 };
 use quorate_machine::{Connection, Effects, Input, Machine, NodeId};
@@ -58,7 +58,7 @@ pub struct Client {
 
 impl Machine for Client {
     type Config = Config;
-    type Message = Line;
+    type Message = Message;
     type Write = ();
     type Durable = ();
     type Request = ();
@@ -111,21 +111,21 @@ impl Client {
         let servers = u32::from(self.servers);
         let server = servers - 1 - self.on.number % servers;
         let server = NodeId(u16::try_from(server).expect("there are at most as many as ids"));
-        effects.send(server, Line::Ask(Ask { on: self.on, write, done: self.done }));
+        effects.send(server, Message::Ask(ClientRequest { on: self.on, write, done: self.done }));
     }
 
-    fn hear(&mut self, line: Line, effects: &mut Effects<Self>) {
+    fn hear(&mut self, line: Message, effects: &mut Effects<Self>) {
         match line {
-            Line::Value(_, value) => {
+            Message::Value(_, value) => {
                 self.kept = Some(value);
                 self.finish(Notice::Value(value), effects);
             }
-            Line::Written(_, write) => {
+            Message::Written(_, write) => {
                 self.writes = write.number;
                 self.finish(Notice::Written(write), effects);
             }
-            Line::Changed(_) => self.kept = None,
-            Line::Closed(_) => {
+            Message::Changed(_) => self.kept = None,
+            Message::Closed(_) => {
                 self.on = self.on.next();
                 if !self.keeps_for_ever {
                     self.kept = None;
@@ -134,7 +134,7 @@ impl Client {
                     self.ask(effects);
                 }
             }
-            Line::Log(_) | Line::Ask(_) => {}
+            Message::Log(_) | Message::Ask(_) => {}
         }
     }
 

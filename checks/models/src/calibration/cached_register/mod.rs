@@ -22,9 +22,12 @@
 //! | CR-4 | a client can know a value that is no longer the newest | |
 
 pub mod client;
-pub mod line;
+pub mod message;
 pub mod model;
 pub mod refine;
 pub mod register;
 pub mod scopes;
 pub mod server;
+
+#[doc(hidden)]
+pub use crate::renamed::calibration_cached_register::*;

@@ -1,10 +1,10 @@
 //! A server: it answers its clients from the register, and tells them when what they keep has changed.
 
 use super::{
-    line::{Ask, Line},
+    message::{ClientRequest, Message},
     register::Register,
 };
-use quorate::world::sequencer::{self, Request, Response, Sequencer, Stamp};
+use quorate::world::sequencer::{self, CommandId, Request, Response, Sequencer};
 use quorate_flat::{Map, Set};
 use quorate_machine::{Connected, Connection, Effect, Effects, Input, Machine, NodeId, RequestId};
 use serde::{Deserialize, Serialize};
@@ -25,14 +25,14 @@ pub struct Server {
     names_by_connection: bool,
     log: Sequencer<Register>,
     /// The requests that the log has received, and for whom.
-    asked: Map<RequestId, Ask>,
+    asked: Map<RequestId, ClientRequest>,
     /// Connections whose clients keep the value.
     keeping: Set<Connection>,
 }
 
 impl Machine for Server {
     type Config = Config;
-    type Message = Line;
+    type Message = Message;
     type Write = <Sequencer<Register> as Machine>::Write;
     type Durable = <Sequencer<Register> as Machine>::Durable;
     type Request = ();
@@ -66,12 +66,12 @@ impl Machine for Server {
 }
 
 impl Connected for Server {
-    fn connection(line: &Line) -> Option<Connection> {
+    fn connection(line: &Message) -> Option<Connection> {
         line.connection()
     }
 
-    fn closed(connection: Connection) -> Line {
-        Line::Closed(connection)
+    fn closed(connection: Connection) -> Message {
+        Message::Closed(connection)
     }
 }
 
@@ -81,9 +81,9 @@ impl Server {
         match input {
             Input::Start => Some(Input::Start),
             Input::Timer(kind) => Some(Input::Timer(kind)),
-            Input::Message { from, message: Line::Log(message) } => Some(Input::Message { from, message }),
-            Input::Message { message: Line::Ask(ask), .. } => Some(self.ask(ask)),
-            Input::Message { message: Line::Closed(on), .. } => {
+            Input::Message { from, message: Message::Log(message) } => Some(Input::Message { from, message }),
+            Input::Message { message: Message::Ask(ask), .. } => Some(self.ask(ask)),
+            Input::Message { message: Message::Closed(on), .. } => {
                 self.keeping.remove(&on);
                 None
             }
@@ -91,14 +91,14 @@ impl Server {
         }
     }
 
-    fn ask(&mut self, ask: Ask) -> Input<Sequencer<Register>> {
+    fn ask(&mut self, ask: ClientRequest) -> Input<Sequencer<Register>> {
         let Connection { client, number } = ask.on;
         let id = RequestId(u64::from(client.0) << 48 | u64::from(number) << 24 | u64::from(ask.done));
         self.asked.insert(id, ask);
         let Some(write) = ask.write else { return Input::Request { id, request: Request::Read } };
         let over = if self.names_by_connection { u64::from(number) } else { 0 };
         let client = u64::from(client.0) | over << 16;
-        let stamp = Stamp { client, sequence: write.number.into() };
+        let stamp = CommandId { client, sequence: write.number.into() };
         Input::Request { id, request: Request::Propose { stamp, command: write } }
     }
 
@@ -106,7 +106,7 @@ impl Server {
     fn perform(&mut self, mut wanted: Effects<Sequencer<Register>>, effects: &mut Effects<Self>) {
         for effect in wanted.drain() {
             match effect {
-                Effect::Send { to, message } => effects.send(to, Line::Log(message)),
+                Effect::Send { to, message } => effects.send(to, Message::Log(message)),
                 Effect::Persist(write) => effects.persist(write),
                 Effect::Barrier => effects.barrier(),
                 Effect::Reply { id, response } => self.answer(id, response, effects),
@@ -120,22 +120,22 @@ impl Server {
 
     fn has_changed(&mut self, effects: &mut Effects<Self>) {
         for on in std::mem::take(&mut self.keeping) {
-            effects.send(on.client, Line::Changed(on));
+            effects.send(on.client, Message::Changed(on));
         }
     }
 
     fn answer(&mut self, id: RequestId, response: Response<()>, effects: &mut Effects<Self>) {
-        let Some(Ask { on, write, .. }) = self.asked.remove(&id) else { return };
+        let Some(ClientRequest { on, write, .. }) = self.asked.remove(&id) else { return };
         let line = match (response, write) {
-            (Response::Done { .. }, Some(write)) => Line::Written(on, write),
+            (Response::Done { .. }, Some(write)) => Message::Written(on, write),
             (Response::Read { .. }, None) => {
                 self.keeping.insert(on);
-                Line::Value(on, self.log.state().0)
+                Message::Value(on, self.log.state().0)
             }
             // Nobody knows what became of it. The client asks again, elsewhere.
             _ => {
                 self.keeping.remove(&on);
-                Line::Closed(on)
+                Message::Closed(on)
             }
         };
         effects.send(on.client, line);

@@ -14,9 +14,9 @@
 //! The calibration tests compare its state counts with those of other tools. [`packed`] is the same model with a state of
 //! one `u64`.
 
+mod diagram;
 mod model;
 pub mod packed;
-mod picture;
 mod spec;
 mod symmetry;
 

@@ -1,8 +1,8 @@
 //! The model as a specification: its kinds of actions, claims and pictures.
 
+use super::diagram;
 use super::model::{Action, State, TwoPhaseCommit, all_aborted, all_committed, consistent, kind, kinds};
-use super::picture;
-use quorate_spec::{Actor, Claims, Kind, Picture, Spec};
+use quorate_spec::{Actor, Claims, Diagram, Kind, Spec};
 
 impl Spec for TwoPhaseCommit {
     fn kinds(&self) -> Vec<Kind> {
@@ -20,10 +20,10 @@ impl Spec for TwoPhaseCommit {
     }
 
     fn actors(&self, _init: &State) -> Vec<Actor> {
-        picture::actors(self)
+        diagram::actors(self)
     }
 
-    fn picture(&self, before: &State, action: &Action, after: &State) -> Picture {
-        picture::picture(before, action, after)
+    fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {
+        diagram::picture(before, action, after)
     }
 }

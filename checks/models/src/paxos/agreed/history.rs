@@ -20,7 +20,7 @@ pub trait LogReader: Clone + Eq + Hash + Debug + Default + Serialize + Send + Sy
 
 /// Names one command of one client.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub struct Stamp {
+pub struct CommandId {
     /// The client.
     pub client: u64,
     /// The client's number for the command.
@@ -31,7 +31,7 @@ pub struct Stamp {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Entry {
     /// A command that takes effect, and what it adds to the ledger.
-    Command(Stamp, u32),
+    Command(CommandId, u32),
     /// A client that leaves the client table.
     Evict(u64),
 }
@@ -40,7 +40,7 @@ pub enum Entry {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub enum Fact {
     /// A client asks for a command.
-    Asked(RequestId, Stamp),
+    Asked(RequestId, CommandId),
     /// A client asks for a read.
     AskedRead(RequestId),
     /// An entry has the next place in the order.
@@ -105,7 +105,7 @@ pub struct Read {
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
 pub enum About {
     /// This command.
-    Command(Stamp),
+    Command(CommandId),
     /// The read of this name.
     Read(u64),
 }
@@ -121,7 +121,7 @@ pub struct Past {
     /// The state of each server. One that is missing has applied nothing.
     pub servers: Map<NodeId, Server>,
     /// The commands that were asked for.
-    pub calls: Map<Stamp, Call>,
+    pub calls: Map<CommandId, Call>,
     /// The reads that were asked for.
     pub reads: Map<u64, Read>,
     /// The requests that wait for an answer, and where.
@@ -135,7 +135,7 @@ impl Past {
     }
 
     /// The command that a request is about.
-    pub fn command(&self, id: RequestId) -> Option<Stamp> {
+    pub fn command(&self, id: RequestId) -> Option<CommandId> {
         match self.waiting.get(&id)?.1 {
             About::Command(stamp) => Some(stamp),
             About::Read(_) => None,
@@ -143,7 +143,7 @@ impl Past {
     }
 
     /// Did the command take effect on this server, or was its client evicted there?
-    pub fn is_settled(&self, node: NodeId, stamp: Stamp) -> bool {
+    pub fn is_settled(&self, node: NodeId, stamp: CommandId) -> bool {
         let settles = |entry: &Entry| match entry {
             Entry::Command(done, _) => *done == stamp,
             Entry::Evict(client) => *client == stamp.client,
@@ -191,7 +191,7 @@ impl Past {
     }
 
     /// The place of a command whose answer shows this sum.
-    fn place(&self, stamp: Stamp, sum: u64) -> u64 {
+    fn place(&self, stamp: CommandId, sum: u64) -> u64 {
         let is_it = |entry: &Entry| matches!(entry, Entry::Command(other, _) if *other == stamp);
         let place = self.order.iter().position(is_it).map(|place| place as u64);
         place.filter(|place| self.sum(*place) == sum).unwrap_or(NOWHERE)
@@ -208,7 +208,7 @@ impl Past {
         if amounts(claimed.iter()).eq(held.iter().copied()) {
             return claimed.to_vec();
         }
-        let unknown = Stamp { client: NOWHERE, sequence: 0 };
+        let unknown = CommandId { client: NOWHERE, sequence: 0 };
         held.iter().map(|amount| Entry::Command(unknown, *amount)).collect()
     }
 
@@ -248,3 +248,6 @@ impl<R: LogReader> Ghost<R::Log> for History<R> {
         }
     }
 }
+
+#[doc(hidden)]
+pub use crate::renamed::paxos_agreed_history::*;

@@ -21,7 +21,7 @@ use quorate_machine::{Machine, NodeId};
 use quorate_model::paxos::agreed::{
     Agreed,
     action::Action,
-    state::{self as model, Client, Index, ReadId, Server, Stamp, State},
+    state::{self as model, Client, CommandId, Index, ReadId, Server, State},
 };
 use std::marker::PhantomData;
 
@@ -114,8 +114,8 @@ fn server(node: NodeId) -> Server {
     Server(u8::try_from(node.0).expect("a scope has fewer than 256 servers"))
 }
 
-fn stamp(stamp: history::Stamp) -> Stamp {
-    Stamp { client: Client(stamp.client), sequence: stamp.sequence }
+fn stamp(stamp: history::CommandId) -> CommandId {
+    CommandId { client: Client(stamp.client), sequence: stamp.sequence }
 }
 
 fn entry(entry: &Entry) -> model::Entry {

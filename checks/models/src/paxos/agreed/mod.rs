@@ -25,7 +25,7 @@ use quorate::{
     trace::Form,
     world::{Scope, WorldModel},
 };
-use quorate_spec::Spec;
+use quorate_spec::{Spec, Tier};
 use serde::Serialize;
 
 /// A log in a world, with the claim that it refines the agreed log.
@@ -46,7 +46,7 @@ pub struct Named<R: LogReader> {
 /// Adds the sequencer, and a known-wrong one.
 #[inline]
 pub fn register(registry: &mut Registry) {
-    registry.add(complete(sequencer::scope(), "sequencer"));
+    registry.add(complete(sequencer::scope(), "sequencer").in_tier(Tier::Full));
     let stale = "a server that lags answers a read from what it has";
     registry.add(planted("P23", sequencer::stale_reads(), "sequencer", stale, 2));
 }

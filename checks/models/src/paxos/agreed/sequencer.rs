@@ -2,7 +2,7 @@
 
 use super::{
     Named,
-    history::{Entry, Fact, History, LogReader, Past, Snapshot, Stamp},
+    history::{CommandId, Entry, Fact, History, LogReader, Past, Snapshot},
 };
 use quorate::{
     linear::Ledger,
@@ -70,8 +70,8 @@ fn on_disk(at: NodeId, past: &Past) -> Snapshot {
     Snapshot { upto: order.len() as u64, amounts: amounts.collect() }
 }
 
-fn name(stamp: sequencer::Stamp) -> Stamp {
-    Stamp { client: stamp.client, sequence: stamp.sequence }
+fn name(stamp: sequencer::CommandId) -> CommandId {
+    CommandId { client: stamp.client, sequence: stamp.sequence }
 }
 
 fn meant(entry: &sequencer::Entry<u32>) -> Entry {
@@ -100,11 +100,11 @@ pub(super) fn scope() -> Named<Snapshots> {
 fn ask_sequencer(world: &In, asks: &mut Vec<Request<u32>>) {
     let past = &world.ghost().past;
     let waits = |client| {
-        let call = past.calls.get(&Stamp { client, sequence: 0 });
+        let call = past.calls.get(&CommandId { client, sequence: 0 });
         call.is_some_and(|call| call.open > 0)
     };
     for client in (0..2).filter(|client| !waits(*client)) {
-        let stamp = sequencer::Stamp { client, sequence: 0 };
+        let stamp = sequencer::CommandId { client, sequence: 0 };
         asks.push(Request::Propose { stamp, command: 1 << client });
     }
     if past.reads.is_empty() {

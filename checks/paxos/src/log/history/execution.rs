@@ -4,7 +4,7 @@
 use super::{History, slots};
 use crate::log::core::Part;
 use crate::log::machine::Observation;
-use quorate_core::paxos::{Ballot, Message, Notice, Request, Response, Slot, Standing, Value, Write};
+use quorate_core::paxos::{Ballot, Message, Notice, ReplicaRole, Request, Response, Slot, Value, Write};
 use quorate_flat::{Map, Set};
 use quorate_machine::NodeId;
 use serde::Serialize;
@@ -150,7 +150,7 @@ impl Execution {
                 }
             }
             Observation::Published(Notice::Role(standing)) => {
-                self.of(at).leads = *standing == Standing::Leader
+                self.of(at).leads = *standing == ReplicaRole::Leader
             }
             Observation::Restarted => self.restart(past, at),
             Observation::Requested { request: Request::Transfer { .. } | Request::Stop, .. }

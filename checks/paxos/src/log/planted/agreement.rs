@@ -4,7 +4,7 @@ use super::{Defect, Notes, Persist, Sent};
 use crate::log::core::{Core, Part};
 use quorate_core::{
     paxos::quorum::Quorums,
-    paxos::{Ballot, Config, Message, Slot, Standing, Write},
+    paxos::{Ballot, Config, Message, ReplicaRole, Slot, Write},
 };
 use quorate_flat::Set;
 use quorate_machine::{Input, Machine, NodeId};
@@ -227,7 +227,7 @@ impl Defect for P13 {
             return input;
         };
         let mut sender = from;
-        if replica.standing() == Standing::Candidate && ballot == replica.promised() {
+        if replica.standing() == ReplicaRole::Candidate && ballot == replica.promised() {
             if ballot != notes.ballot {
                 (notes.ballot, notes.counted) = (ballot, Set::new());
             }
@@ -258,7 +258,7 @@ impl Defect for P15 {
     fn input(&self, _: &mut Notes, replica: &mut Core, input: Input<Core>) -> Input<Core> {
         match input {
             Input::Message { from, message: Message::Accepted { upto, .. } }
-                if replica.standing() == Standing::Leader =>
+                if replica.standing() == ReplicaRole::Leader =>
             {
                 Input::Message { from, message: Message::Accepted { ballot: replica.promised(), upto } }
             }

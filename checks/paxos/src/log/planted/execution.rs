@@ -3,7 +3,7 @@
 use super::{Defect, Notes, Sent};
 use crate::log::core::{Core, Part};
 use quorate_core::paxos::quorum::Quorums;
-use quorate_core::paxos::{Config, Message, Request, Response, Slot, Standing, Value};
+use quorate_core::paxos::{Config, Message, ReplicaRole, Request, Response, Slot, Value};
 use quorate_machine::{Input, NodeId};
 
 /// The observer counts as a voter, and the size of a quorum stays the same.
@@ -98,7 +98,7 @@ impl Defect for P23 {
     }
 
     fn answers(&self, replica: &Core, request: &Request<u8>) -> Option<Response> {
-        let leads = replica.standing() == Standing::Leader;
+        let leads = replica.standing() == ReplicaRole::Leader;
         let is_read = *request == Request::Confirm;
         (leads && is_read).then(|| Response::Confirmed { index: replica.chosen() })
     }

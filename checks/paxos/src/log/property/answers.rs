@@ -6,7 +6,7 @@
 //! after the read came (PX-S20): an older answer says nothing about a leader that was elected in between.
 
 use super::{Claims, Model, Observation, QUORUM, Response, Step, World, execution, replica};
-use quorate_core::paxos::Standing;
+use quorate_core::paxos::ReplicaRole;
 
 pub(super) fn confirms(claims: &mut Claims<Model>) {
     claims
@@ -65,6 +65,6 @@ fn waits_for_a_leader(_: &Model, world: &World) -> bool {
     execution.waiting.values().all(|asked| {
         let held =
             world.node(asked.at).driver().is_some_and(|driver| driver.writes_to_next_release().is_some());
-        held || replica(world, asked.at).is_some_and(|core| core.standing() == Standing::Leader)
+        held || replica(world, asked.at).is_some_and(|core| core.standing() == ReplicaRole::Leader)
     })
 }

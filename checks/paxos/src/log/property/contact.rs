@@ -6,7 +6,7 @@
 //! its election timer. `answers` claims exactly what it may count: the answers at its own ballot in the current period.
 
 use super::{Claims, Core, Event, Model, Observation, Step, World, replica};
-use quorate_core::paxos::{Message, Standing, TimerKind};
+use quorate_core::paxos::{Message, ReplicaRole, TimerKind};
 use quorate_flat::Set;
 use quorate_machine::NodeId;
 
@@ -32,7 +32,7 @@ pub(super) fn checks_quorum(claims: &mut Claims<Model>) {
 
 /// The core of replica `node`, if it leads.
 fn leads(world: &World, node: NodeId) -> Option<&Core> {
-    replica(world, node).filter(|core| core.standing() == Standing::Leader)
+    replica(world, node).filter(|core| core.standing() == ReplicaRole::Leader)
 }
 
 fn answered(core: &Core) -> Set<NodeId> {
@@ -119,7 +119,7 @@ fn a_leader_exists(_: &Model, world: &World) -> bool {
 
 fn is_armed(_: &Model, world: &World) -> bool {
     world.nodes().iter().filter_map(|node| node.driver()).all(|driver| {
-        let is_leader = driver.machine().inner().standing() == Standing::Leader;
+        let is_leader = driver.machine().inner().standing() == ReplicaRole::Leader;
         !is_leader || driver.armed().contains(&TimerKind::Election)
     })
 }

@@ -1,7 +1,7 @@
 //! PX-L5 to PX-L7 as progress: once faults stop, a leader is elected, snapshots arrive and requests are answered.
 //!
 //! The claims on steps say what one input does to one replica. They do not say that the cluster gets anywhere. The claims
-//! here let a world run on without new faults ([`Calm`]): timers fire again and again, and failed links stay down. Then
+//! here let a world run on without new faults ([`LivenessTimers`]): timers fire again and again, and failed links stay down. Then
 //! the cluster must have recovered. This is the case that Jensen, Howard and Mortier describe in *Examining Raft's
 //! behaviour during partial network failures*, where no leader may ever be elected although a quorum is connected.
 //!
@@ -13,8 +13,8 @@ use crate::log::{
     history::{History, Scope, VOTERS},
     machine::Wrapped,
 };
-use quorate::world::Calm;
-use quorate_core::paxos::{Slot, Standing, TimerKind};
+use quorate::world::LivenessTimers;
+use quorate_core::paxos::{ReplicaRole, Slot, TimerKind};
 use quorate_machine::NodeId;
 use stateright::Model as _;
 
@@ -52,8 +52,8 @@ fn stands_still_after_a_request(model: &Model, world: &World) -> bool {
 }
 
 /// A run without new faults, in which failed links stay down.
-fn calm(is_settled: fn(&Model, &World) -> bool) -> Calm<Wrapped, History> {
-    Calm { rounds: ROUNDS, seldom: TimerKind::Election, links_stay_down: true, is_settled }
+fn calm(is_settled: fn(&Model, &World) -> bool) -> LivenessTimers<Wrapped, History> {
+    LivenessTimers { rounds: ROUNDS, seldom: TimerKind::Election, links_stay_down: true, is_settled }
 }
 
 fn is_led(model: &Model, world: &World) -> bool {
@@ -64,7 +64,7 @@ fn is_led(model: &Model, world: &World) -> bool {
 /// knows to be chosen.
 fn has_a_leader(model: &Model, world: &World) -> bool {
     let is_whole = |one, other| !world.is_cut(one, other) && !world.is_cut(other, one);
-    let leads = |core: &&Core| core.standing() == Standing::Leader;
+    let leads = |core: &&Core| core.standing() == ReplicaRole::Leader;
     model.ids().filter_map(|id| replica(world, id)).filter(leads).any(|leader| {
         let around = model.ids().filter(|id| is_whole(*id, leader.id()));
         let followers: Vec<&Core> = around.filter_map(|id| replica(world, id)).collect();
@@ -85,7 +85,7 @@ fn is_answered(model: &Model, world: &World) -> bool {
 fn no_request_waits(_: &Model, world: &World) -> bool {
     let Some(execution) = execution(world) else { return true };
     let named = execution.queued.iter().all(|(ballot, end)| {
-        let leads = |core: &&Core| core.promised() == *ballot && core.standing() == Standing::Leader;
+        let leads = |core: &&Core| core.promised() == *ballot && core.standing() == ReplicaRole::Leader;
         replica(world, ballot.node).filter(leads).is_none_or(|core| core.chosen() >= *end)
     });
     named && execution.waiting.is_empty()

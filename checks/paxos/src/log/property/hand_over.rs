@@ -10,7 +10,7 @@
 
 use super::{Claims, Core, Event, Model, Observation, Step, World, execution, replica, rest};
 use crate::log::{core::Part, history::History};
-use quorate_core::paxos::{Ballot, Config, Durable, Message, Notice, Slot, Standing, TimerKind};
+use quorate_core::paxos::{Ballot, Config, Durable, Message, Notice, ReplicaRole, Slot, TimerKind};
 use quorate_machine::NodeId;
 
 pub(super) fn when_done(claims: &mut Claims<Model>) {
@@ -73,7 +73,8 @@ pub(super) fn gives_up(claims: &mut Claims<Model>) {
 
 /// The transfers that wait at a leader: each with its request and its leader.
 fn transfers(model: &Model, world: &World) -> Vec<(u64, NodeId)> {
-    let leads = |node: NodeId| replica(world, node).is_some_and(|core| core.standing() == Standing::Leader);
+    let leads =
+        |node: NodeId| replica(world, node).is_some_and(|core| core.standing() == ReplicaRole::Leader);
     let waiting = execution(world).into_iter().flat_map(|execution| &execution.waiting);
     let transfers = waiting.filter(|(id, asked)| rest::is_transfer(model, **id) && leads(asked.at));
     transfers.map(|(id, asked)| (*id, asked.at)).collect()
@@ -132,7 +133,7 @@ fn is_stopped_well(step: &Step) -> bool {
     let (Some(was), Some(is)) = (replica(step.before, node), replica(step.after, node)) else { return true };
     // Only a new promise counts. A prepare that is sent now may have waited for the disk since before the stop.
     let campaigns = was.is_stopped() && is.promised() > was.promised() && is.promised().node == node;
-    let led = was.standing() == Standing::Leader && was_stopped(step);
+    let led = was.standing() == ReplicaRole::Leader && was_stopped(step);
     let may_stop = is_outbid(step.event, was.promised()) || is_unanswered(step.event, was);
     !campaigns && (!led || may_stop || is_finished(step.after, was.promised()))
 }

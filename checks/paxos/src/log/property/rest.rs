@@ -11,7 +11,7 @@ use super::keeps_execution;
 use super::{Claims, Model, QUORUM, World, execution, replica};
 use crate::log::history::{Scope, VOTERS, Waiting};
 use quorate::world::NetworkKind;
-use quorate_core::paxos::{Ballot, Request, Slot, Standing, TimerKind};
+use quorate_core::paxos::{Ballot, ReplicaRole, Request, Slot, TimerKind};
 use quorate_machine::NodeId;
 use stateright::Model as _;
 use std::borrow::Cow;
@@ -66,7 +66,7 @@ fn is_at_rest(model: &Model, world: &World) -> bool {
 fn standing(world: &World) -> Option<Slot> {
     let replicas = world.nodes().iter().filter_map(|node| Some(node.driver()?.machine().inner()));
     let highest = replicas.max_by_key(|replica| replica.promised())?;
-    (highest.standing() == Standing::Leader).then(|| highest.chosen())
+    (highest.standing() == ReplicaRole::Leader).then(|| highest.chosen())
 }
 
 /// PX-L2: the last leader has learned every slot for which a quorum voted at one ballot, and with it all slots below.
@@ -114,7 +114,8 @@ fn is_answered(model: &Model, world: &World) -> bool {
     };
     let chosen = |(ballot, end): (&Ballot, &Slot)| {
         let leader = replica(world, ballot.node);
-        let leads = |core: &&super::Core| core.promised() == *ballot && core.standing() == Standing::Leader;
+        let leads =
+            |core: &&super::Core| core.promised() == *ballot && core.standing() == ReplicaRole::Leader;
         leader.filter(leads).is_none_or(|core| core.chosen() >= *end) || is_deserted(model, world, *ballot)
     };
     execution.waiting.iter().all(answered) && execution.queued.iter().all(chosen)

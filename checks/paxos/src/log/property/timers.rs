@@ -11,7 +11,7 @@ use super::{Claims, Event, Model, Step, World, replica};
 use crate::log::core::Part;
 use crate::log::machine::Wrapped;
 use quorate::world::Envelope;
-use quorate_core::paxos::{Message, Standing, TimerKind};
+use quorate_core::paxos::{Message, ReplicaRole, TimerKind};
 use quorate_machine::Output;
 
 pub(super) fn rearms(claims: &mut Claims<Model>) {
@@ -28,7 +28,7 @@ fn heard<'e>(before: &World, event: &'e Event) -> Option<&'e Envelope<Message<u8
     };
     let core = replica(before, envelope.to)?;
     let may_lead = !core.is_stopped() && !core.is_observer();
-    let follows = core.standing() == Standing::Follower || *ballot > core.promised();
+    let follows = core.standing() == ReplicaRole::Follower || *ballot > core.promised();
     (may_lead && follows && *ballot >= core.promised()).then_some(envelope)
 }
 

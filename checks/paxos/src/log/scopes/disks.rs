@@ -7,7 +7,7 @@ use crate::log::{
     history::{Scope, World},
     machine::Setup,
 };
-use quorate::world::{Persistence, Takes};
+use quorate::world::{CrashLoss, Persistence};
 use quorate_core::paxos::{Config, Durable, Write};
 use quorate_machine::NodeId;
 
@@ -47,7 +47,7 @@ pub fn lost_disk() -> Scope {
     Scope {
         bound: Some(("1 slot, replica 1 alone has a new disk, may lose it, and leads nobody", loses_one)),
         crashes: 1,
-        crash_takes: Takes::Disk,
+        crash_takes: CrashLoss::Disk,
         disk: new_beside_others,
         dead: Some(dead),
         ..scope("lost-disk", 1, 2, 2)
@@ -63,7 +63,7 @@ pub fn lost_record() -> Scope {
         config: Setup::of(Config::bare(2, 1)),
         bound: Some((words, loses_one)),
         crashes: 2,
-        crash_takes: Takes::Either,
+        crash_takes: CrashLoss::Either,
         persistence: Persistence::Asynchronous,
         ..lost_disk()
     }
@@ -74,7 +74,7 @@ pub fn new_disks() -> Scope {
     Scope {
         bound: Some(("1 slot", slots::<1>)),
         crashes: 1,
-        crash_takes: Takes::Disk,
+        crash_takes: CrashLoss::Disk,
         disk: new_disk,
         dead: Some(dead),
         ..scope("new-disks", 1, 1, 1)

@@ -8,10 +8,11 @@ use crate::log::{
     history::{History, Scope, World},
     machine::{Setup, Wrapped},
 };
-use quorate::world::{NetworkKind, Persistence, Postcard, Within};
+use quorate::world::{BoundFn, NetworkKind, Persistence, Postcard};
 use quorate_core::paxos::{Config, Request, TimerKind};
 use quorate_flat::Map;
 use quorate_machine::NodeId;
+use quorate_spec::Tier::{self, Full, Quick};
 use std::sync::Arc;
 
 /// A scope whose history includes execution.
@@ -143,7 +144,7 @@ pub fn overtaken() -> Scope {
 /// As [`overtaken`], with one lost message, such as a chunk or the request for one.
 pub fn lost_chunk() -> Scope {
     let words = "2 slots, 4 messages in flight, replica 0 alone leads and compacts, replica 2 only learns";
-    let few: Within<Wrapped, History> = |world| world.network().len() <= 4 && overtakes(world);
+    let few: BoundFn<Wrapped, History> = |world| world.network().len() <= 4 && overtakes(world);
     let mut scope = Scope { name: "lost-chunk", bound: Some((words, few)), ..overtaken() };
     scope.network = NetworkKind::Lossy { drops: 1, duplicates: 0 };
     scope.timers.insert(TimerKind::Heartbeat, 0);
@@ -197,8 +198,8 @@ pub fn transfer() -> Scope {
 }
 
 /// A leader that is asked to hand over to a replica that missed the slot and first has to learn it.
-pub fn taught_transfer() -> Scope {
-    let mut scope: Scope = Scope { name: "taught-transfer", ..transfer() };
+pub fn catch_up_transfer() -> Scope {
+    let mut scope: Scope = Scope { name: "catch-up-transfer", ..transfer() };
     scope.timers.insert(TimerKind::Election, 1);
     scope.config.core.commit_messages = true;
     scope
@@ -264,25 +265,30 @@ fn script(part: u8) -> Vec<Request<u8>> {
 
 /// Each mechanism beside agreement, in the smallest scope that catches its planted defects.
 pub fn mechanisms() -> Vec<Named> {
+    Full.select(tiered_mechanisms())
+}
+
+/// As [`mechanisms`], each with its tier.
+pub fn tiered_mechanisms() -> Vec<(Tier, Named)> {
     let scopes = [
-        snapshot(),
-        install_crash(),
-        reads(),
-        rounds(),
-        heartbeats(),
-        quorum_check(),
-        one_way_links(),
-        overtaken(),
-        lost_chunk(),
-        observer(),
-        flow(),
-        pre_vote(),
-        transfer(),
-        taught_transfer(),
-        busy_transfer(),
-        stop(),
+        (Full, snapshot()),
+        (Full, install_crash()),
+        (Full, reads()),
+        (Full, rounds()),
+        (Full, heartbeats()),
+        (Full, quorum_check()),
+        (Full, one_way_links()),
+        (Quick, overtaken()),
+        (Full, lost_chunk()),
+        (Quick, observer()),
+        (Quick, flow()),
+        (Full, pre_vote()),
+        (Quick, transfer()),
+        (Quick, catch_up_transfer()),
+        (Quick, busy_transfer()),
+        (Quick, stop()),
     ];
-    scopes.map(named_mechanism).into()
+    scopes.map(|(tier, scope)| (tier, named_mechanism(scope))).into()
 }
 
 /// The scope of a mechanism, with its purpose.

@@ -17,8 +17,8 @@ pub use server::Notes;
 /// Adds the server, the sequencer, and a known-wrong one of each.
 #[inline]
 pub fn register(registry: &mut Registry) {
-    for named in scopes::servers() {
-        registry.add(agreed::complete(named, "server"));
+    for (tier, named) in scopes::tiered() {
+        registry.add(agreed::complete(named, "server").in_tier(tier));
     }
     let split = "quorums of one need not meet, so a read misses what was answered";
     registry.add(agreed::planted("P09", scopes::split_brain(), "server", split, 4));

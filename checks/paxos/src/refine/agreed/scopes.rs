@@ -17,7 +17,10 @@ use quorate_core::{
 use quorate_flat::Map;
 use quorate_machine::NodeId;
 use quorate_model_checks::paxos::agreed::{Named, history::History};
-use quorate_spec::Kind;
+use quorate_spec::{
+    Kind,
+    Tier::{self, Full, Quick},
+};
 
 type Log = Wrapped;
 type Bounds = Scope<Log, History<Notes>>;
@@ -25,7 +28,12 @@ type World = quorate::world::World<Log, History<Notes>>;
 
 /// The Paxos server's scopes.
 pub fn servers() -> Vec<Named<Notes>> {
-    vec![retry(), snapshot(), retry_after_snapshot(), evictions()]
+    Full.select(tiered())
+}
+
+/// As [`servers`], each with its tier.
+pub fn tiered() -> Vec<(Tier, Named<Notes>)> {
+    vec![(Full, retry()), (Quick, snapshot()), (Full, retry_after_snapshot()), (Quick, evictions())]
 }
 
 fn waive(kinds: &[&'static str], reason: &'static str) -> Vec<Waiver> {
@@ -109,7 +117,8 @@ fn led_by_the_first(world: &World) -> bool {
 
 /// The only command of a client.
 fn execute(client: u64) -> Asked {
-    let stamp = clients::Stamp { client: ClientId(client), sequence: Sequence(0), acknowledged: Sequence(0) };
+    let stamp =
+        clients::CommandId { client: ClientId(client), sequence: Sequence(0), acknowledged: Sequence(0) };
     Request::Execute { stamp, command: 1 << client }
 }
 

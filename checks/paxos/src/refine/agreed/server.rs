@@ -20,12 +20,12 @@ use quorate_core::{
     paxos::server::clients::{ClientId, Refusal},
     paxos::{
         self, Slot, Value,
-        server::{Command, Notice, Part, Request, Response},
+        server::{Command, Notice, Request, Response, ServerChunk},
     },
 };
 use quorate_flat::{Map, Set};
 use quorate_machine::{NodeId, RequestId};
-use quorate_model_checks::paxos::agreed::history::{Entry, Fact, LogReader, Past, Snapshot, Stamp};
+use quorate_model_checks::paxos::agreed::history::{CommandId, Entry, Fact, LogReader, Past, Snapshot};
 use serde::Serialize;
 
 /// Clients who are never evicted.
@@ -129,8 +129,8 @@ fn replied(id: RequestId, response: &Response<u64, u64>, notes: &Notes) -> Optio
     }
 }
 
-fn name(stamp: &paxos::server::clients::Stamp) -> Stamp {
-    Stamp { client: stamp.client.0, sequence: stamp.sequence.0 }
+fn name(stamp: &paxos::server::clients::CommandId) -> CommandId {
+    CommandId { client: stamp.client.0, sequence: stamp.sequence.0 }
 }
 
 impl Notes {
@@ -198,7 +198,7 @@ impl Notes {
                 if *place == 0 {
                     partial.clear();
                 }
-                if let Part::State(amounts) = chunk {
+                if let ServerChunk::State(amounts) = chunk {
                     partial.extend(amounts);
                 }
                 None

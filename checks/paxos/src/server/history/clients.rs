@@ -8,7 +8,7 @@ use crate::server::{
 use quorate::linear::{History, Linearizability, check};
 use quorate_core::{
     paxos::server::Request,
-    paxos::server::clients::{ClientId, Sequence, Stamp},
+    paxos::server::clients::{ClientId, CommandId, Sequence},
 };
 use quorate_flat::Map;
 use serde::Serialize;
@@ -50,7 +50,7 @@ const VISITS: u64 = 3;
 
 impl<A: Workload> Clients<A> {
     /// Records that a command is sent, perhaps again.
-    pub fn send(&mut self, now: u32, stamp: &Stamp, command: A::Command) {
+    pub fn send(&mut self, now: u32, stamp: &CommandId, command: A::Command) {
         let command = Command { command, began: now, done: None };
         self.commands.entry((stamp.client, stamp.sequence)).or_insert(command);
         let wanted = self.acknowledged.entry(stamp.client).or_default();
@@ -143,7 +143,7 @@ impl<A: Workload> Clients<A> {
 
     fn attempt(&self, client: ClientId, sequence: u64) -> Asked<A> {
         let acknowledged = Sequence(self.wanted(client).min(sequence));
-        let stamp = Stamp { client, sequence: Sequence(sequence), acknowledged };
+        let stamp = CommandId { client, sequence: Sequence(sequence), acknowledged };
         Request::Execute { stamp, command: A::command(number(client, sequence)) }
     }
 

@@ -5,7 +5,7 @@
 use crate::server::{core::Command, limits::LIMITS};
 use quorate::world::Shared;
 use quorate_core::{
-    paxos::server::clients::{ClientId, Opened, Sequence, Stamp, Table},
+    paxos::server::clients::{ClientId, CommandId, Opened, Sequence, Table},
     paxos::{Slot, Value},
 };
 use quorate_flat::{Map, Set};
@@ -58,7 +58,7 @@ impl<A: Replicated> Default for Reference<A> {
 
 /// Counts of the newly announced values.
 #[derive(Clone, Copy, Default, Debug)]
-pub struct News {
+pub struct ReferenceEvent {
     /// No-ops.
     pub noops: u32,
     /// Commands that had been executed in an earlier slot.
@@ -75,8 +75,13 @@ impl<A: Replicated> Reference<A> {
 
     /// Records that a server announces these values as chosen, and executes the new ones. `meant` gives the stamp of the
     /// client's command for a stamp in the log.
-    pub fn choose(&mut self, first: Slot, values: &[Value<Command<A>>], meant: fn(&Stamp) -> Stamp) -> News {
-        let mut news = News::default();
+    pub fn choose(
+        &mut self,
+        first: Slot,
+        values: &[Value<Command<A>>],
+        meant: fn(&CommandId) -> CommandId,
+    ) -> ReferenceEvent {
+        let mut news = ReferenceEvent::default();
         for (slot, value) in (first.0..).zip(values) {
             let at = usize::try_from(slot).unwrap_or(usize::MAX);
             match self.chosen.get(at) {
@@ -92,8 +97,8 @@ impl<A: Replicated> Reference<A> {
         &mut self,
         slot: Slot,
         value: &Value<Command<A>>,
-        meant: fn(&Stamp) -> Stamp,
-        news: &mut News,
+        meant: fn(&CommandId) -> CommandId,
+        news: &mut ReferenceEvent,
     ) {
         self.chosen.push(value.clone());
         let Some(before) = self.states.last().cloned() else { return };

@@ -1,7 +1,7 @@
 //! Section 2.2: the two phases, at the proposer and at the acceptor.
 
 use crate::cluster::{Cluster, ballot, bare, command, commands, entry};
-use quorate_core::paxos::{Ballot, Config, Message, Slot, Standing, TimerKind, Value};
+use quorate_core::paxos::{Ballot, Config, Message, ReplicaRole, Slot, TimerKind, Value};
 use quorate_machine::NodeId;
 
 fn prepare(ballot: Ballot) -> Message<u32> {
@@ -66,11 +66,11 @@ fn nothing_is_issued_before_a_majority_responds() {
     let mut cluster = Cluster::new(Config::bare(5, 8));
     cluster.timer(0, TimerKind::Election);
     cluster.deliver_among(&[0, 1]);
-    assert_eq!(cluster.replica(0).standing(), Standing::Candidate, "two of five are no majority");
+    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Candidate, "two of five are no majority");
     cluster.submit(0, 1);
     assert!(!cluster.sent.iter().any(|(.., message)| matches!(message, Message::Accept { .. })));
     cluster.deliver_among(&[0, 1, 2]);
-    assert_eq!(cluster.replica(0).standing(), Standing::Leader, "three of five are a majority");
+    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Leader, "three of five are a majority");
 }
 
 /// The values that replica 2 proposes after promises from two replicas that accepted different values at these numbers.
@@ -188,7 +188,7 @@ fn a_rejected_proposer_abandons_its_proposal() {
     answer(&mut cluster, prepare(ballot(5, 1)));
     cluster.timer(0, TimerKind::Election);
     cluster.deliver_among(&[0, 2]);
-    assert_eq!(cluster.replica(0).standing(), Standing::Follower);
+    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Follower);
     assert_eq!(cluster.replica(0).leader(), Some(NodeId(1)));
     cluster.timer(0, TimerKind::Election);
     assert_eq!(

@@ -4,12 +4,12 @@ use super::history::Random;
 use crate::ledger::Ledger;
 use crate::servers::{Ask, Chunk, Command, Ledgers, add, small};
 use quorate_core::paxos::server::{Config, Response, Server};
-use quorate_core::paxos::{self, Durable, Standing, TimerKind};
+use quorate_core::paxos::{self, Durable, ReplicaRole, TimerKind};
 use quorate_machine::{RequestId, cluster};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A message between servers, and the disk of one.
-pub(crate) type Letter = cluster::Letter<Server<Ledger>>;
+pub(crate) type Letter = cluster::Envelope<Server<Ledger>>;
 pub(crate) type Disk = Durable<Command, Chunk>;
 
 /// Executions per claim, and steps in each.
@@ -220,7 +220,7 @@ impl Run {
     }
 
     fn leader(&self) -> Option<u16> {
-        let leads = |node: &u16| self.cluster.machine(*node).replica().standing() == Standing::Leader;
+        let leads = |node: &u16| self.cluster.machine(*node).replica().standing() == ReplicaRole::Leader;
         (0..SERVERS).filter(leads).max_by_key(|node| self.cluster.machine(*node).replica().promised())
     }
 

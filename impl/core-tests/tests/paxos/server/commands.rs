@@ -3,7 +3,7 @@
 use crate::servers::{Answer, Ledgers, add, done, small, stamp};
 use quorate_core::paxos::server::clients::{ClientId, Limits, Refusal};
 use quorate_core::paxos::server::{Config, Notice, Request, Response};
-use quorate_core::paxos::{self, ConfigError, Message, Standing, TimerKind};
+use quorate_core::paxos::{self, ConfigError, Message, ReplicaRole, TimerKind};
 use quorate_machine::NodeId;
 
 fn entries(cluster: &Ledgers, node: u16) -> &[u8] {
@@ -220,7 +220,7 @@ fn a_leader_that_steps_down_answers_everybody_who_waits() {
         assert_eq!(cluster.reply(asked), Some(&not_leader(1)));
     }
     assert_eq!((cluster.unanswered(), cluster.machine(0).waiting()), (0, 0));
-    assert_eq!(cluster.machine(0).replica().standing(), Standing::Follower);
+    assert_eq!(cluster.machine(0).replica().standing(), ReplicaRole::Follower);
 }
 
 #[test]
@@ -254,7 +254,7 @@ fn a_leader_that_is_cut_off_answers_no_read() {
     cluster.deliver_among(&[1, 2]);
     cluster.lose_all();
     assert_eq!(cluster.reply(written), Some(&done(5)));
-    assert_eq!(cluster.machine(0).replica().standing(), Standing::Leader, "as far as it knows");
+    assert_eq!(cluster.machine(0).replica().standing(), ReplicaRole::Leader, "as far as it knows");
     let stale = cluster.ask(0, Request::Read { query: () });
     assert_eq!((cluster.reply(before), cluster.reply(stale)), (None, None));
     cluster.timer(0, TimerKind::Resend);

@@ -2,14 +2,14 @@
 
 use crate::ledger::Ledger;
 use crate::servers::{Answer, Ask, add, done, small, stamp};
-use quorate_core::desk::{Desk, Handle, Outcome, Sound, SubmitError, Ticket, open};
+use quorate_core::channel::{Handle, Outcome, Receiver, Sound, SubmitError, Ticket, open};
 use quorate_core::paxos::server::{Config, Request, Response, Server};
 use quorate_core::paxos::{self, Durable, Status, TimerKind};
 use quorate_machine::{Driver, NodeId, Output};
 use std::collections::BTreeSet;
 use std::thread;
 
-type Reception = Desk<Status, Ask, Answer, Sound>;
+type Reception = Receiver<Status, Ask, Answer, Sound>;
 
 /// The only server of its cluster, elected.
 fn alone() -> Driver<Server<Ledger>> {

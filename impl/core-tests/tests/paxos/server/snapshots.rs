@@ -2,7 +2,7 @@
 
 use crate::servers::{Chunk, Command, Ledgers, add, done, small};
 use quorate_core::paxos::server::clients::Refusal;
-use quorate_core::paxos::server::{Config, Notice, Part, Request, Response};
+use quorate_core::paxos::server::{Config, Notice, Request, Response, ServerChunk};
 use quorate_core::paxos::{self, Message, Slot, TimerKind, Write};
 use quorate_machine::NodeId;
 
@@ -49,8 +49,8 @@ fn a_snapshot_is_captured_one_chunk_a_timer_while_commands_go_on() {
         .chunks
         .iter()
         .flat_map(|part| match part {
-            Part::State(chunk) => chunk.clone(),
-            Part::Sessions(_) => Vec::new(),
+            ServerChunk::State(chunk) => chunk.clone(),
+            ServerChunk::Sessions(_) => Vec::new(),
         })
         .collect();
     assert_eq!(state, [1; 8], "PX-S15: the state after exactly 8 slots, whatever was executed meanwhile");
@@ -232,10 +232,10 @@ fn a_peer_that_sends_what_decodes_and_is_nonsense_holds_up_nobody() {
     let mut cluster = with_an_absent_server();
     cluster.restart(2);
     let piece = |upto, at, of, chunk| Message::Snapshot { upto: Slot(upto), at, of, chunk };
-    let sessions = || Part::Sessions(vec![].into());
+    let sessions = || ServerChunk::Sessions(vec![].into());
     let nonsense = || {
         [
-            piece(1 << 40, 0, u32::MAX, Part::State(vec![9; 100])),
+            piece(1 << 40, 0, u32::MAX, ServerChunk::State(vec![9; 100])),
             piece(8, 2, 3, sessions()),
             piece(8, 0, 0, sessions()),
             piece(u64::MAX, 0, 1, sessions()),
@@ -269,8 +269,8 @@ fn a_snapshot_that_is_none_of_this_machine_makes_a_server_blind_and_not_wrong() 
     let mut cluster = with_an_absent_server();
     cluster.restart(2);
     let piece = |at, chunk| Message::Snapshot { upto: Slot(8), at, of: 2, chunk };
-    cluster.deliver((NodeId(1), NodeId(2), piece(0, Part::State(vec![255]))));
-    cluster.deliver((NodeId(1), NodeId(2), piece(1, Part::State(vec![1]))));
+    cluster.deliver((NodeId(1), NodeId(2), piece(0, ServerChunk::State(vec![255]))));
+    cluster.deliver((NodeId(1), NodeId(2), piece(1, ServerChunk::State(vec![1]))));
     assert!(cluster.machine(2).is_blind());
     assert!(cluster.notices.contains(&(2, Notice::Unreadable(Slot(8)))));
     cluster.lose_all();
@@ -309,8 +309,8 @@ fn a_blind_server_lets_others_lead() {
     let mut cluster = with_an_absent_server();
     cluster.restart(2);
     let piece = |at, chunk| Message::Snapshot { upto: Slot(8), at, of: 2, chunk };
-    cluster.deliver((NodeId(1), NodeId(2), piece(0, Part::State(vec![255]))));
-    cluster.deliver((NodeId(1), NodeId(2), piece(1, Part::State(vec![1]))));
+    cluster.deliver((NodeId(1), NodeId(2), piece(0, ServerChunk::State(vec![255]))));
+    cluster.deliver((NodeId(1), NodeId(2), piece(1, ServerChunk::State(vec![1]))));
     assert!(cluster.machine(2).is_blind());
     cluster.lose_all();
     cluster.config.log.pre_vote = true;

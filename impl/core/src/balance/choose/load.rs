@@ -116,7 +116,7 @@ impl<D: Discipline> Load<D> {
 
     /// A request goes to the host, unless that has as many as it may have.
     #[inline]
-    pub fn begin(self: &Arc<Self>) -> Option<Running<D>> {
+    pub fn begin(self: &Arc<Self>) -> Option<InFlight<D>> {
         let all = &*self.all;
         let before = match self.limit.load(Ordering::Relaxed) {
             0 => self.in_flight.fetch_add(1, Ordering::Relaxed),
@@ -125,7 +125,7 @@ impl<D: Discipline> Load<D> {
         if before >= IN_TOTAL {
             all.fetch_add(1, Ordering::Relaxed);
         }
-        Some(Running(Arc::clone(self)))
+        Some(InFlight(Arc::clone(self)))
     }
 
     /// The failures so far no longer count.
@@ -162,9 +162,9 @@ fn take_place<D: Discipline>(places: &AtomicU64, limit: u64) -> Option<u64> {
 
 /// A request in flight. It counts for its host until it is dropped.
 #[derive(Debug)]
-pub struct Running<D: Discipline = Sound>(Arc<Load<D>>);
+pub struct InFlight<D: Discipline = Sound>(Arc<Load<D>>);
 
-impl<D: Discipline> Running<D> {
+impl<D: Discipline> InFlight<D> {
     /// The request has ended.
     #[inline]
     pub fn end(self, outcome: Outcome) {
@@ -202,7 +202,7 @@ impl<D: Discipline> Running<D> {
     }
 }
 
-impl<D: Discipline> Drop for Running<D> {
+impl<D: Discipline> Drop for InFlight<D> {
     #[inline]
     fn drop(&mut self) {
         let (in_flight, all) = (&self.0.in_flight, &*self.0.all);

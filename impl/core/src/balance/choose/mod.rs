@@ -11,14 +11,14 @@
 //! A pick takes no lock unless something was published since the last pick of the same picker. An idle picker keeps one
 //! old snapshot in memory until its next pick.
 
-mod board;
+mod cell;
 mod load;
 mod picker;
 mod publisher;
 mod reserve;
 
-pub use load::{Load, Running};
-pub use picker::{Ask, Pick, Picker};
+pub use load::{InFlight, Load};
+pub use picker::{Pick, PickRequest, Picker};
 pub use publisher::Publisher;
 
 use super::error::Invalid;
@@ -65,3 +65,6 @@ pub fn open_under<D: Discipline>(config: Config) -> Result<(Publisher<D>, Picker
     let picker = publisher.picker();
     Ok((publisher, picker))
 }
+
+#[doc(hidden)]
+pub use crate::renamed::balance_choose::*;

@@ -1,16 +1,16 @@
 //! A thread's own handle to the balancer, and a request with its host.
 
-use super::board::{Board, Held};
+use super::cell::{Board, Held};
 use super::load::Shown;
 use super::reserve::Reserve;
-use super::{Discipline, Load, Running, Sound};
+use super::{Discipline, InFlight, Load, Sound};
 use crate::balance::error::Refused;
 use crate::balance::latency::Decay;
 use crate::balance::message::{HostId, Outcome};
 use crate::balance::policy::{Decision, Draw, Inputs, around, choose, decide_again};
+use crate::balance::reason::{Grounds, PickReason};
+use crate::balance::schedule::below;
 use crate::balance::snapshot::Candidate;
-use crate::balance::turns::below;
-use crate::balance::why::{Grounds, Why};
 use crate::sync::{Arc, AtomicU64, Ordering};
 use std::fmt;
 
@@ -29,7 +29,7 @@ pub struct Picker<D: Discipline = Sound> {
 
 /// The inputs of a pick. A random number is enough for most policies, and `picker.pick(random)` takes one.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct Ask {
+pub struct PickRequest {
     /// A random number. All its bits are used.
     pub random: u64,
     /// The number of the client or the object, for [`Policy::Hash`](crate::balance::Policy::Hash).
@@ -38,9 +38,9 @@ pub struct Ask {
     pub now_ms: u32,
 }
 
-impl From<u64> for Ask {
-    fn from(random: u64) -> Ask {
-        Ask { random, ..Ask::default() }
+impl From<u64> for PickRequest {
+    fn from(random: u64) -> PickRequest {
+        PickRequest { random, ..PickRequest::default() }
     }
 }
 
@@ -55,7 +55,7 @@ impl<D: Discipline> Picker<D> {
     /// If no host takes new requests.
     // Inlined, a pick stays in registers. Returned through memory, it takes twice as long.
     #[inline(always)]
-    pub fn pick(&mut self, ask: impl Into<Ask>) -> Result<Pick<D>, Refused> {
+    pub fn pick(&mut self, ask: impl Into<PickRequest>) -> Result<Pick<D>, Refused> {
         let ask = ask.into();
         let (index, number) = self.choose(ask);
         let from = &*self.held.value;
@@ -81,7 +81,7 @@ impl<D: Discipline> Picker<D> {
     ///
     /// # Errors
     /// If the request has failed on every host that takes new requests, or if the budget is spent.
-    pub fn retry(&mut self, ask: impl Into<Ask>, tried: &[HostId]) -> Result<Pick<D>, Refused> {
+    pub fn retry(&mut self, ask: impl Into<PickRequest>, tried: &[HostId]) -> Result<Pick<D>, Refused> {
         let ask = ask.into();
         self.refresh();
         let snapshot = &*self.held.value;
@@ -128,7 +128,7 @@ impl<D: Discipline> Picker<D> {
         let begin = |host: &Candidate<Arc<Load<D>>>| {
             host.load.begin().map(|running| Pick {
                 host: host.id,
-                grounds: Why::Room.into(),
+                grounds: PickReason::Room.into(),
                 running: Some(running),
             })
         };
@@ -140,7 +140,7 @@ impl<D: Discipline> Picker<D> {
     /// # Errors
     /// If no host takes new requests.
     #[inline(always)]
-    pub fn peek(&mut self, ask: impl Into<Ask>) -> Result<HostId, Refused> {
+    pub fn peek(&mut self, ask: impl Into<PickRequest>) -> Result<HostId, Refused> {
         let (index, _) = self.choose(ask.into());
         let host = self.held.value.hosts.get(index);
         host.map(|host| host.id).ok_or_else(|| self.refusal())
@@ -161,7 +161,7 @@ impl<D: Discipline> Picker<D> {
 
     /// Decides as [`choose`] does, from the newest snapshot.
     #[inline(always)]
-    fn choose(&mut self, ask: Ask) -> (usize, u64) {
+    fn choose(&mut self, ask: PickRequest) -> (usize, u64) {
         self.refresh();
         choose(&self.held.value, ask.random, Live { ask, turn: &mut self.turn, all: &self.all })
     }
@@ -175,7 +175,7 @@ impl<D: Discipline> Picker<D> {
 
 /// The inputs of a picker's decision: its own turn, and the counters that all threads share.
 struct Live<'a> {
-    ask: Ask,
+    ask: PickRequest,
     turn: &'a mut Option<u64>,
     all: &'a Arc<AtomicU64>,
 }
@@ -228,7 +228,7 @@ impl<D: Discipline> fmt::Debug for Picker<D> {
 pub struct Pick<D: Discipline = Sound> {
     host: HostId,
     grounds: Grounds,
-    running: Option<Running<D>>,
+    running: Option<InFlight<D>>,
 }
 
 impl<D: Discipline> Pick<D> {
@@ -238,7 +238,7 @@ impl<D: Discipline> Pick<D> {
     }
 
     /// The reason why it was picked.
-    pub fn why(&self) -> Why {
+    pub fn why(&self) -> PickReason {
         self.grounds.why()
     }
 

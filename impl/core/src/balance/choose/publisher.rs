@@ -1,6 +1,6 @@
 //! The thread that knows the hosts.
 
-use super::board::Board;
+use super::cell::Board;
 use super::load::{Shown, needs_total};
 use super::reserve::Reserve;
 use super::{Discipline, Load, Picker, Sound};

@@ -1,7 +1,7 @@
 //! Comparisons of a selector with a value.
 
 use super::{
-    LONGEST_VALUE,
+    MAX_VALUE_BYTES,
     pattern::Pattern,
     selector::{KNOWN, Selector},
 };
@@ -106,7 +106,7 @@ impl Comparison {
         let value = operator.value();
         if !has_it {
             Err(Invalid::Operator(selector.clone(), operators))
-        } else if key.max(value.len()) > LONGEST_VALUE {
+        } else if key.max(value.len()) > MAX_VALUE_BYTES {
             Err(Invalid::Long)
         } else if is_number && value.parse::<i64>().is_err() {
             Err(Invalid::Number(selector.clone(), value.to_owned()))

@@ -1,6 +1,6 @@
 //! Filters for the instances of the registry, as Consul has them: `Service.Meta.env == prod and v2 in Service.Tags`.
 //!
-//! A [`Filter`] is plain data. It travels in a [question](super::registry::Question::Filtered), and a server
+//! A [`Filter`] is plain data. It travels in a [question](super::registry::Query::Filtered), and a server
 //! evaluates it. The package `quorate-filter` reads one from text, and `to_string` gives the text back. In a filter
 //! that is built by hand, operands stand before their operator:
 //!
@@ -63,10 +63,10 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// The most comparisons of a filter. So many results fit into a word.
-pub const MOST_COMPARISONS: usize = 64;
+pub const MAX_COMPARISONS: usize = 64;
 
 /// The longest value that something is compared with, in bytes. No word of the registry is longer.
-pub const LONGEST_VALUE: usize = 512;
+pub const MAX_VALUE_BYTES: usize = 512;
 
 /// A part of a filter.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -107,7 +107,7 @@ impl Filter {
                 Part::Not => 1,
                 Part::And | Part::Or => 2,
             };
-            if comparisons > MOST_COMPARISONS {
+            if comparisons > MAX_COMPARISONS {
                 return Err(Invalid::Many);
             }
             operands = operands.checked_sub(taken).ok_or(Invalid::Operands)? + 1;
@@ -148,3 +148,6 @@ impl TryFrom<Vec<Part>> for Filter {
         Filter::new(parts)
     }
 }
+
+#[doc(hidden)]
+pub use crate::renamed::balance_filter::*;

@@ -76,7 +76,7 @@ pub struct Probe(pub u64);
 
 /// A message between the check and its instance.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub enum Word {
+pub enum ProbeMessage {
     /// To the instance.
     Probe(Probe),
     /// The result of this probe. The shell makes one of whatever it got: a response, or a refused connection.
@@ -85,7 +85,7 @@ pub enum Word {
 
 /// News for the check.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub enum Order {
+pub enum HealthRequest {
     /// The registry has the instance. A check is told so when it begins, also after a restart of its server, at every later
     /// registration, and whenever the registry has another status. If that is not what the check knows, it says again what it
     /// knows: a report of an earlier life may have arrived late. Otherwise, to be told twice changes nothing.
@@ -108,7 +108,7 @@ pub enum Order {
 
 /// The answer to a report.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub enum Reception {
+pub enum ReportReply {
     /// It counts.
     Counted,
     /// There is no such registration, or its check does not wait for reports.

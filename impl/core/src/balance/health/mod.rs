@@ -1,7 +1,7 @@
 //! One health check: it probes an instance, or waits for its reports, and says when the instance is up.
 //!
 //! A registry keeps the status of every instance, so that all servers agree on it. One server has the check. It is told what
-//! the registry knows ([`Order::Registered`]), and says what the registry should know ([`Notice::Became`]). A
+//! the registry knows ([`HealthRequest::Registered`]), and says what the registry should know ([`Notice::Became`]). A
 //! [`Reporter`](super::Reporter) translates in both directions.
 //!
 //! * **Thresholds.** An instance is critical after some failures in a row, and leaves that after some good results in a row.
@@ -18,23 +18,23 @@
 //! first result, or count twice); consul#2890 (flapping); envoy#4132 (first probes all at once).
 //!
 //! ```
-//! use quorate_core::balance::health::{Config, Health, INSTANCE, Incarnation, Notice, Order, Status, Timer, Word};
+//! use quorate_core::balance::health::{Config, Health, INSTANCE, Incarnation, Notice, HealthRequest, Status, Timer, ProbeMessage};
 //! use quorate_machine::{Driver, NodeId, Output, RequestId};
 //!
 //! let config = Config { failures: 2, successes: 1, ..Config::default() };
 //! let mut out = Vec::new();
 //! let mut check = Driver::<Health>::start(&config, NodeId(0), &(), &mut out);
-//! let registered = Order::Registered { incarnation: Incarnation(1), status: Status::Critical, probe: 0 };
+//! let registered = HealthRequest::Registered { incarnation: Incarnation(1), status: Status::Critical, probe: 0 };
 //! check.request(RequestId(0), registered, &mut out);
 //!
 //! // The shell probes the instance when it is asked to, and hands the result back.
 //! check.timer(Timer::Next, &mut out);
-//! let Some(Output::Send { to: INSTANCE, message: Word::Probe(probe) }) =
+//! let Some(Output::Send { to: INSTANCE, message: ProbeMessage::Probe(probe) }) =
 //!     out.iter().find(|output| matches!(output, Output::Send { .. }))
 //! else {
 //!     panic!("a probe is sent")
 //! };
-//! let answer = Word::Answer(*probe, Status::Passing);
+//! let answer = ProbeMessage::Answer(*probe, Status::Passing);
 //! check.message(INSTANCE, answer, &mut out);
 //! let passing = Notice::Became { incarnation: Incarnation(1), status: Status::Passing };
 //! assert!(out.contains(&Output::Publish(passing)));
@@ -43,7 +43,8 @@
 mod message;
 
 pub use message::{
-    Config, INSTANCE, Incarnation, Notice, Order, Probe, Reception, Source, Status, Timer, Word,
+    Config, HealthRequest, INSTANCE, Incarnation, Notice, Probe, ProbeMessage, ReportReply, Source, Status,
+    Timer,
 };
 
 use quorate_machine::{Effects, Input, Machine, NodeId};
@@ -161,7 +162,7 @@ impl Health {
         if self.status.is_some() && !self.is_awaited {
             self.probe.0 += 1;
             (self.is_awaited, self.is_new) = (true, false);
-            effects.send(INSTANCE, Word::Probe(self.probe));
+            effects.send(INSTANCE, ProbeMessage::Probe(self.probe));
             effects.set_timer(Timer::Deadline);
         }
     }
@@ -248,11 +249,11 @@ impl Health {
 
 impl Machine for Health {
     type Config = Config;
-    type Message = Word;
+    type Message = ProbeMessage;
     type Write = ();
     type Durable = ();
-    type Request = Order;
-    type Response = Reception;
+    type Request = HealthRequest;
+    type Response = ReportReply;
     type Notice = Notice;
     type TimerKind = Timer;
 
@@ -262,26 +263,26 @@ impl Machine for Health {
 
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
         match input {
-            Input::Request { request: Order::Registered { incarnation, status, probe }, .. } => {
+            Input::Request { request: HealthRequest::Registered { incarnation, status, probe }, .. } => {
                 self.register(incarnation, status, probe, effects);
             }
-            Input::Request { request: Order::Removed(incarnation), .. } => {
+            Input::Request { request: HealthRequest::Removed(incarnation), .. } => {
                 if incarnation >= self.incarnation {
                     self.incarnation = incarnation;
                     self.stop(effects);
                 }
             }
-            Input::Request { id, request: Order::Report(incarnation, status) } => {
+            Input::Request { id, request: HealthRequest::Report(incarnation, status) } => {
                 let is_known = self.status.is_some() && incarnation == self.incarnation;
                 if is_known && self.config.source == Source::Reports {
                     self.count(Some(status), effects);
                     effects.set_timer(Timer::Deadline);
-                    effects.reply(id, Reception::Counted);
+                    effects.reply(id, ReportReply::Counted);
                 } else {
-                    effects.reply(id, Reception::Unknown);
+                    effects.reply(id, ReportReply::Unknown);
                 }
             }
-            Input::Message { message: Word::Answer(probe, status), .. } => {
+            Input::Message { message: ProbeMessage::Answer(probe, status), .. } => {
                 if self.is_awaited && probe == self.probe {
                     self.end_probe(effects);
                     self.count(Some(status), effects);
@@ -290,7 +291,7 @@ impl Machine for Health {
             }
             Input::Timer(timer) => self.take(timer, effects),
             // Probes are for the instance.
-            Input::Start | Input::Message { message: Word::Probe(_), .. } => {}
+            Input::Start | Input::Message { message: ProbeMessage::Probe(_), .. } => {}
         }
     }
 
@@ -302,3 +303,6 @@ impl Machine for Health {
         assert!(!is_awaited || status.is_some(), "a probe of an instance that is not registered is awaited");
     }
 }
+
+#[doc(hidden)]
+pub use crate::renamed::balance_health::*;

@@ -22,7 +22,7 @@ impl Weigh for SessionId {}
 pub enum Command {
     /// Opens a session.
     Open {
-        /// How long its keys rest after its end; at most [`LONGEST_DELAY_MS`](super::LONGEST_DELAY_MS).
+        /// How long its keys rest after its end; at most [`LONGEST_DELAY_MS`](super::MAX_DELAY_MS).
         delay_ms: u32,
         /// Its keys are deleted when it ends, and not only free.
         deletes: bool,
@@ -129,7 +129,7 @@ pub enum Refused {
 
 /// Something that can be asked, and waited for.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub enum Question {
+pub enum Query {
     /// One key.
     Key(String),
     /// All keys that begin so. If that is a folder, and so ends in `/`, its index grows with a change of one of them only. Otherwise

@@ -57,7 +57,10 @@ mod snapshot;
 mod state;
 mod step;
 
-pub use message::{Command, Output, Question, Refused, SessionId};
+pub use message::{Command, Output, Query, Refused, SessionId};
 pub use snapshot::Chunk;
 pub use state::{Answer, Entry, Found, Holder, Keys, Session};
-pub use step::LONGEST_DELAY_MS;
+pub use step::MAX_DELAY_MS;
+
+#[doc(hidden)]
+pub use crate::renamed::balance_keys::*;

@@ -1,11 +1,11 @@
 //! Snapshots: the pages of the state as they stand.
 
 use super::{
-    message::{Command, Output, Question, SessionId},
+    message::{Command, Output, Query, SessionId},
     state::{Answer, Entry, Keys, Session},
 };
 use crate::{
-    balance::graves::Graves,
+    balance::tombstones::Graves,
     pages::{Page, Pages},
 };
 use quorate_machine::Replicated;
@@ -45,21 +45,21 @@ impl Keys {
 impl Replicated for Keys {
     type Command = Command;
     type Output = Output;
-    type Query = Question;
+    type Query = Query;
     type Answer = Answer;
     type View = Keys;
     type Chunk = Chunk;
-    type Change = Question;
+    type Change = Query;
 
     fn apply(&mut self, index: u64, command: &Command) -> Output {
         self.perform(index, command, &mut Vec::new())
     }
 
-    fn apply_noting(&mut self, index: u64, command: &Command, changed: &mut Vec<Question>) -> Output {
+    fn apply_noting(&mut self, index: u64, command: &Command, changed: &mut Vec<Query>) -> Output {
         self.perform(index, command, changed)
     }
 
-    fn query(&self, question: &Question) -> Answer {
+    fn query(&self, question: &Query) -> Answer {
         self.answer(question)
     }
 

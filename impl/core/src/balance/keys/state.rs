@@ -1,7 +1,7 @@
 //! The replicated state: keys, and the sessions that hold them.
 
-use super::message::{Question, SessionId};
-use crate::{balance::graves::Graves, pages::Pages};
+use super::message::{Query, SessionId};
+use crate::{balance::tombstones::Graves, pages::Pages};
 use quorate_machine::Weigh;
 use serde::{Deserialize, Serialize};
 use std::{cmp::Ordering, collections::BTreeSet, sync::Arc};
@@ -51,7 +51,7 @@ impl Weigh for Session {
     }
 }
 
-/// The answer to a [`Question`].
+/// The answer to a [`Query`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Answer {
     /// It grows whenever the answer changes, and never goes back. 1: there never was anything.
@@ -111,13 +111,13 @@ impl Keys {
             .take_while(move |(key, _)| key.starts_with(start))
     }
 
-    /// The index of an answer, without the answer. For [`Question::Below`] this costs as much as the answer.
-    pub fn index(&self, question: &Question) -> u64 {
+    /// The index of an answer, without the answer. For [`Query::Below`] this costs as much as the answer.
+    pub fn index(&self, question: &Query) -> u64 {
         let index = match question {
-            Question::Key(key) => {
+            Query::Key(key) => {
                 self.entry(key).map_or_else(|| self.deleted.last([&**key]), |entry| entry.modified)
             }
-            Question::Below(start) => {
+            Query::Below(start) => {
                 let removed = folders(start).last().map_or(0, |folder| self.deleted.last([folder, ""]));
                 self.below(start).map(|(_, entry)| entry.modified).fold(removed, u64::max)
             }
@@ -126,10 +126,10 @@ impl Keys {
     }
 
     /// The answer to a question.
-    pub fn answer(&self, question: &Question) -> Answer {
+    pub fn answer(&self, question: &Query) -> Answer {
         let found = match question {
-            Question::Key(key) => Found::Key(self.entry(key).cloned()),
-            Question::Below(start) => {
+            Query::Key(key) => Found::Key(self.entry(key).cloned()),
+            Query::Below(start) => {
                 let below = self.below(start);
                 Found::Keys(below.map(|(key, entry)| (key.clone(), entry.clone())).collect())
             }

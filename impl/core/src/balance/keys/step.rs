@@ -1,13 +1,13 @@
 //! The effect of each command.
 
 use super::{
-    message::{Command, Output, Question, Refused, SessionId},
+    message::{Command, Output, Query, Refused, SessionId},
     state::{Entry, Holder, Keys, Session, folders},
 };
 use std::{collections::BTreeSet, sync::Arc};
 
 /// The longest lock-delay: a minute, as in Chubby and Consul, so that a faulty client cannot take a key away for long.
-pub const LONGEST_DELAY_MS: u32 = 60_000;
+pub const MAX_DELAY_MS: u32 = 60_000;
 /// The longest key, in bytes.
 const LONGEST_KEY: usize = 512;
 /// The longest value, in bytes: as in Consul.
@@ -21,7 +21,7 @@ const MOST_HELD: usize = 1_000;
 
 impl Keys {
     /// Performs a command, and adds every key that it changes to `changed`.
-    pub(super) fn perform(&mut self, index: u64, command: &Command, changed: &mut Vec<Question>) -> Output {
+    pub(super) fn perform(&mut self, index: u64, command: &Command, changed: &mut Vec<Query>) -> Output {
         // 1 is the index of a key that never was, so the first entry must have a greater one.
         let now = index + 2;
         let done = match command {
@@ -41,8 +41,8 @@ impl Keys {
         else {
             return done.map_or_else(Output::Refused, Output::Done);
         };
-        if done.is_ok() && self.index(&Question::Key(key.clone())) == now {
-            changed.push(Question::Key(key.clone()));
+        if done.is_ok() && self.index(&Query::Key(key.clone())) == now {
+            changed.push(Query::Key(key.clone()));
         }
         done.map_or_else(Output::Refused, Output::Done)
     }
@@ -51,18 +51,12 @@ impl Keys {
         if self.sessions.len() >= MOST {
             return Output::Refused(Refused::Full);
         }
-        let session = Session { delay_ms: delay_ms.min(LONGEST_DELAY_MS), deletes, keys: BTreeSet::new() };
+        let session = Session { delay_ms: delay_ms.min(MAX_DELAY_MS), deletes, keys: BTreeSet::new() };
         self.sessions.insert(SessionId(now), session);
         Output::Opened(SessionId(now))
     }
 
-    fn end(
-        &mut self,
-        now: u64,
-        id: SessionId,
-        at_ms: u64,
-        changed: &mut Vec<Question>,
-    ) -> Result<u64, Refused> {
+    fn end(&mut self, now: u64, id: SessionId, at_ms: u64, changed: &mut Vec<Query>) -> Result<u64, Refused> {
         let session = self.sessions.remove(&id).ok_or(Refused::Ended)?;
         if is_time_to_sweep(self.resting.len() as u64, self.swept) {
             self.sweep(at_ms);
@@ -76,7 +70,7 @@ impl Keys {
             } else {
                 self.entries.update(&key, |entry| (entry.holder, entry.modified) = (None, now));
             }
-            changed.push(Question::Key(key));
+            changed.push(Query::Key(key));
         }
         Ok(now)
     }
@@ -186,7 +180,7 @@ impl Keys {
 /// Is a delay over that lasts until `until_ms`? Clocks of servers differ a little, and a command may have waited for a leader since
 /// `at_ms`. A delay that would last ten times as long as any was set by a clock that was wrong.
 fn is_over(until_ms: u64, at_ms: u64) -> bool {
-    until_ms <= at_ms || until_ms > at_ms.saturating_add(10 * u64::from(LONGEST_DELAY_MS))
+    until_ms <= at_ms || until_ms > at_ms.saturating_add(10 * u64::from(MAX_DELAY_MS))
 }
 
 /// Is it time to look for lock-delays that are over? To do so seldom costs little for each key that rests. With too many of them,
@@ -205,7 +199,7 @@ mod tests {
     }
 
     fn open(keys: &mut Keys, index: u64) -> SessionId {
-        match keys.apply(index, &Command::Open { delay_ms: LONGEST_DELAY_MS, deletes: true }) {
+        match keys.apply(index, &Command::Open { delay_ms: MAX_DELAY_MS, deletes: true }) {
             Output::Opened(session) => session,
             other => panic!("{other:?}"),
         }
@@ -240,10 +234,10 @@ mod tests {
     fn the_index_of_an_answer_grows_when_it_changes_and_at_no_other_time() {
         let mut keys = Keys::default();
         let names = ["a", "b", "x/a", "x/b", "x/y/a", "z/a"];
-        let folders = ["", "x/", "x/y/", "z/", "none/"].map(|folder| Question::Below(folder.to_owned()));
-        let parts = ["x/y", "x/a"].map(|start| Question::Below(start.to_owned()));
-        let questions = names.map(|key| Question::Key(key.to_owned())).into_iter().chain(folders);
-        let exact: Vec<Question> = questions.collect();
+        let folders = ["", "x/", "x/y/", "z/", "none/"].map(|folder| Query::Below(folder.to_owned()));
+        let parts = ["x/y", "x/a"].map(|start| Query::Below(start.to_owned()));
+        let questions = names.map(|key| Query::Key(key.to_owned())).into_iter().chain(folders);
+        let exact: Vec<Query> = questions.collect();
         let (mut random, mut changes) = (7_u64, 0);
         for index in 0..2_000 {
             random = random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
@@ -252,7 +246,7 @@ mod tests {
                 0..8 => Command::Delete { key, seen: None },
                 bits => Command::Set { key, value: [bits as u8 % 2].as_slice().into(), seen: None },
             };
-            let answers = |keys: &Keys, questions: &[Question]| -> Vec<_> {
+            let answers = |keys: &Keys, questions: &[Query]| -> Vec<_> {
                 questions.iter().map(|question| keys.answer(question)).collect()
             };
             let before = (answers(&keys, &exact), answers(&keys, &parts));
@@ -277,7 +271,7 @@ mod tests {
         let mut changed = Vec::new();
         keys.apply_noting(1, &acquire("leader", session, 0), &mut changed);
         keys.apply_noting(2, &acquire("leader", session, 0), &mut changed);
-        assert_eq!(changed, [Question::Key("leader".to_owned())]);
+        assert_eq!(changed, [Query::Key("leader".to_owned())]);
     }
 
     #[test]

@@ -3,7 +3,7 @@
 //! A command that this server proposes and has applied shows that its state has every command that was answered anywhere before
 //! the proposal. If a client wants to know and there is none, a command that changes nothing is proposed for all who ask.
 
-use super::Ask;
+use super::BlockingQuery;
 use quorate_machine::Connection;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 /// A question.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Asked {
-    pub(super) ask: Ask,
+    pub(super) ask: BlockingQuery,
     /// The end of its wait.
     pub(super) until_ms: Option<u64>,
 }
@@ -37,7 +37,7 @@ impl Freshness {
     }
 
     /// Is the state new enough for this question, which is asked now?
-    pub(super) fn is_enough(&self, ask: &Ask, now_ms: u64) -> bool {
+    pub(super) fn is_enough(&self, ask: &BlockingQuery, now_ms: u64) -> bool {
         match ask.max_age_ms {
             None => true,
             // The clock is too coarse: a command may have been answered since, at the same time.

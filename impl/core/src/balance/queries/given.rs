@@ -1,6 +1,6 @@
 //! The answers that were given since the last entry of the log.
 
-use super::{Answer, Question};
+use super::{Answer, Query};
 use std::{
     collections::BTreeMap,
     hash::{Hash, Hasher},
@@ -15,7 +15,7 @@ use std::{
 pub(super) struct Given {
     /// The place in the log to which they belong.
     applied: u64,
-    answers: BTreeMap<Question, Arc<Answer>>,
+    answers: BTreeMap<Query, Arc<Answer>>,
 }
 
 impl Given {
@@ -23,7 +23,7 @@ impl Given {
     pub(super) fn answer(
         &mut self,
         applied: u64,
-        question: &Question,
+        question: &Query,
         query: impl FnOnce() -> Answer,
     ) -> Arc<Answer> {
         if self.applied != applied {

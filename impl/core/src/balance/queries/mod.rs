@@ -25,7 +25,7 @@
 //! most of these entries.
 //!
 //! Whatever the age, `after` keeps a client from going back: with the index of its last answer less one, it is told the same answer
-//! or a later one, by any server. An age may be too low by the time between two notes of [`Order::Time`].
+//! or a later one, by any server. An age may be too low by the time between two notes of [`ServerRequest::Time`].
 //!
 //! The memory for a client that waits is its question. [`crate::balance::watch`] is a client.
 //!
@@ -40,21 +40,21 @@
 
 mod freshness;
 mod given;
-mod line;
+mod message;
 mod waits;
 
-use crate::lives::name;
-pub use crate::lives::{Disk, Write};
-pub use line::{Ask, Line, Reply};
+use crate::incarnation::name;
+pub use crate::incarnation::{Disk, Write};
+pub use message::{BlockingQuery, QueryMessage, Reply};
 
 use super::{
     keys,
-    store::{Answer, Command, Output, Question, Store},
+    store::{Answer, Command, Output, Query, Store},
 };
 use freshness::{Asked, Freshness};
 use given::Given;
 use quorate_machine::{
-    Agreed, Connected, Connection, Effect, Effects, Input, Machine, News, NodeId, Outcome, Replicated,
+    Agreed, Connected, Connection, Effect, Effects, Input, LogEvent, Machine, NodeId, Outcome, Replicated,
     RequestId, Weigh, release,
 };
 use serde::{Deserialize, Serialize};
@@ -67,7 +67,7 @@ const HEAVIEST: u64 = 64 << 20;
 
 /// A request of the process around the server.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub enum Order {
+pub enum ServerRequest {
     /// To execute a command, once. The response is its output. It is `None` if nobody can say whether the command took effect, because the
     /// log has forgotten this server, or if 10,000 others or 64 MiB are under way, as may happen while there is no leader.
     Execute(Command),
@@ -113,10 +113,10 @@ pub struct Queries<L> {
 
 impl<L: Agreed<State = Store>> Machine for Queries<L> {
     type Config = L::Config;
-    type Message = Line<L::Message>;
+    type Message = QueryMessage<L::Message>;
     type Write = Write<L::Write>;
     type Durable = Disk<L::Durable>;
-    type Request = Order;
+    type Request = ServerRequest;
     type Response = Option<Output>;
     type Notice = L::Notice;
     type TimerKind = L::TimerKind;
@@ -141,7 +141,7 @@ impl<L: Agreed<State = Store>> Machine for Queries<L> {
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
         let mut wanted = Effects::default();
         self.take(input, &mut wanted);
-        release(wanted, self.log.is_safe_when_applied(), Line::is_for_clients, effects);
+        release(wanted, self.log.is_safe_when_applied(), QueryMessage::is_for_clients, effects);
     }
 
     fn persist(durable: &mut Self::Durable, write: &Self::Write) {
@@ -163,7 +163,7 @@ impl<L: Agreed<State = Store>> Connected for Queries<L> {
     }
 
     fn closed(connection: Connection) -> Self::Message {
-        Line::Closed(connection)
+        QueryMessage::Closed(connection)
     }
 }
 
@@ -175,7 +175,7 @@ impl<L: Agreed<State = Store>> Queries<L> {
     }
 
     /// The clients that wait for a change, each with its question and the index that it has.
-    pub fn waiting(&self) -> impl Iterator<Item = (Connection, &Question, u64)> {
+    pub fn waiting(&self) -> impl Iterator<Item = (Connection, &Query, u64)> {
         self.waits.iter()
     }
 }
@@ -188,9 +188,9 @@ impl<L: Agreed<State = Store>> Queries<L> {
                 self.drive(Input::Start, effects);
                 effects.persist(Write::Life(self.life));
                 effects.barrier();
-                effects.send(self.id, Line::Born);
+                effects.send(self.id, QueryMessage::Born);
             }
-            Input::Message { from, message: Line::Born } if from == self.id => {
+            Input::Message { from, message: QueryMessage::Born } if from == self.id => {
                 self.is_born = true;
                 self.under_way
                     .keys()
@@ -200,23 +200,23 @@ impl<L: Agreed<State = Store>> Queries<L> {
                     .for_each(|number| self.propose(number, effects));
             }
             Input::Timer(kind) => self.drive(Input::Timer(kind), effects),
-            Input::Message { from, message: Line::Log(message) } => {
+            Input::Message { from, message: QueryMessage::Log(message) } => {
                 self.drive(Input::Message { from, message }, effects);
             }
-            Input::Message { message: Line::Ask(on, ask), .. } => self.ask(on, ask, effects),
-            Input::Message { message: Line::Closed(on), .. } => self.forget(on),
+            Input::Message { message: QueryMessage::Ask(on, ask), .. } => self.ask(on, ask, effects),
+            Input::Message { message: QueryMessage::Closed(on), .. } => self.forget(on),
             // These are for clients, or from a stranger.
-            Input::Message { message: Line::Reply(..) | Line::Born, .. } => {}
+            Input::Message { message: QueryMessage::Reply(..) | QueryMessage::Born, .. } => {}
             // Without a leader they pile up, and are all executed once there is one.
-            Input::Request { id, request: Order::Execute(_) }
+            Input::Request { id, request: ServerRequest::Execute(_) }
                 if self.under_way.len() >= MOST_UNDER_WAY || self.weight >= HEAVIEST =>
             {
                 effects.reply(id, None);
             }
-            Input::Request { id, request: Order::Execute(command) } => {
+            Input::Request { id, request: ServerRequest::Execute(command) } => {
                 self.begin(Some(id), command, effects);
             }
-            Input::Request { request: Order::Time(ms), .. } => self.elapse(ms, effects),
+            Input::Request { request: ServerRequest::Time(ms), .. } => self.elapse(ms, effects),
         }
     }
 
@@ -246,7 +246,7 @@ impl<L: Agreed<State = Store>> Queries<L> {
         let mut settled = Vec::new();
         for effect in wanted.drain() {
             match effect {
-                Effect::Send { to, message } => effects.send(to, Line::Log(message)),
+                Effect::Send { to, message } => effects.send(to, QueryMessage::Log(message)),
                 Effect::Persist(write) => effects.persist(Write::Log(write)),
                 Effect::Barrier => effects.barrier(),
                 Effect::SetTimer(kind) => effects.set_timer(kind),
@@ -285,7 +285,7 @@ impl<L: Agreed<State = Store>> Queries<L> {
         for (on, asked) in self.freshness.end() {
             match output {
                 Some(_) => self.look(on, asked, effects),
-                None => effects.send(on.client, Line::Reply(on, Reply::Behind)),
+                None => effects.send(on.client, QueryMessage::Reply(on, Reply::Behind)),
             }
         }
         self.find_out(effects);
@@ -295,7 +295,7 @@ impl<L: Agreed<State = Store>> Queries<L> {
 // The clients.
 impl<L: Agreed<State = Store>> Queries<L> {
     /// A client asks. Another question on the same connection takes the place of one that waits.
-    fn ask(&mut self, on: Connection, ask: Ask, effects: &mut Effects<Self>) {
+    fn ask(&mut self, on: Connection, ask: BlockingQuery, effects: &mut Effects<Self>) {
         self.forget(on);
         // Clients that were told of one change at once wait up to a sixteenth longer, so that they do not all leave at once.
         let spread = |wait: u32| u64::from(wait) + u64::from(wait / 16) * u64::from(on.client.0 % 64) / 64;
@@ -328,16 +328,16 @@ impl<L: Agreed<State = Store>> Queries<L> {
     fn look(&mut self, on: Connection, Asked { ask, until_ms }: Asked, effects: &mut Effects<Self>) {
         if self.log.state().index(&ask.question) > ask.after {
             let answer = self.answer(&ask.question);
-            effects.send(on.client, Line::Reply(on, self.changed(answer)));
+            effects.send(on.client, QueryMessage::Reply(on, self.changed(answer)));
         } else if until_ms == Some(self.now_ms) {
-            effects.send(on.client, Line::Reply(on, Reply::Unchanged));
+            effects.send(on.client, QueryMessage::Reply(on, Reply::Unchanged));
         } else {
             self.waits.add(on, ask, until_ms);
         }
     }
 
     /// The answer to a question now. All who ask the same before the next entry share it.
-    fn answer(&mut self, question: &Question) -> Arc<Answer> {
+    fn answer(&mut self, question: &Query) -> Arc<Answer> {
         let query = || self.log.state().query(question);
         self.given.answer(self.log.applied(), question, query)
     }
@@ -347,20 +347,20 @@ impl<L: Agreed<State = Store>> Queries<L> {
     }
 
     /// Answers those whom a change concerns.
-    fn tell(&mut self, news: News<'_, Question>, effects: &mut Effects<Self>) {
-        let (questions, entry): (Vec<Question>, _) = match news {
-            News::Applied { index, changes } => (self.waits.concerned(changes), Some(index)),
+    fn tell(&mut self, news: LogEvent<'_, Query>, effects: &mut Effects<Self>) {
+        let (questions, entry): (Vec<Query>, _) = match news {
+            LogEvent::Applied { index, changes } => (self.waits.concerned(changes), Some(index)),
             // The changes in between were never announced.
-            News::Installed { .. } => (self.waits.questions(), None),
+            LogEvent::Installed { .. } => (self.waits.questions(), None),
         };
         questions.iter().for_each(|question| self.wake(question, entry, effects));
     }
 
     /// Answers everybody who waits for this and has an earlier answer. `entry` has changed it, if that is known.
-    fn wake(&mut self, question: &Question, entry: Option<u64>, effects: &mut Effects<Self>) {
+    fn wake(&mut self, question: &Query, entry: Option<u64>, effects: &mut Effects<Self>) {
         let index = || match (question, entry) {
             // To find the index of all keys below a start, the state looks at each of them.
-            (Question::Keys(keys::Question::Below(_)), Some(entry)) => Store::stamp(entry),
+            (Query::Keys(keys::Query::Below(_)), Some(entry)) => Store::stamp(entry),
             _ => self.log.state().index(question),
         };
         let woken = self.waits.with_less(question, index);
@@ -370,7 +370,7 @@ impl<L: Agreed<State = Store>> Queries<L> {
         let answer = self.answer(question);
         for on in woken {
             self.waits.remove(on);
-            effects.send(on.client, Line::Reply(on, self.changed(Arc::clone(&answer))));
+            effects.send(on.client, QueryMessage::Reply(on, self.changed(Arc::clone(&answer))));
         }
     }
 
@@ -384,10 +384,13 @@ impl<L: Agreed<State = Store>> Queries<L> {
         self.now_ms = self.now_ms.saturating_add(passed);
         while let Some(on) = self.waits.overdue(self.now_ms) {
             self.waits.remove(on);
-            effects.send(on.client, Line::Reply(on, Reply::Unchanged));
+            effects.send(on.client, QueryMessage::Reply(on, Reply::Unchanged));
         }
         for on in self.freshness.overdue(self.now_ms) {
-            effects.send(on.client, Line::Reply(on, Reply::Behind));
+            effects.send(on.client, QueryMessage::Reply(on, Reply::Behind));
         }
     }
 }
+
+#[doc(hidden)]
+pub use crate::renamed::balance_queries::*;

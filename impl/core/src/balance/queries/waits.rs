@@ -1,6 +1,6 @@
 //! The clients that wait for a change, by connection, by question and by time.
 
-use super::{Ask, Question};
+use super::{BlockingQuery, Query};
 use crate::balance::{filter::Filter, keys, registry};
 use quorate_machine::Connection;
 use serde::{Deserialize, Serialize};
@@ -12,7 +12,7 @@ use std::{
 /// A question that waits.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Wait {
-    question: Question,
+    question: Query,
     after: u64,
     until_ms: Option<u64>,
 }
@@ -22,25 +22,25 @@ struct Wait {
 pub(super) struct Waits {
     waits: BTreeMap<Connection, Wait>,
     /// The clients that wait for each answer.
-    by_question: BTreeMap<Question, BTreeSet<Connection>>,
+    by_question: BTreeMap<Query, BTreeSet<Connection>>,
     /// The clients whose wait has an end, by that time.
     by_time: BTreeSet<(u64, Connection)>,
 }
 
 impl Waits {
     /// The clients, each with its question and the index that it has.
-    pub(super) fn iter(&self) -> impl Iterator<Item = (Connection, &Question, u64)> {
+    pub(super) fn iter(&self) -> impl Iterator<Item = (Connection, &Query, u64)> {
         self.waits.iter().map(|(on, wait)| (*on, &wait.question, wait.after))
     }
 
     /// Every question for whose answer somebody waits.
-    pub(super) fn questions(&self) -> Vec<Question> {
+    pub(super) fn questions(&self) -> Vec<Query> {
         self.by_question.keys().cloned().collect()
     }
 
     /// The waiting questions that these changes affect. Each is listed once, although the end
     /// of a session may change thousands of keys in one folder.
-    pub(super) fn concerned(&self, changes: &[Question]) -> Vec<Question> {
+    pub(super) fn concerned(&self, changes: &[Query]) -> Vec<Query> {
         if let [changed] = changes {
             return self.touched(changed);
         }
@@ -50,9 +50,9 @@ impl Waits {
     }
 
     /// As [`Waits::concerned`], for one change.
-    fn touched(&self, changed: &Question) -> Vec<Question> {
+    fn touched(&self, changed: &Query) -> Vec<Query> {
         let (mut touched, folders) = match changed {
-            Question::Keys(keys::Question::Key(key)) => (Vec::new(), self.folders(key)),
+            Query::Keys(keys::Query::Key(key)) => (Vec::new(), self.folders(key)),
             _ => (self.filtered(changed), Vec::new()),
         };
         touched.extend(self.by_question.get_key_value(changed).map(|(question, _)| question.clone()));
@@ -62,13 +62,13 @@ impl Waits {
 
     /// Every question about keys that begin as this one does, the longest beginning first. The questions in between are passed over, and so are the beginnings
     /// for which nobody waits.
-    fn folders(&self, key: &str) -> Vec<Question> {
-        let below = |start: &str| Question::Keys(keys::Question::Below(start.to_owned()));
+    fn folders(&self, key: &str) -> Vec<Query> {
+        let below = |start: &str| Query::Keys(keys::Query::Below(start.to_owned()));
         let (first, mut last, mut found) = (below(""), Bound::Included(below(key)), Vec::new());
         while let Some((question, _)) =
             self.by_question.range((Bound::Included(&first), last.as_ref())).next_back()
         {
-            let Question::Keys(keys::Question::Below(start)) = question else { break };
+            let Query::Keys(keys::Query::Below(start)) = question else { break };
             last = if key.starts_with(&**start) {
                 found.push(question.clone());
                 Bound::Excluded(question.clone())
@@ -82,16 +82,16 @@ impl Waits {
     }
 
     /// Every question about a part of this list for whose answer somebody waits.
-    fn filtered(&self, list: &Question) -> Vec<Question> {
-        let Question::Registry(registry::Question::Instances(set)) = list else { return Vec::new() };
+    fn filtered(&self, list: &Query) -> Vec<Query> {
+        let Query::Registry(registry::Query::Instances(set)) = list else { return Vec::new() };
         // The default is the least filter.
-        let from = Question::Registry(registry::Question::Filtered(set.clone(), Filter::default()));
-        let is_part = |question: &&Question| matches!(question, Question::Registry(registry::Question::Filtered(of, _)) if of == set);
+        let from = Query::Registry(registry::Query::Filtered(set.clone(), Filter::default()));
+        let is_part = |question: &&Query| matches!(question, Query::Registry(registry::Query::Filtered(of, _)) if of == set);
         self.by_question.range(from..).map(|(question, _)| question).take_while(is_part).cloned().collect()
     }
 
     /// The clients that wait for this answer and have an earlier one than `index()`.
-    pub(super) fn with_less(&self, question: &Question, index: impl FnOnce() -> u64) -> Vec<Connection> {
+    pub(super) fn with_less(&self, question: &Query, index: impl FnOnce() -> u64) -> Vec<Connection> {
         let Some(all) = self.by_question.get(question) else { return Vec::new() };
         let index = index();
         let has_less = |on: &&Connection| self.waits.get(on).is_some_and(|wait| wait.after < index);
@@ -104,8 +104,8 @@ impl Waits {
     }
 
     /// A client waits, on a connection on which nobody does.
-    pub(super) fn add(&mut self, on: Connection, ask: Ask, until_ms: Option<u64>) {
-        let Ask { question, after, .. } = ask;
+    pub(super) fn add(&mut self, on: Connection, ask: BlockingQuery, until_ms: Option<u64>) {
+        let BlockingQuery { question, after, .. } = ask;
         self.by_question.entry(question.clone()).or_default().insert(on);
         self.by_time.extend(until_ms.map(|until| (until, on)));
         self.waits.insert(on, Wait { question, after, until_ms });
@@ -145,12 +145,12 @@ mod tests {
 
     #[test]
     fn a_folder_is_listed_once_however_many_of_its_keys_change() {
-        let folder = Question::Keys(keys::Question::Below("jobs/".to_owned()));
+        let folder = Query::Keys(keys::Query::Below("jobs/".to_owned()));
         let mut waits = Waits::default();
-        let ask = Ask { question: folder.clone(), after: u64::MAX, wait_ms: None, max_age_ms: None };
+        let ask =
+            BlockingQuery { question: folder.clone(), after: u64::MAX, wait_ms: None, max_age_ms: None };
         waits.add(Connection { client: NodeId(1), number: 0 }, ask, None);
-        let changes =
-            ["jobs/1", "other", "jobs/2"].map(|key| Question::Keys(keys::Question::Key(key.to_owned())));
+        let changes = ["jobs/1", "other", "jobs/2"].map(|key| Query::Keys(keys::Query::Key(key.to_owned())));
         assert_eq!(waits.concerned(&changes), [folder]);
     }
 }

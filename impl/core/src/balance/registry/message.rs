@@ -236,7 +236,7 @@ impl Weigh for Set {
 
 /// Something that can be asked, and waited for.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub enum Question {
+pub enum Query {
     /// The names of all services, each with its tags.
     Services,
     /// The instances in this list.

@@ -6,7 +6,7 @@
 //! ```
 //! use quorate_core::balance::{
 //!     health::Status,
-//!     registry::{Command, Found, Instance, Name, Output, Question, Registry, Set},
+//!     registry::{Command, Found, Instance, Name, Output, Query, Registry, Set},
 //! };
 //! use quorate_machine::Replicated;
 //! use std::sync::Arc;
@@ -18,7 +18,7 @@
 //! let Output::Registered { incarnation, .. } = output else { panic!("it is new") };
 //!
 //! // Nobody is sent to it before its check has passed.
-//! let passing = Question::Instances(Set { service: "web".into(), tag: None, is_passing: true });
+//! let passing = Query::Instances(Set { service: "web".into(), tag: None, is_passing: true });
 //! assert_eq!(registry.query(&passing).found, Found::Instances(Vec::new()));
 //! let report = |status, number| Command::Report {
 //!     name: name.clone(),
@@ -44,7 +44,7 @@
 //! * **Indices.** Every list has an index, the entry of the log that changed it last. It never goes back, neither when the list
 //!   becomes empty nor when another server answers.
 //! * **Filters.** A question can have a [filter](super::filter) as in Consul, and then only some instances of the list are answered
-//!   ([`Question::Filtered`]). A command costs nothing for it.
+//!   ([`Query::Filtered`]). A command costs nothing for it.
 //! * **Cost.** A command costs as much as the instance that it concerns, whatever the size of the registry. A snapshot copies
 //!   nothing.
 //!
@@ -69,6 +69,9 @@ mod state;
 mod step;
 
 pub use description::Description;
-pub use message::{Command, Instance, Invalid, Name, Output, Question, Set};
+pub use message::{Command, Instance, Invalid, Name, Output, Query, Set};
 pub use snapshot::Chunk;
 pub use state::{Answer, Checked, Found, List, Record, Registry};
+
+#[doc(hidden)]
+pub use crate::renamed::balance_registry::*;

@@ -1,11 +1,11 @@
 //! Snapshots: the pages of the registry as they stand.
 
 use super::{
-    message::{Command, Name, Output, Question, Set},
+    message::{Command, Name, Output, Query, Set},
     state::{Answer, List, Record, Registry},
 };
 use crate::{
-    balance::graves::Graves,
+    balance::tombstones::Graves,
     pages::{Page, Pages},
 };
 use quorate_machine::Replicated;
@@ -40,21 +40,21 @@ impl Registry {
 impl Replicated for Registry {
     type Command = Command;
     type Output = Output;
-    type Query = Question;
+    type Query = Query;
     type Answer = Answer;
     type View = Registry;
     type Chunk = Chunk;
-    type Change = Question;
+    type Change = Query;
 
     fn apply(&mut self, index: u64, command: &Command) -> Output {
         self.perform(index, command, &mut Vec::new())
     }
 
-    fn apply_noting(&mut self, index: u64, command: &Command, changed: &mut Vec<Question>) -> Output {
+    fn apply_noting(&mut self, index: u64, command: &Command, changed: &mut Vec<Query>) -> Output {
         self.perform(index, command, changed)
     }
 
-    fn query(&self, question: &Question) -> Answer {
+    fn query(&self, question: &Query) -> Answer {
         self.answer(question)
     }
 

@@ -1,11 +1,11 @@
 //! The replicated state: records of instances, and the lists that they are in.
 
 use super::description::Description;
-use super::message::{Instance, Name, Question, Set};
+use super::message::{Instance, Name, Query, Set};
 use crate::{
     balance::{
-        graves::Graves,
         health::{Incarnation, Status},
+        tombstones::Graves,
     },
     pages::Pages,
 };
@@ -69,7 +69,7 @@ impl Weigh for Record {
     }
 }
 
-/// The answer to a [`Question`].
+/// The answer to a [`Query`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Answer {
     /// The index of the list, from 1 on. It grows when the list changes, and never goes back.
@@ -147,10 +147,10 @@ impl Registry {
     }
 
     /// The index of what is asked, from 1 on.
-    pub fn index(&self, question: &Question) -> u64 {
+    pub fn index(&self, question: &Query) -> u64 {
         let index = match question {
-            Question::Services => self.services,
-            Question::Instances(set) | Question::Filtered(set, _) => {
+            Query::Services => self.services,
+            Query::Instances(set) | Query::Filtered(set, _) => {
                 self.lists.get(set).map_or_else(|| self.emptied.last(set.words()), |list| list.index)
             }
         };
@@ -158,14 +158,14 @@ impl Registry {
     }
 
     /// The answer to a question, as [`Replicated::query`](quorate_machine::Replicated::query) gives it.
-    pub fn answer(&self, question: &Question) -> Answer {
+    pub fn answer(&self, question: &Query) -> Answer {
         let found = match question {
-            Question::Instances(set) => Found::Instances(self.members(set).cloned().collect()),
-            Question::Filtered(set, filter) => {
+            Query::Instances(set) => Found::Instances(self.members(set).cloned().collect()),
+            Query::Filtered(set, filter) => {
                 let members = self.members(set).filter(|record| record.satisfies(filter));
                 Found::Instances(members.cloned().collect())
             }
-            Question::Services => {
+            Query::Services => {
                 let mut services: BTreeMap<SmolStr, BTreeSet<SmolStr>> = BTreeMap::new();
                 for (set, _) in self.lists.iter().filter(|(set, _)| !set.is_passing) {
                     services.entry(set.service.clone()).or_default().extend(set.tag.clone());

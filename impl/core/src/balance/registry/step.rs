@@ -1,12 +1,12 @@
 //! The effect of each command.
 
 use super::{
-    message::{Command, Instance, Name, Output, Question, Set},
+    message::{Command, Instance, Name, Output, Query, Set},
     state::{Checked, List, Record, Registry},
 };
 use crate::{
     balance::health::{Incarnation, Status},
-    pages::{Spot, guess_both},
+    pages::{Cursor, guess_both},
 };
 use quorate_machine::Weigh;
 use smol_str::SmolStr;
@@ -24,8 +24,8 @@ const LISTS: usize = 4;
 /// The place of an instance, and a place from which the lists of its service are soon found.
 #[derive(Clone, Copy)]
 struct Spots {
-    record: Spot,
-    lists: Spot,
+    record: Cursor,
+    lists: Cursor,
 }
 
 impl Set {
@@ -44,7 +44,7 @@ impl Name {
 
 impl Registry {
     /// Performs a command, and adds every list that it changes to `changed`.
-    pub(super) fn perform(&mut self, index: u64, command: &Command, changed: &mut Vec<Question>) -> Output {
+    pub(super) fn perform(&mut self, index: u64, command: &Command, changed: &mut Vec<Query>) -> Output {
         // 1 is the index of a list that never was, so the first entry must have a greater one.
         let now = index + 2;
         match command {
@@ -92,7 +92,7 @@ impl Registry {
         now: u64,
         instance: &Arc<Instance>,
         seen: u64,
-        changed: &mut Vec<Question>,
+        changed: &mut Vec<Query>,
     ) -> Output {
         if let Err(invalid) = instance.validate() {
             return Output::Invalid(invalid);
@@ -140,7 +140,7 @@ impl Registry {
         (name, incarnation): (&Name, Incarnation),
         check: &SmolStr,
         result: Checked,
-        changed: &mut Vec<Question>,
+        changed: &mut Vec<Query>,
     ) -> Output {
         let spot = self.seek(name);
         let record = self.instances.at(spot.record).filter(|record| record.incarnation == incarnation);
@@ -165,7 +165,7 @@ impl Registry {
         now: u64,
         (name, spot): (&Name, Spots),
         after: Option<Record>,
-        changed: &mut Vec<Question>,
+        changed: &mut Vec<Query>,
     ) {
         let before = self.instances.at(spot.record);
         let touched = Listed::of(before).touched(&name.service, Listed::of(after.as_ref()));
@@ -182,7 +182,7 @@ impl Registry {
         now: u64,
         (name, spot): (&Name, Spots),
         change: impl FnOnce(&mut Record),
-        changed: &mut Vec<Question>,
+        changed: &mut Vec<Query>,
     ) {
         let was_well = self.instances.at(spot.record).is_some_and(is_well);
         self.instances.edit(spot.record, change);
@@ -195,7 +195,7 @@ impl Registry {
     }
 
     /// The index of every list that looks different now is `now`.
-    fn note(&mut self, now: u64, mut spot: Spot, touched: Vec<Touched>, changed: &mut Vec<Question>) {
+    fn note(&mut self, now: u64, mut spot: Cursor, touched: Vec<Touched>, changed: &mut Vec<Query>) {
         let mut is_new_name = false;
         for Touched { set, had, has } in touched {
             // These lists mostly stand side by side.
@@ -209,11 +209,11 @@ impl Registry {
                 self.lists.put(spot, set.clone(), List { index: now, members: after });
             }
             is_new_name |= !set.is_passing && (members == 0 || after == 0);
-            changed.push(Question::Instances(set));
+            changed.push(Query::Instances(set));
         }
         if is_new_name {
             self.services = now;
-            changed.push(Question::Services);
+            changed.push(Query::Services);
         }
     }
 }

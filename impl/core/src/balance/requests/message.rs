@@ -34,9 +34,9 @@ pub enum Repeat {
     Unsafe,
 }
 
-/// News from the client. Only the first [`Order::Begin`] is answered.
+/// News from the client. Only the first [`ClientInput::Begin`] is answered.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub enum Order {
+pub enum ClientInput {
     /// The request.
     Begin(Repeat),
     /// The client has gone away.
@@ -45,7 +45,7 @@ pub enum Order {
 
 /// One try, on its host.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub struct Try {
+pub struct Attempt {
     /// Its number, from 1.
     pub number: u8,
     /// The host.
@@ -70,8 +70,8 @@ pub enum Failure {
 
 /// A message between a request and the balancer.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub enum Word {
-    /// To the balancer: send the request to a host that is none of these. Answered with [`Word::Sent`] or [`Word::Refused`],
+pub enum AttemptMessage {
+    /// To the balancer: send the request to a host that is none of these. Answered with [`AttemptMessage::Sent`] or [`AttemptMessage::Refused`],
     /// at once.
     Try {
         /// The number of the try, from 1.
@@ -88,7 +88,7 @@ pub enum Word {
         outcome: Outcome,
     },
     /// The request is on its way to a host.
-    Sent(Try),
+    Sent(Attempt),
     /// The request goes to no host.
     Refused {
         /// The number of the try.
@@ -97,20 +97,20 @@ pub enum Word {
         why: Refused,
     },
     /// The host has answered.
-    Answered(Try),
+    Answered(Attempt),
     /// The host has failed.
-    Failed(Try, Failure),
+    Failed(Attempt, Failure),
 }
 
 /// The answer to the client.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Reply {
     /// The client gets the answer of this host.
-    Served(Try),
+    Served(Attempt),
     /// The client gets a failure.
     Failed {
         /// The last failure; `None` if the request has reached no host.
-        last: Option<(Try, Failure)>,
+        last: Option<(Attempt, Failure)>,
         /// The reason why it is not tried again.
         why: Stop,
     },
@@ -135,7 +135,7 @@ pub enum Stop {
     Refused(Refused),
 }
 
-/// The timers. [`Tries::delay_ms`](super::Tries::delay_ms) says how long each runs.
+/// The timers. [`Tries::delay_ms`](super::Attempts::delay_ms) says how long each runs.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Timer {
     /// The try has taken too long.

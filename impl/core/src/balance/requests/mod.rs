@@ -10,32 +10,34 @@
 //! section 9.2.2.
 //!
 //! ```
-//! use quorate_core::balance::{HostId, requests::{BALANCER, Config, Failure, Order, Repeat, Reply, Tries, Try, Word}};
+//! use quorate_core::balance::{HostId, requests::{BALANCER, Config, Failure, ClientInput, Repeat, Reply, Attempts, Attempt, AttemptMessage}};
 //! use quorate_machine::{Driver, NodeId, Output, RequestId};
 //!
 //! let mut out = Vec::new();
-//! let mut request = Driver::<Tries>::start(&Config::default(), NodeId(1), &(), &mut out);
-//! request.request(RequestId(0), Order::Begin(Repeat::Safe), &mut out);
-//! let wanted = Word::Try { number: 1, tried: vec![] };
+//! let mut request = Driver::<Attempts>::start(&Config::default(), NodeId(1), &(), &mut out);
+//! request.request(RequestId(0), ClientInput::Begin(Repeat::Safe), &mut out);
+//! let wanted = AttemptMessage::Try { number: 1, tried: vec![] };
 //! assert!(out.contains(&Output::Send { to: BALANCER, message: wanted }));
 //!
 //! // The shell picks a host, and says so. The host breaks the connection.
-//! let first = Try { number: 1, host: HostId(7) };
-//! request.message(BALANCER, Word::Sent(first), &mut out);
-//! request.message(BALANCER, Word::Failed(first, Failure::Broken), &mut out);
+//! let first = Attempt { number: 1, host: HostId(7) };
+//! request.message(BALANCER, AttemptMessage::Sent(first), &mut out);
+//! request.message(BALANCER, AttemptMessage::Failed(first, Failure::Broken), &mut out);
 //!
 //! // So the request goes to any other host, and that one answers.
-//! let wanted = Word::Try { number: 2, tried: vec![HostId(7)] };
+//! let wanted = AttemptMessage::Try { number: 2, tried: vec![HostId(7)] };
 //! assert!(out.contains(&Output::Send { to: BALANCER, message: wanted }));
-//! let second = Try { number: 2, host: HostId(8) };
-//! request.message(BALANCER, Word::Sent(second), &mut out);
-//! request.message(BALANCER, Word::Answered(second), &mut out);
+//! let second = Attempt { number: 2, host: HostId(8) };
+//! request.message(BALANCER, AttemptMessage::Sent(second), &mut out);
+//! request.message(BALANCER, AttemptMessage::Answered(second), &mut out);
 //! assert!(out.contains(&Output::Reply { id: RequestId(0), response: Reply::Served(second) }));
 //! ```
 
 mod message;
 
-pub use message::{BALANCER, Config, Failure, Order, Repeat, Reply, Stop, Timer, Try, Word};
+pub use message::{
+    Attempt, AttemptMessage, BALANCER, ClientInput, Config, Failure, Repeat, Reply, Stop, Timer,
+};
 
 use super::{HostId, Outcome};
 use quorate_machine::{Effects, Input, Machine, NodeId, RequestId};
@@ -43,7 +45,7 @@ use serde::{Deserialize, Serialize};
 
 /// One request. It has no disk: a request does not outlive its process.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub struct Tries {
+pub struct Attempts {
     config: Config,
     /// The client that waits, and whether its request may be executed twice.
     client: Option<(RequestId, Repeat)>,
@@ -54,10 +56,10 @@ pub struct Tries {
     /// The hosts so far.
     tried: Vec<HostId>,
     /// The last failure.
-    last: Option<(Try, Failure)>,
+    last: Option<(Attempt, Failure)>,
 }
 
-impl Tries {
+impl Attempts {
     /// The time that `timer` has to run from now on, in milliseconds.
     pub fn delay_ms(&self, timer: Timer) -> u64 {
         match timer {
@@ -85,7 +87,7 @@ impl Tries {
     fn go_on(&mut self, effects: &mut Effects<Self>) {
         self.number += 1;
         self.is_running = true;
-        effects.send(BALANCER, Word::Try { number: self.number, tried: self.tried.clone() });
+        effects.send(BALANCER, AttemptMessage::Try { number: self.number, tried: self.tried.clone() });
     }
 
     /// The host of the running try is known. This is said again with its end, which may be heard first. Returns whether it is
@@ -99,17 +101,17 @@ impl Tries {
     }
 
     /// The running try, if its host is known.
-    fn running(&self) -> Option<Try> {
+    fn running(&self) -> Option<Attempt> {
         let is_known = self.is_running && self.tried.len() == usize::from(self.number);
         let host = self.tried.last().filter(|_| is_known)?;
-        Some(Try { number: self.number, host: *host })
+        Some(Attempt { number: self.number, host: *host })
     }
 
     /// The running try ends.
     fn end(&mut self, outcome: Outcome, effects: &mut Effects<Self>) {
         if std::mem::take(&mut self.is_running) {
             effects.cancel_timer(Timer::Try);
-            effects.send(BALANCER, Word::Over { number: self.number, outcome });
+            effects.send(BALANCER, AttemptMessage::Over { number: self.number, outcome });
         }
     }
 
@@ -141,11 +143,11 @@ impl Tries {
     }
 
     /// Takes a word about the running try. One about an earlier try changes nothing.
-    fn hear(&mut self, word: &Word, effects: &mut Effects<Self>) {
-        let (Word::Sent(Try { number, .. })
-        | Word::Refused { number, .. }
-        | Word::Answered(Try { number, .. })
-        | Word::Failed(Try { number, .. }, _)) = word
+    fn hear(&mut self, word: &AttemptMessage, effects: &mut Effects<Self>) {
+        let (AttemptMessage::Sent(Attempt { number, .. })
+        | AttemptMessage::Refused { number, .. }
+        | AttemptMessage::Answered(Attempt { number, .. })
+        | AttemptMessage::Failed(Attempt { number, .. }, _)) = word
         else {
             return;
         };
@@ -153,47 +155,47 @@ impl Tries {
             return;
         }
         match *word {
-            Word::Sent(Try { host, .. }) => {
+            AttemptMessage::Sent(Attempt { host, .. }) => {
                 if self.note(host) {
                     effects.set_timer(Timer::Try);
                 }
             }
-            Word::Refused { why, .. } => {
+            AttemptMessage::Refused { why, .. } => {
                 self.is_running = false;
                 self.give_up(Stop::Refused(why), effects);
             }
-            Word::Answered(answered) => {
+            AttemptMessage::Answered(answered) => {
                 self.end(Outcome::Answered, effects);
                 self.reply(Reply::Served(answered), effects);
             }
-            Word::Failed(Try { host, .. }, failure) => {
+            AttemptMessage::Failed(Attempt { host, .. }, failure) => {
                 self.note(host);
                 self.fail(failure, effects);
             }
-            Word::Try { .. } | Word::Over { .. } => {}
+            AttemptMessage::Try { .. } | AttemptMessage::Over { .. } => {}
         }
     }
 }
 
-impl Machine for Tries {
+impl Machine for Attempts {
     type Config = Config;
-    type Message = Word;
+    type Message = AttemptMessage;
     type Write = ();
     type Durable = ();
-    type Request = Order;
+    type Request = ClientInput;
     type Response = Reply;
     type Notice = ();
     type TimerKind = Timer;
 
     fn recover(config: &Config, _: NodeId, (): &()) -> Self {
         let (tried, client, last) = (Vec::new(), None, None);
-        Tries { config: *config, client, number: 0, is_running: false, tried, last }
+        Attempts { config: *config, client, number: 0, is_running: false, tried, last }
     }
 
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
         match input {
-            Input::Request { id, request: Order::Begin(repeat) } => self.begin(id, repeat, effects),
-            Input::Request { request: Order::Leave, .. } => {
+            Input::Request { id, request: ClientInput::Begin(repeat) } => self.begin(id, repeat, effects),
+            Input::Request { request: ClientInput::Leave, .. } => {
                 if self.client.take().is_some() {
                     effects.cancel_timer(Timer::Total);
                     self.end(Outcome::Abandoned, effects);
@@ -213,8 +215,11 @@ impl Machine for Tries {
     fn persist((): &mut (), (): &()) {}
 
     fn check_invariants(&self) {
-        let Tries { client, is_running, tried, number, .. } = self;
+        let Attempts { client, is_running, tried, number, .. } = self;
         assert!(client.is_some() || !is_running, "try {number} runs on without a client");
         assert!(tried.len() <= usize::from(*number), "{} hosts were tried in {number} tries", tried.len());
     }
 }
+
+#[doc(hidden)]
+pub use crate::renamed::balance_requests::*;

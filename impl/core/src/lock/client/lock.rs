@@ -2,9 +2,9 @@
 
 use super::{Step, recipe::Recipe, share::Share};
 use crate::lock::{
-    door::{Body, Wish},
+    frontend::{Body, ClientRequest},
     message::{Change, Data, Operations, SessionId, Zxid},
-    native::{Demand, EVERYBODY, Settled},
+    native::{Demand, EXCLUSIVE, WaitOutcome},
 };
 use serde::{Deserialize, Serialize};
 
@@ -59,12 +59,12 @@ impl Lock {
 
     /// A read/write lock, to read.
     pub fn reader(name: &str) -> Self {
-        Lock::share(name, 1, EVERYBODY)
+        Lock::share(name, 1, EXCLUSIVE)
     }
 
     /// A read/write lock, to write.
     pub fn writer(name: &str) -> Self {
-        Lock::share(name, EVERYBODY, EVERYBODY)
+        Lock::share(name, EXCLUSIVE, EXCLUSIVE)
     }
 }
 
@@ -123,7 +123,7 @@ impl Way {
     }
 
     /// The request to perform these operations if the client still holds the lock then. `None` if it does not now.
-    pub(super) fn guard(&self, operations: Operations) -> Option<Wish> {
+    pub(super) fn guard(&self, operations: Operations) -> Option<ClientRequest> {
         match self {
             Way::Queue(recipe) => recipe.guard(operations),
             Way::Share(share) => share.guard(operations),
@@ -160,7 +160,7 @@ impl Way {
     }
 
     /// The wait for a lock of one round trip is over.
-    pub(super) fn settle(&mut self, settled: &Settled) -> Step {
+    pub(super) fn settle(&mut self, settled: &WaitOutcome) -> Step {
         match self {
             Way::Queue(_) => Step::Nothing,
             Way::Share(share) => share.settle(settled),

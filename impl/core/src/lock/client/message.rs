@@ -2,7 +2,7 @@
 
 use super::lock::Lock;
 use crate::lock::{
-    door::Body,
+    frontend::Body,
     message::{Operations, Password, Query, Zxid},
 };
 use quorate_machine::NodeId;

@@ -39,7 +39,7 @@ pub use lock::Lock;
 pub use message::{Config, Notice, Request, Response, Timer};
 
 use super::{
-    door::{Call, Event, Hello, Line, Reply, Welcome, Wish},
+    frontend::{Call, ClientRequest, ConnectRequest, ConnectResponse, Event, FrontendMessage, Reply},
     message::{SessionId, Zxid},
 };
 use lock::Way;
@@ -50,19 +50,19 @@ use std::{collections::BTreeMap, marker::PhantomData};
 /// The next thing to do for the lock.
 enum Step {
     Nothing,
-    Call(Wish),
+    Call(ClientRequest),
     Holds(Zxid),
     Free,
     /// Somebody has deleted its node.
     Gone,
     /// It may not read the queue or leave it, so it cannot wait in it. This request takes its node out.
-    Abandon(Wish),
+    Abandon(ClientRequest),
     Failed,
 }
 
 /// The state of the session, as the client knows it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub enum Standing {
+pub enum SessionState {
     /// It waits for its session.
     Connecting,
     /// It has its session.
@@ -80,7 +80,7 @@ const PING: i32 = -2;
 pub struct Client<M> {
     config: Config,
     on: Connection,
-    standing: Standing,
+    standing: SessionState,
     session: Option<SessionId>,
     /// The newest state that it has seen.
     seen: Zxid,
@@ -103,7 +103,7 @@ pub struct Client<M> {
 
 impl<M: Plain + Ord> Machine for Client<M> {
     type Config = Config;
-    type Message = Line<M>;
+    type Message = FrontendMessage<M>;
     type Write = ();
     type Durable = ();
     type Request = Request;
@@ -115,7 +115,7 @@ impl<M: Plain + Ord> Machine for Client<M> {
         Client {
             config: config.clone(),
             on: Connection { client, number: 0 },
-            standing: Standing::Lost,
+            standing: SessionState::Lost,
             session: None,
             seen: Zxid(0),
             way: Way::new(config.lock.clone()),
@@ -135,7 +135,7 @@ impl<M: Plain + Ord> Machine for Client<M> {
             Input::Start => {}
             Input::Timer(Timer::Connect) => self.connect(effects),
             Input::Timer(Timer::Welcome) => {
-                self.send(Line::Closed(self.on), effects);
+                self.send(FrontendMessage::Closed(self.on), effects);
                 self.on = self.on.next();
                 effects.set_timer(Timer::Connect);
             }
@@ -160,7 +160,7 @@ impl<M> Client<M> {
     }
 
     /// The state of the session.
-    pub fn standing(&self) -> Standing {
+    pub fn standing(&self) -> SessionState {
         self.standing
     }
 
@@ -194,18 +194,18 @@ impl<M: Plain + Ord> Client<M> {
             }
             Request::Connect => {
                 effects.reply(id, Response::Noted);
-                return if self.standing == Standing::Lost {
+                return if self.standing == SessionState::Lost {
                     self.connect(effects)
                 };
             }
-            Request::Read(query) => Some(Wish::Read { query, watch: false }),
-            Request::Write(operations) => Some(Wish::Write(operations)),
+            Request::Read(query) => Some(ClientRequest::Read { query, watch: false }),
+            Request::Write(operations) => Some(ClientRequest::Write(operations)),
             Request::Guarded(operations) => self.way.guard(operations),
-            Request::Sync => Some(Wish::Sync),
+            Request::Sync => Some(ClientRequest::Sync),
         };
         match wish {
             None => effects.reply(id, Response::NotHeld),
-            Some(_) if self.standing != Standing::Connected => effects.reply(id, Response::Suspended),
+            Some(_) if self.standing != SessionState::Connected => effects.reply(id, Response::Suspended),
             Some(wish) => {
                 self.call(wish, effects);
                 self.calls.insert(self.xid, id);
@@ -223,8 +223,8 @@ impl<M: Plain + Ord> Client<M> {
             effects.publish(Notice::Free);
         }
         match (self.standing, self.session) {
-            (Standing::Lost, _) if wants => self.connect(effects),
-            (Standing::Connected, Some(session)) => {
+            (SessionState::Lost, _) if wants => self.connect(effects),
+            (SessionState::Connected, Some(session)) => {
                 let step = if wants { self.way.acquire(session) } else { self.way.release() };
                 self.take(step, effects);
             }
@@ -233,16 +233,16 @@ impl<M: Plain + Ord> Client<M> {
     }
 
     fn connect(&mut self, effects: &mut Effects<Self>) {
-        self.standing = Standing::Connecting;
+        self.standing = SessionState::Connecting;
         (self.xid, self.asked, self.is_unheard) = (0, 0, false);
         let Config { timeout_ms, password, .. } = self.config;
-        let hello = Hello { session: self.session, password, timeout_ms };
-        self.send(Line::Hello(self.on, hello), effects);
+        let hello = ConnectRequest { session: self.session, password, timeout_ms };
+        self.send(FrontendMessage::Hello(self.on, hello), effects);
         effects.set_timer(Timer::Welcome);
     }
 
     /// To the server of this connection.
-    fn send(&self, line: Line<M>, effects: &mut Effects<Self>) {
+    fn send(&self, line: FrontendMessage<M>, effects: &mut Effects<Self>) {
         let servers = &self.config.servers;
         if let Some(server) = servers.get(self.on.number as usize % servers.len().max(1)) {
             effects.send(*server, line);
@@ -251,15 +251,15 @@ impl<M: Plain + Ord> Client<M> {
 
     /// A server that has not answered the last ping is given up.
     fn ping(&mut self, effects: &mut Effects<Self>) {
-        if self.standing != Standing::Connected {
+        if self.standing != SessionState::Connected {
             return;
         }
         if self.is_unheard {
-            self.send(Line::Closed(self.on), effects);
+            self.send(FrontendMessage::Closed(self.on), effects);
             return self.suspend(effects);
         }
         self.is_unheard = true;
-        self.send(Line::Call(self.on, Call { xid: PING, wish: Wish::Ping }), effects);
+        self.send(FrontendMessage::Call(self.on, Call { xid: PING, wish: ClientRequest::Ping }), effects);
         effects.set_timer(Timer::Ping);
     }
 
@@ -269,7 +269,7 @@ impl<M: Plain + Ord> Client<M> {
         for id in std::mem::take(&mut self.calls).into_values() {
             effects.reply(id, Response::Unknown);
         }
-        if self.standing == Standing::Connected {
+        if self.standing == SessionState::Connected {
             effects.cancel_timer(Timer::Ping);
             effects.publish(Notice::Suspended);
             self.connect(effects);
@@ -279,10 +279,10 @@ impl<M: Plain + Ord> Client<M> {
         }
     }
 
-    fn hear(&mut self, line: Line<M>, effects: &mut Effects<Self>) {
+    fn hear(&mut self, line: FrontendMessage<M>, effects: &mut Effects<Self>) {
         match line {
-            Line::Welcome(_, Welcome::Open { session, timeout_ms }) => {
-                (self.standing, self.timeout_ms) = (Standing::Connected, timeout_ms);
+            FrontendMessage::Welcome(_, ConnectResponse::Open { session, timeout_ms }) => {
+                (self.standing, self.timeout_ms) = (SessionState::Connected, timeout_ms);
                 effects.cancel_timer(Timer::Welcome);
                 effects.set_timer(Timer::Ping);
                 effects.publish(Notice::Connected);
@@ -290,15 +290,15 @@ impl<M: Plain + Ord> Client<M> {
                 let step = self.way.resume(self.seen, self.wants);
                 self.take(step, effects);
             }
-            Line::Welcome(_, Welcome::Over) => {
-                (self.standing, self.session) = (Standing::Lost, None);
+            FrontendMessage::Welcome(_, ConnectResponse::Over) => {
+                (self.standing, self.session) = (SessionState::Lost, None);
                 (self.wants, self.owes) = (false, false);
                 self.way.forget();
                 effects.cancel_timer(Timer::Welcome);
                 self.on = self.on.next();
                 effects.publish(Notice::Lost);
             }
-            Line::Reply(_, Reply { xid, zxid, body }) => {
+            FrontendMessage::Reply(_, Reply { xid, zxid, body }) => {
                 self.seen = self.seen.max(zxid);
                 self.is_unheard &= xid != PING;
                 if let Some(id) = self.calls.remove(&xid) {
@@ -308,16 +308,19 @@ impl<M: Plain + Ord> Client<M> {
                     self.take(step, effects);
                 }
             }
-            Line::Event(_, Event::Changed(change)) => {
+            FrontendMessage::Event(_, Event::Changed(change)) => {
                 let step = self.way.notice(&change);
                 self.take(step, effects);
             }
-            Line::Closed(_) => self.suspend(effects),
-            Line::Event(_, Event::Settled(settled)) => {
+            FrontendMessage::Closed(_) => self.suspend(effects),
+            FrontendMessage::Event(_, Event::Settled(settled)) => {
                 let step = self.way.settle(&settled);
                 self.take(step, effects);
             }
-            Line::Log(_) | Line::Hello(..) | Line::Call(..) | Line::Born => {}
+            FrontendMessage::Log(_)
+            | FrontendMessage::Hello(..)
+            | FrontendMessage::Call(..)
+            | FrontendMessage::Born => {}
         }
     }
 
@@ -371,14 +374,17 @@ impl<M: Plain + Ord> Client<M> {
         }
     }
 
-    fn call_for_lock(&mut self, wish: Wish, effects: &mut Effects<Self>) {
+    fn call_for_lock(&mut self, wish: ClientRequest, effects: &mut Effects<Self>) {
         self.call(wish, effects);
         self.asked = self.xid;
     }
 
-    fn call(&mut self, wish: Wish, effects: &mut Effects<Self>) {
+    fn call(&mut self, wish: ClientRequest, effects: &mut Effects<Self>) {
         // Negative numbers have a meaning of their own.
         self.xid = self.xid.checked_add(1).unwrap_or(1);
-        self.send(Line::Call(self.on, Call { xid: self.xid, wish }), effects);
+        self.send(FrontendMessage::Call(self.on, Call { xid: self.xid, wish }), effects);
     }
 }
+
+#[doc(hidden)]
+pub use crate::renamed::lock_client::*;

@@ -12,13 +12,13 @@
 
 use super::Step;
 use crate::lock::{
-    door::{Body, Wish},
     error::Error,
+    frontend::{Body, ClientRequest},
     message::{
         Answer, Change, Create, Data, Grant, Lifetime, Operation, Operations, Outcome, Output, Query,
         SessionId, Zxid,
     },
-    service::Said,
+    service::ServiceOutput,
     watches::Interest,
 };
 use serde::{Deserialize, Serialize};
@@ -114,14 +114,14 @@ impl Recipe {
     }
 
     /// These operations, together with a look whether its node is still there: no other client holds the lock as long as it is.
-    pub(super) fn guard(&self, operations: Operations) -> Option<Wish> {
+    pub(super) fn guard(&self, operations: Operations) -> Option<ClientRequest> {
         let Phase::Holding(own) = &self.phase else { return None };
         let check = Operation::Check { path: own.path.clone(), expected: None };
         let operations = match operations {
             Operations::One(operation) => vec![operation],
             Operations::Many(operations) => operations,
         };
-        Some(Wish::Write(Operations::Many([check].into_iter().chain(operations).collect())))
+        Some(ClientRequest::Write(Operations::Many([check].into_iter().chain(operations).collect())))
     }
 
     /// The session is gone, and the node with it.
@@ -135,10 +135,16 @@ impl Recipe {
             Phase::Creating(word) => self.phase = Phase::Finding(word.clone()),
             // Somebody may have deleted its node.
             Phase::Holding(own) => {
-                return Step::Call(Wish::Read { query: Query::Exists(own.path.clone()), watch: false });
+                return Step::Call(ClientRequest::Read {
+                    query: Query::Exists(own.path.clone()),
+                    watch: false,
+                });
             }
             Phase::Waiting { before, .. } => {
-                return Step::Call(Wish::Rearm { seen, watches: vec![(before.clone(), Interest::Data)] });
+                return Step::Call(ClientRequest::Rearm {
+                    seen,
+                    watches: vec![(before.clone(), Interest::Data)],
+                });
             }
             _ => {}
         }
@@ -147,7 +153,7 @@ impl Recipe {
 
     /// The request that belongs to the phase.
     fn request(&self) -> Step {
-        let read = |query, watch| Step::Call(Wish::Read { query, watch });
+        let read = |query, watch| Step::Call(ClientRequest::Read { query, watch });
         match &self.phase {
             Phase::Idle | Phase::Holding(_) => Step::Nothing,
             Phase::Creating(word) => {
@@ -158,16 +164,16 @@ impl Recipe {
                     lifetime: Lifetime::Ephemeral,
                     sequential: true,
                 };
-                Step::Call(Wish::Write(Operations::One(Operation::Create(create))))
+                Step::Call(ClientRequest::Write(Operations::One(Operation::Create(create))))
             }
             Phase::Finding(_) | Phase::Looking(_) => read(Query::Children(self.folder.clone()), false),
             Phase::Examining(path) => read(Query::Exists(path.clone()), false),
             Phase::Waiting { before, .. } => read(Query::Data(before.clone()), true),
             Phase::Releasing(own) => {
                 let delete = Operation::Delete { path: own.path.clone(), expected: None };
-                Step::Call(Wish::Write(Operations::One(delete)))
+                Step::Call(ClientRequest::Write(Operations::One(delete)))
             }
-            Phase::Ending => Step::Call(Wish::Close),
+            Phase::Ending => Step::Call(ClientRequest::Close),
         }
     }
 
@@ -175,9 +181,10 @@ impl Recipe {
     pub(super) fn hear(&mut self, body: Body) -> Step {
         let phase = std::mem::replace(&mut self.phase, Phase::Idle);
         self.phase = match (phase, body) {
-            (Phase::Creating(_), Body::Said(Said::Tree(Output::One(Outcome::Created { path, stat })))) => {
-                Phase::Looking(Own { path, token: stat.created })
-            }
+            (
+                Phase::Creating(_),
+                Body::Said(ServiceOutput::Tree(Output::One(Outcome::Created { path, stat }))),
+            ) => Phase::Looking(Own { path, token: stat.created }),
             (Phase::Finding(word), Body::Answer(Answer::Children(names, _))) => {
                 match names.into_iter().find(|name| name.starts_with(&word)) {
                     Some(name) => Phase::Examining(self.below(&name)),
@@ -204,7 +211,7 @@ impl Recipe {
             (Phase::Idle, _) => return Step::Nothing,
             (Phase::Finding(_) | Phase::Releasing(_), _) => {
                 self.phase = Phase::Ending;
-                return Step::Abandon(Wish::Close);
+                return Step::Abandon(ClientRequest::Close);
             }
             (Phase::Ending, _) => {
                 self.phase = Phase::Ending;
@@ -263,10 +270,10 @@ impl Recipe {
 }
 
 /// Is the node gone, whoever has deleted it?
-fn is_deleted(said: &Said) -> bool {
+fn is_deleted(said: &ServiceOutput) -> bool {
     matches!(
         said,
-        Said::Tree(
+        ServiceOutput::Tree(
             Output::One(Outcome::Deleted)
                 | Output::Refused(Error::NoNode | Error::SessionExpired | Error::SessionMoved)
         )

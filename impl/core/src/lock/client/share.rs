@@ -5,10 +5,10 @@
 
 use super::Step;
 use crate::lock::{
-    door::{Body, Wish},
+    frontend::{Body, ClientRequest},
     message::{Operations, Zxid},
-    native::{Ask, Demand, Settled, Told},
-    service::Said,
+    native::{Demand, LockReply, LockRequest, WaitOutcome},
+    service::ServiceOutput,
 };
 use serde::{Deserialize, Serialize};
 
@@ -78,8 +78,8 @@ impl Share {
     }
 
     /// These operations, which the server performs only for the holder of the lock.
-    pub(super) fn guard(&self, operations: Operations) -> Option<Wish> {
-        Some(Wish::Guarded { name: self.name.clone(), token: self.token()?, operations })
+    pub(super) fn guard(&self, operations: Operations) -> Option<ClientRequest> {
+        Some(ClientRequest::Guarded { name: self.name.clone(), token: self.token()?, operations })
     }
 
     /// The session is gone, and the lock with it.
@@ -101,37 +101,37 @@ impl Share {
         self.phase = phase;
         let ask = match phase {
             Phase::Idle | Phase::Holding(_) => return Step::Nothing,
-            Phase::Asking | Phase::Waiting => Ask::Acquire(self.demand),
-            Phase::Leaving => Ask::Cancel,
-            Phase::Releasing(token) => Ask::Release(token),
+            Phase::Asking | Phase::Waiting => LockRequest::Acquire(self.demand),
+            Phase::Leaving => LockRequest::Cancel,
+            Phase::Releasing(token) => LockRequest::Release(token),
         };
-        Step::Call(Wish::Lock { name: self.name.clone(), ask })
+        Step::Call(ClientRequest::Lock { name: self.name.clone(), ask })
     }
 
     /// The answer to the last request.
     pub(super) fn hear(&mut self, body: Body) -> Step {
         let told = match body {
-            Body::Said(Said::Lock(told)) => told,
+            Body::Said(ServiceOutput::Lock(told)) => told,
             // Its session has moved or ended, which the server says next.
             _ => return Step::Nothing,
         };
         match (self.phase, told) {
-            (Phase::Asking | Phase::Waiting, Told::Holds(token)) => self.hold(token),
-            (Phase::Asking, Told::Waits) => {
+            (Phase::Asking | Phase::Waiting, LockReply::Holds(token)) => self.hold(token),
+            (Phase::Asking, LockReply::Waits) => {
                 self.phase = Phase::Waiting;
                 Step::Nothing
             }
             // It was granted the lock before it could leave the queue.
-            (Phase::Leaving, Told::Holds(token)) => self.enter(Phase::Releasing(token)),
-            (Phase::Leaving | Phase::Releasing(_), Told::Free) => {
+            (Phase::Leaving, LockReply::Holds(token)) => self.enter(Phase::Releasing(token)),
+            (Phase::Leaving | Phase::Releasing(_), LockReply::Free) => {
                 self.phase = Phase::Idle;
                 Step::Free
             }
-            (Phase::Asking | Phase::Waiting, Told::Free) => {
+            (Phase::Asking | Phase::Waiting, LockReply::Free) => {
                 self.phase = Phase::Idle;
                 Step::Gone
             }
-            (Phase::Asking, Told::Unfit) => {
+            (Phase::Asking, LockReply::Unfit) => {
                 self.phase = Phase::Idle;
                 Step::Failed
             }
@@ -140,7 +140,7 @@ impl Share {
     }
 
     /// The wait of a session is over.
-    pub(super) fn settle(&mut self, settled: &Settled) -> Step {
+    pub(super) fn settle(&mut self, settled: &WaitOutcome) -> Step {
         match (self.phase, settled.token) {
             _ if settled.name != self.name => Step::Nothing,
             (Phase::Asking | Phase::Waiting, Some(token)) => self.hold(token),

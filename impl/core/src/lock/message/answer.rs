@@ -106,7 +106,7 @@ impl Change {
 
 /// A question, and who asks it.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub struct Question {
+pub struct ReadRequest {
     /// The question.
     pub query: Query,
     /// The identities that the caller has proven, as `user:digest`.

@@ -1,6 +1,6 @@
 //! One lock: who holds it, who waits, and for how long a share stays taken.
 
-use super::{Demand, LONGEST_DELAY_MS};
+use super::{Demand, MAX_DELAY_MS};
 use crate::lock::message::{SessionId, Zxid};
 use quorate_machine::Weigh;
 use serde::{Deserialize, Serialize};
@@ -55,7 +55,7 @@ impl Delay {
     /// A clock that was far ahead must not make a delay last for ever. One that is a little behind must not end it, nor a command that
     /// has waited for a leader since `at_ms`. So it may seem ten times as long as the longest.
     pub(super) fn is_over(&self, at_ms: u64) -> bool {
-        self.until_ms <= at_ms || self.until_ms > at_ms.saturating_add(10 * u64::from(LONGEST_DELAY_MS))
+        self.until_ms <= at_ms || self.until_ms > at_ms.saturating_add(10 * u64::from(MAX_DELAY_MS))
     }
 }
 

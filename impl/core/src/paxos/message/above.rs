@@ -67,7 +67,7 @@ pub enum Notice<C> {
         values: Batch<Value<C>>,
     },
     /// The replica's part in the cluster has changed.
-    Role(Standing),
+    Role(ReplicaRole),
     /// A snapshot of another replica is complete, and stands for every slot before this one: the layer above restores
     /// its state from `Durable::snapshot`, and what is announced next begins here.
     Installed {
@@ -97,7 +97,7 @@ pub enum Notice<C> {
 
 /// A replica's part in the cluster, without what it knows in it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub enum Standing {
+pub enum ReplicaRole {
     /// It accepts and learns.
     Follower,
     /// It asks for promises.

@@ -15,7 +15,7 @@
 //! * A session is opened through the log. Its [`ClientId`] is unique. An answer to `Open` that is lost leaves a session
 //!   that nobody uses, and those go first when there are too many.
 //! * A client numbers its commands from 0 and says with each which of the earlier replies it does not need any more
-//!   ([`Stamp::acknowledged`]). It has at most [`Limits::pipeline`] numbers from there on under way.
+//!   ([`CommandId::acknowledged`]). It has at most [`Limits::pipeline`] numbers from there on under way.
 //! * Commands of one client that are under way together take effect once each, but in an order of the log's choice: the
 //!   order in which they were sent if one leader saw them all.
 //! * When a session is evicted, its client is told so ([`Refusal::NoSession`]) and can no longer find out what became
@@ -24,7 +24,7 @@
 mod replies;
 mod shard;
 
-pub use replies::{Client, ClientId, Known, Refusal, Sequence, Stamp};
+pub use replies::{Client, ClientId, CommandId, CommandStatus, Refusal, Sequence};
 
 use quorate_machine::Plain;
 use serde::{Deserialize, Serialize};
@@ -118,14 +118,14 @@ impl<O: Plain> Table<O> {
 
     /// The status of a command, without executing it. This is enough to answer a command that is sent again.
     #[inline(always)]
-    pub fn known(&self, stamp: &Stamp) -> Known<'_, O> {
+    pub fn known(&self, stamp: &CommandId) -> CommandStatus<'_, O> {
         let shard = &self.shards[self.shard_of(stamp.client)];
         let client = if self.is_resident(stamp.client) {
             shard.get_at(place(stamp.client), stamp.client)
         } else {
             shard.get(stamp.client)
         };
-        let Some(client) = client else { return Known::New };
+        let Some(client) = client else { return CommandStatus::New };
         client.known(stamp.sequence)
     }
 
@@ -134,7 +134,7 @@ impl<O: Plain> Table<O> {
     /// # Errors
     /// Why it was not executed.
     #[inline(always)]
-    pub fn execute(&mut self, index: u64, stamp: &Stamp, run: impl FnOnce() -> O) -> Result<&O, Refusal> {
+    pub fn execute(&mut self, index: u64, stamp: &CommandId, run: impl FnOnce() -> O) -> Result<&O, Refusal> {
         let (shard, is_resident) = (self.shard_of(stamp.client), self.is_resident(stamp.client));
         let shard = &mut self.shards[shard];
         let client = if is_resident {
@@ -239,12 +239,19 @@ fn place(resident: ClientId) -> usize {
     (resident.0 % CLIENTS_PER_SHARD) as usize
 }
 
+#[doc(hidden)]
+pub use crate::renamed::paxos_server_clients::*;
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn stamp(client: u64, sequence: u64, acknowledged: u64) -> Stamp {
-        Stamp { client: ClientId(client), sequence: Sequence(sequence), acknowledged: Sequence(acknowledged) }
+    fn stamp(client: u64, sequence: u64, acknowledged: u64) -> CommandId {
+        CommandId {
+            client: ClientId(client),
+            sequence: Sequence(sequence),
+            acknowledged: Sequence(acknowledged),
+        }
     }
 
     fn table(residents: u32, sessions: u32, pipeline: u32) -> Table<u64> {
@@ -255,10 +262,10 @@ mod tests {
     fn a_command_is_executed_once_and_its_first_reply_is_given_again() {
         let mut table = table(1, 0, 4);
         let command = stamp(0, 0, 0);
-        assert_eq!(table.known(&command), Known::New);
+        assert_eq!(table.known(&command), CommandStatus::New);
         assert_eq!(table.execute(0, &command, || 10), Ok(&10));
         assert_eq!(table.execute(1, &command, || panic!("executed twice")), Ok(&10));
-        assert_eq!(table.known(&command), Known::Executed(&10));
+        assert_eq!(table.known(&command), CommandStatus::Executed(&10));
     }
 
     #[test]
@@ -270,8 +277,8 @@ mod tests {
         assert_eq!(table.execute(3, &stamp(0, 3, 0), || 30), Err(Refusal::TooFar));
         assert_eq!(table.execute(4, &stamp(0, 3, 2), || 30), Ok(&30));
         assert_eq!(table.execute(5, &stamp(0, 1, 0), || 11), Err(Refusal::Stale));
-        assert_eq!(table.known(&stamp(0, 1, 0)), Known::Stale);
-        assert_eq!(table.known(&stamp(0, 2, 0)), Known::Executed(&20));
+        assert_eq!(table.known(&stamp(0, 1, 0)), CommandStatus::Stale);
+        assert_eq!(table.known(&stamp(0, 2, 0)), CommandStatus::Executed(&20));
     }
 
     #[test]
@@ -325,7 +332,7 @@ mod tests {
         let living: Vec<_> = (0..2).map(|index| table.open(index).expect("there is room").client).collect();
         let used = |table: &mut Table<u64>, index, sequence| {
             for client in &living {
-                let stamp = Stamp { client: *client, ..stamp(0, sequence, sequence) };
+                let stamp = CommandId { client: *client, ..stamp(0, sequence, sequence) };
                 assert_eq!(table.execute(index, &stamp, || sequence), Ok(&sequence));
             }
         };
@@ -342,7 +349,7 @@ mod tests {
         let mut table = table(3, 2000, 2);
         for index in 0..3000 {
             let client = table.open(index).expect("sessions are allowed").client;
-            assert!(table.execute(index, &Stamp { client, ..stamp(0, 0, 0) }, || index).is_ok());
+            assert!(table.execute(index, &CommandId { client, ..stamp(0, 0, 0) }, || index).is_ok());
         }
         let view = table.view();
         assert!(table.execute(3000, &stamp(0, 0, 0), || 9).is_ok());

@@ -1,6 +1,6 @@
 //! The log entries and snapshot parts of a server, and its requests, responses and notices.
 
-use super::clients::{Client, ClientId, Limits, Refusal, Stamp};
+use super::clients::{Client, ClientId, CommandId, Limits, Refusal};
 use crate::batch::Batch;
 use crate::paxos::error::ConfigError;
 use crate::paxos::message::{self, Slot};
@@ -45,7 +45,7 @@ pub enum Command<C> {
     /// Execute a client's command, unless it was executed before.
     Execute {
         /// The client, and the number of its command.
-        stamp: Stamp,
+        stamp: CommandId,
         /// The command to execute.
         command: C,
     },
@@ -63,7 +63,7 @@ impl<C: Weigh> Weigh for Command<C> {
 
 /// One chunk of a snapshot. Those of the client table come first.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub enum Part<O, K> {
+pub enum ServerChunk<O, K> {
     /// Some of the sessions.
     Sessions(Batch<Client<O>>),
     /// A chunk of the state machine.
@@ -79,7 +79,7 @@ pub enum Request<C, Q> {
     /// anything but [`Response::NotLeader`] and [`Response::Full`].
     Execute {
         /// The client, and the number of its command.
-        stamp: Stamp,
+        stamp: CommandId,
         /// The command to execute.
         command: C,
     },

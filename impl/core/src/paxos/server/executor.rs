@@ -1,14 +1,14 @@
 //! The replicated state: the client table and the state machine, always at the same slot.
 
-use super::clients::{Client, Known, Limits, Opened, Refusal, Stamp, Table};
-use super::command::{Command, Part};
+use super::clients::{Client, CommandId, CommandStatus, Limits, Opened, Refusal, Table};
+use super::command::{Command, ServerChunk};
 use crate::paxos::message::{Slot, Value};
 use crate::paxos::state::Snapshot;
 use quorate_machine::Replicated;
 use serde::{Deserialize, Serialize};
 
 /// A part of a snapshot of `A` and of its clients.
-pub(super) type PartOf<A> = Part<<A as Replicated>::Output, <A as Replicated>::Chunk>;
+pub(super) type PartOf<A> = ServerChunk<<A as Replicated>::Output, <A as Replicated>::Chunk>;
 
 /// The executed state and its replies.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -41,13 +41,13 @@ impl<A: Replicated> Executor<A> {
     /// The state of a snapshot; `None` if it is none of this state machine.
     pub(super) fn restore(limits: Limits, snapshot: &Snapshot<PartOf<A>>) -> Option<Self> {
         let sessions = snapshot.chunks.iter().flat_map(|part| match part {
-            Part::Sessions(sessions) => &**sessions,
-            Part::State(_) => &[],
+            ServerChunk::Sessions(sessions) => &**sessions,
+            ServerChunk::State(_) => &[],
         });
         let clients = Table::restore(limits, sessions);
         let chunks = snapshot.chunks.iter().filter_map(|part| match part {
-            Part::Sessions(_) => None,
-            Part::State(chunk) => Some(chunk.clone()),
+            ServerChunk::Sessions(_) => None,
+            ServerChunk::State(chunk) => Some(chunk.clone()),
         });
         let state = A::restore(&chunks.collect::<Vec<_>>())?;
         Some(Executor { state, clients, applied: snapshot.upto })
@@ -89,7 +89,7 @@ impl<A: Replicated> Executor<A> {
 
     /// The status of a command, without executing it.
     #[inline(always)]
-    pub(super) fn known(&self, stamp: &Stamp) -> Known<'_, A::Output> {
+    pub(super) fn known(&self, stamp: &CommandId) -> CommandStatus<'_, A::Output> {
         self.clients.known(stamp)
     }
 }
@@ -121,8 +121,10 @@ impl<A: Replicated> Capture<A> {
     /// The next chunk.
     pub(super) fn part(&self) -> PartOf<A> {
         match self.at.checked_sub(self.clients.chunks()) {
-            None => Part::Sessions(self.clients.chunk(self.at).cloned().collect::<Vec<Client<_>>>().into()),
-            Some(at) => Part::State(A::chunk(&self.state, at)),
+            None => {
+                ServerChunk::Sessions(self.clients.chunk(self.at).cloned().collect::<Vec<Client<_>>>().into())
+            }
+            Some(at) => ServerChunk::State(A::chunk(&self.state, at)),
         }
     }
 }

@@ -140,7 +140,7 @@ fn at_an_end(name: &str) -> Purpose {
                 "steps-down",
             ],
         ),
-        "taught-transfer" => (
+        "catch-up-transfer" => (
             "a leader hands over to a replica that first has to learn a slot",
             &[
                 "refines",

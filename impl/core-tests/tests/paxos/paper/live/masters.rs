@@ -3,7 +3,7 @@
 use super::super::runs::Letter;
 use crate::servers::{Command, Ledgers, add, done, small, stamp};
 use quorate_core::paxos::server::{Config, Request, Response};
-use quorate_core::paxos::{self, Message, Slot, Standing, TimerKind, Value, Write};
+use quorate_core::paxos::{self, Message, ReplicaRole, Slot, TimerKind, Value, Write};
 use quorate_machine::NodeId;
 
 fn not_leader(leader: u16) -> crate::servers::Answer {
@@ -67,7 +67,7 @@ fn a_replaced_coordinator_chooses_nothing_and_gives_way() {
     let old = cluster.ask(0, add(0, 0, 5));
     cluster.deliver_all();
     assert_eq!(cluster.reply(old), Some(&not_leader(1)));
-    assert_eq!(cluster.machine(0).replica().standing(), Standing::Follower);
+    assert_eq!(cluster.machine(0).replica().standing(), ReplicaRole::Follower);
     assert_eq!(cluster.answer(1, add(1, 0, 7)), done(0), "the old coordinator's value was not executed");
 }
 
@@ -182,7 +182,7 @@ fn a_master_that_was_replaced_answers_no_read() {
     assert_eq!(cluster.reply(written), Some(&done(0)));
     assert_eq!(
         cluster.machine(0).replica().standing(),
-        Standing::Leader,
+        ReplicaRole::Leader,
         "it does not know that it was replaced"
     );
     let stale = cluster.ask(0, read());
@@ -265,7 +265,7 @@ fn an_overloaded_master_refuses_requests_and_stays_master() {
     cluster.timer(0, TimerKind::Heartbeat);
     assert_eq!(cluster.sent.len(), sent + 2, "its heartbeats do not wait for the commands");
     cluster.deliver_all();
-    assert_eq!(cluster.machine(0).replica().standing(), Standing::Leader);
+    assert_eq!(cluster.machine(0).replica().standing(), ReplicaRole::Leader);
     assert_eq!((cluster.unanswered(), cluster.machine(0).state().sum()), (0, 4));
 }
 

@@ -3,8 +3,8 @@
 use super::super::runs::{Disk, Letter, Run, in_every_step};
 use crate::ledger::Ledger;
 use crate::servers::{Chunk, Command, Ledgers, add, done, small, stamp};
-use quorate_core::paxos::server::clients::Known;
-use quorate_core::paxos::server::{Config, Notice, Part, Server};
+use quorate_core::paxos::server::clients::CommandStatus;
+use quorate_core::paxos::server::{Config, Notice, Server, ServerChunk};
 use quorate_core::paxos::{Message, Slot, TimerKind, Write};
 use quorate_machine::{Machine, NodeId, Replicated};
 
@@ -53,8 +53,8 @@ fn installing() -> Ledgers {
 fn state_of(disk: &Disk) -> (Slot, Ledger) {
     let snapshot = disk.snapshot.as_ref().expect("the snapshot is complete");
     let state = snapshot.chunks.iter().filter_map(|part| match part {
-        Part::State(chunk) => Some(chunk.clone()),
-        Part::Sessions(_) => None,
+        ServerChunk::State(chunk) => Some(chunk.clone()),
+        ServerChunk::Sessions(_) => None,
     });
     (snapshot.upto, Ledger::restore(&state.collect::<Vec<_>>()).expect("the chunks are those of a ledger"))
 }
@@ -190,7 +190,7 @@ fn a_snapshot_holds_what_clients_were_answered() {
     let executed: Server<Ledger> = Machine::recover(&cluster.config, NodeId(2), &cluster.disks[2]);
     assert_eq!(executed.applied(), Slot(8), "the state comes from the snapshot alone");
     let known = executed.clients().known(&stamp(0, 7, 7));
-    assert_eq!(known, Known::Executed(&7), "the snapshot has the answer to its last command");
+    assert_eq!(known, CommandStatus::Executed(&7), "the snapshot has the answer to its last command");
 }
 
 #[test]

@@ -4,7 +4,7 @@ use super::super::history::{History, in_every_execution};
 use crate::cluster::{Cluster, ballot, bare, command, commands, telling};
 use quorate_core::batch::Batch;
 use quorate_core::paxos::{
-    Ballot, Config, Durable, Message, Response, Slot, Standing, TimerKind, Value, Write,
+    Ballot, Config, Durable, Message, ReplicaRole, Response, Slot, TimerKind, Value, Write,
 };
 use quorate_machine::NodeId;
 use std::collections::{BTreeMap, BTreeSet};
@@ -132,7 +132,7 @@ fn a_commander_that_hears_of_a_higher_ballot_turns_its_leader_passive() {
     cluster.lose_all();
     cluster.submit(0, 1);
     cluster.deliver_all();
-    assert_eq!(cluster.replica(0).standing(), Standing::Follower);
+    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Follower);
     assert_eq!(cluster.submit(0, 2), Response::NotLeader { leader: Some(NodeId(1)) });
 }
 
@@ -174,9 +174,9 @@ fn a_scout_that_hears_of_a_higher_ballot_gives_up() {
     cluster.deliver((NodeId(1), NodeId(2), Message::Prepare { ballot: ballot(5, 1), from: Slot(0) }));
     cluster.lose_all();
     cluster.timer(0, TimerKind::Election);
-    assert_eq!(cluster.replica(0).standing(), Standing::Candidate);
+    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Candidate);
     cluster.deliver_among(&[0, 2]);
-    assert_eq!(cluster.replica(0).standing(), Standing::Follower);
+    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Follower);
 }
 
 #[test]
@@ -205,7 +205,7 @@ fn a_preempted_leader_exceeds_the_ballot_that_preempted_it() {
     cluster.elect(0);
     let preempting = ballot(7, 1);
     cluster.deliver((NodeId(1), NodeId(0), Message::Reject { promised: preempting }));
-    assert_eq!(cluster.replica(0).standing(), Standing::Follower);
+    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Follower);
     cluster.elect(0);
     assert_eq!(cluster.replica(0).promised(), ballot(8, 0));
 }
@@ -235,12 +235,12 @@ fn a_preempted_leader_waits_before_it_competes() {
     let before = asked(&cluster);
     cluster.timer(0, TimerKind::Heartbeat);
     cluster.deliver_all();
-    assert_eq!(cluster.replica(0).standing(), Standing::Follower);
+    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Follower);
     assert_eq!(asked(&cluster), before, "it waits for its election timer");
     assert!(cluster.driver(0).armed().contains(&TimerKind::Election));
     for _ in 0..3 {
         cluster.timer(1, TimerKind::Heartbeat);
         cluster.deliver_all();
     }
-    assert_eq!((asked(&cluster), cluster.replica(1).standing()), (before, Standing::Leader));
+    assert_eq!((asked(&cluster), cluster.replica(1).standing()), (before, ReplicaRole::Leader));
 }

@@ -22,7 +22,7 @@ impl fmt::Display for ClientId {
 
 /// Names one command of one client.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub struct Stamp {
+pub struct CommandId {
     /// The client that sent the command.
     pub client: ClientId,
     /// Its number. The same in every attempt.
@@ -44,7 +44,7 @@ pub enum Refusal {
 
 /// The table's knowledge of a command that arrives, perhaps again.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Known<'a, O> {
+pub enum CommandStatus<'a, O> {
     /// Nothing.
     New,
     /// It was executed, and this was the reply.
@@ -73,13 +73,13 @@ impl<O> Client<O> {
     }
 
     #[inline(always)]
-    pub(super) fn known(&self, sequence: Sequence) -> Known<'_, O> {
+    pub(super) fn known(&self, sequence: Sequence) -> CommandStatus<'_, O> {
         let reply = match sequence.0.checked_sub(self.acknowledged.0) {
-            None => return Known::Stale,
+            None => return CommandStatus::Stale,
             Some(0) => self.first.as_ref(),
             Some(nth) => usize::try_from(nth - 1).ok().and_then(|nth| self.rest.get(nth)?.as_ref()),
         };
-        reply.map_or(Known::New, Known::Executed)
+        reply.map_or(CommandStatus::New, CommandStatus::Executed)
     }
 
     /// Forgets the replies below `acknowledged`.

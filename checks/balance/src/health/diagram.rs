@@ -1,0 +1,55 @@
+//! A run on the board: the status of the instance, as its check sees it, and the names of messages and requests.
+
+use super::{
+    history::History,
+    machine::{CHECK, Party},
+};
+use quorate::{
+    trace::Mark,
+    world::{Event, World, WorldModel},
+};
+use quorate_core::balance::health::{HealthRequest, ProbeMessage, Status};
+
+/// The intervals that begin or end with a step.
+pub fn marks(
+    _: &WorldModel<Party, History>,
+    _: &World<Party, History>,
+    _: &Event<Party>,
+    after: &World<Party, History>,
+) -> Vec<Mark> {
+    let health = after.node(CHECK).driver().and_then(|driver| driver.machine().health());
+    let what = health.and_then(|health| {
+        let held = if health.is_held() { "held " } else { "" };
+        Some(format!("{held}{}", word(health.status()?)))
+    });
+    vec![Mark::Becomes { actor: "check0".to_owned(), what }]
+}
+
+/// The name of a message.
+pub fn called(message: &ProbeMessage) -> String {
+    match message {
+        ProbeMessage::Probe(probe) => format!("probe {}", probe.0),
+        ProbeMessage::Answer(probe, status) => format!("answer {}: {}", probe.0, word(*status)),
+    }
+}
+
+/// The name of a request, after "is asked to".
+pub fn asked(order: &HealthRequest) -> String {
+    match order {
+        HealthRequest::Registered { incarnation, status, .. } => {
+            format!("check registration {}, {}", incarnation.0, word(*status))
+        }
+        HealthRequest::Removed(incarnation) => format!("forget registration {}", incarnation.0),
+        HealthRequest::Report(incarnation, status) => {
+            format!("take a report of registration {}: {}", incarnation.0, word(*status))
+        }
+    }
+}
+
+fn word(status: Status) -> &'static str {
+    match status {
+        Status::Passing => "passing",
+        Status::Warning => "in warning",
+        Status::Critical => "critical",
+    }
+}

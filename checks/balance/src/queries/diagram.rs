@@ -1,0 +1,69 @@
+//! A run on the board: which answer each client has and when, and the words for what is said.
+
+use super::{history::History, machine::Party};
+use quorate::{
+    trace::Mark,
+    world::{Event, Member, World, WorldModel},
+};
+use quorate_core::balance::{
+    keys,
+    queries::{QueryMessage, Reply, ServerRequest},
+    registry,
+    store::Command,
+};
+use std::fmt::Debug;
+
+/// The intervals that begin or end with `event`.
+pub fn marks(
+    model: &WorldModel<Party, History>,
+    _: &World<Party, History>,
+    event: &Event<Party>,
+    after: &World<Party, History>,
+) -> Vec<Mark> {
+    let Some(node) = event.node() else { return Vec::new() };
+    let Some(Member::Client(client)) = after.node(node).driver().map(|driver| driver.machine()) else {
+        return Vec::new();
+    };
+    let actor = format!("client{}", node.0 - model.scope().config.servers);
+    let known = client.inner().known();
+    let what = (known > 0).then(|| format!("has answer {known}"));
+    vec![Mark::Becomes { actor, what }]
+}
+
+/// A message in words.
+pub fn call<M: Debug>(line: &QueryMessage<M>) -> String {
+    match line {
+        QueryMessage::Log(message) => first_word(message),
+        QueryMessage::Ask(_, ask) => format!("Ask after {}", ask.after),
+        QueryMessage::Reply(_, Reply::Changed { answer, .. }) => format!("Answer {}", answer.index()),
+        QueryMessage::Reply(_, Reply::Unchanged) => "Unchanged".to_owned(),
+        QueryMessage::Reply(_, Reply::Behind) => "Behind".to_owned(),
+        QueryMessage::Closed(_) => "Closed".to_owned(),
+        QueryMessage::Born => "Born".to_owned(),
+    }
+}
+
+/// A request of the process around a server, in words.
+pub fn ask(request: &Member<ServerRequest, ()>) -> String {
+    match request {
+        Member::Server(ServerRequest::Execute(Command::Registry(command))) => match command {
+            registry::Command::Register { instance, .. } => format!("register {}", instance.name.service),
+            registry::Command::Deregister { name, .. } => format!("remove {}", name.service),
+            other => first_word(other).to_lowercase(),
+        },
+        Member::Server(ServerRequest::Execute(Command::Keys(command))) => match command {
+            keys::Command::Set { key, .. } => format!("set {key}"),
+            keys::Command::Delete { key, .. } => format!("delete {key}"),
+            other => first_word(other).to_lowercase(),
+        },
+        Member::Server(ServerRequest::Execute(Command::Sync)) => "sync".to_owned(),
+        Member::Server(ServerRequest::Time(ms)) => format!("time {ms}"),
+        Member::Client(()) => "act".to_owned(),
+    }
+}
+
+/// The name of a variant.
+fn first_word(value: &impl Debug) -> String {
+    let text = format!("{value:?}");
+    text.split(|c: char| !c.is_alphanumeric()).next().unwrap_or_default().to_owned()
+}

@@ -1,0 +1,22 @@
+//! The schedule of smooth round robin refines the model `turns`, for every snapshot within the bounds.
+
+pub mod claim;
+
+use crate::PROTOCOL;
+use quorate::{
+    registry::{Registry, Search},
+    trace::Form,
+};
+use quorate_model::balance::schedule;
+
+/// Adds the complete search.
+#[inline]
+pub fn register(registry: &mut Registry) {
+    for scope in schedule::scopes::all() {
+        let (hosts, heaviest) = (scope.model.hosts as u64, scope.model.heaviest);
+        let refining = claim::refining(scope.model);
+        let search = Search::new(PROTOCOL, "schedule", refining, Form::serde().beside_specification());
+        let search = search.kind("refinement").scope(scope.name, scope.says);
+        registry.add(search.bound("hosts", hosts).bound("greatest weight", heaviest));
+    }
+}

@@ -1,0 +1,78 @@
+//! The pictures of the events of the cluster.
+
+use super::cluster::{Cluster, View};
+use super::events::{Event, Link};
+use quorate_spec::{Actor, Diagram, DiagramMessage};
+
+impl Event {
+    fn label<const S: bool>(&self, before: &View<S>) -> String {
+        let head = |link| before.links.get(link).and_then(|envelopes| envelopes.first());
+        let envelope = |link| head(link).map_or_else(String::new, |envelope| envelope.label.to_string());
+        match self {
+            Event::Lead(pid) => format!("node {pid}: try_become_leader()"),
+            Event::Append(pid) => format!("node {pid}: append({})", before.next_command(*pid)),
+            Event::Deliver(link, _) => format!("node {} receives {}", link.1, envelope(link)),
+            Event::Lose(link, _) => format!("{} from {} to {} is lost", envelope(link), link.0, link.1),
+            Event::Cut(link) => format!("the session of {} and {} breaks", link.0, link.1),
+            Event::Reconnect(link) => format!("{} and {} are reconnected()", link.0, link.1),
+            Event::Restart(pid) => format!("node {pid} restarts from its disk"),
+            Event::Trim(pid) => format!("node {pid}: trim(None)"),
+            Event::Snapshot(pid, local) => format!("node {pid}: snapshot(None, {local})"),
+            Event::Tick(pid) => format!("node {pid}: tick()"),
+        }
+    }
+}
+
+pub(super) fn id(pid: u64) -> String {
+    format!("n{pid}")
+}
+
+pub(super) fn actors<const S: bool>(cluster: &Cluster<S>) -> Vec<Actor> {
+    (1..=cluster.nodes()).map(|pid| Actor::new(id(pid), "node", pid)).collect()
+}
+
+fn message_at<const S: bool>(view: &View<S>, link: Link, place: usize) -> Option<DiagramMessage> {
+    let envelope = view.links.get(&link)?.get(place)?;
+    let (from, to) = (id(link.0), id(link.1));
+    let key = format!("{from} {to} {}", envelope.text);
+    Some(DiagramMessage { key, kind: envelope.name.to_owned(), label: envelope.label.to_string(), from, to })
+}
+
+pub(super) fn picture<const S: bool>(before: &View<S>, event: &Event, after: &View<S>) -> Diagram {
+    let at = event.at();
+    let mut picture = Diagram {
+        actor: Some(id(at)),
+        kind: event.kind().to_string(),
+        label: event.label(before),
+        ..Diagram::default()
+    };
+    // The messages that left each link, from the front; all of them, if its session broke.
+    let breaks = |link: &Link| match event {
+        Event::Cut(cut) => *link == *cut || (link.1, link.0) == *cut,
+        Event::Restart(pid) => after.sessions && (link.0 == *pid || link.1 == *pid),
+        _ => false,
+    };
+    match event {
+        Event::Deliver(link, _) => picture.receives = message_at(before, *link, 0),
+        Event::Lose(link, _) => picture.drops.extend(message_at(before, *link, 0)),
+        _ => {}
+    }
+    for (link, envelopes) in &before.links {
+        if breaks(link) {
+            picture.drops.extend((0..envelopes.len()).filter_map(|place| message_at(before, *link, place)));
+        }
+    }
+    for (link, envelopes) in &after.links {
+        let taken = usize::from(matches!(event, Event::Deliver(of, _) | Event::Lose(of, _) if of == link));
+        let old = before.links.get(link).map_or(0, Vec::len) - taken;
+        let old = if breaks(link) { 0 } else { old };
+        picture.sends.extend((old..envelopes.len()).filter_map(|place| message_at(after, *link, place)));
+    }
+    picture.fault = match event {
+        Event::Lose(..) => Some("loss".to_owned()),
+        Event::Cut(_) => Some("disconnect".to_owned()),
+        Event::Restart(_) => Some("restart".to_owned()),
+        _ => None,
+    };
+    picture
+}

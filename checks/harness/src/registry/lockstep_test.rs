@@ -1,0 +1,196 @@
+//! A check that the code can be made to follow its specification: a lockstep in which the specification leads.
+
+use super::check::{Check, Outcome, Property};
+use super::context::Context;
+use super::identity::Identity;
+use super::naming::naming_methods;
+use super::result::{Conclusion, Expect, PropertyResult};
+use crate::lockstep::{Lockstep, Reach, model_driven};
+use crate::plural::plural;
+use crate::refine::{Mapping, Refinement};
+use crate::simulate::Plan;
+use quorate_spec::Tier;
+use stateright::Model;
+use std::cmp::Reverse;
+use std::fmt::Debug;
+use std::ops::Range;
+use std::time::Instant;
+
+const ID: &str = "follows";
+const TEXT: &str =
+    "the code can be made to take every kind of step of the specification, and agrees with it on the way";
+
+/// Random walks of a specification that the code must follow. Refinement does not notice missing behaviour; this does.
+///
+/// `examples/lock.rs` registers one. With a planted defect, the code is expected not to follow.
+#[must_use = "a check runs only in a registry, or in `quorate::test::check`"]
+pub struct LockstepTest<R: Mapping> {
+    identity: Identity,
+    tier: Tier,
+    refinement: Refinement<R>,
+    walks: Plan,
+    reach: Reach,
+}
+
+impl<R> LockstepTest<R>
+where
+    R: Mapping + Send + 'static,
+    R::Concrete: Send + 'static,
+    <R::Concrete as Model>::Action: Debug,
+    R::Abstract: 'static,
+    <R::Abstract as Model>::Action: Debug,
+    <R::Abstract as Model>::State: Debug,
+{
+    /// 30 walks of 14 steps through the specification of `refinement`, which belongs to `protocol` and is registered as `name`.
+    pub fn new(protocol: &str, name: &str, refinement: Refinement<R>) -> Self {
+        let identity = Identity::of(protocol, "lockstep", name, &refinement);
+        let (walks, reach) = (Plan { seeds: 0..30, steps: 14 }, Reach { events: 6, states: 10_000 });
+        LockstepTest { identity, tier: Tier::Quick, refinement, walks, reach }
+    }
+
+    naming_methods!();
+
+    /// The seeds, one for each walk.
+    pub fn seeds(mut self, seeds: Range<u64>) -> Self {
+        self.walks.seeds = seeds;
+        self
+    }
+
+    /// The most steps of a walk.
+    pub fn steps(mut self, steps: usize) -> Self {
+        self.walks.steps = steps;
+        self
+    }
+
+    /// How far the code may be pushed to follow one step. The default is 6 events and 10,000 states.
+    pub fn reach(mut self, reach: Reach) -> Self {
+        self.reach = reach;
+        self
+    }
+}
+
+impl<R> From<LockstepTest<R>> for Check
+where
+    R: Mapping + Send + 'static,
+    R::Concrete: Send + 'static,
+    <R::Concrete as Model>::Action: Debug,
+    R::Abstract: 'static,
+    <R::Abstract as Model>::Action: Debug,
+    <R::Abstract as Model>::State: Debug,
+{
+    fn from(following: LockstepTest<R>) -> Check {
+        let LockstepTest { identity, tier, refinement, walks, reach } = following;
+        let (about, expect) = (identity.clone(), Expect::of(&identity));
+        let listed = Property { id: ID.to_owned(), text: TEXT.to_owned(), expect };
+        let run = move |_: &Context, _: &str| {
+            let start = Instant::now();
+            let result = PropertyResult::new(&about, ID, TEXT, expect);
+            let lockstep = model_driven(&refinement, &walks, reach);
+            outcome(&lockstep, PropertyResult { wall_seconds: start.elapsed().as_secs_f64(), ..result })
+        };
+        Check { tier, ..Check::custom(identity, vec![listed], run) }
+    }
+}
+
+fn outcome(lockstep: &Lockstep, mut result: PropertyResult) -> Outcome {
+    result.cpu_seconds = result.wall_seconds;
+    let followed: u64 = lockstep.followed.values().map(|(yes, _)| yes).sum();
+    (result.triggers, result.transitions) = (followed, lockstep.events);
+    result.conclusion = Conclusion::Sampled { seeds: lockstep.walks, steps: followed, faults: 0 };
+    let mut failures = lockstep.failures();
+    failures.extend(advice(lockstep));
+    if !failures.is_empty() {
+        result.conclusion = Conclusion::Violated;
+        let steps = lockstep.steps.iter().zip(1..).map(|(step, number)| format!("\n  {number:>4}  {step}"));
+        let steps: String = steps.filter(|_| result.expect == Expect::Holds).collect();
+        result.sentence = Some(failures.join("; ") + &steps);
+    }
+    // A planted defect is caught only if the code disagrees, or is asked for a kind of step in vain.
+    let is_refused = lockstep.never.iter().any(|kind| lockstep.followed.contains_key(kind));
+    let never_began = lockstep.broken.is_some() && lockstep.followed.is_empty();
+    if lockstep.panicked || never_began || !lockstep.premises.is_empty() {
+        result.conclusion = Conclusion::Unsound { why: failures.join("; ") };
+    } else if let (None, false, Some(kind)) = (&lockstep.broken, is_refused, lockstep.never.first()) {
+        let why = format!("no walk asked the code for {kind}: add seeds or steps, or waive this kind");
+        (result.conclusion, result.sentence) = (Conclusion::Unsound { why }, None);
+    }
+    let counts = lockstep.followed.iter().map(|(kind, (yes, no))| format!("{kind} {yes} of {}", yes + no));
+    let line = format!("followed: {}; no other claim is evaluated", counts.collect::<Vec<_>>().join(", "));
+    let lines = [line].into_iter().chain(unfollowed(lockstep)).collect();
+    Outcome { results: vec![result.judge(false)], lines, ..Outcome::default() }
+}
+
+/// The remedies for failures that may come from too few walks, or from walks that are too short.
+fn advice(lockstep: &Lockstep) -> impl Iterator<Item = String> {
+    const FEW: u64 = 10;
+    let tries = lockstep.never.iter().filter(|_| lockstep.broken.is_none());
+    let tries = tries.filter_map(|kind| Some((kind, lockstep.followed.get(kind)?.1)));
+    let rare = tries.filter(|(_, tries)| *tries < FEW).map(|(kind, tries)| {
+        format!(
+            "only {} asked for {kind}, so correct code may fail, too: raise `.seeds(…)`",
+            plural(tries, "step")
+        )
+    });
+    let behind = lockstep.never.iter().filter(|kind| lockstep.broken.is_none() && lockstep.behind.contains(kind)).map(|kind| {
+        format!("the code performs {kind} behind another action of the same step, which does not count: make them one action of the model")
+    });
+    let is_unasked = lockstep.premises.iter().any(|failure| failure.contains("is never asked"));
+    rare.chain(behind).chain(is_unasked.then(|| "raise `.steps(…)`, or shorten `.requests(…)`".to_owned()))
+}
+
+/// The actions that the code never followed, the most frequent ones first. Walks that ended at a disagreement were too few to tell.
+fn unfollowed(lockstep: &Lockstep) -> Option<String> {
+    const SHOWN: usize = 4;
+    let mut all: Vec<_> = lockstep.actions.iter().filter(|(_, (yes, _))| *yes == 0).collect();
+    all.sort_by_key(|(_, (_, no))| Reverse(*no));
+    let mut told: Vec<_> =
+        all.iter().take(SHOWN).map(|(action, (_, no))| format!("{action} 0 of {no}")).collect();
+    told.extend((all.len() > SHOWN).then(|| format!("and {} more", all.len() - SHOWN)));
+    (!told.is_empty() && lockstep.broken.is_none()).then(|| format!("never followed: {}", told.join(", ")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::registry::Judgement;
+    use quorate_spec::Kind;
+
+    fn catches(lockstep: &Lockstep) -> bool {
+        let result = PropertyResult::new(&Identity::default(), ID, TEXT, Expect::Violated { steps: None });
+        outcome(lockstep, result).results[0].judgement == Judgement::Met
+    }
+
+    #[test]
+    fn an_action_that_is_never_followed_is_named_although_its_kind_is_followed() {
+        let actions = [("Lead(0)".to_owned(), (9, 2)), ("Lead(1)".to_owned(), (0, 7))].into_iter().collect();
+        let lockstep = Lockstep { actions, ..Lockstep::default() };
+        assert_eq!(unfollowed(&lockstep).as_deref(), Some("never followed: Lead(1) 0 of 7"));
+        assert_eq!(unfollowed(&Lockstep { broken: Some((0, "they disagree".to_owned())), ..lockstep }), None);
+    }
+
+    #[test]
+    fn a_failure_that_rests_on_few_steps_says_so() {
+        let advised = |tries| {
+            let followed = [(Kind("Read"), (0, tries))].into_iter().collect();
+            advice(&Lockstep { never: vec![Kind("Read")], followed, ..Lockstep::default() })
+                .collect::<Vec<_>>()
+        };
+        assert_eq!(
+            advised(1),
+            ["only 1 step asked for Read, so correct code may fail, too: raise `.seeds(…)`"]
+        );
+        assert_eq!(advised(10), [""; 0]);
+    }
+
+    #[test]
+    fn neither_a_panic_nor_an_empty_walk_catches_a_planted_defect() {
+        let mut lockstep = Lockstep { never: vec![Kind("Grant")], ..Lockstep::default() };
+        assert!(!catches(&lockstep));
+        lockstep.followed.insert(Kind("Grant"), (0, 1));
+        assert!(catches(&lockstep));
+        lockstep.broken = Some((0, "they disagree".to_owned()));
+        assert!(catches(&lockstep));
+        lockstep.panicked = true;
+        assert!(!catches(&lockstep));
+    }
+}

@@ -1,0 +1,191 @@
+//! How an event of a world looks on the board.
+
+use super::{
+    Checkable, Event, Ghost, Observation, Partition, Role, Shared, World, WorldModel, network::Envelope,
+};
+use crate::plural::plural;
+use quorate_machine::{Connection, Machine, NodeId};
+use quorate_spec::{Actor, Diagram, DiagramMessage, Spec, short};
+use std::fmt::Debug;
+
+/// `r1` for replica 1, `client0` for client 0.
+fn actor_id<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, node: NodeId) -> String {
+    let (role, number) = (model.scope().role_of(node).name, model.scope().number_of(node));
+    let word = if role == Role::REPLICA.name { "r" } else { role };
+    format!("{word}{number}")
+}
+
+/// The first word of a Debug text: the variant's name.
+fn word(value: &dyn Debug) -> String {
+    let text = format!("{value:?}");
+    text.split(|c: char| !c.is_alphanumeric() && c != '_').next().unwrap_or_default().to_owned()
+}
+
+/// `submit 1` for `Submit(1)`; a request with named parts stays as it is.
+fn plain(request: &dyn Debug) -> String {
+    let text = short(&request);
+    if text.contains('{') { text } else { text.to_lowercase().replace(['(', ')'], " ").trim().to_owned() }
+}
+
+fn called<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, message: &M::Message) -> String {
+    model.scope().call.map_or_else(|| short(message), |call| call(message))
+}
+
+fn said<M: Checkable, G: Ghost<M>>(
+    model: &WorldModel<M, G>,
+    envelope: &Envelope<M::Message>,
+) -> DiagramMessage {
+    DiagramMessage {
+        key: format!("{}>{} {:?}", envelope.from, envelope.to, envelope.message),
+        kind: word(&envelope.message),
+        label: called(model, &envelope.message),
+        from: actor_id(model, envelope.from),
+        to: actor_id(model, envelope.to),
+    }
+}
+
+/// One lane for each node.
+pub(super) fn actors<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>) -> Vec<Actor> {
+    let scope = model.scope();
+    let mut lanes = Vec::new();
+    for id in model.ids() {
+        lanes.push(Actor::new(actor_id(model, id), scope.role_of(id).name, scope.number_of(id)));
+    }
+    lanes
+}
+
+/// The step `event` from `before`.
+pub(super) fn picture<M: Checkable, G: Ghost<M>>(
+    model: &WorldModel<M, G>,
+    before: &World<M, G>,
+    event: &Event<M>,
+    after: &World<M, G>,
+) -> Diagram {
+    let mut picture = Diagram { kind: model.kind(event).0.to_owned(), ..Diagram::default() };
+    let whole = if let Event::CrashDuring { event, .. } = event { event } else { event };
+    if let Event::Deliver(envelope) | Event::Duplicate(envelope) = whole {
+        picture.receives = Some(said(model, envelope));
+    }
+    if let Event::Drop(envelope) = event {
+        picture.drops.push(said(model, envelope));
+    }
+    if let Some(node) = event.node() {
+        picture.actor = Some(actor_id(model, node));
+        for seen in model.observations(before, event) {
+            if let Observation::Sent { to, message } = seen {
+                picture.sends.push(said(model, &Envelope { to, from: node, message }));
+            }
+        }
+        let (closing, lost) = on_connections(model, before, event, after);
+        for (list, envelopes) in [(&mut picture.sends, &closing), (&mut picture.drops, &lost)] {
+            for envelope in envelopes {
+                list.push(said(model, envelope));
+            }
+        }
+    }
+    let is_back = |node| after.node(node).driver().is_some();
+    picture.fault = match event {
+        Event::Crash { node, .. } if is_back(*node) => Some("crash and restart".to_owned()),
+        Event::CrashDuring { .. } if event.node().is_some_and(is_back) => {
+            Some("crash and restart".to_owned())
+        }
+        Event::Crash { .. } | Event::CrashDuring { .. } => Some("crash".to_owned()),
+        Event::Wipe { .. } => Some("disk lost".to_owned()),
+        Event::Restart { .. } => Some("restart".to_owned()),
+        Event::Drop(_) => Some("loss".to_owned()),
+        Event::Partition(_) => Some("partition".to_owned()),
+        Event::LinkDown { .. } => Some("link".to_owned()),
+        Event::Cut { .. } => Some("cut".to_owned()),
+        _ => None,
+    };
+    picture.label = label(model, event);
+    picture
+}
+
+type Envelopes<M> = Vec<Shared<Envelope<<M as Machine>::Message>>>;
+
+/// The fate of messages on connections that no event decides: those that tell a server that its client has moved on, and those
+/// that are lost, because they were sent after a cut or the receiver reads no more.
+fn on_connections<M: Checkable, G: Ghost<M>>(
+    model: &WorldModel<M, G>,
+    before: &World<M, G>,
+    event: &Event<M>,
+    after: &World<M, G>,
+) -> (Envelopes<M>, Envelopes<M>) {
+    let (Some(old), Some(new)) = (before.connections(), after.connections()) else {
+        return (Vec::new(), Vec::new());
+    };
+    let (mut closing, mut lost) = (Vec::new(), Vec::new());
+    for sent in old.messages() {
+        lost.push(sent.clone());
+    }
+    if let Some(step) = model.transition(before, event) {
+        for sent in &step.sends {
+            if model.scope().is_on_stream(&sent.message) {
+                lost.push(sent.clone());
+            }
+        }
+    }
+    let whole = if let Event::CrashDuring { event, .. } = event { event } else { event };
+    let mut remaining = new.messages();
+    if let Event::Deliver(read) = whole {
+        remaining.push(read);
+    }
+    for left in remaining {
+        match lost.iter().position(|sent| sent == left) {
+            Some(at) => drop(lost.remove(at)),
+            None => closing.push(left.clone()),
+        }
+    }
+    (closing, lost)
+}
+
+fn label<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, event: &Event<M>) -> String {
+    let called = |envelope: &Envelope<M::Message>| called(model, &envelope.message);
+    let name = |node: &NodeId| model.scope().name_of(*node);
+    match event {
+        Event::Deliver(envelope) => format!("{} receives {}", name(&envelope.to), called(envelope)),
+        Event::Duplicate(envelope) => {
+            format!("{} receives a copy of {}", name(&envelope.to), called(envelope))
+        }
+        Event::Drop(envelope) => format!("the network loses {}", called(envelope)),
+        Event::Partition(split) => falls_apart(*split, model.scope().replicas, &|id| actor_id(model, id)),
+        Event::LinkDown { from, to } => format!("{} cannot hear {} any more", name(to), name(from)),
+        Event::Heal => "the network is whole again".to_owned(),
+        Event::Timer { node, kind } => format!("{}: {kind:?} timer runs out", name(node)),
+        Event::Request { node, request, .. } => {
+            let asked = model.scope().ask.map_or_else(|| plain(request), |ask| ask(request));
+            format!("{} is asked to {asked}", name(node))
+        }
+        Event::Sync { node } => format!("{}: the disk has its writes", name(node)),
+        Event::Crash { node, keep: 0 } => format!("{} crashes", name(node)),
+        Event::Crash { node, keep } => {
+            format!("{} crashes; its disk keeps {}", name(node), plural(keep, "unsynced write"))
+        }
+        Event::Wipe { node } => format!("{} crashes and loses its disk", name(node)),
+        Event::CrashDuring { event, outputs, keep } => {
+            format!(
+                "{}, and crashes after {}; its disk keeps {}",
+                label(model, event),
+                plural(outputs, "output"),
+                plural(keep, "unsynced write")
+            )
+        }
+        Event::Cut { connection } => {
+            format!("connection {} of {} breaks", connection.number, name(&connection.client))
+        }
+        Event::Close { node, connection: Connection { client, number } } if node == client => {
+            format!("{} learns that its connection {number} is gone", name(node))
+        }
+        Event::Close { node, connection: Connection { client, number } } => {
+            format!("{} learns that connection {number} of {} is gone", name(node), name(client))
+        }
+        Event::Restart { node } => format!("{} restarts", name(node)),
+    }
+}
+
+fn falls_apart(split: Partition, replicas: u16, name: &dyn Fn(NodeId) -> String) -> String {
+    let apart: Vec<_> =
+        (0..replicas).map(NodeId).filter(|id| split.parts(*id, NodeId(0))).map(name).collect();
+    format!("the network falls apart: {} cannot reach the others", apart.join(" and "))
+}

@@ -1,0 +1,186 @@
+//! A machine with something between it and its driver: a planted defect, or the least of a layer above it.
+//!
+//! The machine inside is the one that serves traffic, with its own types. Its driver, the network and the disk see the
+//! layer around it.
+//!
+//! ```
+//! use quorate::wrapper::{Wrapper, Layer};
+//! use quorate_machine::{Driver, Effects, Input, Machine, NodeId, Output, RequestId};
+//! use serde::{Deserialize, Serialize};
+//!
+//! /// Answers each request with the number of requests before it.
+//! #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+//! struct Counter(u8);
+//!
+//! impl Machine for Counter {
+//!     type Config = ();
+//!     type Message = ();
+//!     type Write = ();
+//!     type Durable = ();
+//!     type Request = ();
+//!     type Response = u8;
+//!     type Notice = ();
+//!     type TimerKind = ();
+//!
+//!     fn recover(_: &(), _: NodeId, _: &()) -> Counter {
+//!         Counter(0)
+//!     }
+//!     fn handle(&mut self, input: Input<Counter>, effects: &mut Effects<Counter>) {
+//!         if let Input::Request { id, .. } = input {
+//!             effects.reply(id, self.0);
+//!             self.0 += 1;
+//!         }
+//!     }
+//!     fn persist(_: &mut (), _: &()) {}
+//! }
+//!
+//! /// Every second request is lost.
+//! #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
+//! struct Deaf(bool);
+//!
+//! impl Layer<Counter> for Deaf {
+//!     type Config = ();
+//!
+//!     fn recover(config: &(), id: NodeId, durable: &()) -> (Counter, Deaf) {
+//!         (Counter::recover(config, id, durable), Deaf(false))
+//!     }
+//!     fn handle(&mut self, inner: &mut Counter, input: Input<Counter>, effects: &mut Effects<Counter>) {
+//!         if !self.0 {
+//!             inner.handle(input, effects);
+//!         }
+//!         self.0 = !self.0;
+//!     }
+//! }
+//!
+//! let mut out = Vec::new();
+//! let mut driver = Driver::<Wrapper<Counter, Deaf>>::start(&(), NodeId(0), &(), &mut out);
+//! for id in 0..4 {
+//!     driver.request(RequestId(id), (), &mut out);
+//! }
+//! assert_eq!(out, [Output::Reply { id: RequestId(1), response: 0 }, Output::Reply { id: RequestId(3), response: 1 }]);
+//! ```
+
+use quorate_machine::{Connected, Connection, Effect, Effects, Input, Machine, NodeId};
+use serde::{Serialize, Serializer, ser::SerializeStruct};
+use std::{fmt::Debug, hash::Hash};
+
+/// A layer between a machine and its driver.
+pub trait Layer<M: Machine>: Clone + Eq + Hash + Debug + Send + Sync + 'static {
+    /// The configuration of both, the machine's own included.
+    type Config: Clone + Debug + Send + Sync + 'static;
+
+    /// The machine and the layer as they start from this disk.
+    fn recover(config: &Self::Config, id: NodeId, durable: &M::Durable) -> (M, Self);
+
+    /// Takes one input. As a rule the machine inside handles it, as it is or changed, and the layer may change its
+    /// effects.
+    fn handle(&mut self, inner: &mut M, input: Input<M>, effects: &mut Effects<M>);
+
+    /// See [`Machine::check_invariants`].
+    ///
+    /// # Panics
+    /// If an invariant of the machine or the layer does not hold.
+    fn check_invariants(&self, inner: &M) {
+        inner.check_invariants();
+    }
+
+    /// Does the layer let everything pass as it is? Then a trace shows the machine alone.
+    fn is_bare(&self) -> bool {
+        false
+    }
+}
+
+/// The machine `M` with the layer `L` around it.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub struct Wrapper<M, L> {
+    inner: M,
+    layer: L,
+}
+
+impl<M, L> Wrapper<M, L> {
+    /// The machine inside.
+    pub fn inner(&self) -> &M {
+        &self.inner
+    }
+
+    /// The layer around it.
+    pub fn layer(&self) -> &L {
+        &self.layer
+    }
+}
+
+impl<M: Machine + Serialize, L: Layer<M> + Serialize> Serialize for Wrapper<M, L> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        if self.layer.is_bare() {
+            return self.inner.serialize(serializer);
+        }
+        let mut both = serializer.serialize_struct("Around", 2)?;
+        both.serialize_field("inner", &self.inner)?;
+        both.serialize_field("around", &self.layer)?;
+        both.end()
+    }
+}
+
+impl<M: Machine, L: Layer<M>> Machine for Wrapper<M, L> {
+    type Config = L::Config;
+    type Message = M::Message;
+    type Write = M::Write;
+    type Durable = M::Durable;
+    type Request = M::Request;
+    type Response = M::Response;
+    type Notice = M::Notice;
+    type TimerKind = M::TimerKind;
+
+    fn recover(config: &L::Config, id: NodeId, durable: &M::Durable) -> Self {
+        let (inner, layer) = L::recover(config, id, durable);
+        Wrapper { inner, layer }
+    }
+
+    fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
+        let mut inside = Effects::default();
+        self.layer.handle(&mut self.inner, inward(input), &mut inside);
+        inside.drain().for_each(|effect| outward(effect, effects));
+    }
+
+    fn persist(durable: &mut M::Durable, write: &M::Write) {
+        M::persist(durable, write);
+    }
+
+    fn check_invariants(&self) {
+        self.layer.check_invariants(&self.inner);
+    }
+}
+
+impl<M: Connected, L: Layer<M>> Connected for Wrapper<M, L> {
+    fn connection(message: &M::Message) -> Option<Connection> {
+        M::connection(message)
+    }
+
+    fn closed(connection: Connection) -> M::Message {
+        M::closed(connection)
+    }
+}
+
+fn inward<M: Machine, L: Layer<M>>(input: Input<Wrapper<M, L>>) -> Input<M> {
+    match input {
+        Input::Start => Input::Start,
+        Input::Message { from, message } => Input::Message { from, message },
+        Input::Timer(kind) => Input::Timer(kind),
+        Input::Request { id, request } => Input::Request { id, request },
+    }
+}
+
+fn outward<M: Machine, L: Layer<M>>(effect: Effect<M>, effects: &mut Effects<Wrapper<M, L>>) {
+    match effect {
+        Effect::Send { to, message } => effects.send(to, message),
+        Effect::Persist(write) => effects.persist(write),
+        Effect::Barrier => effects.barrier(),
+        Effect::Reply { id, response } => effects.reply(id, response),
+        Effect::Publish(notice) => effects.publish(notice),
+        Effect::SetTimer(kind) => effects.set_timer(kind),
+        Effect::CancelTimer(kind) => effects.cancel_timer(kind),
+    }
+}
+
+#[doc(hidden)]
+pub use crate::renamed::wrapper::*;

@@ -1,0 +1,151 @@
+//! Somebody who keeps a node in mind: reads it, and watches it.
+
+use super::{Application, ClientEvent, FOLDER, Task, Timer};
+use quorate_core::lock::{
+    Answer, Error, Query, SessionId, Zxid,
+    frontend::{Body, Call, ClientRequest, ConnectRequest, ConnectResponse, Event, FrontendMessage, Reply},
+    watches::Interest,
+};
+use quorate_machine::{Connection, Effects, Input, NodeId, Plain};
+use serde::{Deserialize, Serialize};
+
+/// The reader.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub struct Reader {
+    servers: Vec<NodeId>,
+    on: Connection,
+    session: Option<SessionId>,
+    /// The entry that wrote the data which it keeps in mind, or [`ABSENT`]. `None`: it must read.
+    known: Option<Zxid>,
+    /// The newest state that an answer was taken from.
+    seen: Zxid,
+    /// It was shown a change that it had not been told of.
+    is_fooled: bool,
+    /// Its session has ended.
+    is_over: bool,
+}
+
+/// Stands for a node that does not exist.
+pub const ABSENT: Zxid = Zxid(0);
+
+/// The number of a read with a watch.
+const WATCHING: i32 = 1;
+/// The number of a read without one, which follows a `sync`.
+pub const LOOKING: i32 = 2;
+
+impl Reader {
+    pub(super) fn new(task: &Task, client: NodeId) -> Self {
+        Reader {
+            servers: task.servers.clone(),
+            on: Connection { client, number: 0 },
+            session: None,
+            known: None,
+            seen: Zxid(0),
+            is_fooled: false,
+            is_over: false,
+        }
+    }
+
+    /// The entry that wrote the data which it keeps in mind, or [`ABSENT`].
+    pub fn known(&self) -> Option<Zxid> {
+        self.known
+    }
+
+    /// Was it shown a change before it was told?
+    pub fn is_fooled(&self) -> bool {
+        self.is_fooled
+    }
+
+    /// Has its session ended?
+    pub fn is_over(&self) -> bool {
+        self.is_over
+    }
+
+    pub(super) fn handle<M: Plain + Ord>(
+        &mut self,
+        input: Input<Application<M>>,
+        effects: &mut Effects<Application<M>>,
+    ) {
+        match input {
+            Input::Start | Input::Timer(Timer::Client(_)) => self.connect(effects),
+            Input::Timer(Timer::Look) => {
+                // Sent together: the answer to the second must wait for the first.
+                self.call(0, ClientRequest::Sync, effects);
+                let query = Query::Exists(FOLDER.to_owned());
+                self.call(LOOKING, ClientRequest::Read { query, watch: false }, effects);
+            }
+            Input::Message { message, .. } if message.connection() == Some(self.on) => match message {
+                FrontendMessage::Welcome(_, ConnectResponse::Open { session, .. }) => {
+                    self.begin(session, effects)
+                }
+                FrontendMessage::Welcome(_, ConnectResponse::Over) => {
+                    (self.on, self.is_over) = (self.on.next(), true)
+                }
+                FrontendMessage::Reply(_, reply) => self.hear(reply, effects),
+                FrontendMessage::Event(_, Event::Changed(_)) => self.read(effects),
+                FrontendMessage::Closed(_) => {
+                    effects.cancel_timer(Timer::Look);
+                    self.on = self.on.next();
+                    self.connect(effects);
+                }
+                _ => {}
+            },
+            _ => {}
+        }
+    }
+
+    fn server(&self) -> NodeId {
+        self.servers[self.on.number as usize % self.servers.len()]
+    }
+
+    fn connect<M: Plain + Ord>(&self, effects: &mut Effects<Application<M>>) {
+        let hello = ConnectRequest { session: self.session, password: [0; 16], timeout_ms: 1 };
+        effects.send(self.server(), FrontendMessage::Hello(self.on, hello));
+    }
+
+    fn call<M: Plain + Ord>(&self, xid: i32, wish: ClientRequest, effects: &mut Effects<Application<M>>) {
+        effects.send(self.server(), FrontendMessage::Call(self.on, Call { xid, wish }));
+    }
+
+    fn begin<M: Plain + Ord>(&mut self, session: SessionId, effects: &mut Effects<Application<M>>) {
+        self.session = Some(session);
+        if self.known.is_none() {
+            return self.read(effects);
+        }
+        let interest = if self.known == Some(ABSENT) { Interest::Birth } else { Interest::Data };
+        let watches = vec![(FOLDER.to_owned(), interest)];
+        self.call(0, ClientRequest::Rearm { seen: self.seen, watches }, effects);
+        effects.set_timer(Timer::Look);
+    }
+
+    fn read<M: Plain + Ord>(&mut self, effects: &mut Effects<Application<M>>) {
+        self.known = None;
+        effects.cancel_timer(Timer::Look);
+        self.call(
+            WATCHING,
+            ClientRequest::Read { query: Query::Exists(FOLDER.to_owned()), watch: true },
+            effects,
+        );
+    }
+
+    fn hear<M: Plain + Ord>(
+        &mut self,
+        Reply { xid, zxid, body }: Reply,
+        effects: &mut Effects<Application<M>>,
+    ) {
+        self.seen = self.seen.max(zxid);
+        let changed = match body {
+            Body::Answer(Answer::Exists(stat)) => stat.changed,
+            Body::Answer(Answer::Refused(Error::NoNode)) => ABSENT,
+            _ => return,
+        };
+        match xid {
+            WATCHING => {
+                self.known = Some(changed);
+                effects.publish(ClientEvent::Read(changed));
+                effects.set_timer(Timer::Look);
+            }
+            _ => self.is_fooled |= self.known.is_some_and(|known| known != changed),
+        }
+    }
+}

@@ -1,0 +1,77 @@
+//! A server with its door, on an agreed log, and the people who use it.
+
+use super::{
+    clients::{Application, Task},
+    history::History,
+    planted::{Core, Planted, Setup},
+};
+use quorate::{
+    world::{
+        Checkable, Ghost, Member, Members, Observation, Role,
+        sequencer::{self, MessageOf},
+    },
+    wrapper::Wrapper,
+};
+use quorate_core::lock::{
+    Service,
+    frontend::{self, FrontendMessage, Write},
+};
+use quorate_machine::{Connected, NodeId, Plain};
+
+/// The production server, with the defect that a scope may plant around it.
+pub type Server = Wrapper<Core, Planted>;
+/// A server of some kind, or somebody who uses it.
+pub type Of<S> = Member<S, Application<<S as Serving>::Word>>;
+/// A server, or somebody who uses it.
+pub type Party = Of<Server>;
+/// The configuration of everybody.
+pub type Everybody = Members<Setup, Task>;
+
+/// A server that clients can speak to.
+pub trait Serving: Connected<Message = FrontendMessage<Self::Word>> + Checkable {
+    /// A message between servers.
+    type Word: Plain + Ord;
+
+    /// Tells the history what an event has shown of the log.
+    fn learn(seen: &Observation<Of<Self>>, past: &mut History);
+
+    /// How many entries the server has applied, and the state after them.
+    fn state(&self) -> (u64, &Service);
+}
+
+impl Serving for Server {
+    type Word = MessageOf<Service>;
+
+    /// Server 0 orders the log, and alone has a disk.
+    fn learn(seen: &Observation<Party>, past: &mut History) {
+        if let Observation::Durable(Member::Server(Write::Log(entry))) = seen {
+            past.apply(entry);
+        }
+    }
+
+    fn state(&self) -> (u64, &Service) {
+        let log = self.inner().log();
+        (log.applied(), log.state())
+    }
+}
+
+/// The settings of a door on this number of servers.
+pub fn setup(servers: u16) -> Setup {
+    // On a real log, entries arrive in batches.
+    let log = sequencer::Config { batch: 2, ..sequencer::Config::new(servers) };
+    Setup { door: frontend::Config { log, queue: 8, greetings: 100_000, timeouts_ms: (1, 1) }, defect: None }
+}
+
+/// Server 0 alone is asked by the process around it, for the end of a session and for a write.
+pub fn role(setup: &Everybody, id: NodeId) -> Role {
+    Role { is_asked: id == NodeId(0), ..setup.role(id) }
+}
+
+impl<S: Serving> Ghost<Of<S>> for History {
+    fn observe(&mut self, _: NodeId, seen: &Observation<Of<S>>) {
+        if let Observation::Sent { to, message } = seen {
+            self.note(*to, message);
+        }
+        S::learn(seen, self);
+    }
+}

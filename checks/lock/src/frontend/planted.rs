@@ -1,0 +1,79 @@
+//! Known defects, planted around the door.
+
+use quorate::{
+    world::{Sequencer, sequencer},
+    wrapper::Layer,
+};
+use quorate_core::lock::{
+    Service,
+    frontend::{Config, Frontend, FrontendMessage},
+};
+use quorate_machine::{Effect, Effects, Input, Machine, NodeId};
+use serde::{Deserialize, Serialize};
+
+/// The production door on an agreed log.
+pub type Core = Frontend<Sequencer<Service>>;
+
+/// A known defect.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub enum Defect {
+    /// L19: an event is sent after the next answer.
+    LateEvents,
+    /// A server that was brought forward by a snapshot does not look for changes that its clients have missed.
+    BlindJump,
+    /// A watch that fires is lost.
+    LostEvents,
+}
+
+/// The settings of a server with its layer.
+#[derive(Clone, Copy, Debug)]
+pub struct Setup {
+    /// The server's own.
+    pub door: Config<sequencer::Config>,
+    /// The planted defect, if any.
+    pub defect: Option<Defect>,
+}
+
+/// The layer that adds a defect to a server.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub struct Planted {
+    defect: Option<Defect>,
+    /// Events that are sent with the next answers.
+    held: Vec<(NodeId, <Core as Machine>::Message)>,
+}
+
+impl Layer<Core> for Planted {
+    type Config = Setup;
+
+    fn recover(setup: &Setup, id: NodeId, durable: &<Core as Machine>::Durable) -> (Core, Planted) {
+        (Core::recover(&setup.door, id, durable), Planted { defect: setup.defect, held: Vec::new() })
+    }
+
+    fn handle(&mut self, door: &mut Core, input: Input<Core>, effects: &mut Effects<Core>) {
+        let Some(defect) = self.defect else { return door.handle(input, effects) };
+        let jumps = matches!(
+            &input,
+            Input::Message { message: FrontendMessage::Log(sequencer::Message::Snapshot { .. }), .. }
+        );
+        let mut right = Effects::default();
+        door.handle(input, &mut right);
+        for effect in right.drain() {
+            match effect {
+                Effect::Send { to, message: message @ FrontendMessage::Event(..) } => match defect {
+                    Defect::LateEvents => self.held.push((to, message)),
+                    Defect::BlindJump if !jumps => effects.send(to, message),
+                    Defect::BlindJump | Defect::LostEvents => {}
+                },
+                Effect::Send { to, message: message @ FrontendMessage::Reply(..) } => {
+                    effects.send(to, message);
+                    self.held.drain(..).for_each(|(to, event)| effects.send(to, event));
+                }
+                effect => effects.push(effect),
+            }
+        }
+    }
+
+    fn is_bare(&self) -> bool {
+        self.defect.is_none()
+    }
+}

@@ -1,0 +1,25 @@
+//! Searches servers with their clients.
+
+use quorate::world::WorldModel;
+use quorate_checks_lock::frontend::{history::History, machine::Party, scopes};
+use quorate_mutants as search;
+use std::process::ExitCode;
+
+fn main() -> ExitCode {
+    search::main(&[
+        ("queue", || checked(scopes::queue(3, 1))),
+        ("lost", || checked(scopes::lost())),
+        ("moved", || checked(scopes::moved())),
+        ("watch", || checked(scopes::watch(1))),
+        ("recreate", || checked(scopes::recreate())),
+        ("jump", || checked(scopes::jump_alone())),
+        ("retried", || checked(scopes::retried())),
+        ("share", || checked(scopes::share(1, 0))),
+        ("log-crash", || checked(scopes::crash("log-crash", 0))),
+        ("frontend-crash", || checked(scopes::crash("frontend-crash", 1))),
+    ])
+}
+
+fn checked(scope: scopes::InScope) -> (String, WorldModel<Party, History>) {
+    (scope.to_string(), scopes::model(scope))
+}

@@ -1,0 +1,71 @@
+//! Model-checks every protocol at the quick tier: its models, its production code, and its planted defects.
+
+use quorate::registry::{Check, Context, Expect, Judgement, Registry};
+use quorate::spec::Tier;
+
+fn checks<'r>(registry: &'r Registry, protocol: &str) -> Vec<&'r Check> {
+    let is_selected = |check: &&Check| check.identity().protocol == protocol && check.tier() == Tier::Quick;
+    registry.checks().iter().filter(is_selected).collect()
+}
+
+fn passes(protocol: &str) {
+    let registry = quorate_checks::registry();
+    let context = Context { traces: None, threads: 1, ..Context::default() };
+    let checks = checks(&registry, protocol);
+    assert!(!checks.is_empty(), "{protocol} has no quick check");
+    for check in checks {
+        let outcome = check.run(&context, &registry.stem(check));
+        assert!(!outcome.results.is_empty(), "{:?} has no result", check.identity());
+        for result in outcome.results {
+            assert_eq!(
+                result.judgement,
+                Judgement::Met,
+                "{}: {:?}\nto see it: quorate check {protocol} --scope {}",
+                result.property,
+                result.sentence,
+                result.scope
+            );
+        }
+    }
+}
+
+#[test]
+fn paxos() {
+    passes("paxos");
+}
+
+#[test]
+fn lock() {
+    passes("lock");
+}
+
+#[test]
+fn balance() {
+    passes("balance");
+}
+
+#[test]
+fn each_protocol_has_models_and_production_code_with_and_without_defects() {
+    let registry = quorate_checks::registry();
+    for protocol in ["paxos", "lock", "balance"] {
+        let breaks = |check: &Check| {
+            check.properties().iter().any(|own| matches!(own.expect, Expect::Violated { .. }))
+        };
+        let kinds: Vec<_> = checks(&registry, protocol)
+            .iter()
+            .map(|check| (check.identity().runs_code, breaks(check)))
+            .collect();
+        for kind in [(false, false), (false, true), (true, false), (true, true)] {
+            assert!(kinds.contains(&kind), "{protocol} lacks (runs code, is refuted) = {kind:?}");
+        }
+    }
+}
+
+#[test]
+fn every_kind_of_check_is_in_the_quick_tier() {
+    let registry = quorate_checks::registry();
+    for kind in ["exhaustive", "refinement", "planted", "random", "lockstep", "inductive"] {
+        let is_quick = |check: &Check| check.identity().kind == kind && check.tier() == Tier::Quick;
+        assert!(registry.checks().iter().any(is_quick), "{kind}");
+    }
+}

@@ -1,0 +1,126 @@
+//! Earlier names of public items. Each module here is re-exported, hidden, by the module whose path it spells.
+
+pub(crate) mod balance {
+    pub use crate::balance::InFlight as Running;
+    pub use crate::balance::PickReason as Why;
+    pub use crate::balance::PickRequest as Ask;
+    pub use crate::balance::Schedule as Turns;
+    pub use crate::balance::SkipReason as Passed;
+    pub use crate::balance::ZonePreference as Near;
+}
+
+pub(crate) mod balance_choose {
+    pub use crate::balance::choose::InFlight as Running;
+    pub use crate::balance::choose::PickRequest as Ask;
+}
+
+pub(crate) mod balance_filter {
+    pub use crate::balance::filter::MAX_COMPARISONS as MOST_COMPARISONS;
+    pub use crate::balance::filter::MAX_VALUE_BYTES as LONGEST_VALUE;
+}
+
+pub(crate) mod balance_health {
+    pub use crate::balance::health::HealthRequest as Order;
+    pub use crate::balance::health::ProbeMessage as Word;
+    pub use crate::balance::health::ReportReply as Reception;
+}
+
+pub(crate) mod balance_keys {
+    pub use crate::balance::keys::MAX_DELAY_MS as LONGEST_DELAY_MS;
+    pub use crate::balance::keys::Query as Question;
+}
+
+pub(crate) mod balance_queries {
+    pub use crate::balance::queries::BlockingQuery as Ask;
+    pub use crate::balance::queries::QueryMessage as Line;
+    pub use crate::balance::queries::ServerRequest as Order;
+}
+
+pub(crate) mod balance_registry {
+    pub use crate::balance::registry::Query as Question;
+}
+
+pub(crate) mod balance_requests {
+    pub use crate::balance::requests::Attempt as Try;
+    pub use crate::balance::requests::AttemptMessage as Word;
+    pub use crate::balance::requests::Attempts as Tries;
+    pub use crate::balance::requests::ClientInput as Order;
+}
+
+pub(crate) mod balance_store {
+    pub use crate::balance::store::Query as Question;
+}
+
+pub(crate) mod channel {
+    pub use crate::channel::Endpoints as Sides;
+    pub use crate::channel::Receiver as Desk;
+}
+
+#[cfg(not(feature = "loom"))]
+pub(crate) mod lock {
+    pub use crate::lock::EXCLUSIVE as EVERYBODY;
+    pub use crate::lock::ExpiryMessage as Word;
+    pub use crate::lock::ExpiryRequest as Sign;
+    pub use crate::lock::ExpiryTimer as Clock;
+    pub use crate::lock::LockReply as Told;
+    pub use crate::lock::LockRequest as Ask;
+    pub use crate::lock::MAX_DELAY_MS as LONGEST_DELAY_MS;
+    pub use crate::lock::ReadRequest as Question;
+    pub use crate::lock::ServiceChunk as Part;
+    pub use crate::lock::ServiceEvent as News;
+    pub use crate::lock::ServiceOutput as Said;
+    pub use crate::lock::SessionStatus as Standing;
+    pub use crate::lock::WaitOutcome as Settled;
+    pub use crate::lock::frontend as door;
+}
+
+#[cfg(not(feature = "loom"))]
+pub(crate) mod lock_client {
+    pub use crate::lock::client::SessionState as Standing;
+}
+
+#[cfg(not(feature = "loom"))]
+pub(crate) mod lock_frontend {
+    pub use crate::lock::frontend::ClientRequest as Wish;
+    pub use crate::lock::frontend::ConnectRequest as Hello;
+    pub use crate::lock::frontend::ConnectResponse as Welcome;
+    pub use crate::lock::frontend::Frontend as Door;
+    pub use crate::lock::frontend::FrontendMessage as Line;
+    pub use crate::lock::frontend::FrontendRequest as Order;
+}
+
+pub(crate) mod pages {
+    pub use crate::pages::Cursor as Spot;
+}
+
+pub(crate) mod paxos {
+    pub use crate::paxos::ReplicaRole as Standing;
+}
+
+pub(crate) mod paxos_forwarder {
+    pub use crate::paxos::forwarder::ForwarderMessage as Word;
+}
+
+pub(crate) mod paxos_server {
+    pub use crate::paxos::server::ServerChunk as Part;
+}
+
+pub(crate) mod paxos_server_clients {
+    pub use crate::paxos::server::clients::CommandId as Stamp;
+    pub use crate::paxos::server::clients::CommandStatus as Known;
+}
+
+pub(crate) mod root {
+    pub use crate::channel as desk;
+    pub use crate::incarnation as lives;
+}
+
+#[doc(hidden)]
+impl crate::balance::Policy {
+    pub const MOST_POINTS: u32 = Self::MAX_POINTS;
+}
+
+#[doc(hidden)]
+impl crate::balance::Config {
+    pub const SLOWEST_START: u32 = Self::MAX_SLOW_START;
+}

@@ -1,0 +1,62 @@
+//! How a step looks.
+
+use super::action::Action;
+use super::state::{Host, Request, State};
+use super::{Choose, kind};
+use quorate_spec::{Actor, Diagram};
+
+/// The lanes: the publisher and the requests.
+pub(super) fn actors(model: &Choose) -> Vec<Actor> {
+    let publisher = Actor { id: "p".to_owned(), name: "publisher".to_owned(), role: "publisher".to_owned() };
+    let requests = (0..model.requests).map(|number| Actor::new(format!("r{number}"), "request", number));
+    [publisher].into_iter().chain(requests).collect()
+}
+
+/// How `action` looks.
+pub(super) fn picture(action: &Action, after: &State) -> Diagram {
+    let at = |request: u8| &after.requests[usize::from(request)];
+    let (actor, label) = match action {
+        Action::Look { request, is_behind, hosts } => {
+            let which = if *is_behind { "previous" } else { "newest" };
+            let considers = match hosts[..] {
+                [] => "finds no host".to_owned(),
+                _ => format!("considers {}", hosts.iter().map(name).collect::<Vec<_>>().join(", ")),
+            };
+            (lane(*request), format!("{considers} in the {which} snapshot"))
+        }
+        Action::Read { request } => (lane(*request), read(at(*request))),
+        Action::Decide { request } => match at(*request) {
+            Request::Chosen(host) => (lane(*request), format!("chooses {}", name(host))),
+            _ => (lane(*request), "chooses nothing".to_owned()),
+        },
+        Action::Count { request } => (lane(*request), "is counted".to_owned()),
+        Action::Finish { request } => (lane(*request), "is answered".to_owned()),
+        Action::Fail { request } => (lane(*request), "fails".to_owned()),
+        Action::Abandon { request } => (lane(*request), "is abandoned by its client".to_owned()),
+        Action::Cancel { request } => (lane(*request), "is cancelled".to_owned()),
+        Action::Health { host } => {
+            let is_healthy = after.newest[usize::from(host.0)].is_healthy;
+            let now = if is_healthy { "healthy" } else { "unhealthy" };
+            ("p".to_owned(), format!("{} is {now}", name(host)))
+        }
+        Action::Drain { host } => ("p".to_owned(), format!("{} is draining", name(host))),
+        Action::Tick => ("p".to_owned(), "the clock ticks".to_owned()),
+        Action::Announce => ("p".to_owned(), "announces the snapshot".to_owned()),
+    };
+    Diagram { actor: Some(actor), kind: kind(action).to_string(), label, ..Diagram::default() }
+}
+
+/// The load that was read last.
+fn read(request: &Request) -> String {
+    let Request::Comparing(candidates) = request else { return "reads a load".to_owned() };
+    let last = candidates.iter().rev().find_map(|candidate| Some((candidate.host, candidate.load?)));
+    last.map_or_else(String::new, |(host, load)| format!("reads that {} has {load} in flight", name(&host)))
+}
+
+fn name(host: &Host) -> String {
+    format!("h{}", host.0)
+}
+
+fn lane(request: u8) -> String {
+    format!("r{request}")
+}

@@ -1,0 +1,48 @@
+//! How a step looks.
+
+use super::Queries;
+use super::action::Action;
+use super::state::{Call, LISTS, State};
+use quorate_spec::{Actor, Diagram, Spec};
+
+/// The lanes: the replicas and the watchers.
+pub(super) fn actors(model: &Queries) -> Vec<Actor> {
+    let lane = |role: &str, number: u8| Actor {
+        id: format!("{role}{number}"),
+        name: format!("{role} {number}"),
+        role: role.to_owned(),
+    };
+    let replicas = (0..model.replicas).map(|number| lane("replica", number));
+    replicas.chain((0..model.watchers).map(|number| lane("watcher", number))).collect()
+}
+
+/// How `action` looks.
+pub(super) fn picture(model: &Queries, before: &State, action: &Action, after: &State) -> Diagram {
+    let now = |watcher: u8| after.watchers[usize::from(watcher)];
+    let label = match *action {
+        Action::Append { changes } => {
+            let lists: Vec<usize> = (0..LISTS).filter(|list| changes[*list]).collect();
+            format!("entry {} changes the lists {lists:?}", before.log.len())
+        }
+        Action::Apply { replica } => {
+            format!("applies entry {}", before.replicas[usize::from(replica)].applied)
+        }
+        Action::Install { length, .. } => format!("installs the state before entry {length}"),
+        Action::Ask { replica, .. } => format!("asks replica {replica}"),
+        Action::Look { watcher } => match now(watcher).call {
+            Call::Answered(index) => format!("is sent answer {}", index.0),
+            _ => "has to wait".to_owned(),
+        },
+        Action::Hear { watcher } => format!("has answer {}", now(watcher).known.0),
+        Action::Leave { .. } => "leaves its replica".to_owned(),
+    };
+    let actor = match action {
+        Action::Append { .. } => None,
+        Action::Apply { replica } | Action::Install { replica, .. } => Some(format!("replica{replica}")),
+        Action::Ask { watcher, .. }
+        | Action::Look { watcher }
+        | Action::Hear { watcher }
+        | Action::Leave { watcher } => Some(format!("watcher{watcher}")),
+    };
+    Diagram { actor, kind: model.kind(action).to_string(), label, ..Diagram::default() }
+}

@@ -1,0 +1,61 @@
+//! How a step looks.
+
+use super::action::Action;
+use super::state::{Client, Fate, Host, State};
+use super::{Requests, kind};
+use quorate_spec::{Actor, Diagram, DiagramMessage};
+
+/// The lanes: the requests and the hosts.
+pub(super) fn actors(model: &Requests) -> Vec<Actor> {
+    let requests = (0..model.requests).map(|number| Actor::new(format!("r{number}"), "request", number));
+    let hosts = (0..model.hosts).map(|number| Actor::new(format!("h{number}"), "host", number));
+    requests.chain(hosts).collect()
+}
+
+/// How `action` looks.
+pub(super) fn picture(action: &Action, after: &State) -> Diagram {
+    let (request, label) = match action {
+        Action::Begin { request, is_safe } => {
+            let how = if *is_safe { "may be executed twice" } else { "must not be executed twice" };
+            (*request, format!("comes, and {how}"))
+        }
+        Action::Try { request, host } => {
+            let again = if after.requests[usize::from(*request)].tries.len() > 1 { " again" } else { "" };
+            (*request, format!("is sent{again}, to {}", name(*host)))
+        }
+        Action::End { request, fate } => (*request, word(*fate).to_owned()),
+        Action::Reply { request } => {
+            let is_served = after.requests[usize::from(*request)].client == Client::Served;
+            (*request, if is_served { "is answered" } else { "fails for its client" }.to_owned())
+        }
+        Action::Expire { request } => (*request, "has no time left, and fails".to_owned()),
+        Action::Leave { request } => (*request, "is abandoned by its client".to_owned()),
+    };
+    let lane = format!("r{request}");
+    let sends = match action {
+        Action::Try { host, .. } => vec![DiagramMessage {
+            key: format!("{lane} {}", name(*host)),
+            kind: "Try".to_owned(),
+            label: format!("request {request}"),
+            from: lane.clone(),
+            to: name(*host),
+        }],
+        _ => Vec::new(),
+    };
+    Diagram { actor: Some(lane), kind: kind(action).to_string(), label, sends, ..Diagram::default() }
+}
+
+fn name(host: Host) -> String {
+    format!("h{}", host.0)
+}
+
+fn word(fate: Fate) -> &'static str {
+    match fate {
+        Fate::Running => "is with its host",
+        Fate::Answered => "has the answer of its host",
+        Fate::Unreached => "does not reach its host",
+        Fate::Broken => "is failed by its host",
+        Fate::Late => "has waited too long for its host",
+        Fate::Abandoned => "is taken back",
+    }
+}

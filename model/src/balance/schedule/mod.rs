@@ -1,0 +1,119 @@
+//! Smooth weighted round robin: each cycle gives every host exactly its weight, and no host is far ahead of its share.
+//!
+//! # The algorithm
+//!
+//! Each host has a credit, which begins at 0. A turn adds to every credit the host's weight, gives the turn to the host
+//! with the greatest credit, the first of several, and takes the sum of all weights from it. With weights 5, 1 and 1
+//! the turns are a a b a c a a, and not a a a a a b c. Hosts that are down take no part.
+//!
+//! | what happens | action |
+//! |---|---|
+//! | a host gets a turn | `Turn` |
+//!
+//! A new snapshot begins again with credits of 0. So it needs no action: every possible snapshot is an initial state.
+//!
+//! Source: nginx, commit 52327e0627f49dbda1e8db695e63a4b0af4448b1, *Upstream: smooth weighted round-robin balancing*.
+//!
+//! # What refines it
+//!
+//! The schedule of `quorate_core::balance`, which is built once for each snapshot, for the same hosts.
+//! `checks/src/balance/refine/turns/claim.rs` maps its steps to actions.
+//!
+//! # What is claimed
+//!
+//! | property | function | source |
+//! |---|---|---|
+//! | RB-S3 a pick whenever there is a host | [`property::picks_if_it_can`] | envoy#7478 |
+//! | RB-S6 weight zero gets nothing | [`property::weight_zero_gets_nothing`] | traefik#8157, caddy#6357 |
+//! | RB-S7 smooth turns | [`property::smooth`] | the message of nginx's commit |
+//! | RB-L2 everybody's turn comes again | [`property::everybody_has_a_turn`] | |
+
+pub mod action;
+pub mod planted;
+pub mod property;
+pub mod scopes;
+pub mod state;
+mod step;
+
+use action::Action;
+use planted::Defect;
+use quorate_spec::{Claims, Kind, Spec};
+use state::{Host, State};
+use stateright::{Model, Property};
+
+/// Hosts that take turns, with every combination of weights.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub struct Schedule {
+    /// How many hosts there are.
+    pub hosts: usize,
+    /// The greatest weight.
+    pub heaviest: i8,
+    /// The rule that is broken on purpose, if any.
+    pub planted: Option<Defect>,
+}
+
+impl Schedule {
+    /// This number of hosts, each with any weight up to the heaviest.
+    pub fn new(hosts: usize, heaviest: i8) -> Self {
+        Schedule { hosts, heaviest, planted: None }
+    }
+
+    /// Every snapshot: hosts that are up or down, with all weights.
+    fn snapshots(&self) -> Vec<Vec<Host>> {
+        let host = || {
+            let weights = 0..=self.heaviest;
+            weights.flat_map(|weight| [true, false].map(|is_up| Host { weight, is_up }))
+        };
+        (0..self.hosts).fold(vec![Vec::new()], |snapshots, _| {
+            let longer = |hosts: &Vec<Host>| {
+                let hosts = hosts.clone();
+                host().map(move |host| hosts.iter().copied().chain([host]).collect())
+            };
+            snapshots.iter().flat_map(longer).collect()
+        })
+    }
+}
+
+impl Model for Schedule {
+    type State = State;
+    type Action = Action;
+
+    fn init_states(&self) -> Vec<State> {
+        let (credits, turns) = (vec![0; self.hosts], vec![0; self.hosts]);
+        let begin = |hosts| State { hosts, credits: credits.clone(), turns: turns.clone(), last: None };
+        self.snapshots().into_iter().map(begin).collect()
+    }
+
+    fn actions(&self, _: &State, actions: &mut Vec<Action>) {
+        actions.push(Action::Turn);
+    }
+
+    fn next_state(&self, state: &State, Action::Turn: Action) -> Option<State> {
+        Some(self.turn(state))
+    }
+
+    fn properties(&self) -> Vec<Property<Self>> {
+        crate::second_opinion::properties(self)
+    }
+}
+
+impl Spec for Schedule {
+    fn is_guarded(&self) -> bool {
+        true
+    }
+
+    fn kinds(&self) -> Vec<Kind> {
+        vec![Kind("Turn")]
+    }
+
+    fn kind(&self, Action::Turn: &Action) -> Kind {
+        Kind("Turn")
+    }
+
+    fn claims(&self, claims: &mut Claims<Self>) {
+        property::claims(claims);
+    }
+}
+
+#[doc(hidden)]
+pub use crate::renamed::balance_schedule::*;

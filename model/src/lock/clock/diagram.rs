@@ -1,0 +1,38 @@
+//! How a step looks.
+
+use super::action::Action;
+use super::state::{Entry, Server};
+use super::{Sessions, kind};
+use quorate_spec::{Actor, Diagram};
+
+/// The lanes: the log and the servers.
+pub(super) fn actors(model: &Sessions) -> Vec<Actor> {
+    let log = Actor { id: "log".to_owned(), name: "log".to_owned(), role: "log".to_owned() };
+    let servers = (0..model.servers).map(|number| Actor::new(format!("s{number}"), "server", number));
+    [log].into_iter().chain(servers).collect()
+}
+
+/// How `action` looks.
+pub(super) fn picture(action: &Action) -> Diagram {
+    let (actor, label) = match *action {
+        Action::Order(entry) => ("log".to_owned(), ordered(entry)),
+        Action::Apply(server) => (lane(server), "applies the next entry".to_owned()),
+        Action::Tick(server) => (lane(server), "its clock ticks".to_owned()),
+        Action::Hear(server) => (lane(server), "hears the client".to_owned()),
+        Action::Propose(server) => (lane(server), "proposes the end of the session".to_owned()),
+    };
+    Diagram { actor: Some(actor), kind: kind(action).to_string(), label, ..Diagram::default() }
+}
+
+fn ordered(entry: Entry) -> String {
+    match entry {
+        Entry::Open => "the session begins".to_owned(),
+        Entry::Write => "the session writes".to_owned(),
+        Entry::Lead(server) => format!("{} begins to reign", lane(server)),
+        Entry::Expire { reign, .. } => format!("a proposal of reign {reign} to end the session"),
+    }
+}
+
+fn lane(server: Server) -> String {
+    format!("s{}", server.0)
+}

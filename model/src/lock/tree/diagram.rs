@@ -1,0 +1,48 @@
+//! How a write looks: sessions, the leader, and the tree between them.
+
+use super::action::{Action, Operation};
+use super::state::{Reply, Session, State};
+use super::{OPENED, kind};
+use quorate_spec::{Actor, Diagram};
+
+/// The lanes: the sessions, the leader, the tree.
+pub(super) fn actors() -> Vec<Actor> {
+    let sessions = (1..=OPENED).map(|number| Actor::new(format!("c{number}"), "client", number));
+    let one = |id: &str| Actor { id: id.to_owned(), name: id.to_owned(), role: id.to_owned() };
+    sessions.chain([one("leader"), one("tree")]).collect()
+}
+
+/// How `action` looks.
+pub(super) fn picture(action: &Action, after: &State) -> Diagram {
+    let (actor, label) = match action {
+        Action::Open => ("tree".to_owned(), "opens a session".to_owned()),
+        Action::Close { session } => (lane(*session), "ends its session".to_owned()),
+        Action::Write { session, operations } => {
+            (lane(*session), operations.iter().map(operation).collect::<Vec<_>>().join(", "))
+        }
+        Action::Reap { path } => ("leader".to_owned(), format!("removes {path} if it is empty")),
+        Action::Lead { reign } => ("leader".to_owned(), format!("begins reign {reign}")),
+        Action::Expire { session, .. } => ("leader".to_owned(), format!("expires {}", lane(*session))),
+    };
+    let refusal = match after.reply {
+        Some(Reply::Refused(_, why)) => format!(": {why:?}"),
+        Some(Reply::Void) => ": too late".to_owned(),
+        _ => String::new(),
+    };
+    let (kind, label) = (kind(action).to_string(), format!("{label}{refusal}"));
+    Diagram { actor: Some(actor), kind, label, ..Diagram::default() }
+}
+
+fn operation(operation: &Operation) -> String {
+    match operation {
+        Operation::Create { path, sequential: true, .. } => format!("creates {path}…"),
+        Operation::Create { path, .. } => format!("creates {path}"),
+        Operation::Delete { path, .. } => format!("deletes {path}"),
+        Operation::Set { path, .. } => format!("writes {path}"),
+        Operation::Check { path, .. } => format!("checks {path}"),
+    }
+}
+
+fn lane(session: Session) -> String {
+    format!("c{}", session.0.0)
+}

@@ -1,0 +1,57 @@
+//! How a step looks: clients, servers, and the log between them.
+
+use super::Agreed;
+use super::action::Action;
+use super::kind;
+use super::state::{Client, CommandId, Index, Server};
+use quorate_spec::{Actor, Diagram};
+
+/// The lanes: the clients, the log, the servers.
+pub(super) fn actors(model: &Agreed) -> Vec<Actor> {
+    let clients = (0..model.clients).map(|number| Actor::new(format!("c{number}"), "client", number));
+    let log = Actor { id: "log".to_owned(), name: "log".to_owned(), role: "log".to_owned() };
+    let servers = (0..model.servers).map(|number| Actor::new(format!("s{number}"), "server", number));
+    clients.chain([log]).chain(servers).collect()
+}
+
+/// How `action` looks.
+pub(super) fn picture(action: &Action) -> Diagram {
+    let (actor, label) = match *action {
+        Action::Ask { stamp } => (client(stamp.client), format!("asks for {}", name(stamp))),
+        Action::Order { stamp } => ("log".to_owned(), format!("{} gets the next place", name(stamp))),
+        Action::Evict { client } => ("log".to_owned(), format!("client {} is evicted", client.0)),
+        Action::Apply { server } => (lane(server), "applies the next entry".to_owned()),
+        Action::Install { server, upto } => (lane(server), format!("installs the snapshot {}", after(upto))),
+        Action::Restart { server, upto } => (lane(server), format!("crashes and comes back {}", after(upto))),
+        Action::Answer { stamp, server } => (lane(server), format!("answers {}", name(stamp))),
+        Action::Lose { stamp } => (client(stamp.client), format!("gets no answer to {}", name(stamp))),
+        Action::Refuse { stamp, server } => (lane(server), format!("refuses {}", name(stamp))),
+        Action::AskRead { read } => ("log".to_owned(), format!("read {} is asked", read.0)),
+        Action::ReadIndex { read, index } => {
+            ("log".to_owned(), format!("read {} must see the state {}", read.0, after(index)))
+        }
+        Action::Read { read, server } => (lane(server), format!("answers read {}", read.0)),
+    };
+    let fault = match action {
+        Action::Restart { .. } => Some("restart".to_owned()),
+        Action::Lose { .. } => Some("loss".to_owned()),
+        _ => None,
+    };
+    Diagram { actor: Some(actor), kind: kind(action).to_string(), label, fault, ..Diagram::default() }
+}
+
+fn name(stamp: CommandId) -> String {
+    format!("command {} of client {}", stamp.sequence, stamp.client.0)
+}
+
+fn after(index: Index) -> String {
+    format!("after {} entries", index.0)
+}
+
+fn client(client: Client) -> String {
+    format!("c{}", client.0)
+}
+
+fn lane(server: Server) -> String {
+    format!("s{}", server.0)
+}

@@ -1,0 +1,136 @@
+//! Pictures of steps, with one arrow per message. Ballots and slots have the same numbers as in the state.
+
+mod execution;
+
+use quorate_spec::{Actor, Diagram, DiagramMessage};
+
+use super::action::Action;
+use super::state::{Acceptor, Ballot, Incarnation, Replica, Slot, State, Value};
+use super::{Log, kind};
+
+/// The lane of all clients.
+pub const CLIENTS: &str = "clients";
+
+/// The lanes: the clients, the proposers, the acceptors with their replicas, the observers, the learners.
+pub(super) fn actors(model: &Log) -> Vec<Actor> {
+    let proposers = (1..=model.proposers).map(|number| Actor::new(format!("p{number}"), "proposer", number));
+    let acceptors = (0..model.acceptors).map(|number| Actor::new(format!("a{number}"), "acceptor", number));
+    let learners = (0..model.learners).map(|number| Actor::new(format!("l{number}"), "learner", number));
+    let observers = (0..model.observers).map(|number| Actor::new(format!("o{number}"), "observer", number));
+    let clients = Actor { id: CLIENTS.to_owned(), name: CLIENTS.to_owned(), role: "client".to_owned() };
+    [clients].into_iter().chain(proposers).chain(acceptors).chain(observers).chain(learners).collect()
+}
+
+/// The picture of the step from `before` over `action` to `after`.
+pub(super) fn picture(model: &Log, before: &State, action: &Action, after: &State) -> Diagram {
+    let mut picture = Diagram { kind: kind(action).to_string(), ..Diagram::default() };
+    let acceptors = || after.acceptors().map(acceptor_id);
+    match *action {
+        Action::Submit { command } => {
+            picture.actor = Some(CLIENTS.to_owned());
+            picture.label = format!("a client submits command {command}");
+        }
+        Action::Prepare { ballot, owner } => {
+            let prepare = |to| message("Prepare", ballot, "", proposer_id(owner), to);
+            picture.actor = Some(proposer_id(owner));
+            picture.label = format!("proposer {} starts ballot {}", owner.0, ballot.0);
+            picture.sends = acceptors().map(prepare).collect();
+        }
+        Action::Promise { acceptor, ballot } => {
+            let (own, owner) = (acceptor_id(acceptor), owner(before, ballot));
+            let promise = promise(before, acceptor, ballot);
+            picture.label = format!("acceptor {} answers {}", acceptor.0, promise.label);
+            picture.receives = Some(message("Prepare", ballot, "", owner, own.clone()));
+            if after.disks.is_empty() {
+                picture.sends = vec![promise];
+            }
+            picture.actor = Some(own);
+        }
+        Action::Propose { ballot, slot, value } => {
+            let owner = owner(before, ballot);
+            let what = in_slot(slot, value);
+            picture.label = format!("ballot {} proposes {what}", ballot.0);
+            picture.reads = before.acceptors().map(|acceptor| promise(before, acceptor, ballot)).collect();
+            picture.sends =
+                acceptors().map(|to| message("Propose", ballot, &what, owner.clone(), to)).collect();
+            picture.actor = Some(owner);
+        }
+        Action::Accept { acceptor, ballot, slot } => {
+            let own = acceptor_id(acceptor);
+            let what =
+                before.proposed.get(&(ballot, slot)).map_or(String::new(), |value| in_slot(slot, *value));
+            // With slow disks, a separate step sends the vote.
+            let learners = if after.disks.is_empty() { after.learned.len() } else { 0 };
+            picture.label = format!("acceptor {} votes for {what} at ballot {}", acceptor.0, ballot.0);
+            picture.receives = Some(message("Propose", ballot, &what, owner(before, ballot), own.clone()));
+            picture.sends = (0..learners)
+                .map(|to| message("Accept", ballot, &what, own.clone(), format!("l{to}")))
+                .collect();
+            picture.actor = Some(own);
+        }
+        Action::Learn { learner, slot, value } => {
+            picture.actor = Some(format!("l{}", learner.0));
+            let what = in_slot(slot, value);
+            let ballots = before.proposed.iter().filter(|((_, at), other)| (*at, **other) == (slot, value));
+            let vote = |ballot, acceptor| {
+                message("Accept", ballot, &what, acceptor_id(acceptor), format!("l{}", learner.0))
+            };
+            let votes = ballots
+                .flat_map(|((ballot, _), _)| before.acceptors().map(|acceptor| vote(*ballot, acceptor)));
+            picture.reads = votes.collect();
+            picture.label = format!("learner {} learns {what}", learner.0);
+        }
+        _ => execution::picture(model, before, *action, after, &mut picture),
+    }
+    picture
+}
+
+fn message(kind: &str, ballot: Ballot, what: &str, from: String, to: String) -> DiagramMessage {
+    let label =
+        if what.is_empty() { format!("{kind} {}", ballot.0) } else { format!("{kind} {}: {what}", ballot.0) };
+    DiagramMessage { key: format!("{label} {from} {to}"), kind: kind.to_owned(), label, from, to }
+}
+
+/// The promise of `ballot` by `acceptor`, with its report: its last vote in each slot.
+fn promise(state: &State, acceptor: Acceptor, ballot: Ballot) -> DiagramMessage {
+    let said = message("Promise", ballot, "", acceptor_id(acceptor), owner(state, ballot));
+    // An implementation may report a promise of somebody who is no acceptor: the picture explains what is wrong with that.
+    let votes = state.votes.get(acceptor.0 as usize).into_iter().flat_map(|votes| votes.keys());
+    let mut slots: Vec<Slot> = votes.map(|(slot, _)| *slot).collect();
+    slots.dedup();
+    let votes = slots.into_iter().filter_map(|slot| {
+        let (voted, value) = state.report(acceptor, slot, ballot)?;
+        Some(format!("{} at {}", in_slot(slot, value), voted.0))
+    });
+    let votes: Vec<String> = votes.collect();
+    let report = if votes.is_empty() { "no vote".to_owned() } else { votes.join(", ") };
+    // The key stays the same when the acceptor votes again.
+    DiagramMessage { label: format!("{} ({report})", said.label), ..said }
+}
+
+fn in_slot(slot: Slot, value: Value) -> String {
+    match value {
+        Value::Noop => format!("no-op in slot {}", slot.0),
+        Value::Command(command) => format!("command {command} in slot {}", slot.0),
+    }
+}
+
+fn owner(state: &State, ballot: Ballot) -> String {
+    state.owner.get(&ballot).map_or_else(String::new, |owner| proposer_id(*owner))
+}
+
+fn proposer_id(owner: Incarnation) -> String {
+    format!("p{}", owner.0)
+}
+
+fn acceptor_id(acceptor: Acceptor) -> String {
+    format!("a{}", acceptor.0)
+}
+
+/// A replica shares the lane of its acceptor; an observer has its own.
+fn replica_id(model: &Log, replica: Replica) -> String {
+    match replica.0.checked_sub(model.acceptors) {
+        None => acceptor_id(Acceptor(replica.0)),
+        Some(observer) => format!("o{observer}"),
+    }
+}
