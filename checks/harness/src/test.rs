@@ -19,7 +19,7 @@ use crate::steps;
 use crate::trace::{CheckInfo, Form, Named, Recorder, Trace, changes, offered};
 use crate::verdict::Run;
 use crate::world::WorldModel;
-use quorate_spec::Spec;
+use quorate_spec::{Spec, Tier};
 use serde::Serialize;
 use std::fmt::{Debug, Write};
 use std::hash::Hash;
@@ -36,6 +36,23 @@ pub(crate) const KIND: &str = "test";
 
 /// The run of a [`Check`] may be a long random one, so only its last steps are printed with their changes.
 const DETAILED: usize = 20;
+
+/// The tier that tests should search: [`Tier::Quick`], unless the environment variable `QUORATE_TIER` is `full` or `deep`.
+///
+/// ```
+/// use quorate::prelude::*;
+///
+/// let clients = quorate::test::tier().select([(Tier::Quick, 2), (Tier::Full, 3)]);
+/// assert_eq!(clients[0], 2);
+/// ```
+///
+/// # Panics
+/// If the variable has another value.
+pub fn tier() -> Tier {
+    let Some(name) = std::env::var_os("QUORATE_TIER") else { return Tier::Quick };
+    let named = [Tier::Quick, Tier::Full, Tier::Deep].into_iter().find(|tier| name == tier.name());
+    named.unwrap_or_else(|| panic!("QUORATE_TIER must be quick, full or deep, got {name:?}"))
+}
 
 /// Searches the whole of `model`, and returns the report. Panics unless every claim was triggered and holds (or is
 /// reached), every kind of action was taken, and nothing was cut.

@@ -2,6 +2,10 @@
 
 use quorate::engine::{Options, Report, search};
 use quorate::verdict::Verdict;
+use quorate::{
+    spec::Tier::{Full, Quick},
+    test::tier,
+};
 use quorate_checks::calibration::paxos_register::PaxosRegister;
 use quorate_checks::calibration::two_phase_commit::{TwoPhaseCommit, packed::PackedTwoPhaseCommit};
 use stateright::{Checker, Model};
@@ -50,15 +54,17 @@ fn eight_and_nine_managers_on_a_word_of_64_bits() {
     let eight = PackedTwoPhaseCommit(TwoPhaseCommit::new(8)).search(&options(1));
     holds(&eight);
     assert_eq!((eight.unique_states, eight.transitions + 1, eight.depth), (1_745_408, 18_507_778, 26));
-    let nine = PackedTwoPhaseCommit(TwoPhaseCommit::new(9)).search(&options(2));
-    holds(&nine);
-    assert_eq!(nine.unique_states, 10_340_352);
+    if tier() >= Full {
+        let nine = PackedTwoPhaseCommit(TwoPhaseCommit::new(9)).search(&options(2));
+        holds(&nine);
+        assert_eq!(nine.unique_states, 10_340_352);
+    }
 }
 
 #[test]
 fn the_planted_bug_is_found_in_fifteen_steps() {
     let mut runs = Vec::new();
-    for threads in [1, 2, 3] {
+    for threads in tier().select([(Quick, 1), (Quick, 2), (Full, 3)]) {
         let report = search(&TwoPhaseCommit::planted(7), &options(threads));
         let Verdict::Violated(run) = &report.finding("2PC-1").unwrap().verdict else {
             panic!("not violated")
@@ -66,8 +72,7 @@ fn the_planted_bug_is_found_in_fifteen_steps() {
         assert_eq!(run.len(), 15);
         runs.push(run.actions().copied().collect::<Vec<_>>());
     }
-    assert_eq!(runs[0], runs[1]);
-    assert_eq!(runs[0], runs[2]);
+    runs[1..].iter().for_each(|run| assert_eq!(*run, runs[0]));
 }
 
 #[test]
@@ -94,7 +99,7 @@ fn witnesses_are_the_same_at_any_number_of_threads() {
         (witness("2PC-2"), witness("2PC-3"))
     };
     let alone = runs(1);
-    for threads in [2, 3, 4] {
+    for threads in tier().select([(Quick, 2), (Full, 3), (Full, 4)]) {
         assert_eq!(runs(threads), alone);
     }
 }

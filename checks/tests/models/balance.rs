@@ -1,6 +1,7 @@
 //! Complete searches of the models.
 
-use crate::expected::{all_agree, all_caught, tier};
+use crate::expected::{all_agree, all_caught};
+use quorate::test::tier;
 use quorate_model::balance::{choose, health, keys, queries, registry, requests, schedule};
 use quorate_spec::{Claims, Shape, Spec};
 

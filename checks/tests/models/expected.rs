@@ -3,19 +3,10 @@
 use quorate::engine::{Limits, Options, Report, search};
 use quorate::verdict::Verdict;
 use quorate_model::{Expectation, Scope};
-use quorate_spec::{Spec, Tier};
+use quorate_spec::Spec;
 use stateright::Checker;
 use std::fmt::Debug;
 use std::hash::Hash;
-
-/// The last tier that these tests search.
-pub(crate) fn tier() -> Tier {
-    match std::env::var("QUORATE_TIER").as_deref() {
-        Ok("full") => Tier::Full,
-        Ok("quick") | Err(_) => Tier::Quick,
-        Ok(other) => panic!("QUORATE_TIER must be quick or full, got {other:?}"),
-    }
-}
 
 /// Searches the scope and compares the result of every claim with the expected one.
 pub(crate) fn as_expected<M>(scope: &Scope<M>) -> Report<M>

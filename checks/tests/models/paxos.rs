@@ -7,8 +7,9 @@ mod naive;
 mod single_decree;
 mod voting;
 
-use crate::expected::{all_agree, all_caught, as_expected, stateright_agrees, tier};
+use crate::expected::{all_agree, all_caught, as_expected, stateright_agrees};
 use quorate::engine::{Options, Symmetry, search_symmetric};
+use quorate::test::tier;
 use quorate_spec::Spec;
 use std::fmt::Debug;
 use std::hash::Hash;

@@ -5,6 +5,10 @@ use quorate::{
     engine::{Ended, Options, fingerprint, search},
     world::Persistence,
 };
+use quorate::{
+    spec::Tier::{Full, Quick},
+    test::tier,
+};
 use quorate_checks::paxos::{
     log::{
         history::{Scope, World},
@@ -73,14 +77,22 @@ fn at_rest(scope: Scope) -> HashSet<impl Debug + Eq + Hash> {
 
 #[test]
 fn foretold_crashes_reach_every_state_that_is_at_rest() {
-    let mut scope = campaigns(scopes::crash(), 2);
-    scope.requests.truncate(1);
-    assert_eq!(scope.persistence, Persistence::Asynchronous);
-    let free = at_rest(Scope { foretold: false, ..scope.clone() });
-    let foretold = at_rest(scope);
-    assert!(free.len() > 100, "only {} states", free.len());
-    let missed: Vec<_> = free.difference(&foretold).collect();
-    assert!(missed.is_empty(), "{} of {} states are missed, {:?}", missed.len(), free.len(), missed.first());
-    // The search with foretold crashes reaches a few more states. There, the disk of a replica that will not crash again
-    // syncs at once, also writes that nothing waits for.
+    for (count, least) in tier().select([(Quick, (1, 20)), (Full, (2, 100))]) {
+        let mut scope = campaigns(scopes::crash(), count);
+        scope.requests.truncate(1);
+        assert_eq!(scope.persistence, Persistence::Asynchronous);
+        let free = at_rest(Scope { foretold: false, ..scope.clone() });
+        let foretold = at_rest(scope);
+        assert!(free.len() > least, "only {} states", free.len());
+        let missed: Vec<_> = free.difference(&foretold).collect();
+        assert!(
+            missed.is_empty(),
+            "{} of {} states are missed, {:?}",
+            missed.len(),
+            free.len(),
+            missed.first()
+        );
+        // The search with foretold crashes reaches a few more states. There, the disk of a replica that will not crash again
+        // syncs at once, also writes that nothing waits for.
+    }
 }

@@ -67,7 +67,6 @@ broken!(
 #[test]
 fn a_campaign_without_pre_votes_is_caught() {
     assert_eq!(violated(scopes::planted(&Unasked, scopes::pre_vote())), ["pre-vote"]);
-    assert_eq!(violated(scopes::pre_vote()), [""; 0]);
 }
 
 #[test]

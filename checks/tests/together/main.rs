@@ -23,14 +23,17 @@ use quorate_core::{
 };
 use quorate_machine::cluster::Cluster;
 
+/// The full tier has these runs with more seeds.
+const SEEDS: u64 = 40;
+
 #[test]
 fn clients_at_paxos_servers_keep_their_promises_under_every_fault() {
-    holds(&random(Plan { seeds: 0..100, ..RANDOM }));
+    holds(&random(Plan { seeds: 0..SEEDS, ..RANDOM }));
 }
 
 #[test]
 fn clients_that_watch_the_registry_at_paxos_servers_see_what_was_there_under_every_fault() {
-    holds(&registry_on_paxos::random(Plan { seeds: 0..100, ..registry_on_paxos::RANDOM }));
+    holds(&registry_on_paxos::random(Plan { seeds: 0..SEEDS, ..registry_on_paxos::RANDOM }));
 }
 
 fn holds(check: &Check) {

@@ -4,6 +4,10 @@ use crate::raft_cluster::{Cluster, Defect, Event};
 use quorate::engine::{Limits, Options, Report, Stop, search};
 use quorate::foreign::{Replayed, sample_projection};
 use quorate::verdict::Verdict;
+use quorate::{
+    spec::Tier::{Full, Quick},
+    test::tier,
+};
 
 type Checked = Report<Replayed<Cluster>>;
 
@@ -35,16 +39,11 @@ fn words(events: &[Event]) -> Vec<String> {
 }
 
 #[test]
-fn one_candidate_commits_its_first_entry() {
-    let report = exhaust("one campaign", Cluster::new([1, 0, 0]));
-    assert_eq!((report.unique_states, report.transitions), (230, 519));
-}
-
-#[test]
-fn one_leader_commits_a_command() {
-    let cluster = Cluster { proposals: 1, ..Cluster::new([1, 0, 0]) };
-    let report = exhaust("one campaign, one command", cluster);
-    assert_eq!((report.unique_states, report.transitions), (36_715, 149_798));
+fn one_leader_commits_its_first_entry_and_its_commands() {
+    for (proposals, counts) in tier().select([(Quick, (0, (230, 519))), (Full, (1, (36_715, 149_798)))]) {
+        let report = exhaust("one campaign", Cluster { proposals, ..Cluster::new([1, 0, 0]) });
+        assert_eq!((report.unique_states, report.transitions), counts);
+    }
 }
 
 #[test]

@@ -40,8 +40,10 @@ pub(super) fn replay(
             out.line(paint.good(&format!("Replays: {all}.")));
             0
         }
-        Err(divergence) if divergence.is_in_description() => {
-            out.line(paint.warn(&format!("This program describes the run differently: {divergence}")));
+        Err(divergence) if divergence.is_in_wording(&trace) => {
+            out.line(paint.warn(&format!(
+                "Another release wrote this file, and describes the run differently: {divergence}"
+            )));
             out.line(paint.good("Replays: every state and property value agrees with the model."));
             0
         }

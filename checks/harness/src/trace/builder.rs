@@ -270,7 +270,7 @@ impl Written {
             spans: self.intervals.spans,
             expected: self.expected,
             evidence: Vec::new(),
-            extra: Map::new(),
+            extra: Map::from_iter([(super::format::WORDING.0.to_owned(), super::format::WORDING.1.into())]),
         };
         harness.check.signature = signature(&harness);
         Trace {

@@ -16,6 +16,10 @@ use std::collections::BTreeMap;
 /// The schema that this version writes: its name and major version.
 pub const SCHEMA: &str = "protocol-trace/1";
 
+/// The optional key of [`Harness::extra`] that numbers the wording of labels and sentences, and its value in this version. Raise the
+/// value with a change of wording: `replay` then tolerates other descriptions in earlier files.
+pub(super) const WORDING: (&str, u64) = ("wording", 2);
+
 /// The variable that holds the kind of the action taken, as Quint names it.
 pub const ACTION_TAKEN: &str = "mbt::actionTaken";
 
@@ -234,7 +238,7 @@ pub struct Step {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub fault: Option<String>,
     /// The specification's actions that the step performs, `stutter`, or the reason why it is not allowed.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(alias = "abstract", skip_serializing_if = "Option::is_none")]
     pub refines: Option<String>,
     /// The steps that enabled this one: the actor's previous step, and the one that sent its message.
     #[serde(skip_serializing_if = "Vec::is_empty")]

@@ -2,7 +2,7 @@
 
 use super::diff::changes;
 use super::form::{Form, model_hash, text_or_panic};
-use super::format::{CheckInfo, Harness, PropertyRow, Step, Trace};
+use super::format::{CheckInfo, Harness, PropertyRow, Step, Trace, WORDING};
 use super::record::Recorder;
 use super::tokens::{init_index, ordinal};
 use crate::guard::quietly;
@@ -28,10 +28,11 @@ pub struct Divergence {
 }
 
 impl Divergence {
-    /// Whether every step, state and property value agrees, and only the description of the run differs: its labels, sentences,
-    /// messages or marks. Those change between releases.
-    pub(crate) fn is_in_description(&self) -> bool {
-        self.at.starts_with("harness.") || self.at.starts_with("#meta.")
+    /// Whether every step, state and property value of `trace` agrees, and only the description of the run differs, because a
+    /// release with another wording wrote the file.
+    pub(crate) fn is_in_wording(&self, trace: &Trace) -> bool {
+        let wording = trace.harness.as_ref().and_then(|harness| harness.extra.get(WORDING.0)?.as_u64());
+        wording != Some(WORDING.1) && (self.at.starts_with("harness.") || self.at.starts_with("#meta."))
     }
 }
 

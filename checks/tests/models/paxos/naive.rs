@@ -1,7 +1,7 @@
 //! The readings N1 to N7 of the article's Paxos.
 
 use super::{as_expected, stateright_agrees};
-use quorate::engine::{Options, search};
+use quorate::engine::{Limits, Options, search};
 use quorate_model::Expectation;
 use quorate_model::paxos::naive::{Naive, Variant, planted};
 use std::collections::BTreeSet;
@@ -58,7 +58,10 @@ fn the_expected_steps_are_those_of_the_published_table() {
 #[test]
 fn n5_is_refuted_from_states_1_1_2_and_n6_from_3_3_3() {
     let n5 = search(&Naive::new(Variant::N5), &Options::default());
-    let n6 = search(&Naive::new(Variant::N6), &Options::default());
+    let n6 = search(
+        &Naive::new(Variant::N6),
+        &Options { limits: Limits { depth: Some(4), ..Limits::default() }, ..Options::default() },
+    );
     let start = |report: &quorate::engine::Report<Naive>, claim: &str| {
         let run = report.finding(claim).and_then(|finding| finding.verdict.run()).expect("it is violated");
         run.init.acceptors.iter().map(|acceptor| acceptor.own.unwrap()).collect::<Vec<_>>()

@@ -111,7 +111,7 @@ fn every_behaviour_that_is_listed_has_its_tests() {
     let list = fs::read_to_string(tests.join("paxos/main.rs")).expect("it can be read");
     for (column, folder) in [(2, "paxos"), (3, "paxos/server")] {
         let entries = fs::read_dir(tests.join(folder)).expect("the folder is there");
-        let paths = entries.map(|entry| entry.expect("it can be read").path());
+        let paths = entries.map(|entry| entry.expect("it can be read").path()).filter(|path| path.is_file());
         let text: String = paths.map(|path| fs::read_to_string(path).expect("it can be read")).collect();
         let rows: Vec<&str> = list
             .lines()

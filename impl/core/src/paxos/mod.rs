@@ -97,7 +97,7 @@
 //!    queues it, and returns a `Ticket`, and the client sleeps in `Ticket::wait`.
 //!    *Refused:* `SubmitError::Closed` after `Handle::close`, or once the desk is dropped; `SubmitError::Full` if it
 //!    would not wait and came by `Handle::try_submit`.
-//! 2. **The replica's thread.** `handle.rs`, `Desk::take_some` hands it the request; it calls `driver.rs`,
+//! 2. **The replica's thread.** `handle.rs`, `Receiver::take_some` hands it the request; it calls `driver.rs`,
 //!    `Driver::request`. `Driver::step` runs the machine on the input and deals with what that wants done, one effect
 //!    after the other.
 //! 3. **The server.** `server.rs`, `Server::handle` leads to `Server::request`. A command that was executed before is
@@ -161,7 +161,7 @@
 //!     calls `server.rs`, `Answers::done` or `Answers::refused`, which looks there (`waiters.rs`, `Waiters::take`) and
 //!     answers by `command.rs`, `Response::Done`, or by `Response::Refused`. No barrier holds that back: a quorum's
 //!     disks have the command. `driver.rs`, `Driver::step` gives the answer to the program (`shell.rs`,
-//!     `Shell::reply`), which calls `handle.rs`, `Desk::settle`: it puts the answer into the client's place and wakes
+//!     `Shell::reply`), which calls `handle.rs`, `Receiver::settle`: it puts the answer into the client's place and wakes
 //!     that client alone (`Place::settle`). `Ticket::wait` returns, and with the ticket the permit (`window.rs`,
 //!     `Permit::drop`). If the desk is dropped first, the client hears `Outcome::Closed`: done or not, nobody can say.
 //!
