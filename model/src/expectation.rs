@@ -3,14 +3,14 @@
 /// The expected result for one claim.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Expectation {
-    /// It holds in the whole state space, and is triggered there.
+    /// The claim holds in the whole state space, and its trigger is reached.
     Holds,
-    /// It is broken, and the shortest run that breaks it has this many steps.
+    /// The claim is violated, and the shortest counterexample has this many steps.
     Violated {
         /// Steps of the shortest run.
         steps: u32,
     },
-    /// It is reached, after at least this many steps.
+    /// The `sometimes` claim is reached, and the shortest witness has this many steps.
     Reached {
         /// Steps of the shortest witness.
         steps: u32,

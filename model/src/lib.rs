@@ -1,10 +1,14 @@
 //! The specifications: the protocols as executable models, with their properties.
 //!
-//! Each model is written to be read. It has a folder with the same files: `mod.rs` describes the algorithm, its sources
-//! and its properties; `state.rs` and `action.rs` define the terms, in the paper's words; `step.rs` has the guard and
-//! the effect of every action; `property.rs` holds the claims, each a named pure function with its citation, and never
-//! uses `step.rs`; `planted.rs` holds variants with known defects, which show that the checks can fail;
-//! `scopes.rs` has the bounds of the searches, and `picture.rs` draws a step.
+//! Each model is written to be read, and each has a folder with the same files:
+//!
+//! * `mod.rs` describes the algorithm, its sources and its properties.
+//! * `state.rs` and `action.rs` define the state and the actions, in the paper's terms.
+//! * `step.rs` has the guard and the effect of every action.
+//! * `property.rs` has the claims, each a named pure function with its citation. It never uses `step.rs`.
+//! * `planted.rs` has variants with known defects, which show that the checks can fail.
+//! * `scopes.rs` has the bounds of the searches.
+//! * `diagram.rs` describes each step for sequence diagrams.
 //!
 //! Models depend on stateright's `Model` trait and on `quorate-spec`, but not on production code: they are a second,
 //! independent statement of the same protocols.

@@ -1,6 +1,6 @@
 //! Permutations of interchangeable parts.
 
-/// All orders of the numbers below `count`, the ascending one first.
+/// All permutations of `0..count`, the identity first.
 pub(crate) fn permutations(count: usize) -> Vec<Vec<usize>> {
     let mut orders = vec![vec![]];
     for number in 0..count {

@@ -1,18 +1,20 @@
-//! The claims about single states, in the form that stateright's own checker takes.
+//! Converts a model's state claims to stateright properties, so that stateright's own checker can confirm the
+//! results.
 
 use quorate_spec::{Claim, Claims, Shape, Spec, StateFn, Truth};
 use stateright::Property;
 
-/// The property that stands for the `always` claims beyond the last lookup.
+/// The name of the property that combines all `always` claims beyond the first [`LOOKUPS`].
 const REST: &str = "all other claims";
 
-/// The number of claims with a reason that get a property of their own.
+/// How many claims that return a reason (a `Result`, not a `bool`) get a stateright property of their own.
 const LOOKUPS: usize = 24;
 
-/// The claims of `model` that stateright can check: those about single states, not those about steps and ends.
+/// The claims of `model` that stateright can check: those about single states, not those about steps or final
+/// states.
 ///
 /// # Panics
-/// If more than [`LOOKUPS`] `sometimes` claims give a reason, because these cannot share a property.
+/// If more than [`LOOKUPS`] `sometimes` claims return a reason, because these cannot share a property.
 pub(crate) fn properties<M: Spec>(model: &M) -> Vec<Property<M>> {
     let (mut properties, reasoned) = state_claims(model);
     for (claim, holds) in reasoned.iter().zip(lookups()) {
@@ -25,7 +27,8 @@ pub(crate) fn properties<M: Spec>(model: &M) -> Vec<Property<M>> {
     properties
 }
 
-/// The properties of the plain claims, and the claims that give a reason, the `sometimes` ones first.
+/// Splits the state claims into properties for those that return a `bool`, and the claims that return a
+/// reason (`sometimes` claims first).
 fn state_claims<M: Spec>(model: &M) -> (Vec<Property<M>>, Vec<Claim<M>>) {
     let mut claims = Claims::default();
     model.claims(&mut claims);
@@ -53,15 +56,16 @@ fn property<M: Spec>(claim: &Claim<M>, holds: StateFn<M>) -> Property<M> {
     }
 }
 
-/// Stateright takes plain functions only. Each of these looks up one claim that gives a reason.
+/// Stateright only accepts function pointers. Function `i` here evaluates the `i`th claim that returns a
+/// reason.
 fn lookups<M: Spec>() -> [StateFn<M>; LOOKUPS] {
     macro_rules! all {
-        ($($place:literal)*) => { [$(|model, state| holds(model, state, $place, 1)),*] };
+        ($($index:literal)*) => { [$(|model, state| holds(model, state, $index, 1)),*] };
     }
     all!(0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23)
 }
 
-/// Whether `count` of the claims with a reason hold, from the index `first` on.
+/// Whether `count` of the claims that return a reason hold, starting at index `first`.
 #[inline(never)]
 fn holds<M: Spec>(model: &M, state: &M::State, first: usize, count: usize) -> bool {
     state_claims(model).1.iter().skip(first).take(count).all(|claim| match claim.at_state(model, state) {
@@ -77,7 +81,7 @@ mod tests {
     use quorate_spec::Kind;
     use stateright::Model;
 
-    /// Has 32 claims with reasons. Only the last two depend on the state.
+    /// A model with 32 claims that return a reason. Only the last two depend on the state.
     struct Many;
 
     impl Model for Many {

@@ -1,5 +1,6 @@
-//! Refinements rely on the guards of these models: `next_state` refuses whatever is not allowed. That shows where `actions` lists
-//! all that is: a few kinds of actions are listed in part, to bound a search, and are named here.
+//! Refinement checks rely on the guards of these models: `next_state` must refuse every action that is not
+//! allowed. These tests check that it refuses every action that `actions` does not list. To bound a search,
+//! `actions` lists some kinds of actions only in part; those kinds are named below.
 
 use quorate_model::{Scope, balance, lock, paxos};
 use quorate_spec::Spec;
@@ -9,9 +10,9 @@ use std::{
     hash::Hash,
 };
 
-/// Tries every action that is on offer in one of the first states in others. Those of the `bounded` kinds may be possible and not
-/// listed.
-fn refuses<M>(scopes: Vec<Scope<M>>, bounded: &[&str])
+/// Collects the actions that are listed in the first 2,000 states, and tries each in a sample of the states
+/// that do not list it. Exactly the `bounded` kinds must be accepted there.
+fn assert_guarded<M>(scopes: Vec<Scope<M>>, bounded: &[&str])
 where
     M: Spec<State: Clone + Eq + Hash + Debug, Action: Clone + Debug>,
 {
@@ -44,24 +45,27 @@ where
             }
         }
     }
-    assert!(unlisted.keys().eq(bounded), "possible, and not on offer: {unlisted:#?}");
+    assert!(
+        unlisted.keys().eq(bounded),
+        "expected unlisted actions of the kinds {bounded:?} to be accepted, got {unlisted:#?}"
+    );
 }
 
 macro_rules! guarded {
-    ($($name:ident: $scopes:expr, $bounded:expr;)*) => { $(#[test] fn $name() { refuses($scopes, &$bounded); })* };
+    ($($name:ident: $scopes:expr, $bounded:expr;)*) => { $(#[test] fn $name() { assert_guarded($scopes, &$bounded); })* };
 }
 
 guarded! {
-    tree: lock::tree::scopes::all(), ["Expire", "Lead"];
-    recipe: lock::recipe::scopes::all(), ["Move"];
-    clock: lock::clock::scopes::all(), ["Order", "Tick"];
-    native: lock::native::scopes::all(), ["Release"];
-    registry: balance::registry::scopes::all(), ["Deregister", "Maintain", "Register", "Report"];
-    choose: balance::choose::scopes::all(), ["Drain"];
-    health: balance::health::scopes::all(), ["Count"];
-    requests: balance::requests::scopes::all(), [];
-    keys: balance::keys::scopes::all(), ["Delete", "Set"];
-    turns: balance::schedule::scopes::all(), [];
-    log: paxos::log::scopes::all(), ["ReadIndex"];
-    agreed: paxos::agreed::scopes::all(), ["Ask"];
+    tree_model_refuses_unlisted_actions: lock::tree::scopes::all(), ["Expire", "Lead"];
+    recipe_model_refuses_unlisted_actions: lock::recipe::scopes::all(), ["Move"];
+    clock_model_refuses_unlisted_actions: lock::clock::scopes::all(), ["Order", "Tick"];
+    native_model_refuses_unlisted_actions: lock::native::scopes::all(), ["Release"];
+    registry_model_refuses_unlisted_actions: balance::registry::scopes::all(), ["Deregister", "Maintain", "Register", "Report"];
+    choose_model_refuses_unlisted_actions: balance::choose::scopes::all(), ["Drain"];
+    health_model_refuses_unlisted_actions: balance::health::scopes::all(), ["Count"];
+    requests_model_refuses_unlisted_actions: balance::requests::scopes::all(), [];
+    keys_model_refuses_unlisted_actions: balance::keys::scopes::all(), ["Delete", "Set"];
+    schedule_model_refuses_unlisted_actions: balance::schedule::scopes::all(), [];
+    log_model_refuses_unlisted_actions: paxos::log::scopes::all(), ["ReadIndex"];
+    agreed_model_refuses_unlisted_actions: paxos::agreed::scopes::all(), ["Ask"];
 }

@@ -1,34 +1,36 @@
 //! Load balancing: which host serves the next request, and which hosts are up.
 //!
-//! | model | content | lesson |
+//! | model | content | what it shows |
 //! |---|---|---|
-//! | [`choose`] | picks from a published snapshot, loads that are out of date when they are used, ejection, panic, slow start | what must hold of a pick although everything that it knows may have changed |
-//! | [`turns`] | smooth weighted round robin | each cycle gives every host exactly its weight |
-//! | [`health`] | the health check of one host: thresholds, flaps, late answers, removal | a status that follows from the history, and from nothing that is over |
-//! | [`keys`] | a key that one session has at a time | who leads when the last leader may only be slow |
-//! | [`registry`] | the instances of one service, with requests that arrive late | what was removed stays removed, and an index tells of each change |
-//! | [`queries`] | replicas of the registry, and watchers that wait at them | no watcher goes back, and none misses the last change |
-//! | [`requests`] | the tries of some requests that share a budget of retries | a failure is hidden from a client, and made no worse for the service |
+//! | [`choose`] | picks from a published snapshot, stale loads, ejection, panic mode, slow start | what a pick guarantees although all its inputs may be stale |
+//! | [`schedule`] | smooth weighted round robin (`round-robin` on the command line) | each cycle picks every host exactly as often as its weight |
+//! | [`health`] | the health check of one host: thresholds, flapping, late results, removal | the status follows from the history of results, and stale results never count |
+//! | [`keys`] | a key that one session holds at a time | leader election when the previous leader may only be slow |
+//! | [`registry`] | the instances of one service, with requests that arrive late | a removed instance stays removed, and an index reflects every change |
+//! | [`queries`] | replicas of the registry, and watchers with blocking queries | no watcher sees an older result, and none misses the last change |
+//! | [`requests`] | the attempts of requests that share a retry budget | retries hide failures from clients without overloading the service |
 //!
-//! They are separate models because they share nothing. Turns are taken by the weights of one snapshot, and no load is read. A
-//! balancer sees of the registry and of a health check only which hosts there are and whether they are up. The tries of a request see of a balancer only one host after the
-//! other. A watcher sees of the registry only the index of its list.
+//! They are separate models because they interact only through narrow interfaces. Round robin uses the
+//! weights of one snapshot and reads no loads. From the registry and the health checks, a balancer only sees
+//! which hosts exist and whether they are up. The retry logic only sees the sequence of hosts that the
+//! balancer picks. A watcher only sees the index of its list.
 //!
 //! Each model lists its properties, with their sources. The ids (`RB-S1`, …) are the same in all models and in all
 //! checks.
 //!
 //! # Known defects
 //!
-//! Each model is also searched with defects planted in it (`planted.rs`), and so is the production code. A defect has
-//! the same id everywhere but in `checks/kills`, whose README lists the patches for each id. Those from the literature have numbers:
+//! Each model is also searched with planted defects (`planted.rs`), and so is the production code. A defect
+//! has the same id everywhere, except in `checks/mutants`, where each has a descriptive name. Defects from
+//! the literature have numbers:
 //!
 //! | id | what is wrong |
 //! |---|---|
 //! | B01 | the counter of a round robin runs past its end, and no host is found |
 //! | B03 | a pick uses a snapshot that was replaced before it began |
 //! | B05 | a host of weight zero is picked |
-//! | B07 | the total of the weights counts hosts that take no turns |
-//! | B09 | hosts are used as in a panic when there is none |
+//! | B07 | the total weight includes hosts that are not eligible |
+//! | B09 | panic mode applies although the threshold is not crossed |
 //! | B11 | a cancelled request stays counted |
 //! | B13 | a request is not counted until its host has answered |
 //! | B15 | a retry goes to the host that has failed, or retries have no bound |
@@ -36,13 +38,13 @@
 //! | B19 | an ejected host never returns |
 //! | B21 | a late registration brings back an instance that was removed |
 //! | B23 | a health check takes the result of an earlier probe, or an earlier deadline |
-//! | B25 | a host that has recovered has its whole weight at once |
+//! | B25 | a recovered host gets its full weight at once, without slow start |
 //! | C01 | a pick sees the new version of a snapshot with the old contents |
 //! | C03 | a waiter is cancelled, and the next one is never woken |
 //! | C05 | the end of a request is counted twice |
 //!
-//! A word instead of a number names a defect of our own invention. `quorate defects` shows which check finds which
-//! defect.
+//! An id that is a word names a defect that does not come from the literature. `quorate defects` shows which
+//! check finds which defect.
 
 pub mod choose;
 pub mod health;

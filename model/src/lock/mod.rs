@@ -1,41 +1,42 @@
-//! Locks and coordination, as ZooKeeper has them.
+//! Locks and coordination, in the style of ZooKeeper.
 //!
-//! | model | content | lesson |
+//! | model | content | what it shows |
 //! |---|---|---|
-//! | [`recipe`] | clients that share a lock by a queue of nodes | two can believe that they hold it; tokens make that harmless |
-//! | [`clock`] | when the leader may end a session | a new leader has heard nothing yet |
-//! | [`native`] | a queue that the state machine keeps itself | one rule for locks, semaphores, readers and writers |
-//! | [`tree`] | nodes, sessions and what belongs to both, write by write | why a lock goes with its session, and no retry or expiry comes between |
+//! | [`recipe`] | clients that share a lock through a queue of nodes | two clients can both believe that they hold the lock; fencing tokens make that harmless |
+//! | [`clock`] | when the leader may expire a session | a new leader must restart every session's timeout |
+//! | [`native`] | a lock queue inside the state machine | one rule covers mutexes, semaphores and read-write locks |
+//! | [`tree`] | the effect of each write on nodes and sessions | a lock ends with its session, even with late writes and stale expiries |
 //!
-//! Two designs grant locks. In [`recipe`] a client sees in the list of nodes that it is the first; in [`native`] the servers
-//! grant the lock. LK-S1, that at most one open session holds a lock, is claimed of both.
+//! There are two ways to grant a lock. In [`recipe`] a client lists the nodes and sees that its own is first;
+//! in [`native`] the servers grant the lock. Both claim LK-S1: at most one open session holds a lock.
 //!
 //! Each model lists its properties, with their sources. An id (`LK-S1`, …) stands for one idea in all models and
 //! in all checks; each model states it in its own terms.
 //!
 //! # Known defects
 //!
-//! Each model is also searched with defects planted in it (`planted.rs`), and so is the production code. A defect has the
-//! same id everywhere but in `checks/kills`, where each has a name. Those from the literature have numbers:
+//! Each model is also searched with planted defects (`planted.rs`), and so is the production code. A defect
+//! has the same id everywhere, except in `checks/mutants`, where each has a descriptive name. Defects from
+//! the literature have numbers:
 //!
 //! | id | what is wrong |
 //! |---|---|
 //! | L01 | a client takes a deleted predecessor as a sign that it holds the lock |
-//! | L03 | a creation whose reply was lost is repeated, and leaves a node that nobody owns |
+//! | L03 | a create whose reply was lost is repeated, which leaves an orphan node |
 //! | L05 | a client forgets a node that it could not delete |
-//! | L07 | the numbers of nodes wrap |
+//! | L07 | the sequence numbers of nodes wrap around |
 //! | L08 | a client releases a lock that another holds |
-//! | L09 | the end of a session is not noticed by those who grant the lock |
+//! | L09 | the code that grants the lock does not notice that a session has ended |
 //! | L11 | a later holder has a smaller token |
 //! | L13 | a node or a lock outlives its session |
 //! | L15 | a session ends although its client is alive |
-//! | L17 | a session is replaced, and its user never hears of it |
-//! | L19 | a client that watches is not told in time |
-//! | C03 | a waiter that gives up takes the wake-up of the next one with it |
+//! | L17 | a session is replaced without telling the application |
+//! | L19 | a watching client is not notified in time |
+//! | C03 | a waiter is cancelled, and the next waiter is never woken |
 //!
-//! A word after the number names one way to break that rule. `quorate check lock --scope L01` searches with one of them in
-//! the model; each model's `planted.rs` names the property that it breaks. `quorate defects` shows which check finds which
-//! defect.
+//! A suffix names one way to break that rule. `quorate check lock --scope L01` searches a model with that
+//! defect; each model's `planted.rs` names the property that the defect violates. `quorate defects` shows
+//! which check finds which defect.
 
 pub mod clock;
 pub mod native;

@@ -1,4 +1,4 @@
-//! Everything that can happen.
+//! The actions of the model.
 
 use super::state::Host;
 use serde::{Deserialize, Serialize};
@@ -6,26 +6,26 @@ use serde::{Deserialize, Serialize};
 /// One step. Requests are numbered from 0.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Action {
-    /// A request takes a snapshot, and chance names the hosts that it considers.
+    /// A request takes a snapshot and randomly draws the hosts that it considers.
     Look {
         /// The request.
         request: u8,
         /// It takes the previous snapshot, because the newest is not announced yet.
         is_behind: bool,
-        /// The hosts, in the order in which it reads their loads. None: it is refused.
+        /// The hosts, in the order in which the request reads their loads. Empty if the request is refused.
         hosts: Vec<Host>,
     },
-    /// It reads the load of the next host.
+    /// A request reads the load of its next candidate.
     Read {
         /// The request.
         request: u8,
     },
-    /// It chooses one of the hosts.
+    /// A request chooses one of its candidates.
     Decide {
         /// The request.
         request: u8,
     },
-    /// The chosen host counts it.
+    /// The chosen host's in-flight counter is incremented.
     Count {
         /// The request.
         request: u8,
@@ -45,7 +45,7 @@ pub enum Action {
         /// The request.
         request: u8,
     },
-    /// The request is no longer needed, for a reason that has nothing to do with its host.
+    /// The request is cancelled, for a reason that has nothing to do with its host.
     Cancel {
         /// The request.
         request: u8,
@@ -55,7 +55,7 @@ pub enum Action {
         /// The host.
         host: Host,
     },
-    /// A host is to get no new requests.
+    /// A host begins to drain: it gets no new requests.
     Drain {
         /// The host.
         host: Host,

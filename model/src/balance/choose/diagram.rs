@@ -1,18 +1,18 @@
-//! How a step looks.
+//! Sequence diagrams of the steps.
 
 use super::action::Action;
 use super::state::{Host, Request, State};
 use super::{Choose, kind};
 use quorate_spec::{Actor, Diagram};
 
-/// The lanes: the publisher and the requests.
+/// The diagram's lanes: the publisher and the requests.
 pub(super) fn actors(model: &Choose) -> Vec<Actor> {
     let publisher = Actor { id: "p".to_owned(), name: "publisher".to_owned(), role: "publisher".to_owned() };
     let requests = (0..model.requests).map(|number| Actor::new(format!("r{number}"), "request", number));
     [publisher].into_iter().chain(requests).collect()
 }
 
-/// How `action` looks.
+/// The diagram of one step.
 pub(super) fn picture(action: &Action, after: &State) -> Diagram {
     let at = |request: u8| &after.requests[usize::from(request)];
     let (actor, label) = match action {
@@ -29,7 +29,7 @@ pub(super) fn picture(action: &Action, after: &State) -> Diagram {
             Request::Chosen(host) => (lane(*request), format!("chooses {}", name(host))),
             _ => (lane(*request), "chooses nothing".to_owned()),
         },
-        Action::Count { request } => (lane(*request), "is counted".to_owned()),
+        Action::Count { request } => (lane(*request), "is counted as in flight".to_owned()),
         Action::Finish { request } => (lane(*request), "is answered".to_owned()),
         Action::Fail { request } => (lane(*request), "fails".to_owned()),
         Action::Abandon { request } => (lane(*request), "is abandoned by its client".to_owned()),
@@ -46,7 +46,7 @@ pub(super) fn picture(action: &Action, after: &State) -> Diagram {
     Diagram { actor: Some(actor), kind: kind(action).to_string(), label, ..Diagram::default() }
 }
 
-/// The load that was read last.
+/// The label of a `Read` step: the load that was read last.
 fn read(request: &Request) -> String {
     let Request::Comparing(candidates) = request else { return "reads a load".to_owned() };
     let last = candidates.iter().rev().find_map(|candidate| Some((candidate.host, candidate.load?)));

@@ -1,58 +1,60 @@
-//! Picks from a snapshot: what a balancer may do although all that it knows may have changed.
+//! Picking a host from a snapshot: what a balancer guarantees although all its inputs may be stale.
 //!
 //! # The algorithm
 //!
-//! One publisher knows the hosts. After each change it puts a new immutable snapshot in place, and then publishes its
-//! version. A request takes the newest snapshot, or the one before it as long as the version has not moved. It
-//! considers some of the eligible hosts, reads their loads one after the other, chooses, and is counted by the host
-//! that it chose. Others do the same at the same time, so each load may be out of date when it is used.
+//! One publisher owns the list of hosts. After each change it installs a new immutable snapshot, and then
+//! publishes its version. A request takes the newest snapshot, or the previous one as long as the new version
+//! is not published. It considers some of the eligible hosts, reads their loads one by one, chooses one, and
+//! increments that host's in-flight counter. Other requests do the same concurrently, so each load may be
+//! stale when it is used.
 //!
 //! | what happens | action |
 //! |---|---|
-//! | a request takes a snapshot, and chance names the hosts that it considers | `Look` |
-//! | it reads the load of one of them; chooses one; is counted | `Read`, `Decide`, `Count` |
+//! | a request takes a snapshot and randomly draws the hosts that it considers | `Look` |
+//! | it reads the load of one of them; chooses one; is counted as in flight | `Read`, `Decide`, `Count` |
 //! | its host answers, fails or is too late; its client goes away; it is cancelled | `Finish`, `Fail`, `Abandon`, `Cancel` |
 //! | health checks pass or fail; a host is drained | `Health`, `Drain` |
-//! | time passes: slow starts go on, hosts are ejected and return | `Tick` |
+//! | time passes: slow start advances, hosts are ejected and readmitted | `Tick` |
 //! | the version of the new snapshot is published | `Announce` |
 //!
-//! The *members* are the hosts that have a weight and are not draining. A member is *available* if its health checks
-//! pass and it is not ejected. If the share of available members is below a threshold, there is a *panic*: too many
-//! hosts seem to be down for the rest to carry the load. The balancer then spreads requests over all members, or
-//! refuses them, as configured.
+//! The *members* are the hosts that have a positive weight and are not draining. A member is *available* if
+//! its health checks pass and it is not ejected. If the share of available members is below a threshold, the
+//! balancer is in *panic mode*: too many hosts seem to be down for the rest to carry the load. It then
+//! spreads requests over all members, or refuses them, as configured.
 //!
 //! Sources: Envoy's documentation of panic thresholds, slow start and outlier detection; Mitzenmacher, *The Power of Two
 //! Choices in Randomized Load Balancing* (2001).
 //!
-//! # What it teaches
+//! # What the model shows
 //!
-//! * **A host that is ejected still has requests, and they may fail later.** If these failures count, the host is
-//!   ejected again in the moment of its return, and may never come back. So nothing counts while it is ejected.
-//! * **A bound on ejections is not enough.** The other hosts may go down after the ejection. Then the ejected ones return at
-//!   once.
+//! * **An ejected host still has requests in flight, and they may fail later.** If these failures counted,
+//!   the host would be ejected again as soon as it returns, perhaps forever. So failures do not count while a
+//!   host is ejected.
+//! * **A bound on ejections is not enough.** The other hosts may go down after the ejection. The ejected
+//!   hosts then return at once.
 //! * **A load is read, used and changed at three different times.** No policy can promise the least loaded host, only
 //!   the least loaded of those that it read.
 //!
 //! # What refines it
 //!
 //! `quorate_core::balance`, in the same scopes.
-//! `checks/src/balance/refine/choose/mod.rs` maps its steps to actions.
+//! `checks/balance/src/refine/choose/mod.rs` maps its steps to actions.
 //!
-//! # What is claimed
+//! # Properties
 //!
 //! | property | function | source |
 //! |---|---|---|
-//! | RB-S1 no snapshot from before the last publish | [`property::no_replaced_snapshot`] | grpc-go#5274 |
+//! | RB-S1 fresh snapshots | [`property::no_replaced_snapshot`] | grpc-go#5274 |
 //! | RB-S2 no host that is known to be down | [`property::no_host_that_is_down`] | Envoy, *Outlier detection* |
-//! | RB-S3 a pick whenever there is a host | [`property::picks_if_it_can`] | envoy#7478 |
-//! | RB-S4 a panic by the threshold | [`property::panics_by_the_threshold`] | Envoy, *Panic threshold* |
-//! | RB-S5 few are ejected | [`property::few_are_ejected`] | Envoy, *Outlier detection*; envoy#26877, envoy#27909 |
-//! | RB-S6 weight zero gets nothing | [`property::weight_zero_gets_nothing`] | traefik#8157 |
-//! | RB-S8 the least loaded of those considered | [`property::least_loaded`] | Mitzenmacher |
-//! | RB-S9 requests in flight are conserved | [`property::in_flight_is_conserved`] | linkerd2-proxy#4537 |
+//! | RB-S3 availability | [`property::picks_if_it_can`] | envoy#7478 |
+//! | RB-S4 panic threshold | [`property::panics_by_the_threshold`] | Envoy, *Panic threshold* |
+//! | RB-S5 ejection bound | [`property::few_are_ejected`] | Envoy, *Outlier detection*; envoy#26877, envoy#27909 |
+//! | RB-S6 weight zero is never picked | [`property::weight_zero_gets_nothing`] | traefik#8157 |
+//! | RB-S8 least load | [`property::least_loaded`] | Mitzenmacher |
+//! | RB-S9 in-flight accounting | [`property::in_flight_is_conserved`] | linkerd2-proxy#4537 |
 //! | RB-S11 slow start | [`property::starts_slowly`] | Envoy, *Slow start mode* |
-//! | RB-S18 a snapshot is of one version | [`property::is_of_one_version`] | triple-buffer#14 |
-//! | RB-L2 everybody's turn comes again | [`property::ejected_hosts_return`] | haproxy#1234 |
+//! | RB-S18 consistent snapshots | [`property::is_of_one_version`] | triple-buffer#14 |
+//! | RB-L2 no starvation | [`property::ejected_hosts_return`] | haproxy#1234 |
 //! | RB-R1, RB-R3, RB-R4 | [`property`] | |
 
 pub mod action;
@@ -72,15 +74,15 @@ use stateright::{Model, Property};
 /// How a request chooses among the eligible hosts.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Policy {
-    /// It takes any, and reads no load.
+    /// Takes any host, without reading a load.
     Random,
-    /// It compares two.
+    /// Compares the loads of two hosts.
     TwoChoices,
-    /// It compares all.
+    /// Compares the loads of all hosts.
     LeastRequests,
 }
 
-/// The reaction to a panic.
+/// What the balancer does in panic mode.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Panic {
     /// Requests are spread over all members.
@@ -102,17 +104,17 @@ pub struct Choose {
     pub changes: u8,
     /// How often the clock may tick.
     pub ticks: u8,
-    /// There is a panic if fewer than so many percent of the members are available. 0: never.
+    /// Panic mode applies while less than this percentage of the members is available. 0 disables it.
     pub threshold: u8,
-    /// The reaction to a panic.
+    /// What the balancer does in panic mode.
     pub panic: Panic,
-    /// The ticks until a host that was admitted has its whole weight.
+    /// The number of ticks until an admitted host has its full weight.
     pub slow_start: u8,
-    /// The failures in a row that eject a host. 0: none is ejected.
+    /// The number of consecutive failures that eject a host. 0 disables ejection.
     pub failures: u8,
-    /// The most hosts that may be ejected at a time, in percent.
+    /// The maximum percentage of hosts that may be ejected at a time.
     pub ejected: u8,
-    /// The rule that is broken on purpose, if any.
+    /// The planted defect, if any.
     pub planted: Option<Defect>,
 }
 
@@ -120,7 +122,7 @@ impl Choose {
     /// The ticks for which a host is ejected.
     pub const EJECTION: u8 = 1;
 
-    /// This number of requests to hosts with these weights, which stay as they are.
+    /// `requests` requests to hosts with these weights. The hosts never change.
     pub fn new(policy: Policy, weights: &[u8], requests: u8) -> Self {
         Choose {
             policy,
@@ -137,7 +139,7 @@ impl Choose {
         }
     }
 
-    /// Snapshots differ only if something can change.
+    /// Whether new snapshots can be published, which needs health changes or ejections.
     fn publishes(&self) -> bool {
         self.changes > 0 || self.ticks > 0 && self.failures > 0
     }
@@ -149,11 +151,10 @@ impl Model for Choose {
 
     fn init_states(&self) -> Vec<State> {
         let hosts = self.weights.len();
-        let standing =
-            HostStatus { is_healthy: true, is_draining: false, ejected: 0, warmth: self.slow_start };
+        let status = HostStatus { is_healthy: true, is_draining: false, ejected: 0, warmth: self.slow_start };
         vec![State {
-            newest: vec![standing; hosts],
-            previous: vec![standing; hosts],
+            newest: vec![status; hosts],
+            previous: vec![status; hosts],
             is_announced: true,
             in_flight: vec![0; hosts],
             failures: vec![0; hosts],

@@ -1,54 +1,54 @@
-//! Variants known to be wrong, each with the property that catches it and the steps of the shortest run.
+//! Planted defects, each with the property that detects it and the length of the shortest counterexample.
 
 use super::{Choose, Policy};
 use crate::{Expectation, Scope};
 
-/// A rule broken on purpose. The ids are those of the table in [`crate::balance`].
+/// A planted defect. The ids are those of the table in [`crate::balance`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Defect {
     /// A pick may take the previous snapshot after the newest was announced.
     B03,
-    /// In a panic hosts of weight zero are used too.
+    /// In panic mode, hosts of weight zero are used too.
     B05,
-    /// A panic begins at the threshold, and not below it, so that a threshold of 0 does not disable it.
+    /// Panic mode begins at the threshold instead of below it, so a threshold of 0 does not disable it.
     B09,
     /// A cancelled request stays counted.
     B11,
-    /// A host does not count the requests that it has not answered.
+    /// A request is not counted as in flight until its host has answered.
     B13,
-    /// The time of an ejected host does not pass.
+    /// A host's ejection time never runs out.
     B19,
-    /// Failures of requests that an ejected host had before count against it when it returns.
+    /// Failures of requests from before a host's ejection count against it when it returns.
     Grudge,
     /// The slow start is measured from the first admission.
     B25,
     /// A pick sees the new version, and the contents of the snapshot before it.
     C01,
-    /// The end of a request is counted twice.
+    /// A finished request is subtracted from the in-flight counter twice.
     C05,
-    /// A pick has the hosts of one snapshot and the weights of the one before.
+    /// A pick combines the hosts of one snapshot with the weights of the previous one.
     Torn,
     /// Hosts are used whether they are up or not.
     Blind,
-    /// Two choices need two hosts, and one alone is not used.
+    /// Power of two choices picks nothing if there is only one host.
     Lonely,
-    /// Two choices may both be the same host.
+    /// Power of two choices may draw the same host twice.
     Alike,
     /// The comparison of loads leaves out the weights.
     Unweighted,
-    /// The bound of ejected hosts is rounded up.
+    /// The maximum number of ejected hosts is rounded up.
     Rounded,
     /// The last available host may be ejected.
     Last,
 }
 
-/// One defect in the smallest scope in which it shows.
+/// One defect, in the smallest scope that exposes it.
 pub struct Planted {
-    /// The defect's id: `B03`.
+    /// The defect's id, such as `B03`.
     pub id: &'static str,
     /// The property that must catch it.
     pub property: &'static str,
-    /// The scope, with what is expected of its properties.
+    /// The scope, with the expected results of its properties.
     pub scope: Scope<Choose>,
 }
 
@@ -63,13 +63,19 @@ fn snapshots() -> Vec<Planted> {
     let (panicking, warming) =
         (Choose { threshold: 50, ..changing(&[1, 0]) }, Choose { slow_start: 1, ..changing(&[1, 1]) });
     let replaced = "a pick takes a snapshot that was replaced before it began";
-    let disabled = "hosts that are down are used although panics are disabled";
-    let at_once = "a host that has recovered has its whole weight at once";
+    let disabled = "hosts that are down are used although panic mode is disabled";
+    let at_once = "a recovered host gets its full weight at once, without slow start";
     let torn = "a pick has the hosts of one snapshot and the weights of another";
     let blind = "a host is used although it has been down for a while";
     vec![
         plant("B03", Defect::B03, replaced, ("RB-S1", 3), changing(&[1, 1])),
-        plant("B05-panic", Defect::B05, "weight zero is used in a panic", ("RB-S6", 2), panicking),
+        plant(
+            "B05-panic",
+            Defect::B05,
+            "a host of weight zero is picked in panic mode",
+            ("RB-S6", 2),
+            panicking,
+        ),
         plant("B09", Defect::B09, disabled, ("RB-S4", 2), changing(&[1])),
         plant(
             "C01",
@@ -89,11 +95,18 @@ fn loads() -> Vec<Planted> {
     let alone = || Choose::new(Policy::Random, &[1], 1);
     let two = |weights: &[u8], requests| Choose::new(Policy::TwoChoices, weights, requests);
     let unanswered = "a request is not counted until its host has answered";
-    let unweighted = "a small host gets as many requests as a large one";
+    let unweighted =
+        "loads are compared without weights, so a small host gets as many requests as a large one";
     vec![
         plant("B11", Defect::B11, "a cancelled request stays counted", ("RB-S9", 4), alone()),
         plant("B13", Defect::B13, unanswered, ("RB-S9", 3), alone()),
-        plant("C05", Defect::C05, "the end of a request is counted twice", ("RB-S9", 4), alone()),
+        plant(
+            "C05",
+            Defect::C05,
+            "a finished request is subtracted from the counter twice",
+            ("RB-S9", 4),
+            alone(),
+        ),
         plant("one-host", Defect::Lonely, "the only host gets no requests", ("RB-S3", 1), two(&[1], 1)),
         plant("alike", Defect::Alike, "a host is compared with itself", ("RB-S8", 4), two(&[1, 1], 1)),
         plant("unweighted", Defect::Unweighted, unweighted, ("RB-S8", 14), two(&[1, 2], 3)),
@@ -108,7 +121,7 @@ fn ejections() -> Vec<Planted> {
         ejected,
         ..Choose::new(Policy::Random, weights, requests)
     };
-    let again = "an ejected host is ejected again for a request from before";
+    let again = "a host is ejected again for a request that began before its ejection";
     let rounded = "more hosts are ejected than the bound allows";
     vec![
         plant("B19", Defect::B19, "an ejected host never returns", ("RB-L2", 7), ejecting(&[1, 1], 50, 1)),

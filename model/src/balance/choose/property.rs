@@ -1,74 +1,94 @@
-//! The claims.
+//! The properties of the model.
 
 use super::action::Action;
 use super::state::{Candidate, Host, HostStatus, Request, State};
 use super::{Choose, Panic, Policy};
 use quorate_spec::Claims;
 
-/// Makes the claims that concern the configured balancer.
+/// Adds the claims that apply to the configured balancer.
 pub(super) fn claims(model: &Choose, claims: &mut Claims<Choose>) {
     claims
-        .always_step(
-            "RB-S3",
-            "a pick whenever there is a host: none is refused while one is eligible",
-            picks_if_it_can,
-        )
-        .when_step(somebody_looks)
-        .always_step("RB-S6", "a host of weight zero gets nothing", weight_zero_gets_nothing)
-        .when_step(somebody_looks)
+        .always_step("RB-S3", "availability: a pick returns a host whenever one is eligible", picks_if_it_can)
+        .when_step(a_pick_begins)
+        .always_step("RB-S6", "a host with weight zero is never picked", weight_zero_gets_nothing)
+        .when_step(a_pick_begins)
         .always(
             "RB-S9",
-            "requests in flight are conserved: each counter is the number of requests that its host serves",
+            "in-flight accounting: each host's counter equals the number of requests that it is serving",
             in_flight_is_conserved,
         )
-        .when(somebody_was_served)
+        .when(a_request_was_served)
         .sometimes("RB-R4", "a request is cancelled in flight", cancelled_in_flight);
     if model.policy != Policy::Random {
         claims
-            .always_step("RB-S8", "the least loaded of those considered is chosen, by the loads as they were read, and no host is compared with itself", least_loaded)
-            .when_step(somebody_compares);
+            .always_step(
+                "RB-S8",
+                "least load: a pick compares distinct hosts and takes the one whose load it read as lowest",
+                least_loaded,
+            )
+            .when_step(a_pick_compares);
     }
     if model.changes > 0 {
         claims
-            .always_step("RB-S1", "no snapshot from before the last publish: a pick that begins after it uses the new one", no_replaced_snapshot)
-            .when_step(somebody_looks)
-            .always_step("RB-S2", "no host that is known to be down is picked while others are available", no_host_that_is_down)
-            .when_step(somebody_is_down)
-            .always_step("RB-S4", "a panic by the threshold: only then are hosts used that are down, or requests refused while some are up", panics_by_the_threshold)
-            .when_step(somebody_is_down)
-            .always_step("RB-S18", "a snapshot is of one version: a pick has the members, health and weights of the version that it took", is_of_one_version)
-            .when_step(somebody_looks)
-            .sometimes("RB-R3", "a host is admitted again", admitted_again);
+            .always_step(
+                "RB-S1",
+                "fresh snapshots: a pick that begins after a publish uses the published snapshot",
+                no_replaced_snapshot,
+            )
+            .when_step(a_pick_begins)
+            .always_step(
+                "RB-S2",
+                "no host that is known to be down is picked while others are available",
+                no_host_that_is_down,
+            )
+            .when_step(a_host_is_down)
+            .always_step(
+                "RB-S4",
+                "panic threshold: only panic mode picks a down host, or refuses while a host is up",
+                panics_by_the_threshold,
+            )
+            .when_step(a_host_is_down)
+            .always_step(
+                "RB-S18",
+                "consistent snapshots: a pick sees the members, health and weights of a single version",
+                is_of_one_version,
+            )
+            .when_step(a_pick_begins)
+            .sometimes("RB-R3", "a host that was down is readmitted", admitted_again);
     }
     if model.slow_start > 0 {
         claims
-            .always_step("RB-S11", "slow start: a host that is admitted begins with the smallest share, and a tick adds one step", starts_slowly)
-            .when_step(somebody_is_admitted);
+            .always_step(
+                "RB-S11",
+                "slow start: an admitted host starts at the lowest weight and gains one step per tick",
+                starts_slowly,
+            )
+            .when_step(a_host_is_admitted);
     }
     if model.threshold > 0 && model.changes > 1 {
-        claims.sometimes("RB-R1", "a panic begins and ends", panicked);
+        claims.sometimes("RB-R1", "panic mode is entered and left", panicked);
     }
     if model.failures > 0 {
         claims
             .always(
                 "RB-S5",
-                "few are ejected: at most the configured part, and never while no other host is available",
+                "ejection bound: at most the configured percentage is ejected, and never the last host",
                 few_are_ejected,
             )
-            .when(somebody_is_ejected);
+            .when(a_host_is_ejected);
     }
     if model.failures > 0 && model.ticks > 1 {
         claims
             .always_step(
                 "RB-L2",
-                "everybody's turn comes again: each tick brings an ejected host nearer to its return",
+                "no starvation: each tick shortens the remaining ejection time of every ejected host",
                 ejected_hosts_return,
             )
-            .when_step(somebody_waits_to_return);
+            .when_step(a_host_awaits_readmission);
     }
 }
 
-/// RB-S1. The class of grpc-go#5274: connections that were removed are still used.
+/// RB-S1. Defects like grpc-go#5274, where removed connections were still used.
 pub fn no_replaced_snapshot(_: &Choose, before: &State, action: &Action, _: &State) -> bool {
     !matches!(action, Action::Look { is_behind: true, .. }) || !before.is_announced
 }
@@ -77,22 +97,22 @@ pub fn no_replaced_snapshot(_: &Choose, before: &State, action: &Action, _: &Sta
 pub fn no_host_that_is_down(model: &Choose, before: &State, action: &Action, _: &State) -> bool {
     let Action::Look { hosts, .. } = action else { return true };
     let snapshots = [&before.newest, &before.previous];
-    let is_calm = |snapshot: &&Vec<HostStatus>| {
+    let is_normal = |snapshot: &&Vec<HostStatus>| {
         available(model, snapshot).next().is_some() && !is_panic(model, snapshot)
     };
     let is_up = |host: &Host| snapshots.iter().any(|snapshot| snapshot[usize::from(host.0)].is_up());
-    !snapshots.iter().all(is_calm) || hosts.iter().all(is_up)
+    !snapshots.iter().all(is_normal) || hosts.iter().all(is_up)
 }
 
-/// RB-S3. envoy#7478: requests failed although hosts were there.
+/// RB-S3. envoy#7478: requests failed although hosts were available.
 pub fn picks_if_it_can(model: &Choose, before: &State, action: &Action, _: &State) -> bool {
     let Some((snapshot, hosts)) = look(before, action) else { return true };
-    let is_there = match (is_panic(model, snapshot), model.panic) {
+    let has_host = match (is_panic(model, snapshot), model.panic) {
         (true, Panic::Refuse) => false,
         (true, Panic::Spread) => members(model, snapshot).next().is_some(),
         (false, _) => available(model, snapshot).next().is_some(),
     };
-    hosts.is_empty() != is_there
+    hosts.is_empty() != has_host
 }
 
 /// RB-S4. Envoy, *Panic threshold*; a threshold of 0 disables it.
@@ -103,9 +123,10 @@ pub fn panics_by_the_threshold(model: &Choose, before: &State, action: &Action, 
     is_panic(model, snapshot) || !uses_all && !refuses
 }
 
-/// RB-S5. Envoy, *Outlier detection*: `max_ejection_percent`. envoy#26877 and envoy#27909 report more.
+/// RB-S5. Envoy, *Outlier detection*: `max_ejection_percent`. envoy#26877 and envoy#27909 report that this
+/// bound was exceeded.
 pub fn few_are_ejected(model: &Choose, state: &State) -> bool {
-    let ejected = state.newest.iter().filter(|standing| standing.ejected > 0).count();
+    let ejected = state.newest.iter().filter(|status| status.ejected > 0).count();
     ejected * 100 <= model.weights.len() * usize::from(model.ejected)
         && (ejected == 0 || available(model, &state.newest).next().is_some())
 }
@@ -150,45 +171,46 @@ pub fn is_of_one_version(model: &Choose, before: &State, action: &Action, after:
     let Request::Comparing(candidates) = &after.requests[usize::from(*request)] else { return true };
     let is_panic = is_panic(model, snapshot);
     candidates.iter().all(|Candidate { host, weight, .. }| {
-        let (standing, whole) = (snapshot[usize::from(host.0)], model.weights[usize::from(host.0)]);
-        let steps = if is_panic { 1 } else { standing.warmth + 1 };
-        !standing.is_draining && (is_panic || standing.is_up()) && *weight == whole * steps
+        let (status, whole) = (snapshot[usize::from(host.0)], model.weights[usize::from(host.0)]);
+        let steps = if is_panic { 1 } else { status.warmth + 1 };
+        !status.is_draining && (is_panic || status.is_up()) && *weight == whole * steps
     })
 }
 
-/// RB-L2, as a step: the ticks that an ejected host still waits for become fewer, and then it is eligible again.
+/// RB-L2, as a step property: each tick reduces an ejected host's remaining ejection time, so it eventually
+/// returns.
 pub fn ejected_hosts_return(_: &Choose, before: &State, action: &Action, after: &State) -> bool {
     let mut hosts = before.newest.iter().zip(&after.newest);
     *action != Action::Tick
         || hosts.all(|(before, after)| before.ejected == 0 || after.ejected < before.ejected)
 }
 
-/// RB-R1.
+/// RB-R1: the previous snapshot was in panic mode, and the newest is not.
 pub fn panicked(model: &Choose, state: &State) -> bool {
     is_panic(model, &state.previous) && !is_panic(model, &state.newest)
 }
 
-/// RB-R3.
+/// RB-R3: a host that was down in the previous snapshot is up in the newest.
 pub fn admitted_again(_: &Choose, state: &State) -> bool {
     state.previous.iter().zip(&state.newest).any(|(before, after)| !before.is_up() && after.is_up())
 }
 
-/// RB-R4.
+/// RB-R4: a request was cancelled while its host served it.
 pub fn cancelled_in_flight(_: &Choose, state: &State) -> bool {
     state.requests.contains(&Request::Cancelled)
 }
 
-/// The hosts that have a weight and are not draining.
+/// The hosts that have a positive weight and are not draining.
 fn members<'s>(model: &'s Choose, snapshot: &'s [HostStatus]) -> impl Iterator<Item = &'s HostStatus> {
     let weighed = model.weights.iter().zip(snapshot).filter(|(weight, _)| **weight > 0);
-    weighed.map(|(_, standing)| standing).filter(|standing| !standing.is_draining)
+    weighed.map(|(_, status)| status).filter(|status| !status.is_draining)
 }
 
 fn available<'s>(model: &'s Choose, snapshot: &'s [HostStatus]) -> impl Iterator<Item = &'s HostStatus> {
-    members(model, snapshot).filter(|standing| standing.is_up())
+    members(model, snapshot).filter(|status| status.is_up())
 }
 
-/// Fewer members are available than the threshold demands.
+/// Whether fewer members are available than the threshold demands.
 fn is_panic(model: &Choose, snapshot: &[HostStatus]) -> bool {
     let percent = |part: usize, whole: usize| part * 100 < whole * usize::from(model.threshold);
     percent(available(model, snapshot).count(), members(model, snapshot).count())
@@ -209,31 +231,31 @@ fn decision<'s>(before: &'s State, action: &Action, after: &State) -> Option<(&'
     }
 }
 
-fn somebody_looks(_: &Choose, _: &State, action: &Action, _: &State) -> bool {
+fn a_pick_begins(_: &Choose, _: &State, action: &Action, _: &State) -> bool {
     matches!(action, Action::Look { .. })
 }
 
-fn somebody_is_down(_: &Choose, before: &State, action: &Action, _: &State) -> bool {
+fn a_host_is_down(_: &Choose, before: &State, action: &Action, _: &State) -> bool {
     matches!(action, Action::Look { .. }) && !before.newest.iter().all(HostStatus::is_up)
 }
 
-fn somebody_compares(_: &Choose, before: &State, action: &Action, after: &State) -> bool {
+fn a_pick_compares(_: &Choose, before: &State, action: &Action, after: &State) -> bool {
     decision(before, action, after).is_some_and(|(candidates, _)| candidates.len() > 1)
 }
 
-fn somebody_was_served(_: &Choose, state: &State) -> bool {
+fn a_request_was_served(_: &Choose, state: &State) -> bool {
     let is_counted = |at: &Request| matches!(at, Request::Running(_) | Request::Over | Request::Cancelled);
     state.requests.iter().any(is_counted)
 }
 
-fn somebody_is_admitted(_: &Choose, before: &State, _: &Action, after: &State) -> bool {
+fn a_host_is_admitted(_: &Choose, before: &State, _: &Action, after: &State) -> bool {
     before.newest.iter().zip(&after.newest).any(|(before, after)| !before.is_up() && after.is_up())
 }
 
-fn somebody_is_ejected(_: &Choose, state: &State) -> bool {
-    state.newest.iter().any(|standing| standing.ejected > 0)
+fn a_host_is_ejected(_: &Choose, state: &State) -> bool {
+    state.newest.iter().any(|status| status.ejected > 0)
 }
 
-fn somebody_waits_to_return(_: &Choose, before: &State, action: &Action, _: &State) -> bool {
-    *action == Action::Tick && before.newest.iter().any(|standing| standing.ejected > 0)
+fn a_host_awaits_readmission(_: &Choose, before: &State, action: &Action, _: &State) -> bool {
+    *action == Action::Tick && before.newest.iter().any(|status| status.ejected > 0)
 }

@@ -1,5 +1,5 @@
-//! The bounds in which the model is searched. The parts that do not interact have scopes of their own: loads, and what
-//! snapshots say. `together` has both, with fewer requests.
+//! The bounds within which the model is searched. Loads and host status do not interact, so they have
+//! separate scopes. The scope `together` combines them, with fewer requests.
 
 use super::{Choose, Panic, Policy};
 use crate::Scope;
@@ -10,7 +10,7 @@ pub fn all() -> Vec<Scope<Choose>> {
     Full.select(tiered())
 }
 
-/// As [`all`], each with its tier.
+/// The same list as [`all`], with the tier of each element.
 pub fn tiered() -> Vec<(Tier, Scope<Choose>)> {
     let changing = |weights: &[u8]| Choose {
         changes: 4,
@@ -23,7 +23,7 @@ pub fn tiered() -> Vec<(Tier, Scope<Choose>)> {
             Quick,
             scope(
                 "two-choices",
-                "3 requests compare two of 3 hosts each, by loads that may have changed since they were read",
+                "3 requests each compare two of 3 hosts, by loads that may be stale",
                 Choose::new(Policy::TwoChoices, &[1, 1, 2], 3),
             ),
         ),
@@ -31,16 +31,16 @@ pub fn tiered() -> Vec<(Tier, Scope<Choose>)> {
             Quick,
             scope(
                 "least-requests",
-                "3 requests compare all hosts, by loads that may have changed since they were read",
+                "3 requests each compare all of 2 hosts, by loads that may be stale",
                 Choose::new(Policy::LeastRequests, &[1, 2], 3),
             ),
         ),
-        // The production code compares two hosts in one way, and more in another.
+        // The production code has separate paths for comparing two hosts and more than two.
         (
             Quick,
             scope(
                 "least-of-three",
-                "3 requests compare all of 3 hosts, by loads that may have changed since they were read",
+                "3 requests each compare all of 3 hosts, by loads that may be stale",
                 Choose::new(Policy::LeastRequests, &[1, 1, 2], 3),
             ),
         ),
@@ -48,7 +48,7 @@ pub fn tiered() -> Vec<(Tier, Scope<Choose>)> {
             Full,
             scope(
                 "spread",
-                "health changes 4 times; in a panic all hosts are used that have a weight",
+                "health changes 4 times; panic mode uses all hosts with a positive weight",
                 changing(&[1, 1, 0]),
             ),
         ),
@@ -56,7 +56,7 @@ pub fn tiered() -> Vec<(Tier, Scope<Choose>)> {
             Quick,
             scope(
                 "refuse",
-                "health changes 4 times; in a panic requests are refused",
+                "health changes 4 times; panic mode refuses requests",
                 Choose { panic: Panic::Refuse, ..changing(&[1, 1]) },
             ),
         ),
@@ -64,7 +64,7 @@ pub fn tiered() -> Vec<(Tier, Scope<Choose>)> {
             Quick,
             scope(
                 "threshold",
-                "exactly as many hosts are up as the threshold demands, which is no panic",
+                "the share of available hosts equals the threshold, which is not panic mode",
                 Choose { threshold: 50, requests: 1, ..changing(&[1, 1]) },
             ),
         ),
@@ -72,7 +72,7 @@ pub fn tiered() -> Vec<(Tier, Scope<Choose>)> {
             Quick,
             scope(
                 "no-panics",
-                "a threshold of 0 disables panics, even if every host is down",
+                "a threshold of 0 disables panic mode, even if every host is down",
                 Choose { threshold: 0, requests: 1, ..changing(&[1, 1]) },
             ),
         ),
@@ -94,14 +94,14 @@ pub fn tiered() -> Vec<(Tier, Scope<Choose>)> {
     ]
 }
 
-/// As `together`, with one request more.
+/// The scope `together` with three requests, and fewer changes and ticks.
 pub fn deep() -> Scope<Choose> {
     scope("together-3", "loads, health, ejection, panic and slow start, for 3 requests", {
         Choose { requests: 3, changes: 2, ticks: 2, ..together() }
     })
 }
 
-/// A small balancer in which everything can happen.
+/// A small balancer with every feature enabled.
 pub fn together() -> Choose {
     Choose {
         changes: 3,

@@ -1,4 +1,4 @@
-//! The state of a balancer: what its snapshots say of the hosts, and where each request is.
+//! The state of a balancer: the hosts' status in its snapshots, and the progress of each request.
 
 use serde::{Deserialize, Serialize};
 
@@ -20,7 +20,7 @@ pub struct HostStatus {
 }
 
 impl HostStatus {
-    /// Neither its health checks nor its requests speak against it.
+    /// Whether the host is healthy and not ejected.
     pub fn is_up(&self) -> bool {
         self.is_healthy && self.ejected == 0
     }
@@ -37,7 +37,7 @@ pub struct Candidate {
     pub load: Option<i8>,
 }
 
-/// How far a request is.
+/// The progress of a request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Request {
     /// It has not begun.
@@ -46,7 +46,7 @@ pub enum Request {
     Comparing(Vec<Candidate>),
     /// There was no host for it.
     Refused,
-    /// It has a host, which does not count it yet.
+    /// It has chosen a host, but is not counted as in flight yet.
     Chosen(Host),
     /// Its host serves it.
     Running(Host),
@@ -56,18 +56,18 @@ pub enum Request {
     Cancelled,
 }
 
-/// Everything there is.
+/// The whole state.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct State {
     /// The snapshot that was published last.
     pub newest: Vec<HostStatus>,
-    /// The one before it.
+    /// The snapshot before `newest`.
     pub previous: Vec<HostStatus>,
     /// The version of the newest snapshot is published, so that no pick begins with the previous one.
     pub is_announced: bool,
-    /// The requests in flight, as each host's counter says.
+    /// Each host's in-flight counter.
     pub in_flight: Vec<i8>,
-    /// The failures of each host since its last success, up to as many as eject it.
+    /// Each host's consecutive failures, capped at the ejection threshold.
     pub failures: Vec<u8>,
     /// The requests.
     pub requests: Vec<Request>,

@@ -45,7 +45,7 @@ impl Choose {
         }
     }
 
-    /// The state after `action`, or nothing if it is not possible.
+    /// The state after `action`, or `None` if the action is impossible.
     pub(super) fn apply(&self, state: &State, action: &Action) -> Option<State> {
         let mut next = state.clone();
         match action {
@@ -109,7 +109,7 @@ impl Choose {
         }
     }
 
-    /// The hosts that take requests, and those of them that are up.
+    /// The members, and the available members.
     fn members(&self, snapshot: &[HostStatus]) -> (Vec<Host>, Vec<Host>) {
         let members: Vec<Host> = self.hosts().filter(|host| self.is_member(snapshot, *host)).collect();
         let is_used = |host: &Host| snapshot[at(*host)].is_up() || self.planted == Some(Defect::Blind);
@@ -117,7 +117,7 @@ impl Choose {
         (members, available)
     }
 
-    /// So many hosts are down that the others cannot carry the load.
+    /// Whether panic mode applies: too many hosts are down for the others to carry the load.
     fn is_panic(&self, snapshot: &[HostStatus]) -> bool {
         let (members, available) = self.members(snapshot);
         let (part, whole) = (available.len() * 100, members.len() * usize::from(self.threshold));
@@ -142,7 +142,7 @@ impl Choose {
         self.weights[at(host)] > 0 && !snapshot[at(host)].is_draining
     }
 
-    /// The lists of hosts that chance may name. One host alone needs no comparison.
+    /// Every list of candidates that a random draw can produce. A single host needs no comparison.
     fn draws(&self, eligible: &[Host]) -> Vec<Vec<Host>> {
         let count = eligible.len();
         let rotated = |start: usize, stride: usize, length: usize| {
@@ -163,13 +163,13 @@ impl Choose {
         }
     }
 
-    /// The weight of a host, in steps of its slow start. In a panic it is the whole weight.
+    /// The effective weight of a host, scaled by its progress in slow start. Panic mode ignores slow start.
     fn share(&self, snapshot: &[HostStatus], host: Host) -> u8 {
         let steps = if self.is_panic(snapshot) { 0 } else { snapshot[at(host)].warmth };
         self.weights[at(host)] * (steps + 1)
     }
 
-    /// The host with the fewest requests for its weight; the first of several.
+    /// The host with the fewest requests for its weight; the first one on a tie.
     fn least(&self, candidates: &[Candidate]) -> Option<Host> {
         let [first, rest @ ..] = candidates else { return None };
         if rest.is_empty() {
@@ -208,7 +208,7 @@ impl Choose {
         Some(())
     }
 
-    /// The publisher takes note of a change, and puts a new snapshot in place if there is anything new.
+    /// Applies a change, and installs a new snapshot if the result differs from the current one.
     fn publish(&self, next: &mut State, action: &Action) -> Option<()> {
         if !next.is_announced {
             return None;
@@ -217,15 +217,15 @@ impl Choose {
         match action {
             Action::Tick => {
                 next.ticks = next.ticks.checked_sub(1)?;
-                next.newest.iter_mut().for_each(|standing| self.age(standing));
+                next.newest.iter_mut().for_each(|status| self.age(status));
                 self.eject(next, &before);
             }
             Action::Health { host } => {
                 next.changes = next.changes.checked_sub(1)?;
-                let standing = &mut next.newest[at(*host)];
-                standing.is_healthy = !standing.is_healthy;
+                let status = &mut next.newest[at(*host)];
+                status.is_healthy = !status.is_healthy;
                 if self.planted != Some(Defect::B25) {
-                    standing.warmth = 0;
+                    status.warmth = 0;
                 }
             }
             Action::Drain { host } => {
@@ -234,8 +234,8 @@ impl Choose {
             }
             _ => return None,
         }
-        self.settle(&mut next.newest);
-        self.forgive(next, &before);
+        self.readmit_if_none_left(&mut next.newest);
+        self.reset_failures(next, &before);
         if next.newest != before {
             next.previous = before;
             next.is_announced = false;
@@ -243,53 +243,53 @@ impl Choose {
         Some(())
     }
 
-    fn age(&self, standing: &mut HostStatus) {
-        if standing.is_up() {
-            standing.warmth = (standing.warmth + 1).min(self.slow_start);
+    fn age(&self, status: &mut HostStatus) {
+        if status.is_up() {
+            status.warmth = (status.warmth + 1).min(self.slow_start);
         } else if self.planted != Some(Defect::B19) {
-            standing.ejected = standing.ejected.saturating_sub(1);
+            status.ejected = status.ejected.saturating_sub(1);
         }
     }
 
-    /// The failures of a host do not count while it is down: they are those of earlier requests.
-    fn forgive(&self, next: &mut State, before: &[HostStatus]) {
+    /// Resets the failure count of hosts that are down, because those failures belong to earlier requests.
+    fn reset_failures(&self, next: &mut State, before: &[HostStatus]) {
         for (failures, (before, now)) in next.failures.iter_mut().zip(before.iter().zip(&next.newest)) {
             let (was_up, is_up) = (before.is_up(), now.is_up());
-            let is_forgiven = match self.planted {
+            let is_reset = match self.planted {
                 Some(Defect::Grudge) => was_up && !is_up,
                 _ => !was_up || !is_up,
             };
-            if is_forgiven {
+            if is_reset {
                 *failures = 0;
             }
         }
     }
 
-    /// Ejected hosts return at once if no other is left.
-    fn settle(&self, newest: &mut [HostStatus]) {
+    /// Readmits all ejected hosts at once if no other host is available.
+    fn readmit_if_none_left(&self, newest: &mut [HostStatus]) {
         let is_available = |host: Host| self.is_member(newest, host) && newest[at(host)].is_up();
         if self.planted == Some(Defect::Last) || self.hosts().any(is_available) {
             return;
         }
-        newest.iter_mut().for_each(|standing| standing.ejected = 0);
+        newest.iter_mut().for_each(|status| status.ejected = 0);
     }
 
     /// Ejects the hosts that failed too often, as far as the bound allows, and never the last one.
     fn eject(&self, next: &mut State, before: &[HostStatus]) {
-        let most = match self.planted {
+        let max_ejected = match self.planted {
             Some(Defect::Rounded) => (self.weights.len() * usize::from(self.ejected)).div_ceil(100),
             _ => self.weights.len() * usize::from(self.ejected) / 100,
         };
         for host in self.hosts() {
-            // A host that returns now has failed before it was ejected.
+            // The failures of a host that returns in this tick date from before its ejection.
             let is_returning = !before[at(host)].is_up() && self.planted != Some(Defect::Grudge);
             let is_failing = self.failures > 0 && next.failures[at(host)] >= self.failures && !is_returning;
-            let ejected = next.newest.iter().filter(|standing| standing.ejected > 0).count();
+            let ejected = next.newest.iter().filter(|status| status.ejected > 0).count();
             let is_available =
                 |host: &Host| self.is_member(&next.newest, *host) && next.newest[at(*host)].is_up();
             let others = self.hosts().filter(|other| *other != host && is_available(other)).count();
             let is_last = others == 0 && self.planted != Some(Defect::Last);
-            if is_failing && next.newest[at(host)].is_up() && ejected < most && !is_last {
+            if is_failing && next.newest[at(host)].is_up() && ejected < max_ejected && !is_last {
                 next.newest[at(host)].ejected = Choose::EJECTION;
                 next.newest[at(host)].warmth = 0;
             }
@@ -297,13 +297,14 @@ impl Choose {
     }
 }
 
-/// The place of a host in every list.
+/// The index of a host in every per-host vector.
 fn at(host: Host) -> usize {
     host.0.into()
 }
 
-/// The next host whose load is to be read. One host alone is chosen whatever its load. Two are read in the order of the list, and more
-/// in the order of their numbers: the list then only says which of several equal ones is chosen.
+/// The index of the next candidate whose load must be read. A single candidate is chosen without reading its
+/// load. Two are read in list order. More are read in order of host number, and the list order then only
+/// breaks ties.
 fn unread(candidates: &[Candidate]) -> Option<usize> {
     let mut unread = (0..candidates.len()).filter(|at| candidates[*at].load.is_none());
     match candidates.len() {

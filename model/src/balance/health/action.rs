@@ -1,4 +1,4 @@
-//! Everything that can happen.
+//! The actions of the model.
 
 use super::state::Status;
 use serde::{Deserialize, Serialize};
@@ -6,32 +6,33 @@ use serde::{Deserialize, Serialize};
 /// One step.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Action {
-    /// The registry says that it has the instance.
+    /// The registry notifies the check that the instance is registered.
     Register {
         /// The registration, from 1.
         incarnation: u8,
-        /// The status that the registry has.
+        /// The instance's status in the registry.
         status: Status,
     },
-    /// The registry says that this registration has ended.
+    /// The registry notifies the check that this registration has ended.
     Remove {
         /// The registration.
         incarnation: u8,
     },
-    /// The server of the check restarts, and has forgotten everything.
+    /// The server that runs the check restarts and loses the check's state.
     Restart,
     /// A probe is sent.
     Probe,
-    /// A result counts.
+    /// A result is recorded.
     Count {
-        /// The probe that it answers, from 1; `None`: the instance has reported by itself. If such an instance is silent, this names
-        /// the deadline that has passed, by the number of results before it was set.
+        /// The probe that the result answers, from 1; `None` for a report from the instance itself (a TTL
+        /// check). When a TTL expires, this identifies the deadline by the number of results before it was
+        /// set.
         probe: Option<u8>,
-        /// The result. That of a probe without an answer is critical.
+        /// The result. A probe that times out is critical.
         result: Status,
     },
-    /// The instance has not failed for a while.
+    /// The instance has not failed for a while, so its flap count is reset.
     Calm,
-    /// The instance was critical for so long that its removal is asked for.
+    /// The instance has been critical for so long that the check requests its removal.
     Reap,
 }

@@ -1,32 +1,33 @@
-//! How a step looks.
+//! Sequence diagrams of the steps.
 
 use super::Check;
 use super::action::Action;
 use super::state::{State, Status};
 use quorate_spec::{Actor, Diagram, DiagramMessage, Spec};
 
-/// The lanes: the registry, the check and the instance.
+/// The diagram's lanes: the registry, the check and the instance.
 pub(super) fn actors() -> Vec<Actor> {
     let lane = |name: &str| Actor { id: name.to_owned(), name: name.to_owned(), role: name.to_owned() };
     ["registry", "check", "instance"].map(lane).to_vec()
 }
 
-/// How `action` looks.
+/// The diagram of one step.
 pub(super) fn picture(model: &Check, action: &Action, after: &State) -> Diagram {
     let kind = model.kind(action).to_string();
-    let now = after.status.map_or("is not registered", word);
+    let now = after.status.map_or("unregistered", status_name);
     let (actor, label) = match action {
-        Action::Register { incarnation, status } => {
-            ("registry", format!("has registration {incarnation}, {}: the instance {now}", word(*status)))
-        }
+        Action::Register { incarnation, status } => (
+            "registry",
+            format!("has registration {incarnation} as {}; the status is {now}", status_name(*status)),
+        ),
         Action::Remove { incarnation } => ("registry", format!("has ended registration {incarnation}")),
         Action::Restart => ("check", "restarts".to_owned()),
         Action::Probe => ("check", format!("sends probe {}", after.sent)),
         Action::Count { result, .. } => {
-            ("check", format!("counts that the instance {}: it {now}", word(*result)))
+            ("check", format!("records a {} result; the status is {now}", status_name(*result)))
         }
-        Action::Calm => ("check", "forgets earlier falls".to_owned()),
-        Action::Reap => ("check", "asks for the removal of the instance".to_owned()),
+        Action::Calm => ("check", "resets the flap count".to_owned()),
+        Action::Reap => ("check", "requests the removal of the instance".to_owned()),
     };
     let probe = |probe: u8, from: &str, to: &str| DiagramMessage {
         key: format!("{from} {probe}"),
@@ -42,10 +43,10 @@ pub(super) fn picture(model: &Check, action: &Action, after: &State) -> Diagram 
     Diagram { actor: Some(actor.to_owned()), kind, label, sends, ..Diagram::default() }
 }
 
-fn word(status: Status) -> &'static str {
+fn status_name(status: Status) -> &'static str {
     match status {
-        Status::Passing => "is passing",
-        Status::Warning => "is in warning",
-        Status::Critical => "is critical",
+        Status::Passing => "passing",
+        Status::Warning => "warning",
+        Status::Critical => "critical",
     }
 }

@@ -2,16 +2,17 @@
 //!
 //! # The algorithm
 //!
-//! A registry has the instance with its status. A check is told of it, probes the instance again and again, and says when the
-//! status changes. It takes several failures in a row to make an instance critical, and several good results to change that. An
-//! instance that becomes critical again and again is held there until it was calm for a while.
+//! The registry stores the instance and its status. A check is notified of the registration, probes the
+//! instance periodically, and reports changes of status. It takes several consecutive failures to make an
+//! instance critical, and several consecutive successes to recover. An instance that flaps is held in
+//! critical until it has not failed for a while.
 //!
 //! | what happens | action |
 //! |---|---|
-//! | the registry has the instance, or has it no longer | `Register`, `Remove` |
+//! | the instance is registered or deregistered | `Register`, `Remove` |
 //! | the server of the check restarts; the registry keeps the status | `Restart` |
-//! | a probe is sent, and its result counts; a probe that takes too long has failed | `Probe`, `Count` |
-//! | an instance that reports by itself does so, or is silent for too long | `Count` |
+//! | a probe is sent, and its result is recorded; a probe that times out has failed | `Probe`, `Count` |
+//! | an instance with a TTL check reports its status, or its TTL expires | `Count` |
 //! | the instance has not failed for a while | `Calm` |
 //! | it was critical for too long | `Reap` |
 //!
@@ -20,22 +21,23 @@
 //! # What refines it
 //!
 //! `quorate_core::balance::health`, with an instance that answers late, twice or never.
-//! `checks/src/balance/refine/health.rs` maps its steps to actions.
+//! `checks/balance/src/refine/health.rs` maps its steps to actions.
 //!
-//! # What is claimed
+//! # Properties
 //!
 //! | property | function | source |
 //! |---|---|---|
 //! | RB-S12 thresholds | [`property::honours_thresholds`] | Consul's documentation; consul#10256 |
 //! | RB-S13 registering twice | [`property::registered_twice_is_once`] | |
 //! | RB-S14 no stale result | [`property::no_stale_result`] | consul#4742 |
-//! | RB-S15 removal after the whole time | [`property::reaped_in_time`] | Consul's documentation |
+//! | RB-S15 no early reaping | [`property::reaped_in_time`] | Consul's documentation |
 //! | RB-S16 no resurrection | [`property::no_resurrection`] | consul#3703 |
-//! | RB-L1 admitted again | [`property::admitted_in_time`] | haproxy#1234 |
-//! | RB-L4 reaped | [`property::is_reaped`] | Consul's documentation |
+//! | RB-L1 readmission | [`property::admitted_in_time`] | haproxy#1234 |
+//! | RB-L4 reaping | [`property::is_reaped`] | Consul's documentation |
 //! | RB-R2, RB-R3, RB-R5 | [`property`] | |
 //!
-//! `checks/src/balance/health/registered.rs` decides RB-L1 and RB-L4 at the ends of fair runs of the production check and registry.
+//! `checks/balance/src/health/registered.rs` checks RB-L1 and RB-L4 at the end of every fair run of the
+//! production check and registry.
 
 pub mod action;
 mod diagram;
@@ -54,26 +56,28 @@ use stateright::{Model, Property};
 /// A check with its thresholds, and the bounds of a search.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Check {
-    /// Failures in a row after which an instance is critical.
+    /// Consecutive failures after which an instance is critical (F in the property sentences).
     pub failures: u8,
     /// Failures in a row after which an instance that was passing is in warning.
     pub warnings: u8,
-    /// Good results in a row after which an instance is no longer critical.
+    /// Consecutive successes after which an instance is no longer critical (S in the property sentences).
     pub successes: u8,
-    /// An instance that has become critical so often is held there until it was calm. 0: never.
+    /// The flap threshold: an instance that has become critical this often is held there until `Calm`. 0
+    /// disables it.
     pub falls: u8,
-    /// The instance reports by itself, and is not probed.
+    /// Whether this is a TTL check: the instance reports its own status, and is not probed.
     pub reports: bool,
-    /// The most results of one run.
+    /// The maximum number of results in one run.
     pub longest: u8,
-    /// The most registrations of one run.
+    /// The maximum number of registrations in one run.
     pub registrations: u8,
-    /// The rule that is broken on purpose, if any.
+    /// The planted defect, if any.
     pub planted: Option<Defect>,
 }
 
 impl Check {
-    /// Two failures, or two good results, decide; an instance that has fallen is held until it was calm.
+    /// A probing check. Two failures or two successes change the status; an instance that became critical is
+    /// held until `Calm`.
     pub fn probing() -> Self {
         Check {
             failures: 2,
@@ -87,12 +91,12 @@ impl Check {
         }
     }
 
-    /// Reports are taken at their word.
+    /// A TTL check, in which a single report changes the status.
     pub fn reporting() -> Self {
         Check { failures: 1, successes: 1, reports: true, longest: 5, ..Check::probing() }
     }
 
-    /// Whether an instance that is critical is held there.
+    /// Whether flap damping holds a critical instance in critical.
     pub fn is_held(&self, state: &State) -> bool {
         self.falls > 0 && state.falls >= self.falls
     }
@@ -140,7 +144,8 @@ impl Spec for Check {
         true
     }
 
-    /// The registry may stay silent, and the server may never restart.
+    /// Marks the actions that liveness claims must not rely on: registry notifications and restarts may never
+    /// happen.
     fn is_fault(&self, action: &Action) -> bool {
         matches!(action, Action::Register { .. } | Action::Remove { .. } | Action::Restart)
     }

@@ -1,9 +1,9 @@
-//! Variants known to be wrong, each with the property that catches it and the steps of the shortest run.
+//! Planted defects, each with the property that detects it and the length of the shortest counterexample.
 
 use super::Check;
 use crate::{Expectation, Scope};
 
-/// A rule broken on purpose. The ids are those of the table in [`crate::balance`].
+/// A planted defect. The ids are those of the table in [`crate::balance`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Defect {
     /// The first result decides, whatever the thresholds.
@@ -12,45 +12,50 @@ pub enum Defect {
     Layered,
     /// An instance that is critical stays so.
     B19,
-    /// A result counts although its probe is over, or a deadline although the instance has reported since.
+    /// A result is recorded although its probe has timed out, or a TTL expires although the instance has
+    /// reported since.
     B23,
-    /// To be told of a registration twice begins it anew.
+    /// A duplicate notification of a registration resets the check.
     Twice,
-    /// To be told late of a registration that has ended begins it anew.
+    /// A late notification of an ended registration starts the check again.
     Resurrected,
-    /// The time in critical goes on although the instance was well in between.
+    /// The time in critical keeps accumulating although the instance recovered in between.
     Unforgotten,
     /// The time until removal does not run for an instance that is critical from the start.
     Untimed,
 }
 
-/// One defect in the smallest scope in which it shows.
+/// One defect, in the smallest scope that exposes it.
 pub struct Planted {
-    /// The defect's id: `B17`.
+    /// The defect's id, such as `B17`.
     pub id: &'static str,
     /// The property that must catch it.
     pub property: &'static str,
-    /// The scope, with what is expected of its properties.
+    /// The scope, with the expected results of its properties.
     pub scope: Scope<Check>,
 }
 
 /// Every planted variant, in order.
 pub fn all() -> Vec<Planted> {
-    let mut old_deadline =
-        plant("B23-ttl", Defect::B23, "the deadline from before a report counts", ("RB-S14", 3));
+    let mut old_deadline = plant(
+        "B23-ttl",
+        Defect::B23,
+        "a TTL deadline from before the last report takes effect",
+        ("RB-S14", 3),
+    );
     old_deadline.scope.model = Check { planted: Some(Defect::B23), ..Check::reporting() };
     vec![
         plant("B17", Defect::B17, "the first result decides, whatever the thresholds", ("RB-S12", 3)),
         plant("B17-twice", Defect::Layered, "the threshold is applied twice", ("RB-S12", 5)),
         plant("B19-check", Defect::B19, "an instance that was critical never returns", ("RB-L1", 5)),
-        plant("B23", Defect::B23, "the result of an earlier probe counts", ("RB-S14", 4)),
+        plant("B23", Defect::B23, "the result of an earlier probe takes effect", ("RB-S14", 4)),
         old_deadline,
-        plant("notified-twice", Defect::Twice, "a check that is told twice begins anew", ("RB-S13", 2)),
+        plant("notified-twice", Defect::Twice, "a duplicate notification resets the check", ("RB-S13", 2)),
         plant("notified-late", Defect::Resurrected, "an instance that was removed returns", ("RB-S16", 2)),
         plant(
             "critical-on-and-off",
             Defect::Unforgotten,
-            "the time in critical is summed up",
+            "separate periods in critical are added up",
             ("RB-S15", 10),
         ),
         plant(
@@ -66,7 +71,7 @@ fn plant(id: &'static str, defect: Defect, says: &'static str, caught: (&'static
     let (property, steps) = caught;
     let model = Check { planted: Some(defect), ..Check::probing() };
     let expect = vec![(property, Expectation::Violated { steps })];
-    // To know that a state is an end, a search has to look one step further.
+    // Search one step deeper, so that the search can tell that a state has no successor.
     let depth = Some(steps + u32::from(property == "RB-L4"));
     Planted { id, property, scope: Scope { name: id, says, model, depth, expect } }
 }

@@ -1,39 +1,59 @@
-//! The claims.
+//! The properties of the model.
 
 use super::Check;
 use super::action::Action;
 use super::state::{State, Status};
 use quorate_spec::Claims;
 
-/// Makes the claims that apply to the configured check.
+/// Adds the claims that apply to the configured check.
 pub(super) fn claims(model: &Check, claims: &mut Claims<Check>) {
     claims
         .always_step(
             "RB-S12",
-            "thresholds: critical after exactly so many failures in a row, and no longer after so many good results at the earliest",
+            "thresholds: critical after exactly F failures in a row; recovery takes S successes in a row",
             honours_thresholds,
         )
         .when_step(a_result_counts)
-        .always_step("RB-S13", "registering twice changes nothing", registered_twice_is_once)
+        .always_step("RB-S13", "registering a health check twice changes nothing", registered_twice_is_once)
         .when_step(is_registered_twice)
-        .always_step("RB-S14", "only the result of the probe under way counts, and only the last deadline", no_stale_result)
+        .always_step(
+            "RB-S14",
+            "no stale results: only the probe in flight and the latest TTL deadline affect the status",
+            no_stale_result,
+        )
         .when_step(a_result_counts)
-        .always_step("RB-S15", "removal is asked for only after the whole time in critical", reaped_in_time)
+        .always_step(
+            "RB-S15",
+            "no early reaping: removal is requested only after the full period in critical",
+            reaped_in_time,
+        )
         .when_step(is_reap)
-        .always_step("RB-S16", "a registration that has ended does not return", no_resurrection)
+        .always_step(
+            "RB-S16",
+            "no resurrection: a late registration does not bring back a deregistered check",
+            no_resurrection,
+        )
         .when_step(is_registered_late)
         .always_step(
             "RB-L1",
-            "admitted again: after so many good results in a row, unless the instance has flapped",
+            "readmission: an instance recovers after S successes in a row, unless it is flapping",
             admitted_in_time,
         )
         .when_step(a_good_result_counts)
-        .at_end("RB-L4", "reaped: in the end the removal of an instance that stays critical was asked for", is_reaped)
+        .at_end(
+            "RB-L4",
+            "reaping: removal is eventually requested for an instance that stays critical",
+            is_reaped,
+        )
         .when(is_critical)
-        .sometimes("RB-R3", "a host is admitted again", admitted_again)
-        .sometimes("RB-R5", "the removal of a host is asked for", is_reaped);
+        .sometimes("RB-R3", "a host that was down is readmitted", admitted_again)
+        .sometimes("RB-R5", "removal of a critical instance is requested", is_reaped);
     if model.falls > 0 {
-        claims.sometimes("RB-R2", "a flap is suppressed: a host answers well and stays critical", suppressed);
+        claims.sometimes(
+            "RB-R2",
+            "a flap is suppressed: an instance passes its probes but is held in critical",
+            suppressed,
+        );
     }
 }
 
@@ -48,7 +68,7 @@ pub fn honours_thresholds(model: &Check, before: &State, action: &Action, after:
     }
 }
 
-/// RB-S13. The registry repeats itself after every change of its leader.
+/// RB-S13. The registry repeats its notifications after every leader change.
 pub fn registered_twice_is_once(model: &Check, before: &State, action: &Action, after: &State) -> bool {
     !is_registered_twice(model, before, action, after) || before == after
 }
@@ -74,12 +94,12 @@ pub fn reaped_in_time(_: &Check, before: &State, action: &Action, _: &State) -> 
     before.status == Some(Status::Critical) && since.is_some_and(is_critical)
 }
 
-/// RB-S16, for what a check is told late: consul#3703.
+/// RB-S16, for notifications that reach a check late: consul#3703.
 pub fn no_resurrection(model: &Check, before: &State, action: &Action, after: &State) -> bool {
     !is_registered_late(model, before, action, after) || after.status.is_none()
 }
 
-/// RB-L1, with its bound. haproxy#1234, consul-esm#101.
+/// RB-L1, as a bound on the number of probes. haproxy#1234, consul-esm#101.
 pub fn admitted_in_time(model: &Check, before: &State, action: &Action, after: &State) -> bool {
     !a_good_result_counts(model, before, action, after)
         || model.is_held(before)
@@ -113,18 +133,18 @@ fn is_reap(_: &Check, _: &State, action: &Action, _: &State) -> bool {
     matches!(action, Action::Reap)
 }
 
-/// RB-R3.
+/// RB-R3: the instance has recovered from critical.
 pub fn admitted_again(_: &Check, state: &State) -> bool {
     let is_critical = |at: usize| state.results[at].status == Status::Critical;
     (1..state.results.len()).any(|at| is_critical(at - 1) && !is_critical(at))
 }
 
-/// RB-R5, and RB-L4 at the ends.
+/// RB-R5, and RB-L4 in final states: the check has requested the instance's removal.
 pub fn is_reaped(_: &Check, state: &State) -> bool {
     state.is_reaped
 }
 
-/// RB-R2. consul#2890.
+/// RB-R2: flap damping holds an instance in critical despite enough successes. consul#2890.
 pub fn suppressed(model: &Check, state: &State) -> bool {
     let is_critical = state.status == Some(Status::Critical);
     is_critical && model.is_held(state) && state.ends_in(model.successes, false)

@@ -1,4 +1,4 @@
-//! The bounds in which the model is searched.
+//! The bounds within which the model is searched.
 
 use super::Check;
 use crate::Scope;
@@ -8,6 +8,10 @@ pub fn all() -> Vec<Scope<Check>> {
     let scope = |name, says, model| Scope { name, says, model, depth: None, expect: Vec::new() };
     vec![
         scope("probes", "six probes of an instance that is registered twice", Check::probing()),
-        scope("reports", "an instance that reports by itself, or forgets to", Check::reporting()),
+        scope(
+            "reports",
+            "a TTL check: the instance reports its status, or misses its deadline",
+            Check::reporting(),
+        ),
     ]
 }

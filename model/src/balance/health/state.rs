@@ -5,15 +5,15 @@ use serde::{Deserialize, Serialize};
 /// The health of an instance, and the result of one probe.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Status {
-    /// It is well.
+    /// The instance is healthy.
     Passing,
-    /// It works, and somebody should look at it.
+    /// The instance works, but needs attention.
     Warning,
-    /// It does not work.
+    /// The instance does not work.
     Critical,
 }
 
-/// A result that has counted.
+/// A recorded result.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Counted {
     /// The result.
@@ -22,10 +22,11 @@ pub struct Counted {
     pub status: Status,
 }
 
-/// Everything there is. It has the whole history of a registration, and no counters: the rules and the claims read the history.
+/// The whole state. It keeps the full history of a registration instead of counters; the rules and the claims
+/// read that history.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct State {
-    /// The latest registration that the check was told of; 0: none since its server started.
+    /// The latest registration that the check was notified of; 0 if there was none since its server started.
     pub incarnation: u8,
     /// The status of the instance; `None`: it is not registered.
     pub status: Option<Status>,
@@ -35,16 +36,16 @@ pub struct State {
     pub is_awaited: bool,
     /// The results since the registration.
     pub results: Vec<Counted>,
-    /// How often the instance became critical since the last calm.
+    /// The flap count: how often the instance became critical since the last `Calm`.
     pub falls: u8,
     /// While the instance is critical: the number of results when that began.
     pub critical_since: Option<u8>,
-    /// The removal of this registration was asked for.
+    /// The check has requested the removal of this registration.
     pub is_reaped: bool,
 }
 
 impl State {
-    /// Whether the last `count` results are all failures, or all good ones.
+    /// Whether the last `count` results are all failures (if `are_failures`) or all successes.
     pub fn ends_in(&self, count: u8, are_failures: bool) -> bool {
         let fits = |counted: &&Counted| (counted.result == Status::Critical) == are_failures;
         self.results.iter().rev().take_while(fits).count() >= usize::from(count)

@@ -6,7 +6,7 @@ use super::planted::Defect;
 use super::state::{Counted, State, Status};
 
 impl Check {
-    /// The state after `action`; `None` if it is impossible. The bounds of a search play no part.
+    /// The state after `action`; `None` if it is impossible. Search bounds do not apply here.
     pub(super) fn apply(&self, state: &State, action: Action) -> Option<State> {
         let mut next = state.clone();
         match action {
@@ -51,7 +51,7 @@ impl Check {
         Some(next)
     }
 
-    /// Whether a result of this probe counts.
+    /// Whether a result of this probe is current, and so is recorded.
     fn counts(&self, state: &State, probe: Option<u8>) -> bool {
         state.status.is_some()
             && match probe {

@@ -1,4 +1,4 @@
-//! Everything that can be asked.
+//! The requests, which are the actions of the model.
 
 use super::state::Index;
 use serde::{Deserialize, Serialize};
@@ -6,26 +6,26 @@ use serde::{Deserialize, Serialize};
 /// One request.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Action {
-    /// Somebody writes a value. Sessions write 0.
+    /// A client writes a value. (`Acquire` and `Release` write 0.)
     Set {
         /// The value.
         value: u8,
-        /// Only if this is the index of the key; 0 stands for one that does not exist.
+        /// For compare-and-set: the index that the key must have. 0 means that the key must not exist.
         seen: Option<Index>,
     },
-    /// Somebody deletes the key.
+    /// A client deletes the key.
     Delete {
-        /// Only if this is the index of the key.
+        /// For compare-and-delete: the index that the key must have.
         seen: Option<Index>,
     },
-    /// A session takes the key.
+    /// A session acquires the key.
     Acquire {
         /// The session.
         session: u8,
-        /// Any lock-delay is over.
+        /// Whether the request arrives after any lock-delay has passed.
         is_late: bool,
     },
-    /// A session gives the key back.
+    /// A session releases the key.
     Release {
         /// The session.
         session: u8,

@@ -1,18 +1,18 @@
-//! The look of a request.
+//! Sequence diagrams of the requests.
 
 use super::action::Action;
 use super::state::{Index, Refusal, Reply, State};
 use super::{Keys, kind};
 use quorate_spec::{Actor, Diagram};
 
-/// The lanes: the sessions, and the key.
+/// The diagram's lanes: the sessions, and the key.
 pub(super) fn actors(model: &Keys) -> Vec<Actor> {
     let sessions = (0..model.sessions).map(|number| Actor::new(format!("s{number}"), "session", number));
     let key = Actor { id: "key".to_owned(), name: "key".to_owned(), role: "key".to_owned() };
     sessions.chain([key]).collect()
 }
 
-/// The look of `action`.
+/// The diagram of one step.
 pub(super) fn picture(action: &Action, after: &State) -> Diagram {
     let only = |seen: &Option<Index>| match seen {
         None => String::new(),
@@ -22,19 +22,21 @@ pub(super) fn picture(action: &Action, after: &State) -> Diagram {
     let (session, what) = match action {
         Action::Set { value, seen } => (None, format!("is set to {value}{}", only(seen))),
         Action::Delete { seen } => (None, format!("is deleted{}", only(seen))),
-        Action::Acquire { session, is_late: false } => (Some(session), "wants the key".to_owned()),
-        Action::Acquire { session, .. } => (Some(session), "wants the key, after any lock-delay".to_owned()),
-        Action::Release { session } => (Some(session), "gives the key back".to_owned()),
+        Action::Acquire { session, is_late: false } => (Some(session), "tries to acquire the key".to_owned()),
+        Action::Acquire { session, .. } => {
+            (Some(session), "tries to acquire the key, after any lock-delay".to_owned())
+        }
+        Action::Release { session } => (Some(session), "releases the key".to_owned()),
         Action::End { session } => (Some(session), "ends".to_owned()),
     };
-    let told = match after.reply {
+    let outcome = match after.reply {
         Some(Reply::Refused(why)) => match why {
-            Refusal::Ended => ": it has ended",
-            Refusal::Unknown => ": there is none",
-            Refusal::Changed => ": it has changed",
-            Refusal::Taken => ": it is taken",
+            Refusal::Ended => ": the session has ended",
+            Refusal::Unknown => ": the key does not exist",
+            Refusal::Changed => ": the key has changed",
+            Refusal::Taken => ": another session holds it",
             Refusal::Delayed => ": the lock-delay is not over",
-            Refusal::NotHeld => ": it does not have it",
+            Refusal::NotHeld => ": the session does not hold it",
         },
         Some(Reply::Done(_)) | None => "",
     };
@@ -42,7 +44,7 @@ pub(super) fn picture(action: &Action, after: &State) -> Diagram {
     Diagram {
         actor: Some(actor),
         kind: kind(action).to_string(),
-        label: format!("{what}{told}"),
+        label: format!("{what}{outcome}"),
         ..Diagram::default()
     }
 }

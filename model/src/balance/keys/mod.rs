@@ -1,35 +1,35 @@
-//! A key that sessions can hold, so that one process leads.
+//! A key that one session holds at a time, as used for leader election in Consul.
 //!
 //! # The algorithm
 //!
-//! All requests go through one log. Whoever acquires a key that is free has it until it gives the key back, until somebody deletes
-//! it, or until its session ends.
+//! All requests go through one log. A session that acquires a free key holds it until it releases the key,
+//! the key is deleted, or the session ends.
 //!
 //! | what happens | action |
 //! |---|---|
-//! | somebody writes the value, perhaps only if the key has not changed since | `Set` |
-//! | somebody deletes the key, likewise | `Delete` |
-//! | a session takes the key, before or after the end of a lock-delay | `Acquire` |
-//! | its holder gives it back | `Release` |
-//! | a session ends; what it had rests for its lock-delay | `End` |
+//! | a client writes the value, optionally with compare-and-set | `Set` |
+//! | a client deletes the key, optionally with compare-and-delete | `Delete` |
+//! | a session acquires the key, before or after the end of a lock-delay | `Acquire` |
+//! | the holder releases the key | `Release` |
+//! | a session ends; a key that it held is blocked for the lock-delay | `End` |
 //!
 //! Sources: Consul's documentation of sessions; Burrows, *The Chubby lock service* (OSDI'06) §2.4.
 //!
 //! # What refines it
 //!
-//! `quorate_core::balance::keys::Keys`, in every sequence of requests of this scope. `checks/src/balance/refine/keys.rs` maps its
+//! `quorate_core::balance::keys::Keys`, in every sequence of requests of this scope. `checks/balance/src/refine/keys.rs` maps its
 //! steps to actions.
 //!
-//! # What is claimed
+//! # Properties
 //!
 //! | property | function | source |
 //! |---|---|---|
-//! | RB-S17-key an index never goes back | [`property::index_grows`] | Consul, *Blocking queries* |
+//! | RB-S17-key the index never decreases | [`property::index_grows`] | Consul, *Blocking queries* |
 //! | RB-S19-open the holder's session is open | [`property::holder_is_open`] | Consul, *Sessions* |
-//! | RB-S19-free only a free key is taken | [`property::only_free_keys_are_taken`] | Consul, *Sessions* |
+//! | RB-S19-free only a free key is acquired | [`property::only_free_keys_are_taken`] | Consul, *Sessions* |
 //! | RB-S19-delay the lock-delay is honoured | [`property::delay_honoured`] | *Chubby* §2.4 |
-//! | RB-S19-token tokens grow | [`property::tokens_grow`] | *Chubby* §2.4 |
-//! | RB-R7 a key is taken after a session has ended | [`property::taken_over`] | |
+//! | RB-S19-token monotonic tokens | [`property::tokens_grow`] | *Chubby* §2.4 |
+//! | RB-R7 a key is acquired after a session has ended | [`property::taken_over`] | |
 
 pub mod action;
 mod diagram;
@@ -45,19 +45,19 @@ use quorate_spec::{Actor, Claims, Diagram, Kind, Spec};
 use state::{Index, State};
 use stateright::{Model, Property};
 
-/// One key with its bounds. They bound what a search tries; [`Keys::apply`] knows none of them.
+/// One key, with the bounds of a search. [`Keys::apply`] ignores `longest`.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Keys {
     /// The number of sessions, all open at the start. The last one deletes its keys when it ends.
     pub sessions: u8,
-    /// The most requests in one run.
+    /// The maximum number of requests in one run.
     pub longest: u64,
-    /// The rule that is broken on purpose, if any.
+    /// The planted defect, if any.
     pub planted: Option<Defect>,
 }
 
 impl Keys {
-    /// A key for so many sessions, in runs of up to `longest` requests.
+    /// One key and `sessions` sessions, in runs of up to `longest` requests.
     pub fn new(sessions: u8, longest: u64) -> Self {
         Keys { sessions, longest, planted: None }
     }
@@ -75,7 +75,7 @@ impl Keys {
         requests
     }
 
-    /// The number of the first request: those before have opened the sessions.
+    /// The index of the initial state. The requests up to it have opened the sessions.
     fn first(&self) -> Index {
         Index(u64::from(self.sessions) + 1)
     }

@@ -1,36 +1,40 @@
-//! The claims.
+//! The properties of the model.
 
 use super::Keys;
 use super::action::Action;
 use super::state::State;
 use quorate_spec::Claims;
 
-/// Makes the claims about the key.
+/// Adds the claims about the key.
 pub(super) fn claims(claims: &mut Claims<Keys>) {
     claims
         .always_step(
             "RB-S17-key",
-            "the index of a key grows when the key changes, and never goes back",
+            "a key's index increases when the key changes, and never decreases",
             index_grows,
         )
         .when_step(changes)
-        .always("RB-S19-open", "the session that has a key is open", holder_is_open)
+        .always("RB-S19-open", "the session that holds a key is open", holder_is_open)
         .when(|_, state| state.holder().is_some())
-        .always_step("RB-S19-free", "a session takes a key only if no other has it", only_free_keys_are_taken)
+        .always_step(
+            "RB-S19-free",
+            "a session acquires a key only if no other session holds it",
+            only_free_keys_are_taken,
+        )
         .when_step(wants_what_is_held)
         .always_step(
             "RB-S19-delay",
-            "the key of a session that has ended is free for nobody until the lock-delay is over",
+            "lock-delay: a key whose holder's session ended cannot be acquired until the delay is over",
             delay_honoured,
         )
         .when_step(|_, before, action, _| loses(before, action) || before.is_resting)
         .always_step(
             "RB-S19-token",
-            "each holder of a key has a greater token than the one before",
+            "each holder of a key has a greater fencing token than the previous holder",
             tokens_grow,
         )
         .when_step(is_granted)
-        .sometimes("RB-R7", "a session has the key after another one has ended", taken_over);
+        .sometimes("RB-R7", "a session holds the key after another session has ended", taken_over);
 }
 
 fn changes(_: &Keys, before: &State, _: &Action, after: &State) -> bool {
@@ -52,35 +56,36 @@ fn wants_what_is_held(_: &Keys, before: &State, action: &Action, _: &State) -> b
         if before.holder().is_some_and(|holder| holder.session != *session))
 }
 
-/// RB-S19. Consul, *Sessions*: a key that another session has cannot be acquired.
+/// RB-S19. Consul, *Sessions*: a key that another session holds cannot be acquired.
 pub fn only_free_keys_are_taken(_: &Keys, before: &State, _: &Action, after: &State) -> bool {
     before.holder() == after.holder()
 }
 
-/// Does the session that has the key end?
+/// Whether `action` ends the session that holds the key.
 fn loses(before: &State, action: &Action) -> bool {
     matches!(action, Action::End { session } if before.holder().is_some_and(|holder| holder.session == *session))
 }
 
-/// RB-S19. *Chubby* §2.4: if a lock becomes free because its holder has failed, nobody gets it for a while.
+/// RB-S19. *Chubby* §2.4: if a lock becomes free because its holder has failed, no client can acquire it for
+/// a while.
 pub fn delay_honoured(_: &Keys, before: &State, action: &Action, after: &State) -> bool {
     let is_late = matches!(action, Action::Acquire { is_late: true, .. });
     (!loses(before, action) || after.is_resting)
         && (!before.is_resting || is_late || (after.is_resting && after.holder().is_none()))
 }
 
-/// Does the key get another holder?
+/// Whether the key gets a new holder in this step.
 fn is_granted(_: &Keys, before: &State, _: &Action, after: &State) -> bool {
     after.holder().is_some() && before.holder() != after.holder()
 }
 
-/// RB-S19. *Chubby* §2.4, sequencers. All requests have one order, so the place of the one that was granted is greater than
-/// that of any before.
+/// RB-S19. *Chubby* §2.4, sequencers. Requests are totally ordered, so it suffices that the token is the
+/// index of the granting request.
 pub fn tokens_grow(_: &Keys, _: &State, _: &Action, after: &State) -> bool {
     after.holder().is_none_or(|holder| holder.token == after.now)
 }
 
-/// RB-R7: a session has ended, and another one has the key.
+/// RB-R7: a session has ended, and another one holds the key.
 pub fn taken_over(_: &Keys, state: &State) -> bool {
     state.holder().is_some() && state.open.contains(&false)
 }

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// A place in the order of requests. A key that never was has the index 1.
+/// The position of a request in the log. A key that never existed has the index 1.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Index(pub u64);
 
@@ -11,7 +11,7 @@ pub struct Index(pub u64);
 pub struct Holder {
     /// The session.
     pub session: u8,
-    /// The request that granted it.
+    /// The fencing token: the index of the request that granted the key.
     pub token: Index,
 }
 
@@ -26,12 +26,12 @@ pub struct Entry {
     pub holder: Option<Holder>,
 }
 
-/// The answer to a request.
+/// The reply to a request.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Reply {
-    /// It is done. After an acquisition, with the token.
+    /// The request succeeded. For `Acquire`, the index is the fencing token.
     Done(Index),
-    /// Nothing has changed.
+    /// The request was refused, and nothing has changed.
     Refused(Refusal),
 }
 
@@ -42,35 +42,36 @@ pub enum Refusal {
     Ended,
     /// There is no such key.
     Unknown,
-    /// It has changed since.
+    /// The key's index differs from the expected one.
     Changed,
-    /// Another session has it.
+    /// Another session holds the key.
     Taken,
     /// The lock-delay is not over.
     Delayed,
-    /// The session does not have it.
+    /// The session does not hold the key.
     NotHeld,
 }
 
-/// Everything there is.
+/// The whole state.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct State {
-    /// The last request.
+    /// The index of the last request.
     pub now: Index,
-    /// Is the session open?
+    /// For each session, whether it is open.
     pub open: Vec<bool>,
     /// The key, if it exists.
     pub entry: Option<Entry>,
     /// The request that deleted the key; 0 if it exists, or never did.
     pub deleted: Index,
-    /// The session of the last holder has ended, and nobody has taken the key since.
+    /// A lock-delay may apply: the last holder's session has ended, and no session has acquired the key
+    /// since.
     pub is_resting: bool,
-    /// The answer to the last request.
+    /// The reply to the last request.
     pub reply: Option<Reply>,
 }
 
 impl State {
-    /// The index of the key, which tells those who wait that it has changed.
+    /// The index of the key, by which blocking queries detect a change.
     pub fn index(&self) -> Index {
         self.entry.map_or(self.deleted.max(Index(1)), |entry| entry.modified)
     }

@@ -6,7 +6,7 @@ use super::planted::Defect;
 use super::state::{Entry, Holder, Index, Refusal, Reply, State};
 
 impl Keys {
-    /// The state after a request. Every request gets a place in the order and an answer.
+    /// The state after a request. Every request takes a log position and gets a reply.
     pub fn apply(&self, state: &State, action: Action) -> State {
         let mut next = state.clone();
         next.now.0 += 1;
@@ -60,13 +60,13 @@ impl Keys {
     }
 }
 
-/// Is `seen` the index of the key?
+/// Checks a compare-and-set condition: `seen`, if given, must be the key's index.
 fn is_seen(state: &State, seen: Option<Index>) -> Result<(), Refusal> {
     let known = state.entry.map_or(Index(0), |entry| entry.modified);
     if seen.is_some_and(|seen| seen != known) { Err(Refusal::Changed) } else { Ok(()) }
 }
 
-/// Writes the key. It changes only if something in it does.
+/// Writes the key. Its index changes only if its value or its holder does.
 fn write(next: &mut State, value: u8, holder: Option<Holder>) -> Index {
     let same = next.entry.filter(|entry| (entry.value, entry.holder) == (value, holder));
     let modified = same.map_or(next.now, |entry| entry.modified);

@@ -1,4 +1,4 @@
-//! Everything that can happen.
+//! The actions of the model.
 
 use super::state::LISTS;
 use serde::{Deserialize, Serialize};
@@ -23,14 +23,14 @@ pub enum Action {
         /// The number of entries in the snapshot.
         length: u8,
     },
-    /// A watcher asks for a newer answer than it has.
+    /// A watcher sends a blocking query for a result that is newer than its own.
     Ask {
         /// The watcher.
         watcher: u8,
         /// The replica.
         replica: u8,
     },
-    /// Its replica answers the question, or lets it wait.
+    /// The replica evaluates a watcher's query, and either answers it or lets it wait.
     Look {
         /// The watcher.
         watcher: u8,
@@ -40,7 +40,7 @@ pub enum Action {
         /// The watcher.
         watcher: u8,
     },
-    /// Its connection is cut, or its wait is over.
+    /// The watcher's connection is cut, or its query times out.
     Leave {
         /// The watcher.
         watcher: u8,

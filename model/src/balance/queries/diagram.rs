@@ -1,11 +1,11 @@
-//! How a step looks.
+//! Sequence diagrams of the steps.
 
 use super::Queries;
 use super::action::Action;
 use super::state::{Call, LISTS, State};
 use quorate_spec::{Actor, Diagram, Spec};
 
-/// The lanes: the replicas and the watchers.
+/// The diagram's lanes: the replicas and the watchers.
 pub(super) fn actors(model: &Queries) -> Vec<Actor> {
     let lane = |role: &str, number: u8| Actor {
         id: format!("{role}{number}"),
@@ -16,7 +16,7 @@ pub(super) fn actors(model: &Queries) -> Vec<Actor> {
     replicas.chain((0..model.watchers).map(|number| lane("watcher", number))).collect()
 }
 
-/// How `action` looks.
+/// The diagram of one step.
 pub(super) fn picture(model: &Queries, before: &State, action: &Action, after: &State) -> Diagram {
     let now = |watcher: u8| after.watchers[usize::from(watcher)];
     let label = match *action {
@@ -28,13 +28,13 @@ pub(super) fn picture(model: &Queries, before: &State, action: &Action, after: &
             format!("applies entry {}", before.replicas[usize::from(replica)].applied)
         }
         Action::Install { length, .. } => format!("installs the state before entry {length}"),
-        Action::Ask { replica, .. } => format!("asks replica {replica}"),
+        Action::Ask { replica, .. } => format!("queries replica {replica}"),
         Action::Look { watcher } => match now(watcher).call {
-            Call::Answered(index) => format!("is sent answer {}", index.0),
+            Call::Answered(index) => format!("is sent the result with index {}", index.0),
             _ => "has to wait".to_owned(),
         },
-        Action::Hear { watcher } => format!("has answer {}", now(watcher).known.0),
-        Action::Leave { .. } => "leaves its replica".to_owned(),
+        Action::Hear { watcher } => format!("receives the result with index {}", now(watcher).known.0),
+        Action::Leave { .. } => "abandons its query".to_owned(),
     };
     let actor = match action {
         Action::Append { .. } => None,

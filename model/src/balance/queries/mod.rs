@@ -2,34 +2,36 @@
 //!
 //! # The algorithm
 //!
-//! Each list has an index, which names the entry of the log that changed it last. A watcher sends a replica the index that it has.
-//! The replica answers if its own index is greater, and otherwise lets the question wait. An entry wakes the watchers of the lists
-//! that it changes. A snapshot wakes all watchers, because it does not say what has changed.
+//! Each list has an index, which identifies the log entry that last changed it. A watcher sends a replica the
+//! index that it has. The replica answers if its own index is greater, and otherwise lets the query wait. An
+//! entry wakes the watchers of the lists that it changes. A snapshot wakes all watchers, because it does not
+//! say what has changed.
 //!
 //! | what happens | action |
 //! |---|---|
 //! | the log gets an entry | `Append` |
 //! | a replica applies its next entry, or installs a snapshot | `Apply`, `Install` |
-//! | a watcher asks a replica | `Ask` |
-//! | the replica looks at a question that is new or was woken, and answers it or lets it wait | `Look` |
+//! | a watcher sends a query to a replica | `Ask` |
+//! | the replica evaluates a new or woken query, and answers it or lets it wait | `Look` |
 //! | the watcher receives the answer | `Hear` |
-//! | its connection is cut, or its wait is over | `Leave` |
+//! | its connection is cut, or its query times out | `Leave` |
 //!
-//! An answer is only its index here. The model [`super::registry`] has the contents of lists, and claims that an index grows exactly
-//! when its list changes. Bounds on the age of an answer only delay `Look`, so they are claimed of the code alone.
+//! A result is modelled by its index only. The model [`super::registry`] has the contents of lists, and
+//! claims that an index grows exactly when its list changes. Staleness bounds only delay `Look`, so they are
+//! checked on the production code only.
 //!
 //! Source: Consul's documentation of blocking queries.
 //!
 //! # What refines it
 //!
-//! `quorate_core::balance::queries` with the client `watch`. `checks/src/balance/refine/queries.rs` maps their steps to actions.
+//! `quorate_core::balance::queries` with the client `watch`. `checks/balance/src/refine/queries.rs` maps their steps to actions.
 //!
-//! # What is claimed
+//! # Properties
 //!
 //! | property | function | source |
 //! |---|---|---|
-//! | RB-S17 no index goes back | [`property::indices_grow`], [`property::answers_are_newer`] | consul#5358 |
-//! | RB-L3 replicas converge | [`property::indices_follow_the_log`], [`property::replicas_converge`] | consul#3890 |
+//! | RB-S17 no index decreases | [`property::indices_grow`], [`property::answers_are_newer`] | consul#5358 |
+//! | RB-L3 convergence | [`property::indices_follow_the_log`], [`property::replicas_converge`] | consul#3890 |
 //! | RB-L5 no lost wake-up | [`property::watchers_have_the_last_answer`] | Consul's documentation; shuttle#167 |
 
 pub mod action;
@@ -53,11 +55,12 @@ pub struct Queries {
     pub replicas: u8,
     /// The number of watchers.
     pub watchers: u8,
-    /// The number of lists that are watched, at most [`LISTS`]. The watchers take them in turn.
+    /// The number of lists that are watched, at most [`LISTS`]. They are assigned to the watchers
+    /// round-robin.
     pub lists: u8,
-    /// The most entries of one run.
+    /// The maximum number of log entries in one run.
     pub longest: u8,
-    /// The rule that is broken on purpose, if any.
+    /// The planted defect, if any.
     pub planted: Option<Defect>,
 }
 
@@ -67,7 +70,7 @@ impl Queries {
         Queries { replicas: 2, watchers, lists: 1, longest, planted: None }
     }
 
-    /// The list of a watcher.
+    /// The list that `watcher` watches.
     pub fn list(&self, watcher: u8) -> usize {
         (watcher % self.lists).into()
     }
@@ -77,7 +80,7 @@ impl Model for Queries {
     type State = State;
     type Action = Action;
 
-    /// The watchers have sent their first questions to one of the replicas.
+    /// The watchers have sent their first queries to one of the replicas.
     fn init_states(&self) -> Vec<State> {
         let begin = |replica| State {
             log: Vec::new(),
@@ -118,7 +121,8 @@ impl Spec for Queries {
         true
     }
 
-    /// No claim about ends may rely on a snapshot, or on a watcher that gives up and asks again.
+    /// Marks the actions that liveness claims must not rely on: a snapshot, or a watcher that gives up and
+    /// queries again.
     fn is_fault(&self, action: &Action) -> bool {
         matches!(action, Action::Install { .. } | Action::Leave { .. })
     }

@@ -1,45 +1,45 @@
-//! Variants known to be wrong, each with the property that catches it and the steps of the shortest run.
+//! Planted defects, each with the property that detects it and the length of the shortest counterexample.
 
 use super::Queries;
 use crate::{Expectation, Scope};
 
-/// A rule broken on purpose. The ids are those of the table in [`crate::balance`].
+/// A planted defect. The ids are those of the table in [`crate::balance`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Defect {
     /// A replica installs a snapshot that is older than its state.
     Rewound,
-    /// A server that lags shows a client an earlier list than it has.
+    /// A lagging server returns an older list than the client already has.
     Backwards,
     /// A list gets the index of an entry that has changed another list.
     WrongIndex,
-    /// A server stops to follow the log.
+    /// A server stops following the log.
     Stalled,
-    /// A client that waits is not told of a change.
+    /// A waiting client is not woken by a change.
     LostWake,
-    /// A snapshot wakes nobody.
+    /// Installing a snapshot wakes no watcher.
     BlindJump,
     /// Each waiter wakes the next one, unless it is cancelled first.
     C03,
 }
 
-/// One defect in the smallest scope in which it shows.
+/// One defect, in the smallest scope that exposes it.
 pub struct Planted {
-    /// The defect's id: `C03`.
+    /// The defect's id, such as `C03`.
     pub id: &'static str,
     /// The property that must catch it.
     pub property: &'static str,
-    /// The scope, with what is expected of its properties.
+    /// The scope, with the expected results of its properties.
     pub scope: Scope<Queries>,
 }
 
 /// Every planted variant.
 pub fn all() -> Vec<Planted> {
     let older = "a replica installs a snapshot that is older than its state";
-    let back = "a server that lags shows a client an earlier list than it has";
+    let back = "a lagging server returns an older list than the client already has";
     let index = "a list gets the index of an entry that has changed another list";
-    let stalled = "a server stops to follow the log";
-    let lost = "a client that waits is not told of a change";
-    let blind = "a snapshot wakes nobody";
+    let stalled = "a server stops following the log";
+    let lost = "a waiting client is not woken by a change";
+    let blind = "installing a snapshot wakes no watcher";
     let cancelled = "each waiter wakes the next one, unless it is cancelled first";
     vec![
         plant("rewound", Defect::Rewound, older, ("RB-S17-replica", 4), Queries::new(1, 2)),
@@ -61,6 +61,6 @@ fn plant(
 ) -> Planted {
     let model = Queries { planted: Some(defect), ..model };
     let expect = vec![(property, Expectation::Violated { steps })];
-    // To know that a state is an end, a search has to look one step further.
+    // Search one step deeper, so that the search can tell that a state has no successor.
     Planted { id, property, scope: Scope { name: id, says, model, depth: Some(steps + 1), expect } }
 }

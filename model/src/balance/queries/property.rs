@@ -1,38 +1,34 @@
-//! The claims.
+//! The properties of the model.
 
 use super::Queries;
 use super::action::Action;
 use super::state::State;
 use quorate_spec::Claims;
 
-/// Makes the claims.
+/// Adds the claims.
 pub(super) fn claims(claims: &mut Claims<Queries>) {
     claims
         .always_step(
             "RB-S17-replica",
-            "no index of a replica goes back, not even with a snapshot",
+            "a replica's indices never decrease, even when it installs a snapshot",
             indices_grow,
         )
         .when_step(a_replica_moves)
         .always_step(
             "RB-S17-watch",
-            "a client that waits is answered only with a newer answer than it has",
+            "a blocking query returns only a result that is newer than the client's",
             answers_are_newer,
         )
-        .when_step(a_watcher_hears)
+        .when_step(a_watcher_gets_a_result)
         .always(
             "RB-L3-index",
-            "the indices of a replica follow from the entries that it has applied",
+            "a replica's indices are determined by the entries that it has applied",
             indices_follow_the_log,
         )
-        .at_end(
-            "RB-L3",
-            "replicas converge: in the end every server has applied the whole log",
-            replicas_converge,
-        )
+        .at_end("RB-L3", "convergence: every server eventually applies the whole log", replicas_converge)
         .at_end(
             "RB-L5",
-            "no lost wake-up: in the end every client has the last answer",
+            "no lost wake-up: every watching client eventually has the latest result",
             watchers_have_the_last_answer,
         );
 }
@@ -51,12 +47,12 @@ pub fn answers_are_newer(_: &Queries, before: &State, action: &Action, after: &S
     before.watchers[usize::from(watcher)].known < after.watchers[usize::from(watcher)].known
 }
 
-/// RB-L3, at any time: replicas that are equally far agree. consul#3890.
+/// RB-L3, as an invariant: replicas that have applied the same entries have the same indices. consul#3890.
 pub fn indices_follow_the_log(_: &Queries, state: &State) -> bool {
     state.replicas.iter().all(|replica| replica.indices == state.indices(replica.applied))
 }
 
-/// RB-L3, at the ends.
+/// RB-L3, in final states.
 pub fn replicas_converge(_: &Queries, state: &State) -> bool {
     state.replicas.iter().all(|replica| usize::from(replica.applied) == state.log.len())
 }
@@ -71,6 +67,6 @@ fn a_replica_moves(_: &Queries, _: &State, action: &Action, _: &State) -> bool {
     matches!(action, Action::Apply { .. } | Action::Install { .. })
 }
 
-fn a_watcher_hears(_: &Queries, _: &State, action: &Action, _: &State) -> bool {
+fn a_watcher_gets_a_result(_: &Queries, _: &State, action: &Action, _: &State) -> bool {
     matches!(action, Action::Hear { .. })
 }

@@ -1,4 +1,4 @@
-//! The bounds in which the model is searched. Cuts and snapshots have no bound.
+//! The bounds within which the model is searched. Disconnections and snapshots are unbounded.
 
 use super::Queries;
 use crate::Scope;

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The most lists that are watched.
+/// The maximum number of watched lists.
 pub const LISTS: usize = 2;
 
 /// The version of a list.
@@ -13,9 +13,9 @@ impl Index {
     /// The index of a list that no entry has changed.
     pub const FIRST: Index = Index(1);
 
-    /// The index of a list that the entry at this place has changed last.
-    pub fn of(place: u8) -> Index {
-        Index(place + 2)
+    /// The index of a list that was last changed by the entry at this log position.
+    pub fn of(position: u8) -> Index {
+        Index(position + 2)
     }
 }
 
@@ -28,29 +28,29 @@ pub struct Replica {
     pub indices: [Index; LISTS],
 }
 
-/// The progress of a watcher's question.
+/// The progress of a watcher's query.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Call {
-    /// It has no question under way.
+    /// The watcher has no query in flight.
     Idle,
-    /// This replica has yet to look at the question, which is new or was woken.
+    /// This replica has yet to evaluate the query, which is new or was woken.
     Asking(u8),
-    /// The question waits at this replica.
+    /// The query waits at this replica.
     Waiting(u8),
-    /// This answer is under way.
+    /// The result with this index is in flight.
     Answered(Index),
 }
 
 /// A watcher.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Watcher {
-    /// The index of its last answer; 0 before the first.
+    /// The index of its last result; 0 before the first.
     pub known: Index,
-    /// Its question.
+    /// Its query.
     pub call: Call,
 }
 
-/// Everything there is.
+/// The whole state.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct State {
     /// For each entry, the lists that it changes.
@@ -64,7 +64,7 @@ pub struct State {
 impl State {
     /// The index of each list after the first `length` entries.
     pub fn indices(&self, length: u8) -> [Index; LISTS] {
-        let last = |list: usize| (0..length).rfind(|place| self.log[usize::from(*place)][list]);
+        let last = |list: usize| (0..length).rfind(|position| self.log[usize::from(*position)][list]);
         std::array::from_fn(|list| last(list).map_or(Index::FIRST, Index::of))
     }
 }

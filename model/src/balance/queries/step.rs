@@ -6,7 +6,7 @@ use super::planted::Defect;
 use super::state::{Call, Index, LISTS, Replica, State, Watcher};
 
 impl Queries {
-    /// The state after `action`; `None` if it is impossible. The bounds of a search play no part.
+    /// The state after `action`; `None` if it is impossible. Search bounds do not apply here.
     pub(super) fn apply(&self, state: &State, action: Action) -> Option<State> {
         let mut next = state.clone();
         match action {
@@ -61,7 +61,7 @@ impl Queries {
         Some(())
     }
 
-    /// Wakes the questions about these lists that wait at a replica.
+    /// Wakes the queries for these lists that wait at `replica`.
     fn wake(&self, state: &mut State, replica: u8, lists: [bool; LISTS]) {
         let indices = state.replicas[usize::from(replica)].indices;
         for (number, watcher) in (0..).zip(&mut state.watchers) {

@@ -1,4 +1,4 @@
-//! Everything that can be asked.
+//! The requests, which are the actions of the model.
 
 use super::state::{Index, Number};
 use serde::{Deserialize, Serialize};
@@ -6,11 +6,11 @@ use serde::{Deserialize, Serialize};
 /// One request.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Action {
-    /// An owner registers an instance, or describes it anew.
+    /// An owner registers an instance, or updates its registration.
     Register {
         /// The instance.
         instance: u8,
-        /// It has the tag.
+        /// Whether the instance has the model's single tag.
         is_tagged: bool,
         /// The newest index that the owner has seen.
         seen: Index,
@@ -19,7 +19,7 @@ pub enum Action {
     Deregister {
         /// The instance.
         instance: u8,
-        /// Only this registration; `None`: whatever there is.
+        /// Remove only this registration; `None` removes whichever is current.
         registration: Option<Index>,
     },
     /// A health check has a result.
@@ -28,7 +28,7 @@ pub enum Action {
         instance: u8,
         /// The registration that was checked.
         registration: Index,
-        /// The number of the result.
+        /// The sequence number of the result.
         number: Number,
         /// The result.
         is_passing: bool,
@@ -37,7 +37,7 @@ pub enum Action {
     Maintain {
         /// The instance.
         instance: u8,
-        /// Out of service.
+        /// Whether maintenance mode is switched on.
         is_on: bool,
     },
 }

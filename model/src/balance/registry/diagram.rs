@@ -1,11 +1,11 @@
-//! The look of a request.
+//! Sequence diagrams of the requests.
 
 use super::action::Action;
 use super::state::{Reply, State};
 use super::{Registry, kind};
 use quorate_spec::{Actor, Diagram};
 
-/// The lanes: the instances and the registry.
+/// The diagram's lanes: the instances and the registry.
 pub(super) fn actors(model: &Registry) -> Vec<Actor> {
     let instances = (0..model.instances).map(|number| Actor::new(format!("i{number}"), "instance", number));
     let registry =
@@ -13,16 +13,17 @@ pub(super) fn actors(model: &Registry) -> Vec<Actor> {
     instances.chain([registry]).collect()
 }
 
-/// The look of `action`.
+/// The diagram of one step.
 pub(super) fn picture(action: &Action, after: &State) -> Diagram {
     let with = |is_tagged: &bool| if *is_tagged { "with the tag" } else { "without the tag" };
     let (instance, what) = match action {
-        Action::Register { instance, is_tagged, seen } => {
-            (instance, format!("is registered {}, by one who has seen {}", with(is_tagged), seen.0))
-        }
+        Action::Register { instance, is_tagged, seen } => (
+            instance,
+            format!("is registered {}, by an owner that has seen index {}", with(is_tagged), seen.0),
+        ),
         Action::Deregister { instance, registration: None } => (instance, "is removed".to_owned()),
         Action::Deregister { instance, registration: Some(registration) } => {
-            (instance, format!("is removed, if registration {} is the last", registration.0))
+            (instance, format!("is removed, if registration {} is current", registration.0))
         }
         Action::Report { instance, registration, number, is_passing } => {
             let result = if *is_passing { "passes" } else { "fails" };
@@ -32,11 +33,11 @@ pub(super) fn picture(action: &Action, after: &State) -> Diagram {
         Action::Maintain { instance, is_on: true } => (instance, "is taken out of service".to_owned()),
         Action::Maintain { instance, is_on: false } => (instance, "is put back into service".to_owned()),
     };
-    let told = match after.reply {
-        Some(Reply::Unknown) => ": there is none",
-        Some(Reply::Stale) => ": too late",
+    let outcome = match after.reply {
+        Some(Reply::Unknown) => ": no such instance or registration",
+        Some(Reply::Stale) => ": refused as stale",
         Some(Reply::Registered | Reply::Done) | None => "",
     };
-    let (kind, label) = (kind(action).to_string(), format!("{what}{told}"));
+    let (kind, label) = (kind(action).to_string(), format!("{what}{outcome}"));
     Diagram { actor: Some(format!("i{instance}")), kind, label, ..Diagram::default() }
 }

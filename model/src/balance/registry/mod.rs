@@ -1,35 +1,35 @@
-//! The registry of a service: which instances there are, and which of them pass.
+//! The service registry: which instances exist, and which of them pass their health checks.
 //!
 //! # The algorithm
 //!
-//! All requests go through one log, so there is an order. What was sent earlier may still come later, and more than once. So each
-//! request says what its sender knew, and has no effect if that is out of date.
+//! All requests go through one log, so they are totally ordered. But a request may be delayed or duplicated
+//! on its way there. So each request says what its sender had seen, and has no effect if that is stale.
 //!
 //! | what happens | action |
 //! |---|---|
-//! | an owner registers an instance or describes it anew, and says which index it has seen | `Register` |
+//! | an owner registers or updates an instance, and says which index it has seen | `Register` |
 //! | an owner removes an instance; or a check removes one registration of it | `Deregister` |
 //! | a health check reports a result, with its number, for one registration | `Report` |
 //! | an operator takes an instance out of service, or puts it back | `Maintain` |
 //!
-//! Clients read lists, and each list has an index. To wait for a change means to wait for a greater index.
+//! Clients read lists of instances, and each list has an index. A blocking query waits for a greater index.
 //!
 //! Sources: Consul's documentation of services and blocking queries; consul#3890, consul#5358 and consul#7939.
 //!
 //! # What refines it
 //!
 //! `quorate_core::balance::registry::Registry`, in every sequence of requests of this scope.
-//! `checks/src/balance/refine/registry.rs` maps its steps to actions.
+//! `checks/balance/src/refine/registry.rs` maps its steps to actions.
 //!
-//! # What is claimed
+//! # Properties
 //!
 //! | property | function | source |
 //! |---|---|---|
-//! | RB-S13 nothing unchecked passes | [`property::nothing_unchecked_passes`] | Consul, *Define health checks* |
+//! | RB-S13 no unchecked instance | [`property::nothing_unchecked_passes`] | Consul, *Define health checks* |
 //! | RB-S13 registering twice changes nothing | [`property::twice_is_once`] | |
 //! | RB-S14 a late result has no effect | [`property::late_results_are_void`] | |
 //! | RB-S16 no resurrection | [`property::nothing_comes_back`] | |
-//! | RB-S17 indices never go back | [`property::indices_never_go_back`] | Consul, *Blocking queries* |
+//! | RB-S17 indices never decrease | [`property::indices_never_go_back`] | Consul, *Blocking queries* |
 //! | RB-S17 an index grows when its list changes | [`property::an_index_is_that_of_the_last_change`] | Consul, *Blocking queries* |
 //! | RB-R6 a resurrection is refused | [`property::resurrection_refused`] | |
 
@@ -47,14 +47,14 @@ use quorate_spec::{Actor, Claims, Diagram, Kind, Spec};
 use state::{Index, LISTS, Number, State};
 use stateright::{Model, Property};
 
-/// One service with its bounds. They bound what a search tries; [`Registry::apply`] knows none of them.
+/// One service, with the bounds of a search. [`Registry::apply`] ignores the bounds.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Registry {
     /// The number of instances.
     pub instances: u8,
-    /// The most requests in one run.
+    /// The maximum number of requests in one run.
     pub longest: u64,
-    /// The rule that is broken on purpose, if any.
+    /// The planted defect, if any.
     pub planted: Option<Defect>,
 }
 

@@ -1,51 +1,61 @@
-//! Variants known to be wrong, each with the property that catches it and the steps of the shortest run.
+//! Planted defects, each with the property that detects it and the length of the shortest counterexample.
 
 use super::Registry;
 use crate::{Expectation, Scope};
 
-/// A rule broken on purpose. The ids are those of the table in [`crate::balance`].
+/// A planted defect. The ids are those of the table in [`crate::balance`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Defect {
-    /// A registration counts whatever its sender knew.
+    /// A registration takes effect even if it is stale.
     B21,
-    /// A result counts for whatever registration there is.
+    /// A health report applies to the current registration, whichever one it was meant for.
     B23,
     /// A new instance passes until its check says otherwise.
     Unchecked,
-    /// An owner that repeats itself registers its instance anew.
+    /// A repeated request creates a new registration.
     Anew,
-    /// A list that becomes empty has the index of one that never was.
+    /// A list that becomes empty gets the index of a list that never existed.
     Vanished,
-    /// Every request moves every index.
+    /// Every request advances the index of every list.
     Crowd,
 }
 
-/// One defect in the smallest scope in which it shows.
+/// One defect, in the smallest scope that exposes it.
 pub struct Planted {
-    /// The defect's id: `B21`.
+    /// The defect's id, such as `B21`.
     pub id: &'static str,
     /// The property that must catch it.
     pub property: &'static str,
-    /// The scope, with what is expected of its properties.
+    /// The scope, with the expected results of its properties.
     pub scope: Scope<Registry>,
 }
 
 /// Every planted variant, in order.
 pub fn all() -> Vec<Planted> {
     vec![
-        plant("B21", Defect::B21, "a late registration brings back what was removed", ("RB-S16-register", 2)),
-        plant("B23-report", Defect::B23, "a result of an earlier registration counts", ("RB-S14-report", 2)),
+        plant(
+            "B21",
+            Defect::B21,
+            "a late registration brings back a removed instance",
+            ("RB-S16-register", 2),
+        ),
+        plant(
+            "B23-report",
+            Defect::B23,
+            "a health report for an earlier registration takes effect",
+            ("RB-S14-report", 2),
+        ),
         plant(
             "unchecked",
             Defect::Unchecked,
             "an instance passes before it was checked",
             ("RB-S13-checked", 1),
         ),
-        plant("anew", Defect::Anew, "a repeated request registers an instance anew", ("RB-S13-twice", 2)),
+        plant("anew", Defect::Anew, "a repeated request creates a new registration", ("RB-S13-twice", 2)),
         plant(
             "vanished",
             Defect::Vanished,
-            "the index of a list goes back when it becomes empty",
+            "the index of a list decreases when it becomes empty",
             ("RB-S17", 2),
         ),
         plant("crowd", Defect::Crowd, "clients are woken by changes of other lists", ("RB-S17-change", 1)),

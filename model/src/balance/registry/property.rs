@@ -1,16 +1,16 @@
-//! The claims.
+//! The properties of the model.
 
 use super::Registry;
 use super::action::Action;
 use super::state::{Index, LISTS, Number, Record, Reply, State};
 use quorate_spec::Claims;
 
-/// Makes the claims about the registry.
+/// Adds the claims about the registry.
 pub(super) fn claims(claims: &mut Claims<Registry>) {
     claims
         .always(
             "RB-S13-checked",
-            "nothing unchecked passes: an instance passes only after a good result of its health check",
+            "no unchecked instance: an instance is passing only after a successful health check",
             nothing_unchecked_passes,
         )
         .when(|_, state| records(state).next().is_some())
@@ -18,7 +18,7 @@ pub(super) fn claims(claims: &mut Claims<Registry>) {
         .when_step(is_repeated)
         .always_step(
             "RB-S14-report",
-            "a result of an earlier registration, or an older one than the last, has no effect",
+            "a health report for an earlier registration, or older than the last report, has no effect",
             late_results_are_void,
         )
         .when_step(is_late)
@@ -27,18 +27,18 @@ pub(super) fn claims(claims: &mut Claims<Registry>) {
             "no resurrection: a registration that was sent before the instance was removed has no effect",
             nothing_comes_back,
         )
-        .when_step(comes_after_its_end)
-        .always_step("RB-S17", "the index of a list never goes back", indices_never_go_back)
+        .when_step(is_sent_before_removal)
+        .always_step("RB-S17", "the index of a service list never decreases", indices_never_go_back)
         .when_step(|_, before, _, _| before.now > Index(1))
         .always_step(
             "RB-S17-change",
-            "the index of a list grows when the list changes, and at no other time",
+            "the index of a service list increases if and only if the list changes",
             an_index_is_that_of_the_last_change,
         )
         .when_step(|_, before, _, after| before.records != after.records)
         .sometimes(
             "RB-R6",
-            "a registration that would bring back what was removed is refused",
+            "a stale registration that would resurrect a removed instance is refused",
             resurrection_refused,
         );
 }
@@ -53,19 +53,19 @@ pub fn nothing_unchecked_passes(_: &Registry, state: &State) -> bool {
     records(state).all(|record| !record.is_passing || record.number > Number(0))
 }
 
-/// RB-S13.
+/// RB-S13: repeating a registration changes no record and no index.
 pub fn twice_is_once(model: &Registry, before: &State, action: &Action, after: &State) -> bool {
     !is_repeated(model, before, action, after)
         || (&before.records, before.lists) == (&after.records, after.lists)
 }
 
-/// Is the instance registered just so?
+/// Whether `action` registers an instance exactly as it is already registered.
 fn is_repeated(_: &Registry, before: &State, action: &Action, _: &State) -> bool {
     let Action::Register { instance, is_tagged, .. } = action else { return false };
     before.records[usize::from(*instance)].is_some_and(|record| record.is_tagged == *is_tagged)
 }
 
-/// RB-S14.
+/// RB-S14: a stale health report changes no record.
 pub fn late_results_are_void(model: &Registry, before: &State, action: &Action, after: &State) -> bool {
     !is_late(model, before, action, after) || before.records == after.records
 }
@@ -76,13 +76,13 @@ fn is_late(_: &Registry, before: &State, action: &Action, _: &State) -> bool {
         .is_some_and(|record| record.registration != *registration || record.number >= *number)
 }
 
-/// RB-S16.
+/// RB-S16: a registration from before the instance's removal changes no record.
 pub fn nothing_comes_back(model: &Registry, before: &State, action: &Action, after: &State) -> bool {
-    !comes_after_its_end(model, before, action, after) || before.records == after.records
+    !is_sent_before_removal(model, before, action, after) || before.records == after.records
 }
 
-/// Was the instance removed after this registration of it was sent?
-fn comes_after_its_end(_: &Registry, before: &State, action: &Action, _: &State) -> bool {
+/// Whether `action` is a registration that was sent before the instance was removed.
+fn is_sent_before_removal(_: &Registry, before: &State, action: &Action, _: &State) -> bool {
     let Action::Register { instance, seen, .. } = action else { return false };
     let instance = usize::from(*instance);
     before.records[instance].is_none() && *seen < before.removed[instance]
@@ -93,14 +93,15 @@ pub fn indices_never_go_back(_: &Registry, before: &State, _: &Action, after: &S
     before.lists.iter().zip(&after.lists).all(|(before, after)| before <= after)
 }
 
-/// RB-S17, for those who wait: whoever waits for a greater index is woken by each change of the list, and by nothing else.
+/// RB-S17, for blocking queries: a client that waits for a greater index is woken by every change of the
+/// list, and by nothing else.
 pub fn an_index_is_that_of_the_last_change(_: &Registry, before: &State, _: &Action, after: &State) -> bool {
     let indices = before.lists.iter().zip(&after.lists);
     let changes = LISTS.map(|list| before.members(list) != after.members(list));
     indices.zip(changes).all(|((before, after), has_changed)| (after > before) == has_changed)
 }
 
-/// RB-R6.
+/// RB-R6: a request was refused as stale while no instance is registered.
 pub fn resurrection_refused(_: &Registry, state: &State) -> bool {
     state.reply == Some(Reply::Stale) && records(state).next().is_none()
 }

@@ -1,9 +1,9 @@
-//! The bounds in which the model is searched.
+//! The bounds within which the model is searched.
 
 use super::Registry;
 use crate::Scope;
 
-/// The most requests in one run with one instance, and with two.
+/// The maximum number of requests in one run: with one instance, and with two.
 pub const MAX_REQUESTS: [u64; 2] = [7, 4];
 
 /// Every scope.

@@ -2,11 +2,12 @@
 
 use serde::{Deserialize, Serialize};
 
-/// A place in the order of requests. The first request has 2: a list that never was has the index 1.
+/// The position of a request in the log. The first request has the index 2, because a list that never existed
+/// has the index 1.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Index(pub u64);
 
-/// The number of a result. A later one is greater, and 0 is none.
+/// The sequence number of a health check's result. 0 means that there is no result yet.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Number(pub u64);
 
@@ -15,13 +16,13 @@ pub struct Number(pub u64);
 pub struct Record {
     /// The request that registered it.
     pub registration: Index,
-    /// The request that described it last.
+    /// The request that last updated it.
     pub described: Index,
-    /// It has the tag.
+    /// Whether it has the model's single tag.
     pub is_tagged: bool,
     /// Its health check passes.
     pub is_passing: bool,
-    /// The last result of the check.
+    /// The sequence number of the check's last result.
     pub number: Number,
     /// It is out of service.
     pub is_maintained: bool,
@@ -44,35 +45,37 @@ pub const LISTS: [List; 4] = [
     List { is_tagged: true, is_passing: true },
 ];
 
-/// The answer to a request.
+/// The reply to a request.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Reply {
     /// The instance is registered.
     Registered,
-    /// It is done.
+    /// The request succeeded.
     Done,
     /// There is no such instance or registration.
     Unknown,
-    /// The sender did not know what has happened since.
+    /// The request is stale: its sender had not seen a later change.
     Stale,
 }
 
-/// Everything there is.
+/// The whole state.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct State {
-    /// The last request.
+    /// The index of the last request.
     pub now: Index,
     /// Each instance, if it is registered.
     pub records: Vec<Option<Record>>,
-    /// The request that removed each instance last, or would have; 0 for one that is registered or never was.
+    /// For each instance, a tombstone: the index of its last deregistration, even if it was not registered
+    /// then. 0 if it is registered, or was never deregistered.
     pub removed: Vec<Index>,
     /// The index of each of [`LISTS`].
     pub lists: [Index; LISTS.len()],
-    /// The answer to the last request.
+    /// The reply to the last request.
     pub reply: Option<Reply>,
 }
 
-/// An instance as a client sees it: its number, its registration, its tag, its check, and whether it is out of service.
+/// An instance as a client sees it: its number, its registration, and whether it is tagged, passing, and out
+/// of service.
 pub type Seen = (usize, Index, bool, bool, bool);
 
 impl State {

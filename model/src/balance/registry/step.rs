@@ -6,7 +6,7 @@ use super::planted::Defect;
 use super::state::{Index, LISTS, Number, Record, Reply, State};
 
 impl Registry {
-    /// The state after a request. Every request gets a place in the order and an answer.
+    /// The state after a request. Every request takes a log position and gets a reply.
     pub fn apply(&self, state: &State, action: Action) -> State {
         let mut next = state.clone();
         next.now.0 += 1;
@@ -80,7 +80,7 @@ impl Registry {
         Reply::Registered
     }
 
-    /// The index of each list that has changed is that of this request.
+    /// Sets the index of each list that has changed to that of the current request.
     fn renumber(&self, before: &State, next: &mut State) {
         for (at, list) in LISTS.into_iter().enumerate() {
             let members = next.members(list);

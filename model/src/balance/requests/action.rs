@@ -1,4 +1,4 @@
-//! Everything that can happen.
+//! The actions of the model.
 
 use super::state::{Fate, Host};
 use serde::{Deserialize, Serialize};
@@ -6,33 +6,33 @@ use serde::{Deserialize, Serialize};
 /// One step. Requests are numbered from 0.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Action {
-    /// A client's request comes.
+    /// A client's request arrives.
     Begin {
         /// The request.
         request: u8,
-        /// It may be executed twice.
+        /// Whether the request is idempotent, so that it may be executed twice.
         is_safe: bool,
     },
-    /// The request goes to a host, for the first time or again.
+    /// The request is sent to a host, for the first time or as a retry.
     Try {
         /// The request.
         request: u8,
         /// The host.
         host: Host,
     },
-    /// The try under way ends.
+    /// The attempt in flight ends.
     End {
         /// The request.
         request: u8,
         /// How it ends.
         fate: Fate,
     },
-    /// The client gets the answer of the last try, or its failure.
+    /// The client gets the response or the error of the last attempt.
     Reply {
         /// The request.
         request: u8,
     },
-    /// The time for all tries together is over. The client gets a failure.
+    /// The overall deadline passes, and the client gets an error.
     Expire {
         /// The request.
         request: u8,

@@ -1,34 +1,34 @@
-//! How a step looks.
+//! Sequence diagrams of the steps.
 
 use super::action::Action;
 use super::state::{Client, Fate, Host, State};
 use super::{Requests, kind};
 use quorate_spec::{Actor, Diagram, DiagramMessage};
 
-/// The lanes: the requests and the hosts.
+/// The diagram's lanes: the requests and the hosts.
 pub(super) fn actors(model: &Requests) -> Vec<Actor> {
     let requests = (0..model.requests).map(|number| Actor::new(format!("r{number}"), "request", number));
     let hosts = (0..model.hosts).map(|number| Actor::new(format!("h{number}"), "host", number));
     requests.chain(hosts).collect()
 }
 
-/// How `action` looks.
+/// The diagram of one step.
 pub(super) fn picture(action: &Action, after: &State) -> Diagram {
     let (request, label) = match action {
         Action::Begin { request, is_safe } => {
             let how = if *is_safe { "may be executed twice" } else { "must not be executed twice" };
-            (*request, format!("comes, and {how}"))
+            (*request, format!("arrives, and {how}"))
         }
         Action::Try { request, host } => {
             let again = if after.requests[usize::from(*request)].tries.len() > 1 { " again" } else { "" };
             (*request, format!("is sent{again}, to {}", name(*host)))
         }
-        Action::End { request, fate } => (*request, word(*fate).to_owned()),
+        Action::End { request, fate } => (*request, fate_label(*fate).to_owned()),
         Action::Reply { request } => {
             let is_served = after.requests[usize::from(*request)].client == Client::Served;
-            (*request, if is_served { "is answered" } else { "fails for its client" }.to_owned())
+            (*request, if is_served { "is answered" } else { "returns an error to its client" }.to_owned())
         }
-        Action::Expire { request } => (*request, "has no time left, and fails".to_owned()),
+        Action::Expire { request } => (*request, "exceeds its deadline and fails".to_owned()),
         Action::Leave { request } => (*request, "is abandoned by its client".to_owned()),
     };
     let lane = format!("r{request}");
@@ -49,13 +49,13 @@ fn name(host: Host) -> String {
     format!("h{}", host.0)
 }
 
-fn word(fate: Fate) -> &'static str {
+fn fate_label(fate: Fate) -> &'static str {
     match fate {
-        Fate::Running => "is with its host",
-        Fate::Answered => "has the answer of its host",
+        Fate::Running => "is in flight",
+        Fate::Answered => "gets a response from its host",
         Fate::Unreached => "does not reach its host",
-        Fate::Broken => "is failed by its host",
-        Fate::Late => "has waited too long for its host",
-        Fate::Abandoned => "is taken back",
+        Fate::Broken => "fails at its host",
+        Fate::Late => "times out at its host",
+        Fate::Abandoned => "is cancelled",
     }
 }

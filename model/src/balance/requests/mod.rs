@@ -1,19 +1,19 @@
-//! The tries of a request: another host if one has failed, and an end to it.
+//! Retries: sending a failed request to another host, within limits.
 //!
 //! # The algorithm
 //!
-//! A balancer sends a client's request to a host. If that fails, it may send the request to another one. Two things speak
-//! against it. The first host may have executed the request, and some requests must not be executed twice. And when a
-//! whole service fails, retries are all that is needed to keep it down. So the requests share a budget: each earns a part
-//! of a retry, and a retry costs a whole one.
+//! A balancer sends a client's request to a host. If that fails, it may retry on another host. This has two
+//! risks. The first host may have executed the request, and some requests must not be executed twice. And
+//! when a whole service fails, the extra load of retries can keep it down. So all requests share a retry
+//! budget: each request adds a fraction of a retry, and each retry costs a whole one.
 //!
 //! | what happens | action |
 //! |---|---|
-//! | a client asks | `Begin` |
+//! | a client's request arrives | `Begin` |
 //! | the request goes to a host, for the first time or again | `Try` |
 //! | the host answers, fails, is not reached, or takes too long | `End` |
 //! | the client gets the answer, or the last failure | `Reply` |
-//! | the time for all tries is over | `Expire` |
+//! | the overall deadline passes | `Expire` |
 //! | the client goes away | `Leave` |
 //!
 //! Which host is picked is the subject of the model [`choose`](super::choose). Here it may be any.
@@ -24,17 +24,17 @@
 //! # What refines it
 //!
 //! `quorate_core::balance::requests`, with hosts that answer late, twice or never.
-//! `checks/src/balance/refine/requests.rs` maps its steps to actions.
+//! `checks/balance/src/refine/requests.rs` maps its steps to actions.
 //!
-//! # What is claimed
+//! # Properties
 //!
 //! | property | function | source |
 //! |---|---|---|
-//! | RB-S10 elsewhere, within the budget | [`property::retries_are_bounded`] | Envoy, finagle |
-//! | executed once | [`property::executed_once`] | RFC 9110 |
-//! | nothing left behind | [`property::nothing_is_left`] | linkerd2-proxy#4537 |
-//! | not given up too early | [`property::not_given_up`] | |
-//! | every client gets an answer | [`property::all_go_on`] | |
+//! | RB-S10 bounded retries | [`property::retries_are_bounded`] | Envoy, finagle |
+//! | `executed-once`: no unsafe retry | [`property::executed_once`] | RFC 9110 |
+//! | `nothing-left`: no attempt outlives its client | [`property::nothing_is_left`] | linkerd2-proxy#4537 |
+//! | `not-given-up`: no failure while a retry is allowed | [`property::not_given_up`] | |
+//! | `answered`: every client gets a reply | [`property::all_go_on`] | |
 //! | RB-R4 | [`property`] | |
 
 pub mod action;
@@ -51,25 +51,26 @@ use quorate_spec::{Actor, Claims, Diagram, Kind, Spec};
 use state::{Fate, Host, Request, State};
 use stateright::{Model, Property};
 
-/// Some requests that share a budget of retries.
+/// Requests that share a retry budget.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Requests {
     /// The number of requests.
     pub requests: u8,
     /// The number of hosts.
     pub hosts: u8,
-    /// The most tries of one request, the first included.
+    /// The maximum number of attempts per request, including the first.
     pub tries: u8,
-    /// The retries that are there at the start, and the most that are kept; 0: none at the start, and one is kept.
+    /// The initial retry budget, which is also its cap. With 0 the budget starts empty and is capped at one
+    /// retry.
     pub burst: u8,
-    /// The part of a retry that each request earns, in percent.
+    /// The fraction of a retry that each request adds to the budget, in percent.
     pub percent: u8,
-    /// The rule that is broken on purpose, if any.
+    /// The planted defect, if any.
     pub planted: Option<Defect>,
 }
 
 impl Requests {
-    /// Requests with two tries each, one retry for all of them, and half of another for each.
+    /// Two attempts per request, an initial budget of one retry, and half a retry added per request.
     pub fn new(requests: u8, hosts: u8) -> Self {
         Requests { requests, hosts, tries: 2, burst: 1, percent: 50, planted: None }
     }

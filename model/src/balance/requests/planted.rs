@@ -1,32 +1,32 @@
-//! Variants known to be wrong, each with the property that catches it and the steps of the shortest run.
+//! Planted defects, each with the property that detects it and the length of the shortest counterexample.
 
 use super::Requests;
 use crate::{Expectation, Scope};
 
-/// A rule broken on purpose. The ids are those of the table in [`crate::balance`].
+/// A planted defect. The ids are those of the table in [`crate::balance`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Defect {
-    /// A request whose client has gone stays with its host.
+    /// An attempt stays in flight after its client has gone.
     B11,
     /// A retry goes to any host, also to the one that has failed.
     B15,
-    /// Retries cost nothing.
+    /// Retries are not charged to the budget.
     Unbounded,
-    /// A request is tried again whatever it does.
+    /// A request is retried even if it is not idempotent.
     Executed,
-    /// The client is told of the first failure.
+    /// The client gets the first failure, although a retry is allowed.
     Hasty,
-    /// The client is not told of the last failure.
+    /// The client gets no reply after the last attempt fails.
     Forgotten,
 }
 
-/// One defect in the smallest scope in which it shows.
+/// One defect, in the smallest scope that exposes it.
 pub struct Planted {
-    /// The defect's id: `B15`.
+    /// The defect's id, such as `B15`.
     pub id: &'static str,
     /// The property that must catch it.
     pub property: &'static str,
-    /// The scope, with what is expected of its properties.
+    /// The scope, with the expected results of its properties.
     pub scope: Scope<Requests>,
 }
 
@@ -36,18 +36,31 @@ pub fn all() -> Vec<Planted> {
         plant(
             "B11-retry",
             Defect::B11,
-            "a request stays with its host without its client",
+            "an attempt stays in flight after its client has gone",
             ("nothing-left", 3),
         ),
         plant("B15", Defect::B15, "a retry goes to the host that has failed", ("RB-S10", 4)),
-        // One request earns less than a retry.
-        with_burst(0, plant("B15-storm", Defect::Unbounded, "retries cost nothing", ("RB-S10", 4))),
-        plant("executed-twice", Defect::Executed, "whatever fails is tried again", ("executed-once", 4)),
-        plant("first-failure", Defect::Hasty, "the client is told of the first failure", ("not-given-up", 4)),
+        // With an empty budget, one request adds less than a whole retry.
+        with_burst(
+            0,
+            plant("B15-storm", Defect::Unbounded, "retries are not charged to the budget", ("RB-S10", 4)),
+        ),
+        plant(
+            "executed-twice",
+            Defect::Executed,
+            "a non-idempotent request is retried",
+            ("executed-once", 4),
+        ),
+        plant(
+            "first-failure",
+            Defect::Hasty,
+            "the client gets the first failure although a retry is allowed",
+            ("not-given-up", 4),
+        ),
         plant(
             "last-failure",
             Defect::Forgotten,
-            "the client is not told of the last failure",
+            "the client gets no reply after the last attempt fails",
             ("answered", 3),
         ),
     ]

@@ -1,43 +1,39 @@
-//! The claims.
+//! The properties of the model.
 
 use super::Requests;
 use super::action::Action;
 use super::state::{Client, Fate, State};
 use quorate_spec::Claims;
 
-/// Makes the claims.
+/// Adds the claims.
 pub(super) fn claims(model: &Requests, claims: &mut Claims<Requests>) {
     claims
         .always(
             "RB-S10",
-            "a retry goes elsewhere, and all retries stay within the budget",
+            "bounded retries: a retry goes to a different host, and all retries stay within the budget",
             retries_are_bounded,
         )
-        .when(somebody_tries_again)
-        .always(
-            "executed-once",
-            "a request that must not be executed twice reaches one host at most",
-            executed_once,
-        )
-        .when(somebody_must_not_repeat)
-        .always("nothing-left", "a request is with a host only while its client waits", nothing_is_left)
-        .when(somebody_is_done)
+        .when(a_request_is_retried)
+        .always("executed-once", "a non-idempotent request reaches at most one host", executed_once)
+        .when(a_non_idempotent_request_is_sent)
+        .always("nothing-left", "an attempt is in flight only while its client is waiting", nothing_is_left)
+        .when(a_request_is_done)
         .always_step(
             "not-given-up",
-            "a client is told of a failure only when no other try is allowed, or its time is over",
+            "a request fails only when no further attempt is allowed or its deadline has passed",
             not_given_up,
         )
-        .when_step(somebody_fails)
+        .when_step(a_request_fails)
         .always(
             "answered",
-            "a client that waits has a try under way, or something can be done for it at once",
+            "progress: a waiting request has an attempt in flight, or can be attempted or answered now",
             all_go_on,
         )
-        .when(somebody_waits)
+        .when(a_client_waits)
         .sometimes("RB-R4", "a request is cancelled in flight", cancelled_in_flight)
         .sometimes("saved", "a request fails on one host, and another one answers it", saved);
     if model.percent > 0 && model.burst < model.requests {
-        claims.sometimes("spent", "a request is not tried again because the budget is spent", spent);
+        claims.sometimes("spent", "a request is not retried because the retry budget is spent", spent);
     }
 }
 
@@ -68,7 +64,8 @@ pub fn nothing_is_left(_: &Requests, state: &State) -> bool {
     state.requests.iter().all(|request| request.client == Client::Waiting || request.running().is_none())
 }
 
-/// A client that is told of a failure too early repeats its request itself, outside the budget.
+/// A request fails only if it cannot be retried. A client that gets a failure too early retries by itself,
+/// outside the budget.
 pub fn not_given_up(model: &Requests, before: &State, action: &Action, after: &State) -> bool {
     let Action::Reply { request } = action else { return true };
     let request = usize::from(*request);
@@ -79,48 +76,48 @@ pub fn not_given_up(model: &Requests, before: &State, action: &Action, after: &S
     !has_failed || !may_repeat || tries >= model.tries.min(model.hosts) || before.left < 100
 }
 
-/// RB-L1 for a single request: with a deadline for each try, its client gets an answer.
+/// RB-L1 for a single request: if each attempt has a deadline, the client gets a reply.
 pub fn all_go_on(model: &Requests, state: &State) -> bool {
     state.requests.iter().filter(|request| request.client == Client::Waiting).all(|request| {
         request.running().is_some()
-            || model.may_go_on(state, request)
+            || model.may_try_any_host(state, request)
             || model.reply(state, request).is_some()
     })
 }
 
-fn somebody_waits(_: &Requests, state: &State) -> bool {
+fn a_client_waits(_: &Requests, state: &State) -> bool {
     state.requests.iter().any(|request| request.client == Client::Waiting)
 }
 
-fn somebody_tries_again(_: &Requests, state: &State) -> bool {
+fn a_request_is_retried(_: &Requests, state: &State) -> bool {
     state.retries() > 0
 }
 
-fn somebody_must_not_repeat(_: &Requests, state: &State) -> bool {
+fn a_non_idempotent_request_is_sent(_: &Requests, state: &State) -> bool {
     state.requests.iter().any(|request| !request.is_safe && !request.tries.is_empty())
 }
 
-fn somebody_is_done(_: &Requests, state: &State) -> bool {
+fn a_request_is_done(_: &Requests, state: &State) -> bool {
     let is_done = |client: Client| matches!(client, Client::Served | Client::Failed | Client::Gone);
     state.requests.iter().any(|request| is_done(request.client) && !request.tries.is_empty())
 }
 
-fn somebody_fails(_: &Requests, _: &State, action: &Action, after: &State) -> bool {
+fn a_request_fails(_: &Requests, _: &State, action: &Action, after: &State) -> bool {
     let Action::Reply { request } = action else { return false };
     after.requests[usize::from(*request)].client == Client::Failed
 }
 
-/// RB-R4.
+/// RB-R4: an attempt was abandoned while in flight.
 pub fn cancelled_in_flight(_: &Requests, state: &State) -> bool {
     state.requests.iter().any(|request| request.tries.iter().any(|one| one.fate == Fate::Abandoned))
 }
 
-/// The purpose of it all.
+/// A retry succeeded: a request was answered after more than one attempt.
 pub fn saved(_: &Requests, state: &State) -> bool {
     state.requests.iter().any(|request| request.client == Client::Served && request.tries.len() > 1)
 }
 
-/// The budget has a cost, which is there to be seen.
+/// A request failed that could have been retried if the budget had not been spent.
 pub fn spent(model: &Requests, state: &State) -> bool {
     state.requests.iter().any(|request| {
         let could = request.is_safe && request.tries.len() < usize::from(model.tries.min(model.hosts));

@@ -1,4 +1,4 @@
-//! The bounds in which the model is searched.
+//! The bounds within which the model is searched.
 
 use super::Requests;
 use crate::Scope;
@@ -9,6 +9,10 @@ pub fn all() -> Vec<Scope<Requests>> {
     let retries = Requests { tries: 3, burst: 3, ..Requests::new(1, 4) };
     vec![
         scope("retries", "one request is tried on up to three of four hosts", retries),
-        scope("budget", "two requests earn one retry together", Requests { burst: 0, ..Requests::new(2, 2) }),
+        scope(
+            "budget",
+            "the retry budget starts empty, and two requests add one retry between them",
+            Requests { burst: 0, ..Requests::new(2, 2) },
+        ),
     ]
 }

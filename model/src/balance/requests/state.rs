@@ -1,4 +1,4 @@
-//! The state of the requests, and of the retries that are left to them.
+//! The state of the requests and of their retry budget.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,10 +6,10 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Host(pub u8);
 
-/// How a try is going, or how it has ended.
+/// The status or outcome of an attempt.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Fate {
-    /// The host has it.
+    /// The attempt is in flight.
     Running,
     /// The host has answered.
     Answered,
@@ -19,30 +19,30 @@ pub enum Fate {
     Broken,
     /// The host took too long.
     Late,
-    /// Nobody waits for the answer any more.
+    /// The client no longer waits for the response.
     Abandoned,
 }
 
-/// One try.
+/// One attempt.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Attempt {
     /// The host.
     pub host: Host,
-    /// How it went.
+    /// Its status or outcome.
     pub fate: Fate,
 }
 
-/// The client of a request, with its answer.
+/// The state of a request's client.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub enum Client {
-    /// It has not asked yet.
+    /// It has not sent the request yet.
     #[default]
     Absent,
     /// It waits.
     Waiting,
     /// It has the answer of a host.
     Served,
-    /// It was told that the request has failed.
+    /// It has received an error.
     Failed,
     /// It has gone away.
     Gone,
@@ -53,40 +53,40 @@ pub enum Client {
 pub struct Request {
     /// Its client.
     pub client: Client,
-    /// It may be executed twice.
+    /// Whether the request is idempotent, so that it may be executed twice.
     pub is_safe: bool,
-    /// Its tries so far.
+    /// Its attempts so far.
     pub tries: Vec<Attempt>,
 }
 
 impl Request {
-    /// The last try, if its host still has it.
+    /// The host of the attempt in flight, if there is one.
     pub fn running(&self) -> Option<Host> {
         self.tries.last().filter(|last| last.fate == Fate::Running).map(|last| last.host)
     }
 
-    /// Whether it has gone to this host.
+    /// Whether the request has been sent to `host`.
     pub fn has_tried(&self, host: Host) -> bool {
         self.tries.iter().any(|one| one.host == host)
     }
 }
 
-/// Everything there is.
+/// The whole state.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct State {
     /// The requests.
     pub requests: Vec<Request>,
-    /// The retries that are left to all of them, in hundredths.
+    /// The remaining retry budget, in hundredths of a retry.
     pub left: u16,
 }
 
 impl State {
-    /// The tries beyond the first of each request.
+    /// The total number of retries: attempts beyond the first of each request.
     pub fn retries(&self) -> usize {
         self.requests.iter().map(|request| request.tries.len().saturating_sub(1)).sum()
     }
 
-    /// The requests that have gone to a host.
+    /// The number of requests that have been sent to a host.
     pub fn sent(&self) -> usize {
         self.requests.iter().filter(|request| !request.tries.is_empty()).count()
     }

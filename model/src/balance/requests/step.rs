@@ -6,7 +6,7 @@ use super::planted::Defect;
 use super::state::{Attempt, Client, Fate, Host, Request, State};
 
 impl Requests {
-    /// The state after `action`; `None` if it is impossible. The bounds of a search play no part.
+    /// The state after `action`; `None` if it is impossible. Search bounds do not apply here.
     pub(super) fn apply(&self, state: &State, action: Action) -> Option<State> {
         let mut next = state.clone();
         match action {
@@ -23,7 +23,7 @@ impl Requests {
                     return None;
                 }
                 if state.requests[request].tries.is_empty() {
-                    next.left = (state.left + u16::from(self.percent)).min(self.most());
+                    next.left = (state.left + u16::from(self.percent)).min(self.max_budget());
                 } else if self.planted != Some(Defect::Unbounded) {
                     next.left = state.left.saturating_sub(100);
                 }
@@ -44,8 +44,8 @@ impl Requests {
         Some(next)
     }
 
-    /// The most retries that are kept, in hundredths.
-    fn most(&self) -> u16 {
+    /// The cap of the retry budget, in hundredths of a retry.
+    fn max_budget(&self) -> u16 {
         u16::from(self.burst.max(1)) * 100
     }
 
@@ -60,17 +60,17 @@ impl Requests {
             Fate::Broken | Fate::Late => request.is_safe || self.planted == Some(Defect::Executed),
             Fate::Running | Fate::Answered | Fate::Abandoned => false,
         };
-        let is_there = !request.has_tried(host) || self.planted == Some(Defect::B15);
-        let is_left = state.left >= 100 || self.planted == Some(Defect::Unbounded);
-        may_repeat && is_there && is_left && request.tries.len() < usize::from(self.tries)
+        let is_untried = !request.has_tried(host) || self.planted == Some(Defect::B15);
+        let has_budget = state.left >= 100 || self.planted == Some(Defect::Unbounded);
+        may_repeat && is_untried && has_budget && request.tries.len() < usize::from(self.tries)
     }
 
     /// Whether any host may get the request now.
-    pub(super) fn may_go_on(&self, state: &State, request: &Request) -> bool {
+    pub(super) fn may_try_any_host(&self, state: &State, request: &Request) -> bool {
         (0..self.hosts).any(|host| self.may_try(state, request, Host(host)))
     }
 
-    /// The reply to the client: the answer of a host, or a failure once no other try is allowed.
+    /// The reply to the client: a host's response, or a failure once no further attempt is allowed.
     pub(super) fn reply(&self, state: &State, request: &Request) -> Option<Client> {
         if request.client != Client::Waiting {
             return None;
@@ -79,13 +79,13 @@ impl Requests {
         match last.fate {
             Fate::Running | Fate::Abandoned => None,
             Fate::Answered => Some(Client::Served),
-            _ if self.planted != Some(Defect::Hasty) && self.may_go_on(state, request) => None,
+            _ if self.planted != Some(Defect::Hasty) && self.may_try_any_host(state, request) => None,
             _ if self.planted == Some(Defect::Forgotten) => None,
             _ => Some(Client::Failed),
         }
     }
 
-    /// The client waits no longer, so its host need not either.
+    /// Ends a request whose client no longer waits, and with it the attempt in flight.
     fn close(&self, state: &mut State, request: u8, client: Client, fate: Fate) -> Option<()> {
         let request = state.requests.get_mut(usize::from(request))?;
         if request.client != Client::Waiting {

@@ -2,13 +2,13 @@
 //!
 //! # The algorithm
 //!
-//! Each host has a credit, which begins at 0. A turn adds to every credit the host's weight, gives the turn to the host
-//! with the greatest credit, the first of several, and takes the sum of all weights from it. With weights 5, 1 and 1
-//! the turns are a a b a c a a, and not a a a a a b c. Hosts that are down take no part.
+//! Each host has a credit, which begins at 0. A pick adds each host's weight to its credit, selects the host
+//! with the greatest credit (the first one on a tie), and subtracts the total weight from that credit. With
+//! weights 5, 1 and 1 the picks are a a b a c a a, and not a a a a a b c. Hosts that are down are skipped.
 //!
 //! | what happens | action |
 //! |---|---|
-//! | a host gets a turn | `Turn` |
+//! | a host is picked | `Turn` |
 //!
 //! A new snapshot begins again with credits of 0. So it needs no action: every possible snapshot is an initial state.
 //!
@@ -17,16 +17,16 @@
 //! # What refines it
 //!
 //! The schedule of `quorate_core::balance`, which is built once for each snapshot, for the same hosts.
-//! `checks/src/balance/refine/turns/claim.rs` maps its steps to actions.
+//! `checks/balance/src/refine/schedule/claim.rs` maps its steps to actions.
 //!
-//! # What is claimed
+//! # Properties
 //!
 //! | property | function | source |
 //! |---|---|---|
-//! | RB-S3 a pick whenever there is a host | [`property::picks_if_it_can`] | envoy#7478 |
-//! | RB-S6 weight zero gets nothing | [`property::weight_zero_gets_nothing`] | traefik#8157, caddy#6357 |
-//! | RB-S7 smooth turns | [`property::smooth`] | the message of nginx's commit |
-//! | RB-L2 everybody's turn comes again | [`property::everybody_has_a_turn`] | |
+//! | RB-S3 availability | [`property::picks_if_it_can`] | envoy#7478 |
+//! | RB-S6 weight zero is never picked | [`property::weight_zero_gets_nothing`] | traefik#8157, caddy#6357 |
+//! | RB-S7 smooth round robin | [`property::smooth`] | the message of nginx's commit |
+//! | RB-L2 no starvation | [`property::everybody_has_a_turn`] | |
 
 pub mod action;
 pub mod planted;
@@ -41,19 +41,19 @@ use quorate_spec::{Claims, Kind, Spec};
 use state::{Host, State};
 use stateright::{Model, Property};
 
-/// Hosts that take turns, with every combination of weights.
+/// A round-robin schedule, searched with every combination of weights.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Schedule {
     /// How many hosts there are.
     pub hosts: usize,
     /// The greatest weight.
     pub heaviest: i8,
-    /// The rule that is broken on purpose, if any.
+    /// The planted defect, if any.
     pub planted: Option<Defect>,
 }
 
 impl Schedule {
-    /// This number of hosts, each with any weight up to the heaviest.
+    /// `hosts` hosts, each with any weight up to `heaviest`.
     pub fn new(hosts: usize, heaviest: i8) -> Self {
         Schedule { hosts, heaviest, planted: None }
     }

@@ -1,38 +1,38 @@
-//! Variants known to be wrong, each with the property that catches it and the steps of the shortest run.
+//! Planted defects, each with the property that detects it and the length of the shortest counterexample.
 
 use super::Schedule;
 use crate::{Expectation, Scope};
 
-/// A rule broken on purpose. The ids are those of the table in [`crate::balance`].
+/// A planted defect. The ids are those of the table in [`crate::balance`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Defect {
-    /// The count of turns runs past the end of the cycle, where no host has a turn.
+    /// The pick counter runs past the end of the cycle, so no host is found.
     B01,
-    /// Hosts of weight zero take part.
+    /// Hosts of weight zero are eligible.
     B05,
-    /// The total counts the hosts that are down.
+    /// The total weight includes hosts that are down.
     B07,
-    /// A turn costs no credit, so one host has them all.
+    /// A pick does not reduce the host's credit, so one host gets every pick.
     Unpaid,
 }
 
-/// One defect in the smallest scope in which it shows.
+/// One defect, in the smallest scope that exposes it.
 pub struct Planted {
-    /// The defect's id: `B07`.
+    /// The defect's id, such as `B07`.
     pub id: &'static str,
     /// The property that must catch it.
     pub property: &'static str,
-    /// The scope, with what is expected of its properties.
+    /// The scope, with the expected results of its properties.
     pub scope: Scope<Schedule>,
 }
 
 /// Every planted variant, in order.
 pub fn all() -> Vec<Planted> {
     vec![
-        plant("B01", Defect::B01, "the count of turns overflows, and no host is found", ("RB-S3", 2)),
+        plant("B01", Defect::B01, "the pick counter overflows, and no host is found", ("RB-S3", 2)),
         plant("B05", Defect::B05, "all weights are zero, and the first host is picked", ("RB-S6", 1)),
-        plant("B07", Defect::B07, "the total counts a host that is down", ("RB-S7", 1)),
-        plant("unpaid", Defect::Unpaid, "a turn costs no credit", ("RB-L2", 2)),
+        plant("B07", Defect::B07, "the total weight includes a host that is down", ("RB-S7", 1)),
+        plant("unpaid", Defect::Unpaid, "a pick does not reduce the host's credit", ("RB-L2", 2)),
     ]
 }
 

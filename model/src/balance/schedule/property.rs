@@ -1,41 +1,42 @@
-//! The claims.
+//! The properties of the model.
 
 use super::Schedule;
 use super::action::Action;
 use super::state::{Host, State};
 use quorate_spec::Claims;
 
-/// Makes the claims about turns.
+/// Adds the claims about the schedule.
 pub(super) fn claims(claims: &mut Claims<Schedule>) {
     claims
-        .always_step(
-            "RB-S3",
-            "a pick whenever there is a host: none is refused while one is eligible",
-            picks_if_it_can,
-        )
-        .always("RB-S6", "a host of weight zero gets nothing", weight_zero_gets_nothing)
-        .when(somebody_had_a_turn)
+        .always_step("RB-S3", "availability: a pick returns a host whenever one is eligible", picks_if_it_can)
+        .always("RB-S6", "a host with weight zero is never picked", weight_zero_gets_nothing)
+        .when(a_host_was_picked)
         .always(
             "RB-S7",
-            "smooth turns: credits sum to 0, nobody is a whole turn ahead of its share, and a cycle gives exactly the weights",
+            "smooth round robin: credits sum to 0, no host is a full pick ahead, cycles match the weights",
             smooth,
         )
-        .when(somebody_had_a_turn)
-        .always("RB-L2", "everybody's turn comes again: in each cycle", everybody_has_a_turn)
+        .when(a_host_was_picked)
+        .always(
+            "RB-L2",
+            "no starvation: every healthy host with a positive weight is picked in each cycle",
+            everybody_has_a_turn,
+        )
         .when(is_cycle_over);
 }
 
-/// RB-S3. envoy#7478: requests failed although hosts were there.
+/// RB-S3. envoy#7478: requests failed although hosts were available.
 pub fn picks_if_it_can(_: &Schedule, _: &State, _: &Action, after: &State) -> bool {
     after.last.is_some() == (total(after) > 0)
 }
 
-/// RB-S6. traefik#8157, caddy#6357: with weights of 0 alone the first host got everything.
+/// RB-S6. traefik#8157, caddy#6357: when all weights were 0, the first host got every request.
 pub fn weight_zero_gets_nothing(_: &Schedule, state: &State) -> bool {
     state.last.is_none_or(|host| state.hosts[usize::from(host)].weight > 0)
 }
 
-/// RB-S7. The message of nginx's commit. A host is ahead of its share by its credit below 0, in parts of the total.
+/// RB-S7. See the message of nginx's commit. A host with a negative credit is ahead of its share by
+/// `-credit / total` picks.
 pub fn smooth(model: &Schedule, state: &State) -> bool {
     let is_exact = state.hosts.iter().zip(&state.turns).all(|(host, turns)| *turns == weight(host));
     state.credits.iter().sum::<i8>() == 0
@@ -43,13 +44,13 @@ pub fn smooth(model: &Schedule, state: &State) -> bool {
         && (!is_cycle_over(model, state) || is_exact)
 }
 
-/// RB-L2, with its bound: the length of a cycle.
+/// RB-L2, as a bound: every host is picked within one cycle.
 pub fn everybody_has_a_turn(model: &Schedule, state: &State) -> bool {
     let mut hosts = state.hosts.iter().zip(&state.turns);
     !is_cycle_over(model, state) || hosts.all(|(host, turns)| *turns > 0 || weight(host) == 0)
 }
 
-/// The weight of a host that takes part, else 0.
+/// The weight of a host that is up; 0 for one that is down.
 fn weight(host: &Host) -> i8 {
     if host.is_up { host.weight } else { 0 }
 }
@@ -58,7 +59,7 @@ fn total(state: &State) -> i8 {
     state.hosts.iter().map(weight).sum()
 }
 
-fn somebody_had_a_turn(_: &Schedule, state: &State) -> bool {
+fn a_host_was_picked(_: &Schedule, state: &State) -> bool {
     state.last.is_some()
 }
 

@@ -1,4 +1,4 @@
-//! The state of the turns.
+//! The state of the round-robin schedule.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,19 +7,19 @@ use serde::{Deserialize, Serialize};
 pub struct Host {
     /// Its weight.
     pub weight: i8,
-    /// It takes part.
+    /// Whether it is up, and so can be picked.
     pub is_up: bool,
 }
 
-/// Everything there is. Each list has a place for every host.
+/// The whole state. Each vector has one element per host.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct State {
     /// The hosts.
     pub hosts: Vec<Host>,
     /// Their credits.
     pub credits: Vec<i8>,
-    /// The turns that each had in this cycle.
+    /// How often each host was picked in this cycle.
     pub turns: Vec<i8>,
-    /// The host that had the last turn, if there was one.
+    /// The host that was picked last, if any.
     pub last: Option<u8>,
 }

@@ -1,11 +1,11 @@
-//! The effect of a turn.
+//! The effect of a pick.
 
 use super::Schedule;
 use super::planted::Defect;
 use super::state::State;
 
 impl Schedule {
-    /// The state after the next turn.
+    /// The state after the next pick.
     pub(super) fn turn(&self, state: &State) -> State {
         let mut next = state.clone();
         let weight = |host: &usize| state.hosts[*host].weight;
@@ -23,7 +23,7 @@ impl Schedule {
             return State { last: None, ..next };
         }
         hosts.iter().for_each(|host| next.credits[*host] += weight(host));
-        // The last of the greatest in reversed order is the first one.
+        // `max_by_key` returns the last maximum, so iterate in reverse to get the first.
         let greatest = hosts.iter().rev().max_by_key(|host| next.credits[**host]).copied();
         next.last = greatest.map(|host| host as u8);
         if let Some(host) = greatest {

@@ -1,4 +1,4 @@
-//! Everything that can happen.
+//! The actions of the model.
 
 use super::state::{Entry, Server};
 use serde::{Deserialize, Serialize};
@@ -6,14 +6,14 @@ use serde::{Deserialize, Serialize};
 /// One step.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Action {
-    /// An entry gets the next place in the log.
+    /// An entry is appended to the log.
     Order(Entry),
     /// A server applies the next entry.
     Apply(Server),
-    /// The clock of a server that reigns ticks.
+    /// A leader's clock ticks.
     Tick(Server),
-    /// A sign of life reaches a server that reigns.
+    /// A heartbeat of the client reaches a leader.
     Hear(Server),
-    /// A server that reigns proposes the end of the session.
+    /// A leader proposes to expire the session.
     Propose(Server),
 }

@@ -1,38 +1,39 @@
-//! The clock of sessions: when the leader may end one.
+//! Session timeouts: when the leader may expire a session.
 //!
 //! # The algorithm
 //!
-//! A session ends by an entry of the log, which the leader proposes. The leader counts the ticks of its own clock since it last
-//! heard of the session, and proposes the end after one tick more than the timeout has. There is one session here, and up to two
-//! reigns; all times are small integers.
+//! A session expires through a log entry, which the leader proposes. The leader counts the ticks of its own
+//! clock since the session's last heartbeat, and proposes the expiry after the timeout plus one tick. The
+//! model has one session and up to two leader terms; all times are small integers.
 //!
 //! | what happens | action |
 //! |---|---|
-//! | the session begins or writes; a leader begins its reign; a proposal gets its place | `Order` |
+//! | the session opens or writes; a leader begins its term; a proposed expiry is appended to the log | `Order` |
 //! | a server applies the next entry, each at its own pace | `Apply` |
-//! | the clock of a server that reigns ticks; it hears the client | `Tick`, `Hear` |
-//! | it has heard nothing for too long | `Propose` |
+//! | a leader's clock ticks; the leader receives a heartbeat | `Tick`, `Hear` |
+//! | the leader has had no heartbeat for too long | `Propose` |
 //!
 //! Sources: ZooKeeper's programmer's guide, *ZooKeeper Sessions*; `SessionTrackerImpl` of ZooKeeper 3.8; etcd#9888.
 //!
-//! # What it teaches
+//! # What the model shows
 //!
-//! * **A new leader has heard nothing yet.** If it goes on with its predecessor's deadlines, it ends sessions that live; so it
-//!   counts anew for all of them.
-//! * **A deposed leader does not know that it is.** Its proposal names its reign, and has no effect in a later one.
-//! * **Between proposal and end nobody may be told that the session lives.**
+//! * **A new leader has received no heartbeats yet.** If it kept its predecessor's deadlines, it would expire
+//!   live sessions. So it restarts every timeout.
+//! * **A deposed leader does not know that it is deposed.** Its proposal names its term, and has no effect in
+//!   a later term.
+//! * **While an expiry is proposed but not yet applied, the leader must not acknowledge heartbeats.**
 //!
 //! # What refines it
 //!
 //! `quorate_core::lock::Expiry`, in a world of two servers on an agreed log.
-//! `checks/src/lock/refine/expiry.rs` maps its steps to actions.
+//! `checks/lock/src/refine/expiry.rs` maps its steps to actions.
 //!
-//! # What is claimed
+//! # Properties
 //!
 //! | property | function | source |
 //! |---|---|---|
 //! | LK-S10 no premature expiry | [`property::no_premature_expiry`] | ZooKeeper's programmer's guide |
-//! | LK-L2 expiry in time | [`property::in_time`] | consul#1172 |
+//! | LK-L2 timely expiry | [`property::in_time`] | consul#1172 |
 //! | LK-R7, LK-R8 | [`property`] | |
 
 pub mod action;
@@ -49,25 +50,25 @@ use quorate_spec::{Actor, Claims, Diagram, Kind, Spec};
 use state::{Entry, Server, State, Watch};
 use stateright::{Model, Property};
 
-/// One session with its bounds. They bound what a search tries; [`Sessions::apply`] knows the timeout alone.
+/// One session, with the bounds of a search. [`Sessions::apply`] ignores all bounds except the timeout.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Sessions {
     /// How many servers there are.
     pub servers: u8,
     /// The session's timeout, in ticks.
     pub timeout: u8,
-    /// How often each clock may tick between two signs of life.
+    /// How often each clock may tick between two heartbeats.
     pub ticks: u8,
-    /// How many reigns there may be.
+    /// The maximum number of leader terms.
     pub reigns: u8,
     /// How often the session may write.
     pub writes: u8,
-    /// The rule that is broken on purpose, if any.
+    /// The planted defect, if any.
     pub planted: Option<Defect>,
 }
 
 impl Sessions {
-    /// Two servers and two reigns, a timeout of two ticks, one write.
+    /// Two servers, two leader terms, a timeout of two ticks, and one write.
     pub fn new() -> Self {
         Sessions { servers: 2, timeout: 2, ticks: 5, reigns: 2, writes: 1, planted: None }
     }

@@ -1,35 +1,45 @@
-//! Variants known to be wrong, each with the property that catches it and the steps of the shortest run.
+//! Planted defects, each with the property that detects it and the length of the shortest counterexample.
 
 use super::Sessions;
 use crate::{Expectation, Scope};
 
-/// A rule broken on purpose. The ids are those of the table in [`crate::lock`].
+/// A planted defect. The ids are those of the table in [`crate::lock`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Defect {
-    /// A new leader goes on with the deadlines of the one before.
+    /// A new leader keeps its predecessor's deadlines.
     L15,
-    /// A tick too few is waited for.
+    /// The leader waits one tick too few.
     Early,
-    /// A sign of life is taken for a session whose end is proposed.
+    /// The leader accepts a heartbeat after it has proposed the session's expiry.
     Closing,
 }
 
-/// One defect in the smallest scope in which it shows.
+/// One defect, in the smallest scope that exposes it.
 pub struct Planted {
-    /// The defect's id: `L15`.
+    /// The defect's id, such as `L15`.
     pub id: &'static str,
     /// The property that must catch it.
     pub property: &'static str,
-    /// The scope, with what is expected of its properties.
+    /// The scope, with the expected results of its properties.
     pub scope: Scope<Sessions>,
 }
 
 /// Every planted variant, in order.
 pub fn all() -> Vec<Planted> {
     vec![
-        plant("L15", Defect::L15, "a new leader ends sessions at once", ("LK-S10", 7)),
-        plant("early", Defect::Early, "a tick too few is waited for", ("LK-S10", 8)),
-        plant("closing", Defect::Closing, "a client is heard, and loses its session", ("LK-S10", 10)),
+        plant(
+            "L15",
+            Defect::L15,
+            "a new leader keeps the old deadlines and expires sessions too early",
+            ("LK-S10", 7),
+        ),
+        plant("early", Defect::Early, "the leader waits one tick too few", ("LK-S10", 8)),
+        plant(
+            "closing",
+            Defect::Closing,
+            "a heartbeat is accepted, but the session still expires",
+            ("LK-S10", 10),
+        ),
     ]
 }
 

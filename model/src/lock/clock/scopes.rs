@@ -1,4 +1,4 @@
-//! The bounds in which the model is searched.
+//! The bounds within which the model is searched.
 
 use super::Sessions;
 use crate::Scope;
@@ -7,7 +7,7 @@ use crate::Scope;
 pub fn all() -> Vec<Scope<Sessions>> {
     vec![Scope {
         name: "terms",
-        says: "a session, two reigns of two servers, a write, and five ticks of each clock",
+        says: "1 session, 2 servers, 2 leader terms, 1 write, and 5 ticks of each clock",
         model: Sessions::new(),
         depth: None,
         expect: Vec::new(),

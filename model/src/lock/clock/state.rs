@@ -1,4 +1,4 @@
-//! The state of the clock: the log, and what each server has heard since.
+//! The state of the model: the log, and each server's timer for the session.
 
 use serde::{Deserialize, Serialize};
 
@@ -13,45 +13,45 @@ pub enum Entry {
     Open,
     /// The session writes something.
     Write,
-    /// A server begins to reign.
+    /// A server begins a leader term.
     Lead(Server),
-    /// A leader wants the session to end.
+    /// A leader's proposal to expire the session.
     Expire {
-        /// How many reigns had begun when it proposed this.
+        /// The leader's term: how many terms had begun when it proposed this.
         reign: u8,
-        /// How many writes of the session it knew.
+        /// How many writes of the session the leader had applied.
         known: u8,
     },
 }
 
-/// The knowledge of one server beside the log.
+/// One server's progress in the log, and its timer for the session.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Watch {
     /// How much of the log it has applied.
     pub applied: u8,
-    /// The ticks that it has counted since it last heard of the session, while it reigns.
+    /// The ticks that it has counted, as leader, since the session's last heartbeat.
     pub quiet: u8,
-    /// The ticks that there were. Only a defect makes the two differ.
+    /// The ticks that have really passed since then. This differs from `quiet` only with a planted defect.
     pub silence: u8,
-    /// It has proposed the end of the session.
+    /// It has proposed to expire the session.
     pub closing: bool,
 }
 
-/// Everything there is.
+/// The whole state.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct State {
     /// The log.
     pub log: Vec<Entry>,
     /// The servers.
     pub servers: Vec<Watch>,
-    /// Proposals that have no place in the log yet.
+    /// Proposed expiries that are not in the log yet.
     pub proposed: Vec<Entry>,
-    /// The ticks of the leader's clock since it last heard of the session, when that ended.
+    /// Once the session has expired: the leader's ticks between the last heartbeat and the expiry.
     pub ended_after: Option<u8>,
 }
 
 impl State {
-    /// The servers that began to reign in the first `upto` entries, in order.
+    /// The leaders of the terms that began in the first `upto` entries, in order.
     pub fn reigns(&self, upto: u8) -> impl Iterator<Item = Server> {
         self.log[..usize::from(upto)].iter().filter_map(|entry| match entry {
             Entry::Lead(server) => Some(*server),
@@ -75,7 +75,7 @@ impl State {
         self.log[..usize::from(upto)].contains(&Entry::Open) && !(0..upto).any(ends)
     }
 
-    /// Does the server reign, by what it has applied?
+    /// Whether the server is the leader, according to the entries that it has applied.
     pub fn leads(&self, server: Server) -> bool {
         self.reigns(self.servers[usize::from(server.0)].applied).last() == Some(server)
     }

@@ -6,7 +6,7 @@ use super::planted::Defect;
 use super::state::{Entry, Server, State, Watch};
 
 impl Sessions {
-    /// The state after `action`, or `None` where the action is not possible.
+    /// The state after `action`, or `None` if the action is impossible.
     pub fn apply(&self, state: &State, action: Action) -> Option<State> {
         let mut next = state.clone();
         match action {
@@ -14,19 +14,19 @@ impl Sessions {
             Action::Apply(server) => self.catch_up(&mut next, server)?,
             Action::Tick(server) => {
                 let is_due = self.is_due(state, server);
-                let watch = reigning(&mut next, server)?;
+                let watch = leader_watch(&mut next, server)?;
                 (!is_due).then(|| (watch.quiet, watch.silence) = (watch.quiet + 1, watch.silence + 1))?;
             }
             Action::Hear(server) => {
                 let upto = state.servers[usize::from(server.0)].applied;
-                let watch = reigning(&mut next, server)?;
+                let watch = leader_watch(&mut next, server)?;
                 let may_live =
                     state.is_open(upto) && (!watch.closing || self.planted == Some(Defect::Closing));
                 may_live.then(|| (watch.quiet, watch.silence) = (0, 0))?;
             }
             Action::Propose(server) => {
                 self.is_due(state, server).then_some(())?;
-                let watch = reigning(&mut next, server)?;
+                let watch = leader_watch(&mut next, server)?;
                 watch.closing = true;
                 let applied = watch.applied;
                 let (reign, known) = (state.reigns(applied).count() as u8, state.writes(applied));
@@ -36,12 +36,12 @@ impl Sessions {
         Some(next)
     }
 
-    /// Must the server propose the end of the session before its clock ticks again?
+    /// Whether the server must propose the session's expiry before its clock ticks again.
     fn is_due(&self, state: &State, server: Server) -> bool {
         let watch = state.servers[usize::from(server.0)];
-        // The last sign of life may have come right before a tick.
-        let patience = self.timeout - u8::from(self.planted == Some(Defect::Early));
-        watch.quiet > patience && !watch.closing && state.is_open(watch.applied)
+        // The last heartbeat may have arrived just before a tick.
+        let limit = self.timeout - u8::from(self.planted == Some(Defect::Early));
+        watch.quiet > limit && !watch.closing && state.is_open(watch.applied)
     }
 
     fn order(&self, state: &mut State, entry: Entry) -> Option<()> {
@@ -53,15 +53,15 @@ impl Sessions {
             Entry::Expire { .. } => {
                 let at = state.proposed.iter().position(|other| *other == entry)?;
                 state.proposed.remove(at);
-                self.note(state, entry);
+                self.record_silence(state, entry);
             }
         }
         state.log.push(entry);
         Some(())
     }
 
-    /// How long the leader had heard nothing when the session ended.
-    fn note(&self, state: &mut State, entry: Entry) {
+    /// If `entry` expires the session, records for how long the leader had had no heartbeat.
+    fn record_silence(&self, state: &mut State, entry: Entry) {
         let end = state.log.len() as u8;
         let leader = state.reigns(end).last();
         let mut after = state.clone();
@@ -71,7 +71,7 @@ impl Sessions {
         }
     }
 
-    /// A new leader counts anew, and so does one that learns of a write.
+    /// Applies the next entry. A new term, or a write of the session, restarts the server's timer.
     fn catch_up(&self, state: &mut State, server: Server) -> Option<()> {
         let watch = &mut state.servers[usize::from(server.0)];
         let entry = *state.log.get(usize::from(watch.applied))?;
@@ -89,7 +89,7 @@ impl Sessions {
     }
 }
 
-fn reigning(state: &mut State, server: Server) -> Option<&mut Watch> {
+fn leader_watch(state: &mut State, server: Server) -> Option<&mut Watch> {
     let leads = state.leads(server);
     state.servers.get_mut(usize::from(server.0)).filter(|_| leads)
 }

@@ -1,4 +1,4 @@
-//! Everything that can be asked.
+//! The requests, which are the actions of the model.
 
 use super::state::{Client, Patience, Token};
 use serde::{Deserialize, Serialize};
@@ -6,25 +6,25 @@ use serde::{Deserialize, Serialize};
 /// One request.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Action {
-    /// A client wants a part of the lock.
+    /// A client requests a share of the lock.
     Acquire {
         /// The client.
         client: Client,
-        /// The part.
+        /// The share of the capacity that it requests.
         share: u8,
-        /// How long it waits.
+        /// How long it is willing to wait.
         patience: Patience,
-        /// Its part stays taken for some time if its session expires.
+        /// Whether a lock-delay applies: the share stays taken for a while if the session expires.
         is_delayed: bool,
     },
-    /// A client gives the lock back.
+    /// A client releases the lock.
     Release {
         /// The client.
         client: Client,
-        /// The token that it was told.
+        /// The token that it was granted.
         token: Token,
     },
-    /// A client wants to wait no longer.
+    /// A client cancels its wait.
     Cancel {
         /// The client.
         client: Client,
@@ -34,14 +34,14 @@ pub enum Action {
         /// The client.
         client: Client,
     },
-    /// The session of a client ends because nothing was heard of it.
+    /// A client's session expires for lack of heartbeats.
     Expire {
         /// The client.
         client: Client,
     },
     /// Time has passed.
     Elapsed {
-        /// It is over for everybody who waits for a limited time, and for every delay.
+        /// Whether every limited wait and every lock-delay has timed out.
         is_over: bool,
     },
 }

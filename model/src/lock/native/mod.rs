@@ -1,41 +1,43 @@
-//! The lock of one round trip: a queue that the state machine keeps itself.
+//! The native lock: the state machine keeps the queue of waiters, so acquiring takes one round trip.
 //!
 //! # The algorithm
 //!
-//! A lock has a capacity. Each client asks for a share of it, and the first in the queue has it as soon as there is room. A
-//! capacity of 1 makes a lock; shares of 1 and of everything make readers and writers; anything between, a semaphore. Who asks
-//! for everything has the lock alone, which the searches cover with a capacity of 2.
+//! A lock has a capacity. Each client requests a share of it, and the first waiter is granted its share as
+//! soon as enough capacity is free. A capacity of 1 gives a mutex. Shares of 1 and of the whole capacity give
+//! a read-write lock, and other shares give a semaphore. A client that requests the whole capacity holds the
+//! lock exclusively; the searches cover this with a capacity of 2.
 //!
-//! `Acquire` grants a free lock at once (`acquire` in `step.rs`). Any action may make room; then `grant`, beside it, gives the lock
-//! to the first in the queue.
+//! `Acquire` grants a free lock at once (`acquire` in `step.rs`). Any action may free capacity; `grant` in
+//! `step.rs` then gives the lock to the first waiter.
 //!
 //! | what happens | action |
 //! |---|---|
-//! | a client asks for a share: it is granted at once if the lock is free; else the client waits for ever, for some time, or not at all | `Acquire` |
-//! | it gives the lock back, with the token that it was told | `Release` |
-//! | it wants to wait no longer | `Cancel` |
-//! | it ends its session, and whatever it had goes to the next | `Close` |
+//! | a client requests a share: it is granted at once if the lock is free; otherwise the client waits indefinitely, for a limited time, or not at all | `Acquire` |
+//! | it releases the lock, with the token that it was granted | `Release` |
+//! | it cancels its wait | `Cancel` |
+//! | it closes its session, and its share goes to the next waiter | `Close` |
 //! | its session expires; what it held stays taken for its lock-delay | `Expire` |
-//! | time has passed: it is over for some who wait, and for delays | `Elapsed` |
+//! | time passes: limited waits and lock-delays may time out | `Elapsed` |
 //!
 //! Sources: Burrows, *The Chubby lock service* (OSDI'06) §2.4; Kleppmann, *How to do distributed locking* (2016).
 //!
 //! # What refines it
 //!
-//! `quorate_core::lock::Service`, in every sequence of up to 6 requests of 3 clients. `checks/src/lock/refine/native.rs` maps them
-//! to actions. In `impl/core/src/lock/`, `Locks::acquire` (`native.rs`) and `Lock::grant` (`native/queue.rs`) decide who has the lock.
+//! `quorate_core::lock::Service`, in every sequence of up to 6 requests of 3 clients.
+//! `checks/lock/src/refine/native.rs` maps the requests to actions. In `impl/core/src/lock/`,
+//! `Locks::acquire` (`native.rs`) and `Lock::grant` (`native/queue.rs`) decide which client holds the lock.
 //!
-//! # What is claimed
+//! # Properties
 //!
 //! | property | function | source |
 //! |---|---|---|
 //! | LK-S1 mutual exclusion | [`property::mutual_exclusion`] | *Chubby* §2.4 |
-//! | LK-S1-told, the same as a client sees it | [`property::told_right`] | |
-//! | LK-S3 tokens grow | [`property::tokens_grow`] | *Chubby* §2.4 |
-//! | LK-S5 first come, first served | [`property::first_come_first_served`] | |
-//! | LK-S8 released by its holder | [`property::released_by_its_holder`] | Kleppmann |
+//! | LK-S1-told the reply matches the client's share | [`property::told_right`] | |
+//! | LK-S3 monotonic tokens | [`property::tokens_grow`] | *Chubby* §2.4 |
+//! | LK-S5 FIFO order | [`property::first_come_first_served`] | |
+//! | LK-S8 only the holder releases | [`property::released_by_its_holder`] | Kleppmann |
 //! | LK-S18 the lock-delay is honoured | [`property::delay_honoured`] | *Chubby* §2.4 |
-//! | LK-L1 nobody waits in vain | [`property::nobody_waits_in_vain`] | |
+//! | LK-L1 a free lock is granted | [`property::nobody_waits_in_vain`] | |
 //! | LK-R1, LK-R2 | [`property`] | |
 
 pub mod action;
@@ -52,21 +54,21 @@ use quorate_spec::{Actor, Claims, Diagram, Kind, Spec};
 use state::{Client, Patience, State, Token};
 use stateright::{Model, Property};
 
-/// One lock with its bounds. They bound what a search tries; [`Native::apply`] knows the capacity alone.
+/// One lock, with the bounds of a search. [`Native::apply`] ignores all bounds except the capacity.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Native {
     /// The sum of all shares that can be held at a time.
     pub capacity: u8,
     /// How many clients there are.
     pub clients: u8,
-    /// The most requests in one run.
+    /// The maximum number of requests in one run.
     pub longest: u64,
-    /// The rule that is broken on purpose, if any.
+    /// The planted defect, if any.
     pub planted: Option<Defect>,
 }
 
 impl Native {
-    /// Three clients and a lock that two may share, in runs of up to `longest` requests.
+    /// Three clients and a lock with capacity 2, in runs of up to `longest` requests.
     pub fn new(longest: u64) -> Self {
         Native { capacity: 2, clients: 3, longest, planted: None }
     }

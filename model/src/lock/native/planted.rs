@@ -1,61 +1,77 @@
-//! Variants known to be wrong, each with the property that catches it and the steps of the shortest run.
+//! Planted defects, each with the property that detects it and the length of the shortest counterexample.
 
 use super::Native;
 use crate::{Expectation, Scope};
 
-/// A rule broken on purpose, where `step.rs` asks for `self.planted`. The ids are those of the table in [`crate::lock`].
+/// A planted defect; `step.rs` implements it where it tests `self.planted`. The ids are those of the table in
+/// [`crate::lock`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Defect {
-    /// The first in the queue gives up, and the next is not looked at.
+    /// The first waiter cancels, and the lock is not offered to the next one.
     C03,
     /// A client releases a lock that it does not hold.
     L08,
-    /// A session ends, and the next in the queue is not looked at.
+    /// A session ends, and the lock is not offered to the next waiter.
     L09,
-    /// A waiter that is granted the lock has the token of the request before.
+    /// A waiter that is granted the lock gets the token of the previous request.
     L11,
-    /// A session ends, and what it held stays its own.
+    /// A session ends, but keeps its share of the lock.
     L13,
     /// A lock is granted although it is taken.
     Taken,
-    /// A client that has a part, and asks for all of it, is told that it has the lock.
+    /// A client that holds a share and requests the whole capacity gets a successful reply.
     Misled,
-    /// A newcomer with a small share passes those who wait.
+    /// A new request for a small share overtakes the waiters.
     Barging,
-    /// The lock-delay follows a session that its client has ended, and not one that has expired.
+    /// The lock-delay applies to closed sessions instead of expired ones.
     Swapped,
-    /// The lock-delay ends at the next look at the clock.
+    /// The lock-delay ends as soon as any time has passed.
     Hasty,
 }
 
-/// One defect in the smallest scope in which it shows.
+/// One defect, in the smallest scope that exposes it.
 pub struct Planted {
-    /// The defect's id: `C03`.
+    /// The defect's id, such as `C03`.
     pub id: &'static str,
     /// The property that must catch it.
     pub property: &'static str,
-    /// The scope, with what is expected of its properties.
+    /// The scope, with the expected results of its properties.
     pub scope: Scope<Native>,
 }
 
 /// Every planted variant, in order.
 pub fn all() -> Vec<Planted> {
     vec![
-        plant("C03-next", Defect::C03, "who gives up leaves the next waiting", ("LK-L1", 4)),
-        plant("L08", Defect::L08, "a stranger releases the lock", ("LK-S8", 2)),
-        plant("L09-next", Defect::L09, "an ended session leaves the next waiting", ("LK-L1", 3)),
+        plant(
+            "C03-next",
+            Defect::C03,
+            "a cancelled waiter leaves the next one waiting for a free lock",
+            ("LK-L1", 4),
+        ),
+        plant("L08", Defect::L08, "a client releases a lock that it does not hold", ("LK-S8", 2)),
+        plant(
+            "L09-next",
+            Defect::L09,
+            "an ended session leaves the next client waiting for a free lock",
+            ("LK-L1", 3),
+        ),
         plant(
             "L11-wait",
             Defect::L11,
-            "who waited for a lock has the token of an earlier request",
+            "a waiter is granted the lock with the token of an earlier request",
             ("LK-S3", 3),
         ),
         plant("taken", Defect::Taken, "a lock is granted although it is taken", ("LK-S1", 2)),
         plant("misled", Defect::Misled, "a reader believes that it may write", ("LK-S1-told", 2)),
         plant("L13-locks", Defect::L13, "a lock outlives its session", ("LK-S1", 2)),
-        plant("barging", Defect::Barging, "a newcomer passes the queue", ("LK-S5", 3)),
-        plant("delay-swapped", Defect::Swapped, "who leaves in good order blocks the lock", ("LK-S18", 2)),
-        plant("delay-cut", Defect::Hasty, "a lock-delay ends before its time", ("LK-S18", 3)),
+        plant("barging", Defect::Barging, "a new request overtakes the queue", ("LK-S5", 3)),
+        plant(
+            "delay-swapped",
+            Defect::Swapped,
+            "the lock-delay applies to closed sessions instead of expired ones",
+            ("LK-S18", 2),
+        ),
+        plant("delay-cut", Defect::Hasty, "a lock-delay ends too early", ("LK-S18", 3)),
     ]
 }
 
@@ -65,7 +81,7 @@ fn plant(
     says: &'static str,
     (property, steps): (&'static str, u32),
 ) -> Planted {
-    // With a lock for one, a second holder is plainly wrong.
+    // With a capacity of 1, the counterexample simply shows two holders.
     let capacity = if defect == Defect::Taken { 1 } else { 2 };
     let model = Native { planted: Some(defect), capacity, ..Native::new(steps.into()) };
     let expect = vec![(property, Expectation::Violated { steps })];

@@ -1,57 +1,69 @@
-//! The claims.
+//! The properties of the model.
 
 use super::Native;
 use super::action::Action;
 use super::state::{Client, Reply, State, Token};
 use quorate_spec::Claims;
 
-/// Makes the claims about the lock.
+/// Adds the claims about the lock.
 pub(super) fn claims(claims: &mut Claims<Native>) {
     claims
         .always(
             "LK-S1",
-            "mutual exclusion: a lock is granted to at most one open (live) session; one that is shared, up to its capacity",
+            "mutual exclusion: only live sessions hold a lock, and their shares fit its capacity",
             mutual_exclusion,
         )
-        .when(somebody_holds)
-        .always_step("LK-S1-told", "whoever is told that it has the lock has the share that it asked for", told_right)
-        .when_step(somebody_is_told)
-        .always_step("LK-S3", "tokens grow: a later grant has a greater one", tokens_grow)
-        .when_step(somebody_is_granted)
-        .always_step("LK-S5", "nobody has the lock before those who waited longer", first_come_first_served)
-        .when_step(somebody_is_granted)
-        .always_step("LK-S8", "a lock is released by its holder alone", released_by_its_holder)
-        .when_step(somebody_releases)
+        .when(a_client_holds)
+        .always_step(
+            "LK-S1-told",
+            "a client whose acquire is granted or queued has exactly the share that it requested",
+            told_right,
+        )
+        .when_step(an_acquire_is_accepted)
+        .always_step("LK-S3", "monotonic tokens: a later grant has a greater fencing token", tokens_grow)
+        .when_step(a_client_is_granted)
+        .always_step(
+            "LK-S5",
+            "FIFO order: no client is granted the lock before a client that has waited longer",
+            first_come_first_served,
+        )
+        .when_step(a_client_is_granted)
+        .always_step("LK-S8", "only the holder of a lock can release it", released_by_its_holder)
+        .when_step(a_client_releases)
         .always_step(
             "LK-S18",
-            "what an expired session held stays taken for its lock-delay, and what is given back is free at once",
+            "lock-delay: an expired session's lock is blocked for the delay; a release frees it at once",
             delay_honoured,
         )
-        .when_step(a_delay_is_at_stake)
-        .always("LK-L1", "nobody waits in vain: the next in the queue has the lock as soon as there is room", nobody_waits_in_vain)
-        .when(somebody_waits)
-        .sometimes("LK-R1", "the lock goes from one client to another", handed_over)
-        .sometimes("LK-R2", "a session ends while somebody waits", ended_while_waiting);
+        .when_step(a_delay_may_apply)
+        .always(
+            "LK-L1",
+            "a free lock is granted: the first waiter gets it as soon as there is enough capacity",
+            nobody_waits_in_vain,
+        )
+        .when(a_client_waits)
+        .sometimes("LK-R1", "the lock is handed over from one client to another", handed_over)
+        .sometimes("LK-R2", "a session ends while a client is waiting", ended_while_waiting);
 }
 
 /// LK-S1. Burrows, *The Chubby lock service* (OSDI'06) §2.4; Courtois et al., *Concurrent control with "readers" and
 /// "writers"* (1971) for the shares. A client that takes the whole capacity has the lock alone.
 pub fn mutual_exclusion(model: &Native, state: &State) -> Result<(), String> {
     if let Some(hold) = state.holders.iter().find(|hold| !state.open.contains(&hold.client)) {
-        return Err(format!("client {} holds the lock, and its session has ended", hold.client.0));
+        return Err(format!("client {} holds the lock, but its session has ended", hold.client.0));
     }
     if state.taken() <= model.capacity {
         return Ok(());
     }
     let holders = state.holders.iter().map(|hold| format!("client {}", hold.client.0));
     Err(format!(
-        "{} hold the lock, and its capacity is {}",
+        "{} hold the lock, but its capacity is {}",
         holders.collect::<Vec<_>>().join(" and "),
         model.capacity
     ))
 }
 
-/// LK-S1, as a client sees it: it acts on the answer, and not on the state.
+/// LK-S1 from the client's point of view: a client acts on the reply, so the reply must match the state.
 pub fn told_right(_: &Native, _: &State, action: &Action, after: &State) -> bool {
     let Action::Acquire { client, share, .. } = action else { return true };
     after.share(*client) == Some(*share)
@@ -62,7 +74,7 @@ pub fn tokens_grow(_: &Native, before: &State, _: &Action, after: &State) -> boo
     granted(before, after).all(|(_, token)| token > before.now)
 }
 
-/// LK-S5. Those who are granted the lock are the first of the queue, or the queue was empty.
+/// LK-S5. The lock is granted only to the front of the queue, or when the queue is empty.
 pub fn first_come_first_served(_: &Native, before: &State, _: &Action, after: &State) -> bool {
     let waited =
         |client: Client| before.queue.iter().position(|wait| wait.client == client).unwrap_or(usize::MAX);
@@ -92,17 +104,17 @@ pub fn delay_honoured(_: &Native, before: &State, action: &Action, after: &State
         }
 }
 
-/// LK-L1, as an invariant: no time passes between room and grant.
+/// LK-L1, as an invariant: the step that frees capacity also grants it.
 pub fn nobody_waits_in_vain(model: &Native, state: &State) -> bool {
     state.queue.first().is_none_or(|next| state.taken() + next.share > model.capacity)
 }
 
-/// LK-R1.
+/// LK-R1: one request both released the lock and granted it to a waiter.
 pub fn handed_over(_: &Native, state: &State) -> bool {
     state.reply == Some(Reply::Free) && state.holders.iter().any(|hold| hold.token == state.now)
 }
 
-/// LK-R2.
+/// LK-R2: a session has ended, and the queue is not empty.
 pub fn ended_while_waiting(model: &Native, state: &State) -> bool {
     state.open.len() < model.clients.into() && !state.queue.is_empty()
 }
@@ -112,26 +124,26 @@ fn granted<'s>(before: &'s State, after: &'s State) -> impl Iterator<Item = (Cli
     after.holders.iter().filter(move |hold| is_new(hold.client)).map(|hold| (hold.client, hold.token))
 }
 
-fn somebody_is_granted(_: &Native, before: &State, _: &Action, after: &State) -> bool {
+fn a_client_is_granted(_: &Native, before: &State, _: &Action, after: &State) -> bool {
     granted(before, after).next().is_some()
 }
 
-fn a_delay_is_at_stake(_: &Native, before: &State, _: &Action, _: &State) -> bool {
+fn a_delay_may_apply(_: &Native, before: &State, _: &Action, _: &State) -> bool {
     before.delayed > 0 || before.holders.iter().any(|hold| hold.is_delayed)
 }
 
-fn somebody_holds(_: &Native, state: &State) -> bool {
+fn a_client_holds(_: &Native, state: &State) -> bool {
     !state.holders.is_empty()
 }
 
-fn somebody_is_told(_: &Native, _: &State, action: &Action, after: &State) -> bool {
+fn an_acquire_is_accepted(_: &Native, _: &State, action: &Action, after: &State) -> bool {
     matches!(action, Action::Acquire { .. }) && matches!(after.reply, Some(Reply::Holds(_) | Reply::Waits))
 }
 
-fn somebody_waits(_: &Native, state: &State) -> bool {
+fn a_client_waits(_: &Native, state: &State) -> bool {
     !state.queue.is_empty()
 }
 
-fn somebody_releases(_: &Native, before: &State, action: &Action, _: &State) -> bool {
+fn a_client_releases(_: &Native, before: &State, action: &Action, _: &State) -> bool {
     matches!(action, Action::Release { .. }) && !before.holders.is_empty()
 }

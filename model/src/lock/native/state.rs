@@ -1,4 +1,4 @@
-//! The state of one lock: who holds it, and who waits.
+//! The state of one lock: its holders and its waiters.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,16 +6,17 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Client(pub u8);
 
-/// A place in the order of requests. That of a grant is its fencing token.
+/// The position of a request in the log. The position of the request that grants the lock is the fencing
+/// token.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Token(pub u64);
 
-/// For how long a client waits.
+/// How long a client is willing to wait.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Patience {
     /// Until it has the lock.
     Endless,
-    /// Until its time is over.
+    /// Until a timeout.
     Limited,
     /// Not at all.
     None,
@@ -28,9 +29,9 @@ pub struct Hold {
     pub client: Client,
     /// Its token.
     pub token: Token,
-    /// Its part of the capacity.
+    /// Its share of the capacity.
     pub share: u8,
-    /// The part stays taken for some time if the session expires.
+    /// Whether a lock-delay applies: the share stays taken for a while if the session expires.
     pub is_delayed: bool,
 }
 
@@ -39,15 +40,15 @@ pub struct Hold {
 pub struct Wait {
     /// The client.
     pub client: Client,
-    /// The part of the capacity that it wants.
+    /// The share of the capacity that it requests.
     pub share: u8,
-    /// Its time may be over at some point.
+    /// Whether the wait can time out.
     pub is_limited: bool,
-    /// The part will stay taken for some time if the session expires.
+    /// Whether a lock-delay will apply to the share if the session expires.
     pub is_delayed: bool,
 }
 
-/// The answer to a request.
+/// The reply to a request.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Reply {
     /// The client holds the lock, with this token.
@@ -56,33 +57,33 @@ pub enum Reply {
     Waits,
     /// The client neither holds the lock nor waits for it.
     Free,
-    /// The client has, or waits for, another share than the one it asks for.
+    /// The client already holds, or waits for, a different share than the one that it requests.
     Unfit,
     /// The session has ended.
     Expired,
-    /// Nobody asked.
+    /// The action needs no reply: a session ended, or time passed.
     Nothing,
 }
 
-/// Everything there is.
+/// The whole state.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct State {
-    /// The last request.
+    /// The position of the last request.
     pub now: Token,
     /// The clients whose sessions are open.
     pub open: Vec<Client>,
-    /// The holders, the longest first.
+    /// The holders, oldest first.
     pub holders: Vec<Hold>,
-    /// The queue, the longest first.
+    /// The waiters, oldest first.
     pub queue: Vec<Wait>,
-    /// The part of the capacity that expired sessions held, and that is not free yet.
+    /// The capacity that expired sessions held and that is still blocked by a lock-delay.
     pub delayed: u8,
-    /// The answer to the last request.
+    /// The reply to the last request.
     pub reply: Option<Reply>,
 }
 
 impl State {
-    /// The standing of a client: it holds the lock, waits for it, or neither.
+    /// The status of a client: it holds the lock, waits for it, or neither.
     pub fn standing(&self, client: Client) -> Reply {
         match self.holders.iter().find(|hold| hold.client == client) {
             Some(hold) => Reply::Holds(hold.token),

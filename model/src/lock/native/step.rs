@@ -6,18 +6,18 @@ use super::planted::Defect;
 use super::state::{Client, Hold, Patience, Reply, State, Token, Wait};
 
 impl Native {
-    /// Grants the lock if there is room and nobody waits; else the client may wait, and `grant` serves it later. A client that asks
-    /// again is told what it has.
+    /// Grants the lock if there is enough capacity and the queue is empty. Otherwise the client may wait, and
+    /// `grant` serves it later. A repeated request returns the client's current status.
     fn acquire(&self, state: &mut State, wait: Wait, patience: Patience) -> Reply {
         let Wait { client, share, is_delayed, .. } = wait;
         let standing = state.standing(client);
         if standing != Reply::Free {
-            let is_as_asked = state.share(client) == Some(share) || self.planted == Some(Defect::Misled);
-            return if is_as_asked { standing } else { Reply::Unfit };
+            let is_same_share = state.share(client) == Some(share) || self.planted == Some(Defect::Misled);
+            return if is_same_share { standing } else { Reply::Unfit };
         }
         let fits = state.taken() + share <= self.capacity || self.planted == Some(Defect::Taken);
-        let may_have_it = fits && (state.queue.is_empty() || self.planted == Some(Defect::Barging));
-        if may_have_it {
+        let is_grantable = fits && (state.queue.is_empty() || self.planted == Some(Defect::Barging));
+        if is_grantable {
             state.holders.push(Hold { client, token: state.now, share, is_delayed });
         } else if patience != Patience::None {
             state.queue.push(Wait { is_limited: patience == Patience::Limited, ..wait });
@@ -25,7 +25,7 @@ impl Native {
         state.standing(client)
     }
 
-    /// The first in the queue has the lock once there is room for it, and nobody before the first.
+    /// Grants the lock to waiters in queue order, until the first waiter's share does not fit.
     fn grant(&self, state: &mut State) {
         while let Some(next) = state.queue.first().copied() {
             if state.taken() + next.share > self.capacity {
@@ -41,7 +41,7 @@ impl Native {
         }
     }
 
-    /// The state after a request. Every request gets a place in the order and an answer.
+    /// The state after a request. Every request takes a log position and gets a reply.
     pub fn apply(&self, state: &State, action: Action) -> State {
         let mut next = state.clone();
         next.now.0 += 1;

@@ -1,4 +1,4 @@
-//! Everything that can happen.
+//! The actions of the model.
 
 use super::state::{Client, Server};
 use serde::{Deserialize, Serialize};
@@ -8,13 +8,13 @@ use serde::{Deserialize, Serialize};
 pub enum Action {
     /// A client creates its node at the end of the queue.
     Create(Client),
-    /// The connection breaks, and the client never gets the reply to its creation.
+    /// The connection breaks, and the client never gets the reply to its create request.
     Lose(Client),
-    /// The client comes back, and finds out whether it has a node.
+    /// The client reconnects and finds out whether it has a node.
     Retry(Client),
-    /// The client looks at the queue: it has the lock, or watches the node before its own.
+    /// The client lists the queue: it either holds the lock or watches its predecessor's node.
     List(Client),
-    /// The client is told that the watched node is gone.
+    /// The client is notified that the watched node was deleted.
     Notify(Client),
     /// The holder writes to the guarded resource.
     Write(Client),

@@ -1,11 +1,11 @@
-//! How a step looks.
+//! Sequence diagrams of the steps.
 
 use super::action::Action;
 use super::state::{Client, Phase, Server, State};
 use super::{Recipe, kind};
 use quorate_spec::{Actor, Diagram};
 
-/// The lanes: the clients, the servers, the guarded resource.
+/// The diagram's lanes: the clients, the servers, the guarded resource.
 pub(super) fn actors(model: &Recipe) -> Vec<Actor> {
     let clients = (0..model.clients).map(|number| Actor::new(format!("c{number}"), "client", number));
     let servers = (0..model.servers).map(|number| Actor::new(format!("s{number}"), "server", number));
@@ -13,21 +13,27 @@ pub(super) fn actors(model: &Recipe) -> Vec<Actor> {
     clients.chain(servers).chain([resource]).collect()
 }
 
-/// How `action` looks.
+/// The diagram of one step.
 pub(super) fn picture(action: &Action, after: &State) -> Diagram {
     let (actor, label) = match *action {
         Action::Create(client) => (lane(client), "joins the queue".to_owned()),
         Action::Lose(client) => (lane(client), "gets no reply".to_owned()),
-        Action::Retry(client) => (lane(client), "comes back and looks for its node".to_owned()),
-        Action::List(client) => (lane(client), looks(client, after)),
-        Action::Notify(client) => (lane(client), "is told that the node before its own is gone".to_owned()),
-        Action::Write(client) => (lane(client), "writes to the data".to_owned()),
+        Action::Retry(client) => (lane(client), "reconnects and looks for its node".to_owned()),
+        Action::List(client) => (lane(client), list_label(client, after)),
+        Action::Notify(client) => {
+            (lane(client), "is notified that its predecessor's node was deleted".to_owned())
+        }
+        Action::Write(client) => (lane(client), "writes to the guarded resource".to_owned()),
         Action::Release(client) => (lane(client), "releases the lock".to_owned()),
-        Action::Expire(client) => (place(after.leader), format!("ends the session of {}", lane(client))),
+        Action::Expire(client) => {
+            (server_lane(after.leader), format!("ends the session of {}", lane(client)))
+        }
         Action::Learn(client) => (lane(client), "learns that its session has ended".to_owned()),
-        Action::Move(client, server) => (lane(client), format!("connects to {}", place(server))),
-        Action::Apply(server) => (place(server), "applies the next entry".to_owned()),
-        Action::Failover => (place(after.leader), "leads, because the leader failed".to_owned()),
+        Action::Move(client, server) => (lane(client), format!("connects to {}", server_lane(server))),
+        Action::Apply(server) => (server_lane(server), "applies the next entry".to_owned()),
+        Action::Failover => {
+            (server_lane(after.leader), "becomes leader, because the old leader failed".to_owned())
+        }
     };
     let fault = match action {
         Action::Lose(_) => Some("loss".to_owned()),
@@ -38,19 +44,19 @@ pub(super) fn picture(action: &Action, after: &State) -> Diagram {
     Diagram { actor: Some(actor), kind: kind(action).to_string(), label, fault, ..Diagram::default() }
 }
 
-fn looks(client: Client, after: &State) -> String {
+fn list_label(client: Client, after: &State) -> String {
     let what = match after.clients[usize::from(client.0)].phase {
-        Phase::Holding(token) => format!("has the lock, with token {}", token.0),
+        Phase::Holding(token) => format!("holds the lock, with token {}", token.0),
         Phase::Waiting { before, .. } => format!("waits for node {}", before.0),
-        _ => "finds its session ended".to_owned(),
+        _ => "finds that its session has ended".to_owned(),
     };
-    format!("looks at the queue and {what}")
+    format!("lists the queue and {what}")
 }
 
 fn lane(client: Client) -> String {
     format!("c{}", client.0)
 }
 
-fn place(server: Server) -> String {
+fn server_lane(server: Server) -> String {
     format!("s{}", server.0)
 }

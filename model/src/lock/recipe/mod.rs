@@ -1,55 +1,57 @@
-//! The lock recipe: clients that share a lock by a queue of ephemeral nodes.
+//! ZooKeeper's lock recipe: clients share a lock through a queue of ephemeral nodes.
 //!
 //! # The algorithm
 //!
-//! Each client puts an ephemeral node at the end of a queue. The first in the queue holds the lock; every other client watches
-//! the node before its own, and looks again when that is gone. A client that releases the lock deletes its node. If its
-//! session ends, the node goes with it. The log beneath is abstract: one order of entries, of which each server has applied a
-//! beginning.
+//! Each client appends an ephemeral node to a queue. The owner of the first node holds the lock. Every other
+//! client watches its predecessor's node, and lists the queue again when that node is deleted. A client
+//! releases the lock by deleting its node. If its session ends, the node is deleted too. The underlying log
+//! is abstract: one sequence of entries, of which each server has applied a prefix.
 //!
 //! | what happens | action |
 //! |---|---|
 //! | a client joins the queue | `Create` |
-//! | it looks at the queue: the lock is its own, or it watches the node before | `List` |
+//! | it lists the queue: it holds the lock, or watches its predecessor's node | `List` |
 //! | the watched node is gone | `Notify` |
 //! | the holder writes to the guarded resource, with its token | `Write` |
 //! | the holder deletes its node | `Release` |
 //! | the leader ends the session of a silent client; the client learns it | `Expire`, `Learn` |
-//! | a reply is lost; the client comes back and recognises its node | `Lose`, `Retry` |
+//! | a reply is lost; the client reconnects and recognises its node | `Lose`, `Retry` |
 //! | a client connects to another server; a server applies the next entry | `Move`, `Apply` |
 //! | the leader fails | `Failover` |
 //!
 //! Sources: ZooKeeper's recipes, *Locks*; Hunt et al., *ZooKeeper* (ATC'10) §2.4; Burrows, *The Chubby lock service* (OSDI'06)
 //! §2.4; Kleppmann, *How to do distributed locking* (2016).
 //!
-//! Only `List` grants the lock (`list` in `step.rs`): a client whose node before its own is gone has to look again.
+//! Only `List` grants the lock (`list` in `step.rs`): a client whose predecessor is deleted must list the
+//! queue again.
 //!
 //! # What refines it
 //!
-//! `quorate_core::lock::client::Client`, connected to a `quorate_core::lock::frontend::Frontend`. `checks/src/lock/refine/door.rs` maps
-//! their steps to actions. `Recipe::look` in `impl/core/src/lock/client/recipe.rs` decides who holds the lock.
+//! `quorate_core::lock::client::Client`, connected to a `quorate_core::lock::frontend::Frontend`.
+//! `checks/lock/src/refine/frontend.rs` maps their steps to actions. `Recipe` in
+//! `impl/core/src/lock/client/recipe.rs` decides whether a client holds the lock.
 //!
-//! # What it teaches
+//! # What the model shows
 //!
 //! * **Two clients can believe that they hold the lock**, in five steps and without any defect: the first is paused, its
 //!   session ends, the second gets the lock. No lock service can prevent it (the claim `two-believers` must be reached).
 //! * **The fencing token makes it harmless.** The guarded resource refuses a token smaller than one it has seen (LK-S2).
-//! * **A lost reply is not a lost request.** Before a client that got no reply creates another node, it must look for its own,
-//!   and at a server that has caught up with the leader (LK-S7; the defect `L03-sync`).
+//! * **A lost reply is not a lost request.** Before a client that got no reply creates another node, it must
+//!   look for its own node on a server that has caught up with the leader (LK-S7; the defect `L03-sync`).
 //!
-//! # What is claimed
+//! # Properties
 //!
 //! | property | function | source |
 //! |---|---|---|
 //! | LK-S1 mutual exclusion | [`property::mutual_exclusion`] | ZooKeeper's recipes |
-//! | LK-S2 fenced writes | [`property::fenced_writes`] | Kleppmann; *Chubby* §2.4 |
-//! | LK-S3 tokens grow | [`property::tokens_grow`] | *Chubby* §2.4 |
-//! | LK-S4 the holder has its node | [`property::holder_has_node`] | the Jepsen analysis of etcd 3.4.3 |
+//! | LK-S2 fencing | [`property::fenced_writes`] | Kleppmann; *Chubby* §2.4 |
+//! | LK-S3 monotonic tokens | [`property::tokens_grow`] | *Chubby* §2.4 |
+//! | LK-S4 the holder owns a node | [`property::holder_has_node`] | the Jepsen analysis of etcd 3.4.3 |
 //! | LK-S7 no orphan | [`property::no_orphan`] | CURATOR-45 |
 //! | LK-S12 expiry is reported | [`property::expiry_is_reported`] | ZooKeeper's programmer's guide |
-//! | LK-S14 no herd | [`property::no_herd`] | ZooKeeper's recipes |
-//! | LK-S17 monotone reads | [`property::monotone_reads`] | *ZooKeeper* §4.4 |
-//! | LK-L1 nobody waits in vain | [`property::granted_in_the_end`] | |
+//! | LK-S14 no herd effect | [`property::no_herd`] | ZooKeeper's recipes |
+//! | LK-S17 monotonic reads | [`property::monotone_reads`] | *ZooKeeper* §4.4 |
+//! | LK-L1 a free lock is granted | [`property::granted_in_the_end`] | |
 //! | LK-R1 to LK-R6, `two-believers` | [`property`] | |
 
 pub mod action;
@@ -71,7 +73,7 @@ use stateright::{Model, Property};
 pub struct Recipe {
     /// How many clients there are. Each takes the lock once.
     pub clients: u8,
-    /// How many servers there are. All clients begin at the first, which leads.
+    /// How many servers there are. All clients begin at server 0, which is the leader.
     pub servers: u8,
     /// How many sessions may expire.
     pub expiries: u8,
@@ -81,12 +83,12 @@ pub struct Recipe {
     pub moves: u8,
     /// How many leaders may fail.
     pub failovers: u8,
-    /// The rule that is broken on purpose, if any.
+    /// The planted defect, if any.
     pub planted: Option<Defect>,
 }
 
 impl Recipe {
-    /// This number of clients at one server, and no faults.
+    /// `clients` clients, one server, and no faults.
     pub fn new(clients: u8) -> Self {
         Recipe { clients, servers: 1, expiries: 0, losses: 0, moves: 0, failovers: 0, planted: None }
     }

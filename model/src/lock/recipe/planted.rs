@@ -1,40 +1,41 @@
-//! Variants known to be wrong, each with the property that catches it and the steps of the shortest run.
+//! Planted defects, each with the property that detects it and the length of the shortest counterexample.
 
 use super::Recipe;
 use crate::{Expectation, Scope};
 
-/// A rule broken on purpose. The ids are those of the table in [`crate::lock`].
+/// A planted defect. The ids are those of the table in [`crate::lock`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Defect {
-    /// A client whose predecessor is gone takes the lock without another look. The predecessor may only have waited.
+    /// A client whose predecessor is deleted takes the lock without listing the queue again. The predecessor
+    /// may have been a waiter, not the holder.
     L01,
     /// A client that got no reply creates another node.
     L03,
     /// A client that got no reply looks for its node at a server that lags, and creates another.
     L03Sync,
-    /// A client gives the lock up and forgets its node, whose deletion failed.
+    /// A client releases the lock and forgets its node, although deleting the node failed.
     L05,
     /// The lock is granted because no lower node exists, although the client's own is gone.
     L09,
-    /// The token is a counter that begins again.
+    /// The token is a counter that wraps around.
     L11,
-    /// The client library opens another session in place of one that has ended, and does not say so.
+    /// The client library silently replaces a session that has ended with a new one.
     L17,
-    /// A client that connects to another server leaves its watches behind.
+    /// A client that connects to another server does not register its watches there.
     L19,
-    /// A server takes a client that has seen more than itself.
+    /// A server accepts a client that has seen a later state than the server's own.
     Behind,
     /// The guarded resource accepts any token.
     Unfenced,
 }
 
-/// One defect in the smallest scope in which it shows.
+/// One defect, in the smallest scope that exposes it.
 pub struct Planted {
-    /// The defect's id: `L01`.
+    /// The defect's id, such as `L01`.
     pub id: &'static str,
     /// The property that must catch it.
     pub property: &'static str,
-    /// The scope, with what is expected of its properties.
+    /// The scope, with the expected results of its properties.
     pub scope: Scope<Recipe>,
 }
 
@@ -47,11 +48,11 @@ pub fn all() -> Vec<Planted> {
         plant(
             "L01",
             Defect::L01,
-            "a client takes the lock without another look at the queue",
+            "a client takes the lock without listing the queue again",
             expiry(3),
             ("LK-S1", 7),
         ),
-        plant("L03", Defect::L03, "a lost reply leaves an orphan", loss.clone(), ("LK-S7", 3)),
+        plant("L03", Defect::L03, "a lost reply leaves an orphan node", loss.clone(), ("LK-S7", 3)),
         plant(
             "L03-sync",
             Defect::L03Sync,
@@ -59,13 +60,43 @@ pub fn all() -> Vec<Planted> {
             Recipe { moves: 1, servers: 2, ..loss },
             ("LK-S7", 4),
         ),
-        plant("L05", Defect::L05, "a node stays behind", Recipe::new(2), ("LK-S7", 3)),
+        plant(
+            "L05",
+            Defect::L05,
+            "a client releases the lock, but its node is not deleted",
+            Recipe::new(2),
+            ("LK-S7", 3),
+        ),
         plant("L09", Defect::L09, "a session that has ended gets the lock", expiry(2), ("LK-S4", 3)),
         plant("L11", Defect::L11, "a later token is not greater", Recipe::new(2), ("LK-S3", 5)),
-        plant("L17", Defect::L17, "a client never learns that its session is over", expiry(2), ("LK-S12", 4)),
-        plant("L19", Defect::L19, "a watch is lost on the way", moving.clone(), ("LK-L1", 9)),
-        plant("L19-behind", Defect::Behind, "a client goes back in time", moving, ("LK-S17", 3)),
-        plant("unfenced", Defect::Unfenced, "a paused holder writes late", expiry(2), ("LK-S2", 7)),
+        plant(
+            "L17",
+            Defect::L17,
+            "a client never learns that its session has ended",
+            expiry(2),
+            ("LK-S12", 4),
+        ),
+        plant(
+            "L19",
+            Defect::L19,
+            "a watch is lost when its client changes servers",
+            moving.clone(),
+            ("LK-L1", 9),
+        ),
+        plant(
+            "L19-behind",
+            Defect::Behind,
+            "a client connects to a server that is behind what it has seen",
+            moving,
+            ("LK-S17", 3),
+        ),
+        plant(
+            "unfenced",
+            Defect::Unfenced,
+            "the resource accepts a paused holder's late write",
+            expiry(2),
+            ("LK-S2", 7),
+        ),
     ]
 }
 

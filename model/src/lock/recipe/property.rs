@@ -1,11 +1,11 @@
-//! The claims.
+//! The properties of the model.
 
 use super::Recipe;
 use super::action::Action;
 use super::state::{Client, Entry, Phase, State, Token};
 use quorate_spec::{Claims, Reason};
 
-/// Makes the claims that the model as configured can be put to.
+/// Adds the claims that apply to the configured model.
 pub(super) fn claims(model: &Recipe, claims: &mut Claims<Recipe>) {
     claims
         .always(
@@ -13,56 +13,69 @@ pub(super) fn claims(model: &Recipe, claims: &mut Claims<Recipe>) {
             "mutual exclusion: of the clients that hold the lock, at most one has an open session",
             mutual_exclusion,
         )
-        .when(somebody_holds)
-        .always_step("LK-S2", "the guarded resource accepts no token smaller than one before", fenced_writes)
+        .when(a_client_holds)
+        .always_step(
+            "LK-S2",
+            "fencing: the tokens of the writes that the guarded resource accepts never decrease",
+            fenced_writes,
+        )
         .when_step(a_holder_writes)
-        .always_step("LK-S3", "tokens grow: a later grant has a greater one", tokens_grow)
+        .always_step("LK-S3", "monotonic tokens: a later grant has a greater fencing token", tokens_grow)
         .when_step(a_session_is_granted_the_lock)
         .always_step(
             "LK-S4",
-            "the holder has its node: it is there when the lock is granted",
+            "the holder owns a node: the node exists when the lock is granted",
             holder_has_node,
         )
         .when_step(the_lock_is_granted)
         .always("LK-S7", "no orphan: a client has at most one node, and none once it is done", no_orphan)
-        .when(somebody_is_queued)
-        .always("LK-S14", "nobody waits for a node that another waits for", no_herd)
-        .when(somebody_waits)
+        .when(a_client_is_queued)
+        .always("LK-S14", "no herd effect: no two live clients watch the same node", no_herd)
+        .when(a_client_waits)
         .at_end(
             "LK-L1",
-            "nobody waits in vain: in the end, nobody waits for a lock that is free",
+            "a free lock is granted: at the end of a run, no client is waiting for a free lock",
             granted_in_the_end,
         )
-        .sometimes("LK-R1", "the lock goes from one client to another", handed_over);
+        .sometimes("LK-R1", "the lock is handed over from one client to another", handed_over);
     if model.expiries > 0 {
         claims
             .always(
                 "LK-S12",
-                "expiry is reported: a client that has released the lock had it until then",
+                "expiry is reported: a release succeeds only if the client still owned its node",
                 expiry_is_reported,
             )
-            .when(somebody_is_done)
+            .when(a_client_is_done)
             .sometimes("two-believers", "two clients believe that they hold the lock", two_believe)
             .sometimes(
                 "LK-R2",
-                "a session ends while somebody waits: that of a client in the queue",
+                "a session ends while a client is waiting: the waiting client's own session",
                 expired_waiting,
             )
             .sometimes("LK-R3", "a session expires while its client holds the lock", expired_holding);
     }
     if model.losses > 0 {
-        claims.sometimes("LK-R4", "the reply to a creation is lost", unsure);
+        claims.sometimes("LK-R4", "the reply to a create request is lost", unsure);
     }
     if model.moves > 0 {
         claims
-            .always_step("LK-S17", "no client sees an earlier state than before", monotone_reads)
-            .when_step(somebody_moves)
-            .sometimes("LK-R5", "a watched node is gone when its watcher comes back", missed_while_away)
-            .sometimes("LK-R6", "a client is served by a server that lags", served_by_a_laggard);
+            .always_step(
+                "LK-S17",
+                "monotonic reads: a client never sees a state older than one that it has seen",
+                monotone_reads,
+            )
+            .when_step(a_client_moves)
+            .sometimes(
+                "LK-R5",
+                "a watched node is already deleted when its watcher reconnects",
+                missed_while_away,
+            )
+            .sometimes("LK-R6", "a client is served by a lagging server", served_by_a_laggard);
     }
 }
 
-/// LK-S1. ZooKeeper's recipes, *Locks*. A client whose session has ended may still believe; see `two-believers`.
+/// LK-S1. ZooKeeper's recipes, *Locks*. A client whose session has ended may still believe that it holds the
+/// lock; see [`two_believe`].
 pub fn mutual_exclusion(_: &Recipe, state: &State) -> Result<(), Reason> {
     let holders = || state.believers().filter(|(client, _)| !state.has_ended(*client, state.end()));
     if holders().count() <= 1 {
@@ -78,8 +91,8 @@ pub fn fenced_writes(_: &Recipe, before: &State, _: &Action, after: &State) -> b
     before.accepted <= after.accepted
 }
 
-/// LK-S3. Burrows §2.4: the sequencer holds the lock's generation number. A client whose session has ended may be granted the
-/// lock by a server that has not heard of it yet; the resource refuses its token.
+/// LK-S3. Burrows §2.4: the sequencer holds the lock's generation number. A lagging server may grant the lock
+/// to a client whose session has ended; the resource refuses its token.
 pub fn tokens_grow(_: &Recipe, before: &State, action: &Action, after: &State) -> Result<(), Reason> {
     let Some((client, _)) = granted(before, action, after) else { return Ok(()) };
     match before.granted {
@@ -102,7 +115,7 @@ pub fn holder_has_node(_: &Recipe, before: &State, action: &Action, after: &Stat
     })
 }
 
-/// LK-S7. CURATOR-45, and the protection that came of it.
+/// LK-S7. CURATOR-45, which led to Curator's protected mode.
 pub fn no_orphan(_: &Recipe, state: &State) -> bool {
     state.members().all(|(client, member)| {
         let own = state.queue(state.end()).filter(|(_, owner)| *owner == client).count();
@@ -110,8 +123,8 @@ pub fn no_orphan(_: &Recipe, state: &State) -> bool {
     })
 }
 
-/// LK-S14. ZooKeeper's recipes, *Locks*: each node is watched by exactly one client; one whose session has ended may watch it
-/// too.
+/// LK-S14. ZooKeeper's recipes, *Locks*: each node is watched by exactly one client. Clients whose sessions
+/// have ended do not count.
 pub fn no_herd(_: &Recipe, state: &State) -> bool {
     let lives = |(client, _): &(Client, Token)| !state.has_ended(*client, state.end());
     let mut watched: Vec<Token> = waiting(state).filter(lives).map(|(_, before)| before).collect();
@@ -121,17 +134,18 @@ pub fn no_herd(_: &Recipe, state: &State) -> bool {
     watched.len() == count
 }
 
-/// LK-L1, where nothing more happens.
+/// LK-L1, in states where no further step is possible.
 pub fn granted_in_the_end(_: &Recipe, state: &State) -> Result<(), Reason> {
     let head = state.queue(state.end()).next().map(|(_, owner)| owner);
-    let in_vain = waiting(state).find(|(client, _)| head.is_none_or(|owner| owner == *client));
-    in_vain.map_or(Ok(()), |(Client(number), _)| {
-        let why = format!("nothing more can happen, and client {number} waits for a lock that is free");
+    let stuck = waiting(state).find(|(client, _)| head.is_none_or(|owner| owner == *client));
+    stuck.map_or(Ok(()), |(Client(number), _)| {
+        let why = format!("no further step is possible, and client {number} waits for a lock that is free");
         Err(Reason::new(why).rests_on(format!("clients.{number}.phase")))
     })
 }
 
-/// LK-S12. ZooKeeper's programmer's guide, *ZooKeeper Sessions*: the client is told that its session has expired.
+/// LK-S12. ZooKeeper's programmer's guide, *ZooKeeper Sessions*: the client is notified that its session has
+/// expired.
 pub fn expiry_is_reported(_: &Recipe, state: &State) -> bool {
     let has_released = |client: Client| {
         let own = (0..).zip(&state.log).filter(|(_, entry)| **entry == Entry::Create(client));
@@ -146,39 +160,40 @@ pub fn monotone_reads(_: &Recipe, _: &State, action: &Action, after: &State) -> 
     after.view(*client) >= after.clients[usize::from(client.0)].seen
 }
 
-/// True of every lock service: a client can be paused for longer than its session lasts. LK-S2 says what helps.
+/// Two clients believe that they hold the lock. Every lock service allows this, because a client can be
+/// paused for longer than its session timeout. Fencing (LK-S2) makes it harmless.
 pub fn two_believe(_: &Recipe, state: &State) -> bool {
     state.believers().nth(1).is_some()
 }
 
-/// LK-R1.
+/// LK-R1: one client has released the lock, and another holds it.
 pub fn handed_over(_: &Recipe, state: &State) -> bool {
     let is_done = state.clients.iter().any(|member| member.phase == Phase::Done);
     is_done && state.believers().next().is_some()
 }
 
-/// LK-R2.
+/// LK-R2: the session of a waiting client has ended.
 pub fn expired_waiting(_: &Recipe, state: &State) -> bool {
     waiting(state).any(|(client, _)| state.has_ended(client, state.end()))
 }
 
-/// LK-R3.
+/// LK-R3: the session of a client that believes it holds the lock has ended.
 pub fn expired_holding(_: &Recipe, state: &State) -> bool {
     state.believers().any(|(client, _)| state.has_ended(client, state.end()))
 }
 
-/// LK-R4.
+/// LK-R4: a client does not know whether its create request took effect.
 pub fn unsure(_: &Recipe, state: &State) -> bool {
     state.clients.iter().any(|member| member.phase == Phase::Unsure)
 }
 
-/// LK-R5.
+/// LK-R5: after a client has changed servers, a watched node is already deleted on its watcher's server.
 pub fn missed_while_away(model: &Recipe, state: &State) -> bool {
     state.moves < model.moves
         && waiting(state).any(|(client, before)| !state.exists(before, state.view(client)))
 }
 
-/// LK-R6.
+/// LK-R6: an active client is connected to a server that has not applied the whole log.
 pub fn served_by_a_laggard(_: &Recipe, state: &State) -> bool {
     state.members().any(|(client, member)| member.phase != Phase::Idle && state.view(client) < state.end())
 }
@@ -190,7 +205,8 @@ fn waiting(state: &State) -> impl Iterator<Item = (Client, Token)> {
     })
 }
 
-/// The client that the step grants the lock, with its token. `Notify` grants it under the planted defect L01 alone.
+/// The client to which the step grants the lock, with its token. `Notify` grants it only with the planted
+/// defect L01.
 fn granted(before: &State, action: &Action, after: &State) -> Option<(Client, Token)> {
     let (Action::List(client) | Action::Notify(client)) = action else { return None };
     let held = |state: &State| state.believers().find(|(holder, _)| holder == client);
@@ -205,15 +221,15 @@ fn a_session_is_granted_the_lock(_: &Recipe, before: &State, action: &Action, af
     granted(before, action, after).is_some_and(|(client, _)| !before.has_ended(client, before.end()))
 }
 
-fn somebody_holds(_: &Recipe, state: &State) -> bool {
+fn a_client_holds(_: &Recipe, state: &State) -> bool {
     state.believers().next().is_some()
 }
 
-fn somebody_is_queued(_: &Recipe, state: &State) -> bool {
+fn a_client_is_queued(_: &Recipe, state: &State) -> bool {
     state.log.iter().any(|entry| matches!(entry, Entry::Create(_)))
 }
 
-fn somebody_waits(_: &Recipe, state: &State) -> bool {
+fn a_client_waits(_: &Recipe, state: &State) -> bool {
     waiting(state).next().is_some()
 }
 
@@ -221,10 +237,10 @@ fn a_holder_writes(_: &Recipe, _: &State, action: &Action, _: &State) -> bool {
     matches!(action, Action::Write(_))
 }
 
-fn somebody_moves(_: &Recipe, _: &State, action: &Action, _: &State) -> bool {
+fn a_client_moves(_: &Recipe, _: &State, action: &Action, _: &State) -> bool {
     matches!(action, Action::Move(..))
 }
 
-fn somebody_is_done(_: &Recipe, state: &State) -> bool {
+fn a_client_is_done(_: &Recipe, state: &State) -> bool {
     state.clients.iter().any(|member| member.phase == Phase::Done)
 }

@@ -1,4 +1,4 @@
-//! The bounds in which the model is searched.
+//! The bounds within which the model is searched.
 
 use super::Recipe;
 use crate::{Expectation, Scope};
@@ -9,7 +9,7 @@ pub fn all() -> Vec<Scope<Recipe>> {
     vec![
         scope(
             "expiry-3",
-            "3 clients, of whom one may lose its session",
+            "3 clients; one session may expire",
             Recipe { expiries: 1, ..Recipe::new(3) },
             &[("two-believers", reached(5)), ("LK-R1", reached(5))],
         ),
@@ -27,23 +27,28 @@ pub fn all() -> Vec<Scope<Recipe>> {
         ),
         scope(
             "observer-2",
-            "2 clients, of whom one may move to a server that lags",
+            "2 clients; one may move to a lagging server",
             Recipe { moves: 1, servers: 2, ..Recipe::new(2) },
             &[],
         ),
         scope(
             "all-2",
-            "2 clients, and one of each: an expiry, a lost reply, a move, a failing leader",
+            "2 clients, with one expiry, one lost reply, one server change and one failover",
             Recipe { expiries: 1, losses: 1, moves: 1, failovers: 1, servers: 2, ..Recipe::new(2) },
             &[],
         ),
     ]
 }
 
-/// Three clients, and one of each.
+/// Three clients, with one fault of each kind.
 pub fn deep() -> Scope<Recipe> {
     let model = Recipe { expiries: 1, losses: 1, moves: 1, failovers: 1, servers: 2, ..Recipe::new(3) };
-    scope("all-3", "3 clients, and one of each", model, &[])
+    scope(
+        "all-3",
+        "3 clients, with one expiry, one lost reply, one server change and one failover",
+        model,
+        &[],
+    )
 }
 
 fn scope(

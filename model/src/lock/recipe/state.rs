@@ -10,7 +10,7 @@ pub struct Client(pub u8);
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Server(pub u8);
 
-/// A node in the queue of the lock, by the place in the log that created it. It is also the fencing token.
+/// A node in the lock's queue, identified by the log index that created it. This is also the fencing token.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Token(pub u8);
 
@@ -21,22 +21,22 @@ pub enum Entry {
     Create(Client),
     /// A node leaves the queue.
     Delete(Token),
-    /// The session of a client ends, and its nodes go with it.
+    /// A client's session ends, and its nodes are deleted.
     End(Client),
 }
 
-/// How far a client is, as it believes.
+/// A client's progress, as the client itself sees it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Phase {
-    /// It has not asked yet.
+    /// It has not requested the lock yet.
     Idle,
-    /// Its node is created, and the reply under way.
+    /// Its node is created, and the reply is in flight.
     Asked(Token),
     /// The connection broke before the reply. The client does not know whether it has a node.
     Unsure,
-    /// It knows its node, and must look at the queue.
+    /// It knows its node, and must list the queue.
     Queued(Token),
-    /// It watches the node before its own.
+    /// It watches its predecessor's node.
     Waiting {
         /// Its own node.
         node: Token,
@@ -54,15 +54,15 @@ pub enum Phase {
 /// One client.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Member {
-    /// How far it is.
+    /// Its progress.
     pub phase: Phase,
     /// The server that it is connected to.
     pub server: Server,
-    /// How much of the log it has seen the effects of.
+    /// The length of the log prefix whose effects it has seen.
     pub seen: u8,
 }
 
-/// Everything there is.
+/// The whole state.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct State {
     /// The log.
@@ -98,7 +98,7 @@ impl State {
         self.log[..usize::from(upto)].contains(&Entry::End(client))
     }
 
-    /// The queue after `upto` entries: the nodes that exist, with their owners, the first first.
+    /// The queue after `upto` entries: the nodes that exist, with their owners, oldest first.
     pub fn queue(&self, upto: u8) -> impl Iterator<Item = (Token, Client)> {
         let log = &self.log[..usize::from(upto)];
         (0..).zip(log).filter_map(move |(at, entry)| {

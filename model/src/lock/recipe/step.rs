@@ -6,7 +6,7 @@ use super::planted::Defect;
 use super::state::{Client, Entry, Phase, Server, State, Token};
 
 impl Recipe {
-    /// The state after `action`, or `None` where the action is not possible.
+    /// The state after `action`, or `None` if the action is impossible.
     pub fn apply(&self, state: &State, action: Action) -> Option<State> {
         let mut next = state.clone();
         let phase = |client: Client| state.clients[usize::from(client.0)].phase;
@@ -59,7 +59,7 @@ impl Recipe {
         }
     }
 
-    /// The leader looks up the session when the write takes effect.
+    /// Creates the client's node. The leader checks that the session is open when the write takes effect.
     fn create(&self, state: &mut State, client: Client) -> Option<()> {
         if state.has_ended(client, state.end()) {
             return set(state, client, Phase::Lost);
@@ -73,8 +73,9 @@ impl Recipe {
         set(state, client, Phase::Unsure)
     }
 
-    /// The name of the node says whose it is, so the client recognises it. Before it looks, it lets its server catch up with
-    /// the leader (`sync`): the reply that was lost is no part of what the client has seen.
+    /// Looks for the client's node after a lost reply; a node's name identifies its owner. The client first
+    /// makes its server catch up with the leader (`sync`), because it has not seen the create, so a lagging
+    /// server may accept it.
     fn retry(&self, state: &mut State, client: Client) -> Option<()> {
         if self.planted == Some(Defect::L03) {
             return self.create(state, client);
@@ -91,7 +92,7 @@ impl Recipe {
         }
     }
 
-    /// Reading the queue and watching the node before one's own is one step: ZooKeeper sets the watch with the read.
+    /// Lists the queue and watches the predecessor in one step: ZooKeeper sets the watch with the read.
     fn list(&self, state: &mut State, client: Client) -> Option<()> {
         let node = match state.clients[usize::from(client.0)].phase {
             // The reply comes from a server that has applied the creation.
@@ -116,16 +117,17 @@ impl Recipe {
         set(state, client, Phase::Holding(node))
     }
 
-    /// The fencing token of a lock that this node holds.
+    /// The fencing token of a client that holds the lock through `node`.
     pub(super) fn token(&self, node: Token) -> Token {
         match self.planted {
-            // A counter that begins again.
+            // A counter that wraps around.
             Some(Defect::L11) => Token(node.0 % 2),
             _ => node,
         }
     }
 
-    /// The node may be gone because its owner's session ended, and not because it was the holder's.
+    /// Sends the client back to list the queue. The deleted node may have belonged to an expired waiter, not
+    /// to the holder.
     fn notify(&self, state: &mut State, client: Client) -> Option<()> {
         let Phase::Waiting { node, before } = state.clients[usize::from(client.0)].phase else { return None };
         (!state.exists(before, state.view(client))).then_some(())?;
@@ -145,16 +147,17 @@ impl Recipe {
         Some(())
     }
 
-    /// A holder whose session has ended is told so, and knows that others may have had the lock since.
+    /// Releases the lock. A holder whose session has ended gets an error, and so knows that others may have
+    /// held the lock since.
     fn release(&self, state: &mut State, client: Client) -> Option<()> {
         let Phase::Holding(node) = state.clients[usize::from(client.0)].phase else { return None };
         let has_ended = state.has_ended(client, state.end());
         if !has_ended && self.planted != Some(Defect::L05) {
             append(state, Entry::Delete(node));
         }
-        // Or the client library has opened another session, and says nothing.
-        let is_told = has_ended && self.planted != Some(Defect::L17);
-        set(state, client, if is_told { Phase::Lost } else { Phase::Done })
+        // With L17, the client library has silently opened another session.
+        let is_notified = has_ended && self.planted != Some(Defect::L17);
+        set(state, client, if is_notified { Phase::Lost } else { Phase::Done })
     }
 
     fn learn(&self, state: &mut State, client: Client) -> Option<()> {
@@ -163,8 +166,8 @@ impl Recipe {
         set(state, client, Phase::Lost)
     }
 
-    /// A server that is behind what the client has seen refuses it. The client's watches come with it: the server compares
-    /// them with its own state, and tells at once what the client has missed.
+    /// Moves a client to another server, which refuses if it is behind what the client has seen. The client
+    /// registers its watches again, and the server at once reports the changes that the client has missed.
     fn relocate(&self, state: &mut State, client: Client, server: Server) -> Option<()> {
         let member = &mut state.clients[usize::from(client.0)];
         let is_behind = state.servers[usize::from(server.0)] < member.seen;
@@ -172,7 +175,8 @@ impl Recipe {
         state.moves = state.moves.checked_sub(1)?;
         member.server = server;
         if let (Some(Defect::L19), Phase::Waiting { node, .. }) = (self.planted, member.phase) {
-            // Nothing is watched any more. The client's own node stands for a node that nobody removes.
+            // The watch is lost. Model that by waiting for the client's own node, which no other client
+            // deletes.
             member.phase = Phase::Waiting { node, before: node };
         }
         Some(())
@@ -184,7 +188,7 @@ fn set(state: &mut State, client: Client, phase: Phase) -> Option<()> {
     Some(())
 }
 
-/// The leader gives an entry its place, and has applied it.
+/// Appends an entry to the log. The leader applies it at once.
 fn append(state: &mut State, entry: Entry) -> Token {
     state.log.push(entry);
     let leader = usize::from(state.leader.0);
@@ -199,7 +203,7 @@ fn sync(state: &mut State, client: Client) -> u8 {
     end
 }
 
-/// A client may be silent because it has crashed, is paused, or cannot reach its server. Nobody can tell.
+/// Expires a session. The leader cannot tell whether the client has crashed, is paused, or is cut off.
 fn expire(state: &mut State, client: Client) -> Option<()> {
     (!state.has_ended(client, state.end())).then_some(())?;
     state.expiries = state.expiries.checked_sub(1)?;
@@ -213,7 +217,8 @@ fn catch_up(state: &mut State, server: Server) -> Option<()> {
     (*applied < end).then(|| *applied += 1)
 }
 
-/// The log is replicated, so the next leader has all of it. Replies of the one before are lost, and its clients move.
+/// Makes the next server the leader; it has the whole log. The old leader's pending replies are lost, and its
+/// clients move to the new leader.
 fn failover(state: &mut State) -> Option<()> {
     state.failovers = state.failovers.checked_sub(1)?;
     let (old, end) = (state.leader, state.end());

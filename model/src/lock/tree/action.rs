@@ -1,16 +1,16 @@
-//! Everything that can be written.
+//! The writes.
 
 use super::state::Session;
 use serde::{Deserialize, Serialize};
 
-/// How long a new node shall stay.
+/// The lifetime of a new node.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Lifetime {
     /// Until it is deleted.
     Persistent,
     /// Until the session of its creator ends.
     Ephemeral,
-    /// Until it had children and has none any more.
+    /// Until its last child is deleted.
     Container,
 }
 
@@ -19,11 +19,11 @@ pub enum Lifetime {
 pub enum Operation {
     /// Creates a node.
     Create {
-        /// Its path, or the beginning of it if it is sequential.
+        /// Its path; for a sequential node, the prefix of its path.
         path: String,
-        /// How long it stays.
+        /// Its lifetime.
         lifetime: Lifetime,
-        /// Its path ends in the number of its birth.
+        /// Whether a sequence number is appended to the path.
         sequential: bool,
     },
     /// Deletes a node without children.
@@ -71,18 +71,18 @@ pub enum Action {
         /// The path.
         path: String,
     },
-    /// A leader begins its reign.
+    /// A leader begins its term.
     Lead {
-        /// The number of the reign.
+        /// The number of the term.
         reign: u64,
     },
-    /// The leader has heard nothing from a session for its whole timeout.
+    /// The leader has had no heartbeat from a session for its whole timeout.
     Expire {
         /// The session.
         session: Session,
-        /// The reign in which the leader watched it.
+        /// The term in which the leader timed the session out.
         reign: u64,
-        /// How many writes of the session the leader knew.
+        /// How many writes of the session the leader had applied.
         known: u64,
     },
 }

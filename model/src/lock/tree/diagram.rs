@@ -1,18 +1,18 @@
-//! How a write looks: sessions, the leader, and the tree between them.
+//! Sequence diagrams of the writes, with lanes for the sessions, the leader and the tree.
 
 use super::action::{Action, Operation};
 use super::state::{Reply, Session, State};
 use super::{OPENED, kind};
 use quorate_spec::{Actor, Diagram};
 
-/// The lanes: the sessions, the leader, the tree.
+/// The diagram's lanes: the sessions, the leader, the tree.
 pub(super) fn actors() -> Vec<Actor> {
     let sessions = (1..=OPENED).map(|number| Actor::new(format!("c{number}"), "client", number));
     let one = |id: &str| Actor { id: id.to_owned(), name: id.to_owned(), role: id.to_owned() };
     sessions.chain([one("leader"), one("tree")]).collect()
 }
 
-/// How `action` looks.
+/// The diagram of one step.
 pub(super) fn picture(action: &Action, after: &State) -> Diagram {
     let (actor, label) = match action {
         Action::Open => ("tree".to_owned(), "opens a session".to_owned()),
@@ -21,7 +21,7 @@ pub(super) fn picture(action: &Action, after: &State) -> Diagram {
             (lane(*session), operations.iter().map(operation).collect::<Vec<_>>().join(", "))
         }
         Action::Reap { path } => ("leader".to_owned(), format!("removes {path} if it is empty")),
-        Action::Lead { reign } => ("leader".to_owned(), format!("begins reign {reign}")),
+        Action::Lead { reign } => ("leader".to_owned(), format!("begins term {reign}")),
         Action::Expire { session, .. } => ("leader".to_owned(), format!("expires {}", lane(*session))),
     };
     let refusal = match after.reply {

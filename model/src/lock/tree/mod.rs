@@ -1,44 +1,46 @@
-//! The tree: what a lock service keeps, write by write.
+//! The data tree of the lock service, and the effect of each write on it.
 //!
 //! # The algorithm
 //!
-//! A replicated log gives all writes one order; this model says what each of them does. Nodes form a tree. A node may be
-//! *ephemeral*: it belongs to a session and goes with it. It may be *sequential*: its name ends in a number that grows with
-//! every child that its parent ever had. A lock is an ephemeral sequential node, held by the lowest number.
+//! A replicated log gives all writes one order; this model says what each of them does. Nodes form a tree. An
+//! *ephemeral* node belongs to a session and is deleted with it. The name of a *sequential* node ends in a
+//! number that grows with every child that its parent ever had. A lock is a queue of ephemeral sequential
+//! nodes, and the lowest number holds it.
 //!
 //! | what happens | action |
 //! |---|---|
 //! | a client opens or ends a session | `Open`, `Close` |
-//! | a client creates, deletes, writes and checks nodes, several together or not at all | `Write` |
-//! | a leader begins its reign | `Lead` |
-//! | the leader ends a session of which it has heard nothing, if it still reigns and the session has not written since | `Expire` |
-//! | the leader removes a container that had children and has none | `Reap` |
+//! | a client creates, deletes, writes and checks nodes, in one atomic transaction | `Write` |
+//! | a leader begins its term | `Lead` |
+//! | the leader expires a silent session, if it is still the leader and the session has not written since | `Expire` |
+//! | the leader removes a container whose last child was deleted | `Reap` |
 //!
 //! Sources: Hunt, Konar, Junqueira and Reed, *ZooKeeper: Wait-free coordination for Internet-scale systems* (ATC'10) §2;
 //! ZooKeeper's programmer's guide; Burrows, *The Chubby lock service* (OSDI'06) §2.4.
 //!
-//! # How it is put
+//! # How it is modelled
 //!
-//! * **A write that is refused is a write.** It has its place in the order and an answer, and changes nothing else.
-//! * **Whoever decides looks at the log.** Whether a session is open, a container empty or an expiry due is decided when the
-//!   entry takes effect. What its sender saw may be over by then, and the planted defects believe it.
+//! * **A refused write is still a log entry.** It has an index and a reply, and changes nothing else.
+//! * **Conditions are evaluated when an entry is applied.** This covers whether a session is open, a
+//!   container is empty, or an expiry is valid. What the sender saw may be stale by then; several planted
+//!   defects rely on it anyway.
 //! * Data, access lists and times are left out. The production code is compared with a real ZooKeeper for them.
 //!
 //! # What refines it
 //!
 //! `quorate_core::lock::Tree`, in every sequence of writes of this scope, and in long random ones.
-//! `checks/src/lock/refine/tree.rs` maps them to actions.
+//! `checks/lock/src/refine/tree.rs` maps them to actions.
 //!
-//! # What is claimed
+//! # Properties
 //!
 //! | property | function | source |
 //! |---|---|---|
-//! | LK-S3 tokens grow | [`property::tokens_grow`] | *Chubby* §2.4 |
-//! | LK-S6 owners live | [`property::owners_live`] | *ZooKeeper* §2.1 |
-//! | LK-S9 numbers grow | [`property::numbers_grow`] | *ZooKeeper* §2.1 |
+//! | LK-S3 monotonic tokens | [`property::tokens_grow`] | *Chubby* §2.4 |
+//! | LK-S6 ephemeral nodes have open sessions | [`property::owners_live`] | *ZooKeeper* §2.1 |
+//! | LK-S9 sequence numbers increase | [`property::numbers_grow`] | *ZooKeeper* §2.1 |
 //! | LK-S10 no premature expiry | [`property::expiry_is_due`] | ZooKeeper's programmer's guide |
-//! | LK-S11 nothing after the end | [`property::no_late_write`] | ZOOKEEPER-1208 |
-//! | LK-S19 all or nothing | [`property::whole`] | *ZooKeeper* §2.3 |
+//! | LK-S11 no success after expiry | [`property::no_late_write`] | ZOOKEEPER-1208 |
+//! | LK-S19 atomic writes | [`property::whole`] | *ZooKeeper* §2.3 |
 
 pub mod action;
 mod diagram;
@@ -54,15 +56,15 @@ use quorate_spec::{Actor, Claims, Diagram, Kind, Spec};
 use state::{Point, Session, State};
 use stateright::{Model, Property};
 
-/// The sessions that are open at the beginning.
+/// The number of sessions that are open in the initial state.
 const OPENED: u64 = 2;
 
-/// The tree with its bounds. They bound what a search tries; [`Tree::apply`] knows none.
+/// The tree, with the bounds of a search. [`Tree::apply`] ignores the bounds.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Tree {
-    /// The most writes in one run, those that open the sessions apart.
+    /// The maximum number of writes in one run, not counting those that set up the initial state.
     pub longest: u64,
-    /// The rule that is broken on purpose, if any.
+    /// The planted defect, if any.
     pub planted: Option<Defect>,
 }
 
@@ -117,7 +119,7 @@ impl Model for Tree {
     type State = State;
     type Action = Action;
 
-    /// Two clients have a session, and a leader reigns.
+    /// Two sessions are open, and the first leader term has begun.
     fn init_states(&self) -> Vec<State> {
         let begin = [Action::Open, Action::Open, Action::Lead { reign: 1 }];
         let state = begin.iter().fold(State::new(), |state, action| self.apply(&state, action));

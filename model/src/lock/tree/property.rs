@@ -1,14 +1,18 @@
-//! The claims.
+//! The properties of the model.
 
 use super::Tree;
 use super::action::Action;
 use super::state::{Kind, Node, Point, Refusal, Reply, State, parent};
 use quorate_spec::Claims;
 
-/// Makes the claims about the tree.
+/// Adds the claims about the tree.
 pub(super) fn claims(claims: &mut Claims<Tree>) {
     claims
-        .always_step("LK-S3", "tokens grow: a node that is created later has a greater number", tokens_grow)
+        .always_step(
+            "LK-S3",
+            "monotonic tokens: a node that is created later has a greater creation index",
+            tokens_grow,
+        )
         .when_step(something_was_created)
         .always("LK-S6", "the session of every ephemeral node is open", owners_live)
         .when(something_is_ephemeral)
@@ -16,23 +20,28 @@ pub(super) fn claims(claims: &mut Claims<Tree>) {
         .when(two_are_numbered)
         .always_step(
             "LK-S10",
-            "no premature expiry: a session ends only for a leader that reigns and knows its last write",
+            "no premature expiry: an expiry is void after a leader change or a later write of the session",
             expiry_is_due,
         )
         .when_step(something_expires)
         .always_step(
             "LK-S11",
-            "nothing after the end: no write is done in the name of a session that has ended",
+            "no success after expiry: every write of a session that has ended is refused",
             no_late_write,
         )
         .when_step(a_session_is_late)
-        .always_step("LK-S19", "a refused write changes nothing, and a parent outlives its children", whole)
+        .always_step(
+            "LK-S19",
+            "atomic writes: a refused write changes nothing, and every node's parent exists",
+            whole,
+        )
         .when_step(a_write_is_refused_or_reaps);
 }
 
-/// LK-S3. Burrows, *The Chubby lock service* (OSDI'06) §2.4: a sequencer tells a later holder from an earlier one.
+/// LK-S3. Burrows, *The Chubby lock service* (OSDI'06) §2.4: a sequencer distinguishes a later holder from an
+/// earlier one.
 pub fn tokens_grow(_: &Tree, before: &State, _: &Action, after: &State) -> bool {
-    born(before, after).all(|node| node.created > before.now)
+    created_nodes(before, after).all(|node| node.created > before.now)
 }
 
 /// LK-S6. Hunt et al., *ZooKeeper* (ATC'10) §2.1: the system removes ephemeral nodes when the session ends.
@@ -70,7 +79,7 @@ pub fn whole(_: &Tree, before: &State, _: &Action, after: &State) -> bool {
         && after.nodes.keys().all(|path| after.nodes.contains_key(parent(path)))
 }
 
-fn born<'s>(before: &'s State, after: &'s State) -> impl Iterator<Item = &'s Node> {
+fn created_nodes<'s>(before: &'s State, after: &'s State) -> impl Iterator<Item = &'s Node> {
     let is_new = |(path, node): &(&String, &Node)| {
         before.nodes.get(*path).is_none_or(|old| old.created != node.created)
     };
@@ -86,7 +95,7 @@ fn numbered(state: &State) -> impl Iterator<Item = (&str, u64, Point)> {
 }
 
 fn something_was_created(_: &Tree, before: &State, _: &Action, after: &State) -> bool {
-    born(before, after).next().is_some()
+    created_nodes(before, after).next().is_some()
 }
 
 fn something_is_ephemeral(_: &Tree, state: &State) -> bool {

@@ -1,4 +1,4 @@
-//! The bounds in which the model is searched.
+//! The bounds within which the model is searched.
 
 use super::Tree;
 use crate::Scope;
@@ -7,14 +7,14 @@ use crate::Scope;
 pub fn all() -> Vec<Scope<Tree>> {
     vec![Scope {
         name: "writes",
-        says: "every sequence of 14 writes of 2 sessions",
+        says: "every sequence of up to 6 writes by 2 sessions, with up to 14 choices at each step",
         model: Tree::new(MAX_WRITES),
         depth: None,
         expect: Vec::new(),
     }]
 }
 
-/// The most writes in one run.
+/// The maximum number of writes in one run.
 pub const MAX_WRITES: u64 = 6;
 
 #[doc(hidden)]

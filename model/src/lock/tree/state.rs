@@ -3,35 +3,35 @@
 use quorate_flat::Map;
 use serde::{Deserialize, Serialize};
 
-/// A point in the order of writes, from 1.
+/// The position of a write in the log, from 1.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Point(pub u64);
 
-/// A session, by the write that opened it.
+/// A session, identified by the write that opened it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Session(pub Point);
 
-/// How long a node stays.
+/// The lifetime of a node.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Kind {
     /// Until it is deleted.
     Persistent,
     /// Until this session ends.
     Ephemeral(Session),
-    /// Until it had children and has none any more.
+    /// Until its last child is deleted.
     Container,
 }
 
 /// One node.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Node {
-    /// How long it stays.
+    /// Its lifetime.
     pub kind: Kind,
     /// The write that created it. For a lock, this is the fencing token.
     pub created: Point,
     /// The last write of its data.
     pub changed: Point,
-    /// The last write by which a child came or went.
+    /// The last write that created or deleted a child.
     pub children_changed: Point,
     /// How often its data was written.
     pub version: u64,
@@ -39,7 +39,7 @@ pub struct Node {
     pub births: u64,
 }
 
-/// The reason of a refusal.
+/// The reason for a refusal.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Refusal {
     /// The session has ended.
@@ -69,33 +69,33 @@ pub enum Outcome {
     Checked,
 }
 
-/// The answer to a write.
+/// The reply to a write.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Reply {
     /// A session is open.
     Opened(Session),
     /// All operations took effect.
     Done(Vec<Outcome>),
-    /// The operation at this place, from 0, was refused, and none took effect.
+    /// The operation at this index, from 0, was refused, and no operation took effect.
     Refused(u64, Refusal),
-    /// The session ended, the node was removed, or the leader reigns.
+    /// The write took effect: the session ended, the container was removed, or the term began.
     Over,
     /// The write came too late to have an effect.
     Void,
 }
 
-/// Everything there is.
+/// The whole state.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct State {
-    /// The last write.
+    /// The position of the last write.
     pub now: Point,
     /// The nodes by path.
     pub nodes: Map<String, Node>,
     /// The open sessions, each with the number of writes that came from it.
     pub sessions: Map<Session, u64>,
-    /// The reign of the leader.
+    /// The current leader term.
     pub reign: u64,
-    /// The answer to the last write.
+    /// The reply to the last write.
     pub reply: Option<Reply>,
 }
 

@@ -6,7 +6,7 @@ use super::planted::Defect;
 use super::state::{Kind, Node, Outcome, Refusal, Reply, Session, State, parent};
 
 impl Tree {
-    /// The state after a write. Every write gets a place in the order, also one that is refused.
+    /// The state after a write. Every write takes a log position, even one that is refused.
     pub fn apply(&self, state: &State, action: &Action) -> State {
         let mut next = state.clone();
         next.now.0 += 1;
@@ -35,7 +35,7 @@ impl Tree {
         next
     }
 
-    /// A session ends, and its nodes go with it.
+    /// Ends a session and deletes its ephemeral nodes.
     fn end(&self, state: &mut State, session: Session) -> Reply {
         if state.sessions.remove(&session).is_none() {
             return Reply::Void;
@@ -141,7 +141,7 @@ impl Tree {
         Ok(Outcome::Created(path))
     }
 
-    /// The container is empty now, whatever the leader saw when it proposed this.
+    /// Removes a container only if it is empty now, whatever the leader saw when it proposed this.
     fn reap(&self, state: &mut State, path: &str) -> Reply {
         let is_used =
             state.nodes.get(path).is_none_or(|node| node.kind != Kind::Container || node.births == 0);
@@ -154,7 +154,7 @@ impl Tree {
     }
 }
 
-/// Removes a node, which its parent notices.
+/// Removes a node and updates its parent's `children_changed`.
 fn remove(state: &mut State, path: &str) {
     state.nodes.remove(path);
     let now = state.now;

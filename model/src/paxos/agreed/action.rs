@@ -1,4 +1,4 @@
-//! Everything that can happen.
+//! The actions of the model.
 
 use super::state::{Client, CommandId, Index, ReadId, Server};
 use serde::{Deserialize, Serialize};
@@ -6,17 +6,17 @@ use serde::{Deserialize, Serialize};
 /// One step.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Action {
-    /// A client asks for a command, for the first time or again.
+    /// A client submits a command, for the first time or as a retry.
     Ask {
         /// The command.
         stamp: CommandId,
     },
-    /// A command gets the next place in the order.
+    /// A command is appended to the log.
     Order {
         /// The command.
         stamp: CommandId,
     },
-    /// A client leaves the client table, at the next place in the order.
+    /// The eviction of a client from the client table is appended to the log.
     Evict {
         /// The client.
         client: Client,
@@ -30,14 +30,14 @@ pub enum Action {
     Install {
         /// The server.
         server: Server,
-        /// The point of the snapshot.
+        /// The index of the snapshot.
         upto: Index,
     },
-    /// A server crashes and comes back with an earlier state.
+    /// A server crashes and restarts from an earlier state.
     Restart {
         /// The server.
         server: Server,
-        /// The point of that state.
+        /// The index of the state that it recovers.
         upto: Index,
     },
     /// A server that has applied a command answers its client.
@@ -47,25 +47,25 @@ pub enum Action {
         /// The server.
         server: Server,
     },
-    /// An attempt ends without an answer: its server crashed, or leads no longer. The command may stand or not, and may
-    /// yet come to.
+    /// An attempt ends without a reply, because its server crashed or lost leadership. The command may
+    /// already be in the log, be appended later, or never be appended.
     Lose {
         /// The command.
         stamp: CommandId,
     },
-    /// A server tells a client that it is no longer in the client table.
+    /// A server replies that the client has been evicted from the client table.
     Refuse {
-        /// The command that the client asked for.
+        /// The command that the client submitted.
         stamp: CommandId,
         /// The server.
         server: Server,
     },
-    /// A client asks for a read.
+    /// A client begins a read.
     AskRead {
         /// The read.
         read: ReadId,
     },
-    /// A read gets its index.
+    /// A read is assigned its read index.
     ReadIndex {
         /// The read.
         read: ReadId,

@@ -1,4 +1,4 @@
-//! How a step looks: clients, servers, and the log between them.
+//! Sequence diagrams of the steps, with lanes for the clients, the log and the servers.
 
 use super::Agreed;
 use super::action::Action;
@@ -6,7 +6,7 @@ use super::kind;
 use super::state::{Client, CommandId, Index, Server};
 use quorate_spec::{Actor, Diagram};
 
-/// The lanes: the clients, the log, the servers.
+/// The diagram's lanes: the clients, the log, the servers.
 pub(super) fn actors(model: &Agreed) -> Vec<Actor> {
     let clients = (0..model.clients).map(|number| Actor::new(format!("c{number}"), "client", number));
     let log = Actor { id: "log".to_owned(), name: "log".to_owned(), role: "log".to_owned() };
@@ -14,19 +14,21 @@ pub(super) fn actors(model: &Agreed) -> Vec<Actor> {
     clients.chain([log]).chain(servers).collect()
 }
 
-/// How `action` looks.
+/// The diagram of one step.
 pub(super) fn picture(action: &Action) -> Diagram {
     let (actor, label) = match *action {
-        Action::Ask { stamp } => (client(stamp.client), format!("asks for {}", name(stamp))),
-        Action::Order { stamp } => ("log".to_owned(), format!("{} gets the next place", name(stamp))),
+        Action::Ask { stamp } => (client(stamp.client), format!("submits {}", name(stamp))),
+        Action::Order { stamp } => ("log".to_owned(), format!("{} is appended to the log", name(stamp))),
         Action::Evict { client } => ("log".to_owned(), format!("client {} is evicted", client.0)),
         Action::Apply { server } => (lane(server), "applies the next entry".to_owned()),
         Action::Install { server, upto } => (lane(server), format!("installs the snapshot {}", after(upto))),
-        Action::Restart { server, upto } => (lane(server), format!("crashes and comes back {}", after(upto))),
+        Action::Restart { server, upto } => {
+            (lane(server), format!("crashes and restarts from the state {}", after(upto)))
+        }
         Action::Answer { stamp, server } => (lane(server), format!("answers {}", name(stamp))),
-        Action::Lose { stamp } => (client(stamp.client), format!("gets no answer to {}", name(stamp))),
+        Action::Lose { stamp } => (client(stamp.client), format!("gets no reply to {}", name(stamp))),
         Action::Refuse { stamp, server } => (lane(server), format!("refuses {}", name(stamp))),
-        Action::AskRead { read } => ("log".to_owned(), format!("read {} is asked", read.0)),
+        Action::AskRead { read } => ("log".to_owned(), format!("read {} begins", read.0)),
         Action::ReadIndex { read, index } => {
             ("log".to_owned(), format!("read {} must see the state {}", read.0, after(index)))
         }

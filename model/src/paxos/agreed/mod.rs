@@ -1,64 +1,70 @@
-//! The agreed log: what a service may rely on that runs on a replicated log. It is the specification of the production server.
+//! The agreed log: the guarantees of a replicated log to the service that runs on it. This is the
+//! specification of the production server.
 //!
 //! # The algorithm
 //!
-//! There is none. [`super::log`] says how replicas agree; this model says what they agree on, so that a lock service or a
-//! registry can be checked on top of a log without three Paxos replicas below it. Commands stand in one order and take
-//! effect in that order. Each server has applied a beginning of it, and answers clients from there.
+//! This model has no consensus algorithm. [`super::log`] says how replicas agree; this model says what they
+//! agree on, so that a lock service or a registry can be checked on top of a log without three Paxos replicas
+//! below it. Commands have one total order and take effect in that order. Each server has applied a prefix of
+//! the log, and answers clients from that state.
 //!
 //! | what happens | action |
 //! |---|---|
-//! | a client asks for a command, under a stamp (client and number) that stays the same in every attempt | `Ask` |
-//! | the command gets a place in the order, once | `Order` |
+//! | a client submits a command, with an id (client and sequence number) that is the same in every attempt | `Ask` |
+//! | the command is appended to the log, at most once | `Order` |
 //! | a server applies the next entry | `Apply` |
-//! | a server is brought forward by a snapshot, and never sees the entries in between | `Install` |
-//! | a server crashes and comes back with an earlier state | `Restart` |
-//! | a server that has applied the command answers; a retry gets the answer of the first time | `Answer` |
-//! | the answer is lost by a change of leader or a crash, although the command may stand | `Lose` |
-//! | a client has to leave the client table, for want of room | `Evict` |
-//! | the client asks again and is refused: nobody knows any more whether the command took effect | `Refuse` |
-//! | a client asks for a read, and the read gets an index that covers all that was answered before | `AskRead`, `ReadIndex` |
+//! | a server catches up by installing a snapshot, and never sees the entries in between | `Install` |
+//! | a server crashes and restarts from an earlier state | `Restart` |
+//! | a server that has applied the command replies; a retry gets the same reply as the first attempt | `Answer` |
+//! | the reply is lost in a leader change or a crash, although the command may be in the log | `Lose` |
+//! | a client is evicted because the client table is full | `Evict` |
+//! | an evicted client retries and is refused: it is no longer known whether its command took effect | `Refuse` |
+//! | a client begins a read, and the read gets an index that covers every earlier reply | `AskRead`, `ReadIndex` |
 //! | a server that has applied everything before the index answers the read | `Read` |
 //!
 //! Sources: Liskov and Cowling, *Viewstamped Replication Revisited* §4.1 (the client table); Ongaro, *Consensus: Bridging
 //! Theory and Practice* §6.3 (sessions) and §6.4 (reads by index); Chandra, Griesemer and Redstone, *Paxos Made Live*
 //! §5.5 (snapshots).
 //!
-//! # How it is put
+//! # How it is modelled
 //!
-//! * **An answer is a place.** The output of a command is a function of the commands before it, so the model keeps the
-//!   point at which the command took effect. Production code refines that with an object whose every output is different.
-//! * **Only what has an effect has a place.** No-ops, commands chosen a second time and refused ones have none. The slots
-//!   of a log map onto places by leaving those out.
-//! * **Every client is in the client table from the start.** To open a session is no step; to lose it is one.
-//! * **Attempts are counted, not named.** A client may ask several servers for the same command at once.
-//! * The step function compares numbers and knows no bounds. Only the enumeration of actions for a search does.
+//! * **A reply is a log index.** The output of a command is a function of the commands before it, so the
+//!   model only keeps the index at which the command took effect. Production code is checked with a
+//!   replicated object whose outputs are all distinct.
+//! * **Only entries with an effect have an index.** No-ops, duplicates and refused commands are omitted. The
+//!   slots of a real log map to indices by skipping those.
+//! * **Every client is in the client table from the start.** Opening a session is not a step; eviction is.
+//! * **Attempts are counted, not identified.** A client may submit the same command to several servers at
+//!   once.
+//! * The step function only compares numbers and has no bounds. Only the enumeration of actions for a search
+//!   is bounded.
 //!
 //! # What refines it
 //!
 //! Two logs refine it: the Paxos server, and the harness's *sequencer*, a stand-in for Paxos that orders commands at one node.
 //! A service that is searched on the sequencer sees only behaviour that this model allows, though not necessarily all of it.
 //!
-//! `checks/src/paxos/refine/agreed` says what each step of the server is here, and `checks/models/src/paxos/agreed/mapping.rs`
-//! has what all logs share.
+//! `checks/paxos/src/refine/agreed` maps the server's steps to actions of this model.
+//! `checks/models/src/paxos/agreed/mapping.rs` has the part of the mapping that all logs share.
 //!
-//! # What is claimed
+//! # Properties
 //!
 //! | property | function | source |
 //! |---|---|---|
 //! | PX-S4 stability | [`property::stability`] | *Paxos Made Simple* §2.1 |
 //! | PX-S13 executed prefix | [`property::executed_prefix`] | *Paxos Made Moderately Complex* §2.1 |
 //! | PX-S14 exactly once | [`property::exactly_once`] | *Viewstamped Replication Revisited* §4.1 |
-//! | PX-S15 snapshot exact | [`property::snapshot_exact`] | *Paxos Made Live* §5.5 |
+//! | PX-S15 exact snapshots | [`property::snapshot_exact`] | *Paxos Made Live* §5.5 |
 //! | PX-S17 linearizable reads | [`property::reads_see_answers`] | *Consensus: Bridging Theory and Practice* §6.4 |
-//! | PX-S25 evicted for good | [`property::evicted_for_good`] | *Consensus: Bridging Theory and Practice* §6.3 |
+//! | PX-S25 eviction is final | [`property::evicted_for_good`] | *Consensus: Bridging Theory and Practice* §6.3 |
 //! | PX-R6 a snapshot is installed | [`property::a_snapshot_is_installed`] | |
 //! | PX-R8 a retry is answered | [`property::a_retry_is_answered`] | |
-//! | PX-R9 a client is refused, although its command stands | [`property::refused_unknowing`] | |
+//! | PX-R9 an evicted client is refused although its command is in the log | [`property::refused_unknowing`] | |
 //!
-//! PX-S14 is called "exactly once", but it claims *at most* once: it does not say that a command ever takes effect.
-//! It rests on two steps in `step.rs`: `Order` gives a stamp at most one place, and `Answer` always returns that place.
-//! In production code `Table::execute` decides both (`impl/core/src/paxos/server/clients.rs`).
+//! PX-S14 is called "exactly once", but it claims *at most* once: it does not say that a command ever takes
+//! effect. It depends on two actions in `step.rs`: `Order` appends a command id at most once, and `Answer`
+//! always returns that index. In production code `Table::execute` decides both
+//! (`impl/core/src/paxos/server/clients.rs`).
 
 pub mod action;
 mod diagram;
@@ -74,7 +80,7 @@ use quorate_spec::{Actor, Claims, Diagram, Kind, Spec};
 use state::{Client, CommandId, State};
 use stateright::{Model, Property};
 
-/// The agreed log with its bounds. They bound what a search tries; [`Agreed::apply`] knows none but `servers`.
+/// The agreed log, with the bounds of a search. [`Agreed::apply`] ignores all bounds except `servers`.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Agreed {
     /// How many servers there are.
@@ -83,20 +89,21 @@ pub struct Agreed {
     pub clients: u64,
     /// How many commands each client has.
     pub commands: u64,
-    /// How many clients may be evicted, from the first.
+    /// How many clients may be evicted, counting from client 0.
     pub evictions: u64,
     /// How many reads there are.
     pub reads: u64,
     /// Servers may install snapshots.
     pub snapshots: bool,
-    /// How many servers may crash and come back, from the first.
+    /// How many servers may crash and restart, counting from server 0.
     pub restarts: u8,
-    /// The rule that is broken on purpose, if any.
+    /// The planted defect, if any.
     pub planted: Option<Defect>,
 }
 
 impl Agreed {
-    /// Two servers and two clients with a command each; snapshots, and nothing else that is optional.
+    /// Two servers, and two clients with one command each. Snapshots are on; evictions, reads and restarts
+    /// are off.
     pub fn new() -> Self {
         Agreed {
             servers: 2,

@@ -1,4 +1,4 @@
-//! The bounds in which the model is searched.
+//! The bounds within which the model is searched.
 
 use super::Agreed;
 use crate::{Expectation, Scope};
@@ -8,13 +8,13 @@ pub fn all() -> Vec<Scope<Agreed>> {
     vec![
         scope(
             "reads",
-            "2 servers, a command that may be asked again, and a read; a server may crash",
+            "2 servers, one command that may be retried, and one read; one server may crash",
             Agreed { restarts: 1, ..Agreed::reading() },
             &[("PX-R6", 3), ("PX-R8", 6)],
         ),
         scope(
             "evictions",
-            "2 servers, 2 clients with a command each, of whom one may be evicted",
+            "2 servers, 2 clients with one command each; one client may be evicted",
             Agreed { evictions: 1, ..Agreed::new() },
             &[("PX-R6", 2), ("PX-R8", 6), ("PX-R9", 5)],
         ),

@@ -1,4 +1,5 @@
-//! The state of the agreed log: the order, what each server has of it, and what clients were answered.
+//! The state of the agreed log: the entries, the prefix that each server has applied, and the replies to
+//! clients.
 
 use quorate_flat::{Map, Set};
 use serde::{Deserialize, Serialize};
@@ -7,12 +8,12 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Client(pub u64);
 
-/// Names one command of one client. It is the same in every attempt.
+/// Identifies one command of one client. Every attempt uses the same id.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct CommandId {
     /// The client.
     pub client: Client,
-    /// The client's number for the command, from 0.
+    /// The client's sequence number for the command, from 0.
     pub sequence: u64,
 }
 
@@ -20,90 +21,92 @@ pub struct CommandId {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Server(pub u8);
 
-/// A read, from 0. A read that is asked again is another one.
+/// The id of a read, from 0. A retried read gets a new id.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct ReadId(pub u64);
 
-/// A point in the order: the number of entries before it.
+/// A position in the log: the number of entries before it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Index(pub u64);
 
-/// One place in the order. No-ops, and commands that are chosen a second time, have no place.
+/// One entry of the agreed log. No-ops and duplicate commands have no entry.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Entry {
     /// A command takes effect.
     Command(CommandId),
-    /// A client leaves the client table.
+    /// A client is evicted from the client table.
     Evict(Client),
 }
 
-/// Everything there is.
+/// The whole state.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct State {
     /// The agreed entries, in order.
     pub order: Vec<Entry>,
-    /// The part of the order that each server has applied, by server.
+    /// The prefix of the log that each server has applied, indexed by server.
     pub servers: Vec<Applied>,
-    /// The commands that clients asked for.
+    /// The commands that clients have submitted.
     pub calls: Map<CommandId, Call>,
-    /// The reads that clients asked for.
+    /// The reads that clients have begun.
     pub reads: Map<ReadId, Read>,
 }
 
 /// The state of one server.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Applied {
-    /// The server says that its state is the one at this point.
+    /// The index up to which the server claims to have applied the log.
     pub upto: Index,
     /// The entries that its state holds, in the order in which they took effect there.
     pub entries: Vec<Entry>,
-    /// The point of the snapshot from which the state comes, if it comes from one: the server never saw the entries
-    /// before it one by one.
+    /// The index of the snapshot that the state is based on; 0 for none. The server never applied the entries
+    /// before it individually.
     pub installed: Index,
 }
 
 /// One command, as its client sees it.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Call {
-    /// Attempts that wait for an answer.
+    /// The number of attempts that are waiting for a reply.
     pub open: u64,
-    /// An attempt was given up without an answer. What became of the command is then unknown to the client.
+    /// An attempt ended without a reply, so the client does not know the command's outcome.
     pub lost: bool,
-    /// Every answer. An answer is the output of the command, and so says at which point the command took effect.
+    /// Every reply received. A reply is the command's output, modelled as the index at which the command took
+    /// effect.
     #[serde(with = "quorate_spec::set")]
     pub answers: Set<Index>,
-    /// The client was told that it is no longer in the client table.
+    /// The client was refused because it had been evicted from the client table.
     pub refused: bool,
 }
 
 /// One read, as its client sees it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Read {
-    /// The highest point that any answer had shown when the read was asked. The read must see all before it.
+    /// The highest index that any reply had revealed when the read began. The read must see all entries
+    /// before it.
     pub covers: Index,
     /// The read index: a server answers once it has applied everything before it.
     pub index: Option<Index>,
-    /// The point from which the read was answered.
+    /// The index of the state from which the read was answered.
     pub answer: Option<Index>,
 }
 
 impl State {
-    /// Nothing has happened yet among this many servers.
+    /// The initial state, with this many servers.
     pub fn new(servers: u8) -> Self {
         State { servers: vec![Applied::default(); servers.into()], ..State::default() }
     }
 
-    /// The point after the last entry.
+    /// The index after the last entry.
     pub fn end(&self) -> Index {
         Index(self.order.len() as u64)
     }
 
-    /// The point at which a command took effect first, if it did.
+    /// The index at which a command first took effect, if it did.
     pub fn place(&self, stamp: CommandId) -> Option<Index> {
         place(&self.order, stamp)
     }
 
-    /// The highest point that an answer has shown to any client.
+    /// The highest index that a reply has revealed to any client.
     pub fn shown(&self) -> Index {
         let commands = self.calls.values().flat_map(|call| &call.answers).map(|place| Index(place.0 + 1));
         let reads = self.reads.values().filter_map(|read| read.answer);
@@ -117,12 +120,12 @@ impl State {
 }
 
 impl Applied {
-    /// The answer that this server's client table has for a command.
+    /// The reply that this server's client table holds for a command.
     pub fn knows(&self, stamp: CommandId) -> Option<Index> {
         if self.has_evicted(stamp.client) { None } else { place(&self.entries, stamp) }
     }
 
-    /// Is the client no longer in this server's client table?
+    /// Whether the client has been evicted from this server's client table.
     pub fn has_evicted(&self, client: Client) -> bool {
         self.entries.contains(&Entry::Evict(client))
     }

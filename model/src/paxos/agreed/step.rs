@@ -6,7 +6,7 @@ use super::planted::Defect;
 use super::state::{Applied, Call, Client, CommandId, Entry, Index, Read, ReadId, Server, State};
 
 impl Agreed {
-    /// The state after `action`, or `None` where the action is not possible or changes nothing (a stutter).
+    /// The state after `action`, or `None` if the action is impossible or changes nothing (a stutter).
     pub fn apply(&self, state: &State, action: Action) -> Option<State> {
         let mut next = state.clone();
         match action {
@@ -26,7 +26,8 @@ impl Agreed {
         (next != *state).then_some(next)
     }
 
-    /// Every action worth trying in `state`, in a fixed order. A client asks again once it waits no longer.
+    /// Every action worth trying in `state`, in a fixed order. A client only retries when it has no attempt
+    /// in flight.
     pub(super) fn possible(&self, state: &State, actions: &mut Vec<Action>) {
         let servers = || (0..self.servers).map(Server);
         for stamp in self.stamps() {
@@ -60,10 +61,11 @@ impl Agreed {
         }
     }
 
-    /// The command was asked for and has no place yet, and its client is still in the client table.
+    /// Appends a command that was submitted and is not in the log yet, if its client is still in the client
+    /// table.
     ///
-    /// A command that a real log has chosen twice has one place here, whatever the server did with the second. If the server
-    /// has executed it again, that shows in the next answer, read or snapshot.
+    /// A command that a real log has chosen twice has one entry here, whatever the server did with the
+    /// duplicate. If the server executed it again, the next reply, read or snapshot reveals that.
     fn order(&self, state: &mut State, stamp: CommandId) -> Option<()> {
         let is_new = state.place(stamp).is_none() || self.planted == Some(Defect::P19);
         let is_known = !state.order.contains(&Entry::Evict(stamp.client))
@@ -85,7 +87,7 @@ impl Agreed {
         Some(())
     }
 
-    /// The snapshot is ahead of the server.
+    /// Installs a snapshot, which must be ahead of the server's state.
     fn install(&self, state: &mut State, server: Server, upto: Index) -> Option<()> {
         let State { order, servers, .. } = state;
         let applied = servers.get_mut(usize::from(server.0))?;
@@ -95,7 +97,7 @@ impl Agreed {
         Some(())
     }
 
-    /// A command that is asked again is answered as it was the first time.
+    /// Replies to a command. A retry gets the same reply as the first attempt.
     fn answer(&self, state: &mut State, stamp: CommandId, server: Server) -> Option<()> {
         let applied = state.applied(server)?;
         let mut place = applied.knows(stamp)?;
@@ -114,7 +116,7 @@ impl Agreed {
         Some(())
     }
 
-    /// The index covers all that was answered before the read was asked, and lies within the order.
+    /// Assigns a read index. It must cover every reply sent before the read began, and lie within the log.
     fn read_index(&self, state: &mut State, read: ReadId, index: Index) -> Option<()> {
         let end = state.end();
         let read = state.reads.get_mut(&read).filter(|read| read.index.is_none())?;
@@ -133,7 +135,7 @@ impl Agreed {
     }
 }
 
-/// An attempt at a command ends. `None` if none waits: nobody is answered who did not ask.
+/// Ends one attempt at a command. Returns `None` if no attempt is in flight, because a reply needs a request.
 fn attempt(state: &mut State, stamp: CommandId) -> Option<&mut Call> {
     let call = state.calls.get_mut(&stamp)?;
     call.open = call.open.checked_sub(1)?;
@@ -167,7 +169,7 @@ fn ask_read(state: &mut State, read: ReadId) -> Option<()> {
     Some(())
 }
 
-/// The state at a point, as a snapshot holds it; `None` past the end.
+/// The state that a snapshot at `upto` holds; `None` if `upto` is past the end of the log.
 fn from_snapshot(order: &[Entry], upto: Index) -> Option<Applied> {
     let entries = order.get(..usize::try_from(upto.0).ok()?)?.to_vec();
     Some(Applied { upto, entries, installed: upto })

@@ -1,4 +1,4 @@
-//! Every action, in the papers' words.
+//! The actions, named as in the papers.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,5 @@
-//! Pictures of steps, with one arrow per message. Ballots and slots have the same numbers as in the state.
+//! Sequence diagrams of the steps, with one arrow per message. Ballots and slots have the same numbers as in
+//! the state.
 
 mod execution;
 
@@ -11,7 +12,7 @@ use super::{Log, kind};
 /// The lane of all clients.
 pub const CLIENTS: &str = "clients";
 
-/// The lanes: the clients, the proposers, the acceptors with their replicas, the observers, the learners.
+/// The diagram's lanes: the clients, the proposers, the acceptors with their replicas, the observers, the learners.
 pub(super) fn actors(model: &Log) -> Vec<Actor> {
     let proposers = (1..=model.proposers).map(|number| Actor::new(format!("p{number}"), "proposer", number));
     let acceptors = (0..model.acceptors).map(|number| Actor::new(format!("a{number}"), "acceptor", number));
@@ -21,39 +22,39 @@ pub(super) fn actors(model: &Log) -> Vec<Actor> {
     [clients].into_iter().chain(proposers).chain(acceptors).chain(observers).chain(learners).collect()
 }
 
-/// The picture of the step from `before` over `action` to `after`.
+/// The diagram of the step that `action` takes from `before` to `after`.
 pub(super) fn picture(model: &Log, before: &State, action: &Action, after: &State) -> Diagram {
-    let mut picture = Diagram { kind: kind(action).to_string(), ..Diagram::default() };
+    let mut diagram = Diagram { kind: kind(action).to_string(), ..Diagram::default() };
     let acceptors = || after.acceptors().map(acceptor_id);
     match *action {
         Action::Submit { command } => {
-            picture.actor = Some(CLIENTS.to_owned());
-            picture.label = format!("a client submits command {command}");
+            diagram.actor = Some(CLIENTS.to_owned());
+            diagram.label = format!("a client submits command {command}");
         }
         Action::Prepare { ballot, owner } => {
             let prepare = |to| message("Prepare", ballot, "", proposer_id(owner), to);
-            picture.actor = Some(proposer_id(owner));
-            picture.label = format!("proposer {} starts ballot {}", owner.0, ballot.0);
-            picture.sends = acceptors().map(prepare).collect();
+            diagram.actor = Some(proposer_id(owner));
+            diagram.label = format!("proposer {} starts ballot {}", owner.0, ballot.0);
+            diagram.sends = acceptors().map(prepare).collect();
         }
         Action::Promise { acceptor, ballot } => {
             let (own, owner) = (acceptor_id(acceptor), owner(before, ballot));
             let promise = promise(before, acceptor, ballot);
-            picture.label = format!("acceptor {} answers {}", acceptor.0, promise.label);
-            picture.receives = Some(message("Prepare", ballot, "", owner, own.clone()));
+            diagram.label = format!("acceptor {} answers {}", acceptor.0, promise.label);
+            diagram.receives = Some(message("Prepare", ballot, "", owner, own.clone()));
             if after.disks.is_empty() {
-                picture.sends = vec![promise];
+                diagram.sends = vec![promise];
             }
-            picture.actor = Some(own);
+            diagram.actor = Some(own);
         }
         Action::Propose { ballot, slot, value } => {
             let owner = owner(before, ballot);
             let what = in_slot(slot, value);
-            picture.label = format!("ballot {} proposes {what}", ballot.0);
-            picture.reads = before.acceptors().map(|acceptor| promise(before, acceptor, ballot)).collect();
-            picture.sends =
+            diagram.label = format!("ballot {} proposes {what}", ballot.0);
+            diagram.reads = before.acceptors().map(|acceptor| promise(before, acceptor, ballot)).collect();
+            diagram.sends =
                 acceptors().map(|to| message("Propose", ballot, &what, owner.clone(), to)).collect();
-            picture.actor = Some(owner);
+            diagram.actor = Some(owner);
         }
         Action::Accept { acceptor, ballot, slot } => {
             let own = acceptor_id(acceptor);
@@ -61,15 +62,15 @@ pub(super) fn picture(model: &Log, before: &State, action: &Action, after: &Stat
                 before.proposed.get(&(ballot, slot)).map_or(String::new(), |value| in_slot(slot, *value));
             // With slow disks, a separate step sends the vote.
             let learners = if after.disks.is_empty() { after.learned.len() } else { 0 };
-            picture.label = format!("acceptor {} votes for {what} at ballot {}", acceptor.0, ballot.0);
-            picture.receives = Some(message("Propose", ballot, &what, owner(before, ballot), own.clone()));
-            picture.sends = (0..learners)
+            diagram.label = format!("acceptor {} votes for {what} at ballot {}", acceptor.0, ballot.0);
+            diagram.receives = Some(message("Propose", ballot, &what, owner(before, ballot), own.clone()));
+            diagram.sends = (0..learners)
                 .map(|to| message("Accept", ballot, &what, own.clone(), format!("l{to}")))
                 .collect();
-            picture.actor = Some(own);
+            diagram.actor = Some(own);
         }
         Action::Learn { learner, slot, value } => {
-            picture.actor = Some(format!("l{}", learner.0));
+            diagram.actor = Some(format!("l{}", learner.0));
             let what = in_slot(slot, value);
             let ballots = before.proposed.iter().filter(|((_, at), other)| (*at, **other) == (slot, value));
             let vote = |ballot, acceptor| {
@@ -77,12 +78,12 @@ pub(super) fn picture(model: &Log, before: &State, action: &Action, after: &Stat
             };
             let votes = ballots
                 .flat_map(|((ballot, _), _)| before.acceptors().map(|acceptor| vote(*ballot, acceptor)));
-            picture.reads = votes.collect();
-            picture.label = format!("learner {} learns {what}", learner.0);
+            diagram.reads = votes.collect();
+            diagram.label = format!("learner {} learns {what}", learner.0);
         }
-        _ => execution::picture(model, before, *action, after, &mut picture),
+        _ => execution::picture(model, before, *action, after, &mut diagram),
     }
-    picture
+    diagram
 }
 
 fn message(kind: &str, ballot: Ballot, what: &str, from: String, to: String) -> DiagramMessage {
@@ -93,8 +94,9 @@ fn message(kind: &str, ballot: Ballot, what: &str, from: String, to: String) -> 
 
 /// The promise of `ballot` by `acceptor`, with its report: its last vote in each slot.
 fn promise(state: &State, acceptor: Acceptor, ballot: Ballot) -> DiagramMessage {
-    let said = message("Promise", ballot, "", acceptor_id(acceptor), owner(state, ballot));
-    // An implementation may report a promise of somebody who is no acceptor: the picture explains what is wrong with that.
+    let base = message("Promise", ballot, "", acceptor_id(acceptor), owner(state, ballot));
+    // A faulty implementation may report a promise from a node that is not an acceptor. The diagram must
+    // still be drawn, to explain the violation.
     let votes = state.votes.get(acceptor.0 as usize).into_iter().flat_map(|votes| votes.keys());
     let mut slots: Vec<Slot> = votes.map(|(slot, _)| *slot).collect();
     slots.dedup();
@@ -105,7 +107,7 @@ fn promise(state: &State, acceptor: Acceptor, ballot: Ballot) -> DiagramMessage 
     let votes: Vec<String> = votes.collect();
     let report = if votes.is_empty() { "no vote".to_owned() } else { votes.join(", ") };
     // The key stays the same when the acceptor votes again.
-    DiagramMessage { label: format!("{} ({report})", said.label), ..said }
+    DiagramMessage { label: format!("{} ({report})", base.label), ..base }
 }
 
 fn in_slot(slot: Slot, value: Value) -> String {

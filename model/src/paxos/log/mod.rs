@@ -31,9 +31,9 @@
 //!
 //! # Optional parts
 //!
-//! Each part has its own actions and state, and its own files below `state.rs`, `step.rs`, `property.rs` and
-//! `picture.rs`. The step function always supports all parts. A part is off if the initial state has none of its state,
-//! and a search does not try its actions.
+//! Each part has its own actions and state, and its own submodules of `state`, `step`, `property` and
+//! `diagram`. The step function always supports all parts. A part is off if the initial state has none of its
+//! state, and a search does not try its actions.
 //!
 //! * **Disks** ([`Log::disks`]). An acceptor promises and votes in memory, syncs its disk (`Sync`), and then sends its
 //!   promises and votes (`Tell`). A crash loses everything that is not synced (`Restart`). Others only count what was
@@ -54,8 +54,9 @@
 //!
 //! # What refines it
 //!
-//! `quorate_core::paxos::Replica`. `checks/src/paxos/refine/log.rs` maps its steps to actions, and says how. `Replica` does not
-//! recognise retries; the server above it does. For PX-S14 and PX-R8 in production code, go on with [`super::agreed`].
+//! `quorate_core::paxos::Replica`. `checks/paxos/src/refine/log.rs` maps its steps to actions. `Replica` does
+//! not recognise retries; the server above it does. For PX-S14 and PX-R8 in production code, see
+//! [`super::agreed`].
 //!
 //! # Properties
 //!
@@ -65,18 +66,18 @@
 //! | PX-S2 validity | [`property::validity`] | *Paxos Made Simple* §2.1, §3 |
 //! | PX-S3 integrity | [`property::integrity`] | *Paxos Made Simple* §2.3 |
 //! | PX-S4 stability | [`property::stability`] | *Paxos Made Simple* §2.1 |
-//! | PX-S5 ballot unique | [`property::ballot_unique`] | *Paxos Made Simple* §2.2 |
+//! | PX-S5 unique ballots | [`property::ballot_unique`] | *Paxos Made Simple* §2.2 |
 //! | PX-S6 one value per ballot | [`property::one_value_per_ballot`] | Lamport, TLA+ `Voting` |
-//! | PX-S7 promise monotone | [`property::promise_monotone`] | *Paxos Made Simple* §2.2 |
-//! | PX-S8 promise respected | [`property::promise_respected`] | *Paxos Made Simple* §2.2 (P1a) |
-//! | PX-S9 accepted ballot monotone | [`property::accepted_ballot_monotone`] | *Paxos Made Simple* §2.2 |
-//! | PX-S10 safe at its ballot | [`property::safe_at`] | Lamport, TLA+ `Voting` |
-//! | PX-S11 quorums intersect (a test, no claim) | [`property::quorums_intersect`] | arithmetic; Howard et al., *Flexible Paxos* §3 |
-//! | PX-S12 quorums are distinct acceptors | [`property::quorum_distinct`] | *Paxos Made Simple* §2.2 |
+//! | PX-S7 monotonic promises | [`property::promise_monotone`] | *Paxos Made Simple* §2.2 |
+//! | PX-S8 promises are kept | [`property::promise_respected`] | *Paxos Made Simple* §2.2 (P1a) |
+//! | PX-S9 monotonic votes | [`property::accepted_ballot_monotone`] | *Paxos Made Simple* §2.2 |
+//! | PX-S10 `SafeAt` | [`property::safe_at`] | Lamport, TLA+ `Voting` |
+//! | PX-S11 quorums intersect (a unit test, not a claim) | [`property::quorums_intersect`] | arithmetic; Howard et al., *Flexible Paxos* §3 |
+//! | PX-S12 distinct quorums | [`property::quorum_distinct`] | *Paxos Made Simple* §2.2 |
 //! | PX-S13 executed prefix | [`property::executed_prefix`] | *Paxos Made Moderately Complex* §2.1 |
 //! | PX-S14 exactly once | [`property::exactly_once`] | *Paxos Made Moderately Complex* §2.1 |
-//! | PX-S15 snapshot exact | [`property::snapshot_exact`] | *Paxos Made Live* §5.5 |
-//! | PX-S16 acknowledged is durable | [`property::acknowledged_is_durable`] | *Paxos Made Simple* §2.5 |
+//! | PX-S15 exact snapshots | [`property::snapshot_exact`] | *Paxos Made Live* §5.5 |
+//! | PX-S16 durability | [`property::acknowledged_is_durable`] | *Paxos Made Simple* §2.5 |
 //! | PX-S17 linearizable | [`property::linearizable`] | Herlihy and Wing, *Linearizability* §2 |
 //! | PX-S19 no unsynced state is sent | [`property::told_is_synced`] | *Paxos Made Simple* §2.5 |
 //! | PX-L2 holes are filled | [`property::no_hole`] | *Paxos Made Simple* §3 |
@@ -86,7 +87,7 @@
 //! | PX-R4 a restart between promise and vote | [`property::restart_before_vote`] | |
 //! | PX-R5 a no-op is chosen | [`property::a_noop_is_chosen`] | |
 //! | PX-R6 a snapshot is installed | [`property::a_snapshot_is_installed`] | |
-//! | PX-R7 a leader returns | [`property::a_leader_returns`] | |
+//! | PX-R7 a leader is elected again | [`property::a_leader_returns`] | |
 //! | PX-R8 a retry is answered | [`property::a_retry_is_answered`] | |
 //!
 //! PX-S18 is waived: it is about leases, and neither this model nor production code relies on one; every read asks a
@@ -128,19 +129,19 @@ pub struct Log {
     pub ballots: u64,
     /// The number of commands that a search tries, from 1. [`Log::apply`] has no such bound.
     pub commands: u8,
-    /// Clients have submitted every command from the start. This saves a search the states before that.
+    /// Whether every command is already submitted in the initial state, which makes the search smaller.
     pub submitted_at_start: bool,
     /// The number of proposers that start the ballots of a search, in turn. [`Log::apply`] has no such bound.
     pub proposers: u64,
     /// Writes must be synced to become durable, and are sent only after that, unless a planted defect breaks this rule.
     pub disks: bool,
-    /// The number of acceptors' replicas that execute, from the first. If this and `observers` are 0, the model only
-    /// covers agreement.
+    /// The number of acceptors, counting from 0, that have a replica which executes the log. If this and
+    /// `observers` are 0, the model only covers agreement.
     pub replicas: u8,
     /// The number of observers: replicas without an acceptor, which execute but never vote.
     pub observers: u8,
-    /// The number of replicas that a search lets restart, from the first; it also lets every observer restart.
-    /// [`Log::apply`] has no such bound.
+    /// The number of replicas, counting from 0, that may restart in a search. If it is positive, every
+    /// observer may restart too. [`Log::apply`] has no such bound.
     pub restarts: u8,
     /// Lets a search take and install snapshots, and compact below them. [`Log::apply`] always allows it.
     pub snapshots: bool,

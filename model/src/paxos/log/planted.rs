@@ -1,17 +1,17 @@
-//! Variants with known defects, each with the property that detects it and the length of the shortest run.
+//! Planted defects, each with the property that detects it and the length of the shortest counterexample.
 
 use super::Log;
 use crate::{Expectation, Scope};
 use quorate_spec::Tier::{self, Full, Quick};
 
-/// A rule broken on purpose. The ids are those of the table in [`crate::paxos`].
+/// A planted defect. The ids are those of the table in [`crate::paxos`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Defect {
     /// A new leader ignores the reports in the promises, and proposes any value. *Paxos Made Simple* §2.2, P2c.
     P01,
     /// An acceptor sends promises and votes that are not synced yet.
     P05Early,
-    /// An acceptor answers every prepare, and may so lower its promise.
+    /// An acceptor answers every prepare, even if that lowers its promise.
     P07,
     /// A leader counts observers among the acceptors that promised or voted.
     P09Observer,
@@ -22,8 +22,8 @@ pub enum Defect {
     P17,
     /// A replica executes a decided slot without waiting for the slots below.
     P17Skip,
-    /// A command that is decided in two slots is executed twice, because there is no client table. With the variants below,
-    /// there is one, and it does not know the command.
+    /// A command that is decided in two slots is executed twice, because there is no client table. The other
+    /// P19 variants have a client table that forgets the command.
     P19,
     /// The client table only remembers the last command, not the last command of every client.
     P19Last,
@@ -49,7 +49,7 @@ pub enum Defect {
 
 /// One defect, in the smallest scope that shows it.
 pub struct Planted {
-    /// The defect's id: `P01`.
+    /// The defect's id, such as `P01`.
     pub id: &'static str,
     /// The property that must detect it.
     pub property: &'static str,
@@ -62,7 +62,7 @@ pub fn all() -> Vec<Planted> {
     Full.select(tiered())
 }
 
-/// As [`all`], each with its tier.
+/// The same list as [`all`], with the tier of each element.
 pub fn tiered() -> Vec<(Tier, Planted)> {
     let mut all = agreement();
     all.extend(durability());
@@ -80,7 +80,7 @@ fn plant(
     model: Log,
     expect: &[(&'static str, u32)],
 ) -> Planted {
-    // One step more, so that the search finds the state without a successor.
+    // Search one step deeper, so that the search can tell that a state has no successor.
     let depth = expect.iter().map(|(_, steps)| *steps + 1).max();
     let expect = expect.iter().map(|(claim, steps)| (*claim, Expectation::Violated { steps: *steps }));
     Planted { id, property, scope: Scope { name: id, says, model, depth, expect: expect.collect() } }
@@ -187,7 +187,7 @@ fn execution() -> Vec<(Tier, Planted)> {
             plant(
                 "P17-skip",
                 "PX-S13",
-                "a replica that does not wait at a hole executes another log",
+                "a replica that skips a hole executes a different log",
                 broken(Defect::P17Skip, Log::exactly_once()),
                 &[("PX-S13", 8)],
             ),
@@ -242,7 +242,7 @@ fn snapshots() -> Vec<(Tier, Planted)> {
             plant(
                 "P21-label",
                 "PX-S15",
-                "a snapshot that is one slot ahead of its label",
+                "a snapshot holds one slot more than its index says",
                 broken(Defect::P21Label, Log::snapshots()),
                 &[("PX-S15", 9), ("PX-S13", 11)],
             ),
@@ -262,7 +262,7 @@ fn snapshots() -> Vec<(Tier, Planted)> {
             plant(
                 "P21-unsaved",
                 "PX-S16",
-                "a vote that is forgotten before a snapshot holds it is not durable",
+                "an acceptor compacts a vote that no snapshot covers yet, so the vote is not durable",
                 broken(Defect::P21Unsaved, Log::compaction()),
                 &[("PX-S16", 9)],
             ),
@@ -297,7 +297,7 @@ fn reads() -> Vec<(Tier, Planted)> {
             plant(
                 "P23-index",
                 "PX-S17",
-                "a new leader that has decided nothing yet takes too low an index",
+                "a new leader that has decided nothing yet picks a read index that is too low",
                 broken(Defect::P23Index, Log::reads()),
                 &[("PX-S17", 16)],
             ),

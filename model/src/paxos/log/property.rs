@@ -29,18 +29,18 @@ pub(super) fn claims(model: &Log, claims: &mut Claims<Log>) {
     if model.ballots > 1 {
         claims.sometimes("PX-R2", "a value is adopted from an earlier ballot", a_value_is_adopted).sometimes(
             "PX-R3",
-            "a proposal meets an acceptor that has promised more",
+            "a proposal is refused by an acceptor that has promised a higher ballot",
             a_proposal_is_refused,
         );
     }
     claims.sometimes("PX-R5", "a no-op is chosen", a_noop_is_chosen);
     if model.ballots > model.proposers {
-        claims.sometimes("PX-R7", "a leader steps down and wins again", a_leader_returns);
+        claims.sometimes("PX-R7", "a leader steps down and is elected again", a_leader_returns);
     }
     if model.learners > 0 {
         claims.at_end(
             "PX-L2",
-            "holes are filled: none is left below a learned slot when a run has ended",
+            "holes are filled: at the end of a run, no slot below a learned slot is unlearned",
             no_hole,
         );
     }
@@ -55,7 +55,11 @@ fn decision_claims(model: &Log, claims: &mut Claims<Log>) {
         .when(something_is_chosen);
     if model.learners > 0 || model.executes() {
         claims
-            .always("PX-S3", "a learned value was voted for by a quorum at one ballot", integrity)
+            .always(
+                "PX-S3",
+                "integrity: a quorum voted for every learned value at a single ballot",
+                integrity,
+            )
             .when(something_is_learned);
     }
     claims
@@ -68,7 +72,7 @@ fn ballot_claims(model: &Log, claims: &mut Claims<Log>) {
     claims
         .always_step(
             "PX-S5",
-            "ballots are unique: each belongs to one incarnation of a proposer",
+            "unique ballots: each ballot belongs to one incarnation of one proposer",
             ballot_unique,
         )
         .when_step(is_prepare)
@@ -78,21 +82,29 @@ fn ballot_claims(model: &Log, claims: &mut Claims<Log>) {
             one_value_per_ballot,
         )
         .when(something_is_voted_for)
-        .always_step("PX-S7", "a promised ballot never falls", promise_monotone)
+        .always_step(
+            "PX-S7",
+            "monotonic promises: an acceptor's promised ballot never decreases",
+            promise_monotone,
+        )
         .when_step(is_promise_or_accept)
-        .always_step("PX-S8", "an acceptor never votes below its promise", promise_respected)
+        .always_step(
+            "PX-S8",
+            "promises are kept: an acceptor never votes below its promised ballot",
+            promise_respected,
+        )
         .when_step(is_vote);
     if model.ballots > 1 {
         claims
             .always_step(
                 "PX-S9",
-                "votes rise in ballot: an acceptor's next vote in a slot is at a higher one",
+                "monotonic votes: an acceptor's successive votes in a slot have increasing ballots",
                 accepted_ballot_monotone,
             )
             .when_step(is_second_vote)
             .always(
                 "PX-S10",
-                "safe at its ballot: nothing else can be chosen below a ballot that proposes a value",
+                "SafeAt: if a ballot proposes a value, no other value can be chosen at a lower ballot",
                 safe_at,
             )
             .when(proposed_above_another_ballot);
@@ -100,7 +112,7 @@ fn ballot_claims(model: &Log, claims: &mut Claims<Log>) {
     claims
         .always_step(
             "PX-S12",
-            "quorums are distinct acceptors: those of a proposal and of a learned value, each at one ballot",
+            "distinct quorums: proposing and learning each need enough distinct acceptors at one ballot",
             quorum_distinct,
         )
         .when_step(is_propose_or_learn);
@@ -114,7 +126,8 @@ pub fn agreement(model: &Log, state: &State) -> Result<(), String> {
     decisions(model, state).find(differs).map_or(Ok(()), |(slot, _)| Err(decided_in(model, state, slot)))
 }
 
-/// In words: each value that is chosen in `slot`, with its votes, and each that is only learned.
+/// Describes each value that is chosen in `slot`, with its votes, and each value that is learned but not
+/// chosen.
 fn decided_in(model: &Log, state: &State, slot: Slot) -> String {
     let name = |value: Value| match value {
         Value::Noop => "the no-op".to_owned(),
@@ -131,13 +144,15 @@ fn decided_in(model: &Log, state: &State, slot: Slot) -> String {
         let voters: Vec<String> = voters.map(|acceptor| acceptor.0.to_string()).collect();
         format!("{} at ballot {} by acceptors {}", name(*value), ballot.0, voters.join(" and "))
     };
-    let learned: Set<Value> =
-        learned_or_decided(state).filter(|(place, _)| *place == slot).map(|(_, value)| value).collect();
+    let learned: Set<Value> = learned_or_decided(state)
+        .filter(|(other_slot, _)| *other_slot == slot)
+        .map(|(_, value)| value)
+        .collect();
     let is_only_learned = |value: &Value| chosen.iter().all(|(_, other)| other != value);
     let only_learned = learned.into_iter().filter(is_only_learned);
-    let only_learned = only_learned.map(|value| format!("{} is learned although it is not", name(value)));
-    let said: Vec<String> = chosen.iter().map(by).chain(only_learned).collect();
-    format!("in slot {}, chosen are {}", slot.0, said.join(", and "))
+    let only_learned = only_learned.map(|value| format!("{} is learned but not chosen", name(value)));
+    let parts: Vec<String> = chosen.iter().map(by).chain(only_learned).collect();
+    format!("in slot {}, these values are chosen: {}", slot.0, parts.join(", and "))
 }
 
 /// PX-S2. *Paxos Made Simple* §2.1: only a proposed value is chosen; §3: or the no-op.
@@ -201,7 +216,7 @@ pub fn accepted_ballot_monotone(_: &Log, before: &State, _: &Action, after: &Sta
         let last = votes.filter(|(voted_in, _)| *voted_in == slot).map(|(_, ballot)| *ballot).max();
         if let Some(last) = last.filter(|last| *last >= ballot) {
             return Err(format!(
-                "acceptor {} votes in slot {} at ballot {}, after it has voted there at {}",
+                "acceptor {} votes in slot {} at ballot {}, after it has voted in that slot at ballot {}",
                 acceptor.0, slot.0, ballot.0, last.0
             ));
         }
@@ -256,7 +271,7 @@ pub fn no_hole(_: &Log, state: &State) -> Result<(), Reason> {
     let first = (0..).zip(&state.learned).find_map(|(learner, learned)| Some((learner, hole(learned)?)));
     first.map_or(Ok(()), |(learner, slot): (usize, u64)| {
         let why =
-            format!("nothing more can happen, and learner {learner} has learned nothing in slot {slot}");
+            format!("no further step is possible, and learner {learner} has learned nothing in slot {slot}");
         Err(Reason::new(why).rests_on(format!("learned.{learner}")))
     })
 }

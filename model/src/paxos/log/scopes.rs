@@ -9,7 +9,7 @@ pub fn all() -> Vec<Scope<Log>> {
     Full.select(tiered())
 }
 
-/// As [`all`], each with its tier.
+/// The same list as [`all`], with the tier of each element.
 pub fn tiered() -> Vec<(Tier, Scope<Log>)> {
     let mut scopes = agreement();
     scopes.extend(durability());
@@ -65,7 +65,7 @@ fn durability() -> Vec<(Tier, Scope<Log>)> {
             Full,
             scope(
                 "durability",
-                "1 slot, 2 ballots, disks slower than memory; a restart loses unsynced writes",
+                "1 slot, 2 ballots, writes need a sync; a restart loses unsynced writes",
                 Log::durability(),
                 &[("PX-R1", 12), ("PX-R2", 12), ("PX-R3", 9), ("PX-R4", 11), ("PX-R5", 12)],
             ),
@@ -74,7 +74,7 @@ fn durability() -> Vec<(Tier, Scope<Log>)> {
             Full,
             scope(
                 "acknowledgements",
-                "2 slots, 1 ballot, disks slower than memory: which slots a vote acknowledges",
+                "2 slots, 1 ballot, writes need a sync; checks which slots a vote acknowledges",
                 Log::acknowledgements(),
                 &[("PX-R1", 12), ("PX-R4", 11), ("PX-R5", 12)],
             ),
@@ -89,7 +89,7 @@ fn execution() -> Vec<(Tier, Scope<Log>)> {
             Quick,
             scope(
                 "exactly-once",
-                "2 slots, 2 commands, each perhaps in both; 2 replicas execute and answer",
+                "2 slots, 2 commands that may be chosen twice; 2 replicas execute and reply",
                 Log::exactly_once(),
                 &[("PX-R1", 6), ("PX-R5", 6), ("PX-R8", 15)],
             ),
@@ -98,7 +98,7 @@ fn execution() -> Vec<(Tier, Scope<Log>)> {
             Full,
             scope(
                 "retries",
-                "3 slots, 2 commands, each perhaps again after the other; 1 replica executes and answers",
+                "3 slots, 2 commands that may recur after each other; 1 replica executes and replies",
                 Log::retries(),
                 &[("PX-R1", 6), ("PX-R5", 6), ("PX-R8", 14)],
             ),
@@ -107,7 +107,7 @@ fn execution() -> Vec<(Tier, Scope<Log>)> {
             Quick,
             scope(
                 "compaction",
-                "1 slot, 2 ballots: a new leader asks acceptors that have compacted the slot away",
+                "1 slot, 2 ballots: a new leader runs phase 1 on acceptors that have compacted the slot",
                 Log::compaction(),
                 &[("PX-R1", 6), ("PX-R2", 7), ("PX-R3", 5), ("PX-R5", 6), ("PX-R6", 10)],
             ),
@@ -116,7 +116,7 @@ fn execution() -> Vec<(Tier, Scope<Log>)> {
             Full,
             scope(
                 "snapshots",
-                "2 slots, a command perhaps in both; 2 replicas install snapshots and restart from them",
+                "2 slots, 1 command that may be chosen twice; 2 replicas install snapshots and restart",
                 Log::snapshots(),
                 &[("PX-R1", 6), ("PX-R5", 6), ("PX-R6", 10), ("PX-R8", 14)],
             ),
@@ -134,7 +134,7 @@ fn execution() -> Vec<(Tier, Scope<Log>)> {
             Full,
             scope(
                 "observer",
-                "2 slots, a command perhaps in both; a replica, and an observer that never votes",
+                "2 slots, 1 command that may be chosen twice; a replica, and an observer that never votes",
                 Log::observer(),
                 &[("PX-R1", 6), ("PX-R5", 6), ("PX-R6", 10), ("PX-R8", 14)],
             ),

@@ -1,5 +1,5 @@
-//! The state of Paxos over slots, in the papers' words. This file has the state for agreement; the files below have
-//! that of the optional parts.
+//! The state of Paxos over slots, named as in the papers. This file has the state for agreement; the
+//! submodules have that of the optional parts.
 
 mod client;
 mod disk;
@@ -25,7 +25,7 @@ impl Ballot {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Slot(pub u64);
 
-/// One life of a proposer, from a start to the next crash.
+/// One incarnation of a proposer, from a start to the next crash.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Incarnation(pub u64);
 

@@ -1,5 +1,5 @@
-//! The guard and effect of every action. This file has the actions of agreement; the files below have those of the
-//! optional parts.
+//! The guard and effect of every action. This file has the actions for agreement; the submodules have those
+//! of the optional parts.
 
 mod disk;
 mod execute;
@@ -146,7 +146,7 @@ impl Log {
             };
             return state.acceptors().filter(voted).count() >= quorum;
         }
-        let mut proposals = state.proposed.iter().filter(|((_, place), _)| *place == slot);
+        let mut proposals = state.proposed.iter().filter(|((_, other_slot), _)| *other_slot == slot);
         proposals.any(|((ballot, _), proposed)| *proposed == value && self.counted(state, *ballot, slot))
     }
 
@@ -155,9 +155,9 @@ impl Log {
     fn counted(&self, state: &State, ballot: Ballot, slot: Slot) -> bool {
         let told = |acceptor: &Acceptor| match self.planted {
             Some(Defect::P27) => {
-                let mut places =
+                let mut later =
                     state.proposed.range((ballot, slot)..).take_while(|((at, _), _)| *at == ballot);
-                places.any(|((_, place), _)| state.told_vote(*acceptor, *place, ballot))
+                later.any(|((_, other_slot), _)| state.told_vote(*acceptor, *other_slot, ballot))
             }
             _ => state.told_vote(*acceptor, slot, ballot),
         };

@@ -47,9 +47,9 @@ fn is_distinguished(state: &State) -> bool {
 /// `state` with its acceptors in this order.
 fn reordered(state: &State, order: &[Acceptor]) -> State {
     let mut next = state.clone();
-    for (place, acceptor) in (0..).map(Acceptor).zip(order) {
-        next.promised[place.0 as usize] = state.promised(*acceptor);
-        next.votes[place.0 as usize].clone_from(&state.votes[acceptor.0 as usize]);
+    for (target, acceptor) in (0..).map(Acceptor).zip(order) {
+        next.promised[target.0 as usize] = state.promised(*acceptor);
+        next.votes[target.0 as usize].clone_from(&state.votes[acceptor.0 as usize]);
     }
     next
 }

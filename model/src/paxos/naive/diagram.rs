@@ -1,11 +1,11 @@
-//! Pictures of steps, with one arrow per message, from proposers through acceptors to learners.
+//! Sequence diagrams of the steps, with one arrow per message, from proposers through acceptors to learners.
 
 use quorate_spec::{Actor, Diagram, DiagramMessage};
 
 use super::action::Action;
 use super::state::{Agree, Proposal, State};
 
-/// The lanes: proposers, acceptors, learners.
+/// The diagram's lanes: proposers, acceptors, learners.
 pub(super) fn actors(init: &State) -> Vec<Actor> {
     let lanes = |letter: char, role: &'static str, count: usize| {
         (0..count).map(move |number| Actor::new(format!("{letter}{number}"), role, number))
@@ -16,43 +16,43 @@ pub(super) fn actors(init: &State) -> Vec<Actor> {
         .collect()
 }
 
-/// The picture of the step from `before` over `action` to `after`.
+/// The diagram of the step that `action` takes from `before` to `after`.
 pub(super) fn picture(before: &State, action: &Action, after: &State) -> Diagram {
-    let mut picture =
+    let mut diagram =
         Diagram { sends: sent(before, after), kind: super::kind(action).to_string(), ..Diagram::default() };
     match action {
         Action::Propose { proposer, number } => {
-            picture.actor = Some(format!("p{proposer}"));
-            picture.label = format!("proposer {proposer} draws {number} and sends it to all acceptors");
+            diagram.actor = Some(format!("p{proposer}"));
+            diagram.label = format!("proposer {proposer} draws {number} and sends it to all acceptors");
         }
         Action::Receive(proposal) => {
             let message = proposed(after, proposal);
             let own = after.acceptors[usize::from(proposal.acceptor)].own;
             let answer = match own {
-                _ if !picture.sends.is_empty() => "agrees".to_owned(),
+                _ if !diagram.sends.is_empty() => "agrees".to_owned(),
                 Some(own) => format!("stays silent, its own state is {own}"),
                 None => "stays silent, it has no state of its own".to_owned(),
             };
-            picture.actor = Some(message.to.clone());
-            picture.label = format!("acceptor {} receives {} and {answer}", proposal.acceptor, message.label);
-            picture.receives = Some(message);
+            diagram.actor = Some(message.to.clone());
+            diagram.label = format!("acceptor {} receives {} and {answer}", proposal.acceptor, message.label);
+            diagram.receives = Some(message);
         }
         Action::Learn(agree) => {
             let message = agreed(agree);
             let learned = after.learners[agree.learner as usize].learned;
             let learned =
                 learned.map_or("has learned nothing".to_owned(), |value| format!("has learned {value}"));
-            picture.actor = Some(message.to.clone());
-            picture.label = format!("learner {} receives {} and {learned}", agree.learner, message.label);
-            picture.receives = Some(message);
+            diagram.actor = Some(message.to.clone());
+            diagram.label = format!("learner {} receives {} and {learned}", agree.learner, message.label);
+            diagram.receives = Some(message);
         }
         Action::Crash { acceptor } => {
-            picture.actor = Some(format!("a{acceptor}"));
-            picture.label = format!("acceptor {acceptor} crashes for good");
-            picture.fault = Some("crash".to_owned());
+            diagram.actor = Some(format!("a{acceptor}"));
+            diagram.label = format!("acceptor {acceptor} crashes permanently");
+            diagram.fault = Some("crash".to_owned());
         }
     }
-    picture
+    diagram
 }
 
 fn sent(before: &State, after: &State) -> Vec<DiagramMessage> {

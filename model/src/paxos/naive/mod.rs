@@ -1,10 +1,10 @@
 //! Paxos as tutorials often describe it, which is not Paxos.
 //!
-//! # The article
+//! # The tutorial's description
 //!
 //! "The proposer draws a random number and sends it to all acceptors. An acceptor agrees if the number equals its own
 //! state. When enough acceptors agree, the learner takes the smallest agreed value." There are no ballots and there is
-//! no first phase. The article does not define an acceptor's own state, nor how many agreements are enough; every
+//! no first phase. The tutorial does not define an acceptor's own state, nor how many agreements are enough; every
 //! reading of it is a [`Variant`].
 //!
 //! # The model
@@ -29,16 +29,16 @@
 //! | N6 | answers with its own state | smallest of any | PX-S2 in 3, PX-S4 in 5, PX-S1 in 5 |
 //! | N7 | adopts the first value, agrees iff equal | smallest after all three agree | safe; stuck in 9 with a crash |
 //!
-//! N3 and N7 are the lesson. They are safe because an acceptor never changes its mind, and they block for the same
-//! reason. Ballots, and a first phase that finds out which value may have been chosen already, exist so that acceptors
-//! *can* change their minds safely: see [`super::single_decree`].
+//! N3 and N7 are the instructive cases. They are safe because an acceptor never changes its value, and they
+//! block for the same reason. Ballots, and a first phase that finds out which value may already have been
+//! chosen, exist so that acceptors *can* change their values safely: see [`super::single_decree`].
 //!
 //! | property | function | source |
 //! |---|---|---|
 //! | PX-S1 agreement | [`property::agreement`] | *Paxos Made Simple* §2.1 |
 //! | PX-S2 validity | [`property::validity`] | *Paxos Made Simple* §2.1 |
 //! | PX-S4 stability | [`property::stability`] | *Paxos Made Simple* §2.1 |
-//! | PX-L1 a run that ends has learned | [`property::ends_learned`] | *Paxos Made Simple* §2.1 |
+//! | PX-L1 termination | [`property::ends_learned`] | *Paxos Made Simple* §2.1 |
 //! | PX-R1 a value is chosen | [`property::learned`] | |
 //!
 //! The model has no loss or duplication of messages, and no restarts. The readings fail without them.
@@ -56,22 +56,23 @@ use serde::{Deserialize, Serialize};
 use state::{Acceptor, Learner, Number, State};
 use stateright::{Model, Property};
 
-/// A reading of the article.
+/// A reading (an interpretation) of the tutorial's description: the acceptor's rule, then the learner's rule.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Variant {
-    /// Adopts the first value; smallest of any agreements.
+    /// An acceptor adopts the first value; a learner takes the smallest value of any agreements.
     N1,
-    /// Adopts the first value; smallest of two agreements, equal or not.
+    /// An acceptor adopts the first value; a learner takes the smallest of two agreements, equal or not.
     N2,
-    /// Adopts the first value; the value with two equal agreements.
+    /// An acceptor adopts the first value; a learner takes the value with two equal agreements.
     N3,
-    /// Overwrites; the smallest value with two equal agreements.
+    /// An acceptor overwrites its value; a learner takes the smallest value with two equal agreements.
     N4,
-    /// Has a fixed state and agrees iff equal; smallest of any agreements.
+    /// An acceptor has a fixed state and agrees iff equal; a learner takes the smallest value of any
+    /// agreements.
     N5,
-    /// Answers with its own fixed state; smallest of any answers.
+    /// An acceptor answers with its own fixed state; a learner takes the smallest value of any answers.
     N6,
-    /// Adopts the first value; smallest after all have agreed.
+    /// An acceptor adopts the first value; a learner takes the smallest value once all acceptors have agreed.
     N7,
 }
 
@@ -99,7 +100,7 @@ impl Variant {
     }
 }
 
-/// The article's Paxos, in one reading and with bounds.
+/// The tutorial's Paxos in one [`Variant`], with the bounds of a search.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Naive {
     /// The reading.
@@ -121,7 +122,7 @@ impl Naive {
         Naive { variant, proposers: 2, learners: 2, crashes: 0, start: None }
     }
 
-    /// The number of acceptors; the article has three.
+    /// The number of acceptors; the tutorial has three.
     pub fn acceptors(&self) -> u8 {
         3
     }

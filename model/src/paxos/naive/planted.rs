@@ -21,7 +21,7 @@ pub fn scopes(variant: Variant) -> Vec<Scope<Naive>> {
         |says, expect| Scope { name: "two-proposers", says, model: model.clone(), depth: None, expect };
     match variant {
         Variant::N1 => vec![plain(
-            "a learner that takes the smallest agreed value changes its mind",
+            "a learner that takes the smallest agreed value can change what it has learned",
             vec![("PX-S1", broken(6)), ("PX-S4", broken(6))],
         )],
         Variant::N2 => vec![plain(
@@ -29,11 +29,14 @@ pub fn scopes(variant: Variant) -> Vec<Scope<Naive>> {
             vec![("PX-S1", broken(9)), ("PX-S4", broken(8))],
         )],
         Variant::N3 => vec![
-            plain("the first safe reading: write-once acceptors, two equal agreements", vec![]),
+            plain(
+                "a safe variant: write-once acceptors, and a learner waits for two equal agreements",
+                vec![],
+            ),
             stuck_by_crash(variant),
             Scope {
                 name: "three-proposers",
-                says: "three proposals split the acceptors, and none may change its mind: stuck",
+                says: "three proposals split the write-once acceptors, so no value is ever learned",
                 model: Naive { proposers: 3, learners: 1, ..model },
                 depth: None,
                 expect: vec![("PX-L1", broken(15))],
@@ -52,7 +55,7 @@ pub fn scopes(variant: Variant) -> Vec<Scope<Naive>> {
             vec![("PX-S1", broken(5)), ("PX-S2", broken(3)), ("PX-S4", broken(5))],
         )],
         Variant::N7 => vec![
-            plain("the second safe reading: write-once acceptors, all three must agree", vec![]),
+            plain("a safe variant: write-once acceptors, and a learner waits for all three to agree", vec![]),
             stuck_by_crash(variant),
         ],
     }
@@ -61,7 +64,7 @@ pub fn scopes(variant: Variant) -> Vec<Scope<Naive>> {
 fn stuck_by_crash(variant: Variant) -> Scope<Naive> {
     Scope {
         name: "one-crash",
-        says: "one acceptor crashes, and the others may not change their minds: stuck",
+        says: "one acceptor crashes and the write-once others disagree, so no value is ever learned",
         model: Naive { crashes: 1, learners: 1, ..Naive::new(variant) },
         depth: None,
         expect: vec![("PX-L1", Expectation::Violated { steps: 9 })],

@@ -18,7 +18,7 @@ pub(super) fn claims(model: &Naive, claims: &mut Claims<Naive>) {
         .when(learned)
         .always_step("PX-S4", "stability: a learned value never changes", stability)
         .when_step(learned_before)
-        .at_end("PX-L1", "a run that has ended has learned a value", ends_learned)
+        .at_end("PX-L1", "termination: a value is learned by the end of every run", ends_learned)
         .sometimes("PX-R1", "a value is chosen: a learner has learned it", learned);
 }
 
@@ -58,9 +58,9 @@ pub fn ends_learned(model: &Naive, state: &State) -> Result<(), String> {
             learner.agreed.iter().map(|(acceptor, value)| format!("{value} from acceptor {acceptor}"));
         let agreed = agreed.collect::<Vec<_>>().join(", ");
         let agreed = if agreed.is_empty() { "nothing".to_owned() } else { agreed };
-        format!("learner {number} was told {agreed}")
+        format!("learner {number} has received {agreed}")
     });
-    Err(format!("nothing more can happen, and {}", known.collect::<Vec<_>>().join("; ")))
+    Err(format!("no further step is possible, and {}", known.collect::<Vec<_>>().join("; ")))
 }
 
 /// PX-R1: a learner has learned a value.

@@ -1,4 +1,4 @@
-//! The state of the article's Paxos: the numbers drawn, the messages in flight, and the values learned.
+//! The state of the tutorial's Paxos: the numbers drawn, the messages in flight, and the values learned.
 
 use quorate_flat::Set;
 use serde::{Deserialize, Serialize};

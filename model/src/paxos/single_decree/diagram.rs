@@ -1,5 +1,5 @@
-//! Pictures of steps, with one arrow per message. Proposers and acceptors are numbered from 0; ballots have their own
-//! numbers.
+//! Sequence diagrams of the steps, with one arrow per message. Proposers and acceptors are numbered from 0;
+//! ballots have the same numbers as in the state.
 
 use quorate_spec::{Actor, Diagram, DiagramMessage};
 
@@ -7,7 +7,7 @@ use super::Paxos;
 use super::action::Action;
 use super::state::{Acceptor, Ballot, Message, Proposer, State};
 
-/// The lanes: proposers, acceptors, and one learner for all.
+/// The diagram's lanes: proposers, acceptors, and one learner for all.
 pub(super) fn actors(model: &Paxos) -> Vec<Actor> {
     let proposers = (0..model.proposers).map(|number| Actor::new(format!("p{number}"), "proposer", number));
     let acceptors = (0..model.acceptors).map(|number| Actor::new(format!("a{number}"), "acceptor", number));
@@ -15,12 +15,12 @@ pub(super) fn actors(model: &Paxos) -> Vec<Actor> {
     proposers.chain(acceptors).chain([learner]).collect()
 }
 
-/// The picture of the step from `before` over `action` to `after`.
+/// The diagram of the step that `action` takes from `before` to `after`.
 pub(super) fn picture(before: &State, action: &Action, after: &State) -> Diagram {
     let new = after.messages.difference(&before.messages);
     let sends: Vec<DiagramMessage> = new.flat_map(|message| copies(message, after)).collect();
     let kind = super::kind(action).to_string();
-    let what = sends.first().map_or("nothing new", |said| said.label.as_str()).to_owned();
+    let what = sends.first().map_or("nothing new", |message| message.label.as_str()).to_owned();
     let received =
         |message: &Message, by: Acceptor| copies(message, after).find(|copy| copy.to == acceptor_id(by));
     let (actor, label, receives) = match *action {

@@ -37,27 +37,27 @@
 //! | PX-S2 validity | [`property::validity`] | *Paxos Made Simple* §2.1 |
 //! | PX-S3 integrity | [`property::integrity`] | *Paxos Made Simple* §2.3 |
 //! | PX-S4 stability | [`property::stability`] | *Paxos Made Simple* §2.1 |
-//! | PX-S5 ballot unique | [`property::ballot_unique`] | *Paxos Made Simple* §2.2 |
+//! | PX-S5 unique ballots | [`property::ballot_unique`] | *Paxos Made Simple* §2.2 |
 //! | PX-S6 one value per ballot | [`property::one_value_per_ballot`] | `Voting`, `OneValuePerBallot` |
-//! | PX-S7 promise monotone | [`property::promise_monotone`] | *Paxos Made Simple* §2.2 |
-//! | PX-S8 promise respected | [`property::promise_respected`] | *Paxos Made Simple* §2.2 (P1a) |
-//! | PX-S9 votes rise, and are reported as cast | [`property::vote_honest`] | *Paxos Made Simple* §2.2 |
-//! | PX-S10 safe at its ballot | [`property::safe_at`] | `Voting`, `SafeAt` |
+//! | PX-S7 monotonic promises | [`property::promise_monotone`] | *Paxos Made Simple* §2.2 |
+//! | PX-S8 promises are kept | [`property::promise_respected`] | *Paxos Made Simple* §2.2 (P1a) |
+//! | PX-S9 monotonic votes, reported as cast | [`property::vote_honest`] | *Paxos Made Simple* §2.2 |
+//! | PX-S10 `SafeAt` | [`property::safe_at`] | `Voting`, `SafeAt` |
 //! | PX-S11 quorums intersect | [`property::quorums_intersect`] | arithmetic |
-//! | PX-S12 quorums are distinct acceptors | [`property::quorum_distinct`] | *Paxos Made Simple* §2.2 |
+//! | PX-S12 distinct quorums | [`property::quorum_distinct`] | *Paxos Made Simple* §2.2 |
 //! | PX-R1 a value is chosen | [`property::a_value_is_chosen`] | |
 //! | PX-R2 a value is adopted | [`property::a_value_is_adopted`] | |
 //! | PX-R3 a proposal is refused | [`property::a_proposal_is_refused`] | |
 //! | PX-R4 a restart between promise and vote | [`property::restart_before_vote`] | |
 //!
-//! # Lessons from the planted defects
+//! # What the planted defects show
 //!
-//! * Bounds decide. With two ballots P03 does not break agreement, with three it does in 17 steps. P15 in its second
-//!   form needs four ballots, and then 20 steps; PX-S3 detects it with two ballots, in 10 steps.
+//! * Bounds matter. With two ballots P03 does not break agreement; with three it does, in 17 steps. P15b
+//!   needs four ballots and 20 steps to break agreement, but PX-S3 detects it with two ballots, in 10 steps.
 //! * Some mutants are equivalent to the original. Neither half of P11 alone breaks agreement; one of them breaks
 //!   nothing at all.
-//! * Inner properties fail first: PX-S9 after 7 steps where agreement fails after 17, PX-S12 after 3 where it fails
-//!   after 10.
+//! * Auxiliary invariants fail first. P03 violates PX-S9 after 7 steps and agreement after 17; P13 violates
+//!   PX-S12 after 3 steps and agreement after 10.
 
 pub mod action;
 mod diagram;

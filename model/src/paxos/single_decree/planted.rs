@@ -1,10 +1,10 @@
-//! Variants with known defects, each with the property that detects it and the length of the shortest run.
+//! Planted defects, each with the property that detects it and the length of the shortest counterexample.
 
 use super::Paxos;
 use crate::{Expectation, Scope};
 use quorate_spec::Tier::{self, Full, Quick};
 
-/// A rule broken on purpose. The ids are those of the table in [`crate::paxos`].
+/// A planted defect. The ids are those of the table in [`crate::paxos`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Defect {
     /// A proposer ignores the reports in the promises and proposes any value. *Paxos Made Simple* §2.2, P2c.
@@ -14,11 +14,12 @@ pub enum Defect {
     P03,
     /// The accepted value is not durable.
     P05,
-    /// An acceptor answers every prepare, and may so lower its promise.
+    /// An acceptor answers every prepare, even if that lowers its promise.
     P07,
-    /// Ballots are not unique, and an acceptor answers a second prepare at the same ballot: both halves.
+    /// Both [`Defect::P11Ballots`] and [`Defect::P11Promises`]: ballots are not unique, and an acceptor
+    /// answers a second prepare at the same ballot.
     P11,
-    /// The first half of P11: ballots are not unique. Breaks no agreement by itself.
+    /// The first half of P11: ballots are not unique. By itself it does not break agreement.
     P11Ballots,
     /// The second half of P11: an acceptor answers a second prepare at the same ballot. Breaks nothing by itself.
     P11Promises,
@@ -32,7 +33,7 @@ pub enum Defect {
 
 /// One defect, in a scope that shows it or in a scope that cannot show it.
 pub struct Planted {
-    /// The defect's id: `P01`.
+    /// The defect's id, such as `P01`.
     pub id: &'static str,
     /// The property that must detect it; `None` if the variant behaves like the original there.
     pub property: Option<&'static str>,
@@ -54,7 +55,7 @@ impl Planted {
         Planted { id, property, scope: Scope { name, says, model, depth, expect: expect.collect() } }
     }
 
-    /// Expects that nothing else breaks, at any depth.
+    /// Makes the search complete, so that every other claim is expected to hold.
     fn and_nothing_else(mut self) -> Self {
         self.scope.depth = None;
         self
@@ -70,7 +71,7 @@ pub fn all() -> Vec<Planted> {
     Full.select(tiered())
 }
 
-/// As [`all`], each with its tier.
+/// The same list as [`all`], with the tier of each element.
 pub fn tiered() -> Vec<(Tier, Planted)> {
     let mut all = of_proposers();
     all.extend(of_acceptors());
@@ -83,7 +84,7 @@ pub fn tiered() -> Vec<(Tier, Planted)> {
 fn of_proposers() -> Vec<(Tier, Planted)> {
     let ignored = "a proposer that ignores reported votes overwrites a chosen value";
     let one = "two quorums of one need not intersect";
-    let half = "two halves of four acceptors need not intersect";
+    let half = "a duplicated promise is counted twice";
     let counted = "one promise that arrives twice counts as two";
     let quorum_of_one = Paxos { quorum: 1, ..Paxos::new() };
     let four_acceptors = Paxos { acceptors: 4, ..Paxos::new() };
@@ -100,7 +101,7 @@ fn of_proposers() -> Vec<(Tier, Planted)> {
 }
 
 fn of_acceptors() -> Vec<(Tier, Planted)> {
-    let newest = "an old vote that is reported at a new ballot looks newest";
+    let newest = "an old vote is reported at the new ballot, so it seems to be the latest";
     let harmless = "with two ballots an old vote that is reported at a new ballot does no harm";
     let forgets = "an acceptor that forgets its vote lets another value be chosen";
     let lowers = "an acceptor that lowers its promise votes at a ballot that it promised to ignore";
@@ -125,9 +126,10 @@ fn of_acceptors() -> Vec<(Tier, Planted)> {
 
 /// Defects that give one ballot to two proposers, and the two halves of that defect.
 fn of_ballots() -> Vec<(Tier, Planted)> {
-    let both = "two proposers at one ballot, each with promises, propose two values at it";
-    let shared = "two proposers at one ballot, of which only one gets promises, only break its uniqueness";
-    let twice = "a second answer at the same ballot breaks nothing";
+    let both = "two proposers share a ballot, both get promises, and they propose different values";
+    let shared =
+        "two proposers share a ballot but only one gets promises: only ballot uniqueness is violated";
+    let twice = "an acceptor answers a second prepare at the same ballot, which violates nothing";
     let one_ballot = Paxos { ballots: 1, ..broken(Defect::P11) };
     let (numbering, answering) = (broken(Defect::P11Ballots), broken(Defect::P11Promises));
     vec![
@@ -138,8 +140,8 @@ fn of_ballots() -> Vec<(Tier, Planted)> {
 }
 
 fn of_learners() -> Vec<(Tier, Planted)> {
-    let anything = "acceptors that voted for anything do not make a quorum for the last value";
-    let whenever = "votes for one value at different ballots do not make a quorum for it";
+    let anything = "a learner counts votes for different values as a quorum for the last one";
+    let whenever = "a learner counts votes for one value at different ballots as a quorum";
     vec![
         (Quick, Planted::new("P15", "p15a", anything, broken(Defect::P15a), &[("PX-S3", 10), ("PX-S1", 10)])),
         (

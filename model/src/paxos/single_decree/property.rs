@@ -1,4 +1,4 @@
-//! The claims.
+//! The properties of the model.
 
 use quorate_flat::Set;
 use quorate_spec::Claims;
@@ -14,11 +14,11 @@ pub(super) fn claims(model: &Paxos, claims: &mut Claims<Paxos>) {
         .when(a_value_is_learned)
         .always("PX-S2", "validity: a learned value was proposed", validity)
         .when(a_value_is_learned)
-        .always("PX-S3", "a learned value was voted for by a quorum at one ballot", integrity)
+        .always("PX-S3", "integrity: a quorum voted for every learned value at a single ballot", integrity)
         .when(a_value_is_learned)
         .always_step("PX-S4", "stability: a chosen value stays chosen", stability)
         .when_step(a_value_was_learned)
-        .always("PX-S5", "ballots are unique: each belongs to one proposer", ballot_unique)
+        .always("PX-S5", "unique ballots: each ballot belongs to one proposer", ballot_unique)
         .when(a_ballot_is_started)
         .always(
             "PX-S6",
@@ -26,31 +26,43 @@ pub(super) fn claims(model: &Paxos, claims: &mut Claims<Paxos>) {
             one_value_per_ballot,
         )
         .when(a_value_is_proposed)
-        .always_step("PX-S7", "a promised ballot never falls", promise_monotone)
+        .always_step(
+            "PX-S7",
+            "monotonic promises: an acceptor's promised ballot never decreases",
+            promise_monotone,
+        )
         .when_step(an_acceptor_acts)
-        .always_step("PX-S8", "an acceptor never votes below its promise", promise_respected)
+        .always_step(
+            "PX-S8",
+            "promises are kept: an acceptor never votes below its promised ballot",
+            promise_respected,
+        )
         .when_step(is_accept)
         .always_step(
             "PX-S9",
-            "votes rise in ballot: each next one is higher, and a promise reports the last as it was cast",
+            "monotonic votes: an accepted ballot never decreases, and promises report only real votes",
             vote_honest,
         )
         .when_step(an_acceptor_acts)
         .always(
             "PX-S10",
-            "safe at its ballot: nothing else can be chosen below a ballot that proposes a value",
+            "SafeAt: if a ballot proposes a value, no other value can be chosen at a lower ballot",
             safe_at,
         )
         .when(proposed_above_the_first_ballot)
         .always_step(
             "PX-S12",
-            "quorums are distinct acceptors: those that promised before a proposal",
+            "distinct quorums: a proposal needs promises from a quorum of distinct acceptors",
             quorum_distinct,
         )
         .when_step(is_propose)
         .sometimes("PX-R1", "a value is chosen", a_value_is_chosen)
         .sometimes("PX-R2", "a value is adopted from an earlier ballot", a_value_is_adopted)
-        .sometimes("PX-R3", "a proposal meets an acceptor that has promised more", a_proposal_is_refused);
+        .sometimes(
+            "PX-R3",
+            "a proposal is refused by an acceptor that has promised a higher ballot",
+            a_proposal_is_refused,
+        );
     if model.restarts > 0 {
         claims.sometimes("PX-R4", "an acceptor restarts between promise and vote", restart_before_vote);
     }
@@ -63,7 +75,7 @@ pub fn agreement(model: &Paxos, state: &State) -> Result<(), String> {
     if decided.len() <= 1 { Ok(()) } else { Err(quorums(model, state)) }
 }
 
-/// In words: each value that is chosen, with its votes, and each that is only learned.
+/// Describes each value that is chosen, with its votes, and each value that is learned but not chosen.
 fn quorums(model: &Paxos, state: &State) -> String {
     let votes: Set<Vote> = state.votes().map(|(_, vote)| vote).collect();
     let voters = |vote: Vote| {
@@ -151,7 +163,7 @@ pub fn vote_honest(_: &Paxos, before: &State, _: &Action, after: &State) -> Resu
         {
             let (own, last) = (cast(Some(*vote)), cast(before.memory(*acceptor).accepted));
             return Err(format!(
-                "acceptor {} reports the vote {own}, and its last one is {last}",
+                "acceptor {} reports the vote {own}, but its last vote is {last}",
                 acceptor.0
             ));
         }

@@ -9,7 +9,7 @@ pub fn all() -> Vec<Scope<Paxos>> {
     Full.select(tiered())
 }
 
-/// As [`all`], each with its tier.
+/// The same list as [`all`], with the tier of each element.
 pub fn tiered() -> Vec<(Tier, Scope<Paxos>)> {
     let reached = |claims: &[(&'static str, u32)]| {
         claims.iter().map(|(claim, steps)| (*claim, Expectation::Reached { steps: *steps })).collect()
@@ -29,7 +29,7 @@ pub fn tiered() -> Vec<(Tier, Scope<Paxos>)> {
             Quick,
             Scope {
                 name: "restart",
-                says: "3 acceptors, 2 values, 2 ballots, 1 restart of an acceptor that remembers everything",
+                says: "3 acceptors, 2 values, 2 ballots, 1 restart of an acceptor whose state is durable",
                 model: Paxos { restarts: 1, ..Paxos::new() },
                 depth: None,
                 expect: reached(&[("PX-R1", 6), ("PX-R2", 9), ("PX-R3", 6), ("PX-R4", 6)]),

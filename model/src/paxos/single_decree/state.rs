@@ -143,7 +143,7 @@ impl State {
     }
 }
 
-/// The least possible vote.
+/// The smallest vote in the derived ordering.
 const LEAST: Vote = Vote { ballot: Ballot(0), value: Value(0) };
 
 impl Message {

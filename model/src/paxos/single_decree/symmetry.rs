@@ -7,20 +7,20 @@ use crate::permutations::permutations;
 impl Paxos {
     /// The representative of all states that differ from `state` only by a permutation of acceptors and values.
     ///
-    /// A message refers to at most one acceptor. So for a given naming of the values it suffices to sort the acceptors
-    /// by their state and the messages that they sent; the least result over all namings is the representative. Two
-    /// states have equal representatives exactly if a permutation maps one to the other. No claim and no guard
-    /// distinguishes acceptors or values.
+    /// A message refers to at most one acceptor. So for a given permutation of the values it suffices to sort
+    /// the acceptors by their state and the messages that they sent; the least result over all permutations
+    /// of the values is the representative. Two states have equal representatives exactly if a permutation
+    /// maps one to the other. No claim and no guard distinguishes acceptors or values.
     pub fn canonical(&self, state: &State) -> State {
-        let sorted = self.namings(state).map(|state| reordered(&state, &order(&state)));
-        sorted.min().expect("there is at least one naming")
+        let sorted = self.value_permutations(state).map(|state| reordered(&state, &order(&state)));
+        sorted.min().expect("there is at least one permutation")
     }
 
     /// All states that differ from `state` only by a permutation of acceptors and values; `state` itself first.
     pub fn images(&self, state: &State) -> Vec<State> {
         let orders = permutations(state.acceptors.len());
         let mut images = Vec::new();
-        for named in self.namings(state) {
+        for named in self.value_permutations(state) {
             let image = |order: &Vec<usize>| {
                 let order: Vec<Acceptor> = order.iter().map(|acceptor| Acceptor(*acceptor as u8)).collect();
                 reordered(&named, &order)
@@ -31,7 +31,7 @@ impl Paxos {
     }
 
     /// `state` with its values renamed in every possible way.
-    fn namings(&self, state: &State) -> impl Iterator<Item = State> {
+    fn value_permutations(&self, state: &State) -> impl Iterator<Item = State> {
         let orders = permutations(self.values as usize).into_iter();
         orders.map(|order| renamed(state, |value| Value(order[value.0 as usize - 1] as u8 + 1)))
     }
@@ -58,21 +58,21 @@ fn renamed(state: &State, name: impl Fn(Value) -> Value) -> State {
 /// The acceptors, sorted by their state and the messages that they sent.
 fn order(state: &State) -> Vec<Acceptor> {
     let mut order: Vec<Acceptor> = state.acceptors().collect();
-    let nobody = Acceptor(u8::MAX);
+    let placeholder = Acceptor(u8::MAX);
     order.sort_by_cached_key(|acceptor| {
-        (*state.memory(*acceptor), sent_by(state, *acceptor, nobody).collect::<Vec<_>>())
+        (*state.memory(*acceptor), sent_by(state, *acceptor, placeholder).collect::<Vec<_>>())
     });
     order
 }
 
 /// `state` with its acceptors in this order.
 fn reordered(state: &State, order: &[Acceptor]) -> State {
-    let places = order.iter().zip((0..).map(Acceptor));
+    let targets = order.iter().zip((0..).map(Acceptor));
     let by_proposers = state.messages.iter().filter(|message| message.sender().is_none()).copied();
     State {
         acceptors: order.iter().map(|acceptor| *state.memory(*acceptor)).collect(),
-        messages: places
-            .flat_map(|(acceptor, place)| sent_by(state, *acceptor, place))
+        messages: targets
+            .flat_map(|(acceptor, target)| sent_by(state, *acceptor, target))
             .chain(by_proposers)
             .collect(),
         restarts: state.restarts,

@@ -1,4 +1,4 @@
-//! Pictures of steps. There are no messages, so every step is on one lane.
+//! Sequence diagrams of the steps. There are no messages, so every step is on one lane.
 
 use quorate_spec::{Actor, Diagram};
 
@@ -6,12 +6,12 @@ use super::action::Action;
 use super::kind;
 use super::state::{Acceptor, State};
 
-/// The lanes: the acceptors.
+/// The diagram's lanes: the acceptors.
 pub(super) fn actors() -> Vec<Actor> {
     State::acceptors().map(|acceptor| Actor::new(id(acceptor), "acceptor", acceptor.0)).collect()
 }
 
-/// The picture of the step that takes `action`.
+/// The diagram of one step.
 pub(super) fn picture(action: &Action) -> Diagram {
     let (acceptor, label) = match action {
         Action::IncreaseMaxBal { acceptor, ballot } => {

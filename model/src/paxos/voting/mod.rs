@@ -28,9 +28,9 @@
 //! | PX-S1 agreement | [`property::agreement`] | `Consensus`, `Inv` |
 //! | PX-S4 stability | [`property::stability`] | `Consensus`, `Next` |
 //! | PX-S6 one value per ballot | [`property::one_value_per_ballot`] | `Voting`, `OneValuePerBallot` |
-//! | PX-S7 promise monotone | [`property::promise_monotone`] | `Voting`, `IncreaseMaxBal` |
-//! | PX-S8 promise respected | [`property::promise_respected`] | `Voting`, `VoteFor` |
-//! | PX-S10 safe at its ballot | [`property::votes_safe`], [`property::inductive_invariant`] | `Voting`, `VotesSafe`, `Inv` |
+//! | PX-S7 monotonic promises | [`property::promise_monotone`] | `Voting`, `IncreaseMaxBal` |
+//! | PX-S8 promises are kept | [`property::promise_respected`] | `Voting`, `VoteFor` |
+//! | PX-S10 `SafeAt` | [`property::votes_safe`], [`property::inductive_invariant`] | `Voting`, `VotesSafe`, `Inv` |
 //! | PX-R1 a value is chosen | [`property::a_value_is_chosen`] | |
 //! | PX-R2 a value is adopted | [`property::a_value_is_adopted`] | |
 

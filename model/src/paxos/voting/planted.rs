@@ -1,7 +1,7 @@
 //! Plausible invariants that are not inductive.
 //!
-//! Each holds in every reachable state, so a search finds no violation. But it does not imply itself: from some
-//! unreachable state that satisfies it, a step leads to a state that does not.
+//! Each holds in every reachable state, so a search finds no violation. But steps do not preserve it: from
+//! some unreachable state that satisfies it, a step leads to a state that does not.
 
 use quorate_spec::StateFn;
 
@@ -13,23 +13,23 @@ use super::state::State;
 pub struct Weaker {
     /// Its name.
     pub name: &'static str,
-    /// The missing part, in one sentence.
+    /// Why it is too weak, in one sentence.
     pub says: &'static str,
     /// The invariant.
     pub holds: StateFn<Voting>,
 }
 
-/// Every such invariant.
+/// All of the invariants that are too weak.
 pub fn all() -> [Weaker; 2] {
     [
         Weaker {
             name: "agreement-alone",
-            says: "that nothing contradictory is chosen yet says nothing about what can still be chosen",
+            says: "agreement alone is not inductive: it does not restrict what can still be chosen",
             holds: agreement_alone,
         },
         Weaker {
             name: "safe-votes-alone",
-            says: "that every vote was safe does not help the next one, if two values share a ballot",
+            says: "safe votes alone are not inductive: they allow two values at one ballot",
             holds: votes_safe,
         },
     ]

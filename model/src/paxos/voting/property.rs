@@ -19,12 +19,20 @@ pub(super) fn claims(claims: &mut Claims<Voting>) {
             one_value_per_ballot,
         )
         .when(a_vote_is_cast)
-        .always_step("PX-S7", "a promised ballot never falls", promise_monotone)
-        .always_step("PX-S8", "an acceptor never votes below its promise", promise_respected)
+        .always_step(
+            "PX-S7",
+            "monotonic promises: an acceptor's promised ballot never decreases",
+            promise_monotone,
+        )
+        .always_step(
+            "PX-S8",
+            "promises are kept: an acceptor never votes below its promised ballot",
+            promise_respected,
+        )
         .when_step(is_vote)
         .always(
             "PX-S10",
-            "safe at its ballot: nothing else can be chosen below a ballot with a vote",
+            "SafeAt: if a value has a vote at a ballot, no other value can be chosen at a lower ballot",
             votes_safe,
         )
         .when(a_vote_is_cast)
@@ -67,7 +75,7 @@ pub fn one_value_per_ballot(_: &Voting, state: &State) -> bool {
     })
 }
 
-/// PX-S7. `maxBal` never falls.
+/// PX-S7. `maxBal` never decreases.
 pub fn promise_monotone(_: &Voting, before: &State, _: &Action, after: &State) -> bool {
     State::acceptors().all(|acceptor| before.promised(acceptor) <= after.promised(acceptor))
 }
@@ -107,12 +115,12 @@ pub fn is_chosen(state: &State, value: Value) -> bool {
     })
 }
 
-/// PX-R1.
+/// PX-R1: a quorum has voted for a value at one ballot.
 pub fn a_value_is_chosen(_: &Voting, state: &State) -> bool {
     State::values().any(|value| is_chosen(state, value))
 }
 
-/// PX-R2.
+/// PX-R2: a value has votes at two ballots.
 pub fn a_value_is_adopted(_: &Voting, state: &State) -> bool {
     State::values().any(|value| {
         let voted_for =

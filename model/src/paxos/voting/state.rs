@@ -72,7 +72,7 @@ impl State {
     }
 
     /// The number of type-correct states: every acceptor has any promise, and any vote at each ballot.
-    pub const COUNT: u128 = column_count().pow(ACCEPTORS as u32);
+    pub const COUNT: u128 = acceptor_state_count().pow(ACCEPTORS as u32);
 
     /// Every type-correct state, reachable or not.
     pub fn all() -> impl Iterator<Item = State> {
@@ -81,14 +81,14 @@ impl State {
 
     /// The state as a number below [`State::COUNT`].
     pub fn pack(&self) -> u128 {
-        self.acceptors.iter().rev().fold(0, |packed, memory| packed * column_count() + memory.pack())
+        self.acceptors.iter().rev().fold(0, |packed, memory| packed * acceptor_state_count() + memory.pack())
     }
 
     /// The state with this number.
     pub fn unpack(mut packed: u128) -> State {
         let acceptors = std::array::from_fn(|_| {
-            let memory = Memory::unpack(packed % column_count());
-            packed /= column_count();
+            let memory = Memory::unpack(packed % acceptor_state_count());
+            packed /= acceptor_state_count();
             memory
         });
         State { acceptors }
@@ -96,7 +96,7 @@ impl State {
 }
 
 /// The number of possible states of one acceptor.
-const fn column_count() -> u128 {
+const fn acceptor_state_count() -> u128 {
     (VALUES as u128 + 1).pow(BALLOTS as u32) * (BALLOTS as u128 + 1)
 }
 

@@ -5,8 +5,9 @@ use super::state::{State, VALUES, Value};
 use crate::permutations::permutations;
 
 impl Voting {
-    /// The representative of all states that differ from `state` only by a permutation of acceptors and values: the
-    /// lesser of both namings of the two values, with the acceptors sorted. No claim and no guard distinguishes them.
+    /// The representative of all states that differ from `state` only by a permutation of acceptors and
+    /// values: the lesser of `state` and `state` with its two values swapped, each with its acceptors sorted.
+    /// No claim and no guard distinguishes acceptors or values.
     pub fn canonical(&self, state: &State) -> State {
         let sorted = |mut state: State| {
             state.acceptors.sort();

@@ -1,4 +1,4 @@
-//! Pictures of steps that belong to the optional parts of the model.
+//! Sequence diagrams of the steps that belong to the optional parts of the model.
 
 use super::{acceptor_id, in_slot, message, owner, promise, replica_id};
 use crate::paxos::log::Log;
@@ -6,46 +6,46 @@ use crate::paxos::log::action::Action;
 use crate::paxos::log::state::{Acceptor, Ballot, Replica, Slot, State};
 use quorate_spec::{Diagram, DiagramMessage};
 
-/// Completes the picture of the step from `before` over `action` to `after`.
-pub(super) fn picture(model: &Log, before: &State, action: Action, after: &State, picture: &mut Diagram) {
+/// Completes the diagram of the step that `action` takes from `before` to `after`.
+pub(super) fn picture(model: &Log, before: &State, action: Action, after: &State, diagram: &mut Diagram) {
     match action {
-        Action::Sync { acceptor } => at_acceptor(picture, acceptor, "has synced its disk"),
+        Action::Sync { acceptor } => at_acceptor(diagram, acceptor, "has synced its disk"),
         Action::Tell { acceptor } => {
-            at_acceptor(picture, acceptor, "sends its promises and votes");
-            picture.sends = newly_sent(before, acceptor, after);
+            at_acceptor(diagram, acceptor, "sends its promises and votes");
+            diagram.sends = newly_sent(before, acceptor, after);
         }
         Action::Restart { replica } => {
-            at_replica(picture, model, replica, "crashes and restarts");
-            picture.fault = Some("restart".to_owned());
+            at_replica(diagram, model, replica, "crashes and restarts");
+            diagram.fault = Some("restart".to_owned());
         }
-        Action::Decide { ballot, slot } => decide(model, before, ballot, slot, picture),
+        Action::Decide { ballot, slot } => decide(model, before, ballot, slot, diagram),
         Action::Execute { replica, slot } => {
-            at_replica(picture, model, replica, &format!("executes {}", decided(before, slot)));
+            at_replica(diagram, model, replica, &format!("executes {}", decided(before, slot)));
             let ballot = before.decided.get(&slot).map_or(Ballot::NONE, |decision| decision.ballot);
             let from = owner(before, ballot);
             let to = replica_id(model, replica);
-            picture.receives = Some(message("Decide", ballot, &decided(before, slot), from, to));
+            diagram.receives = Some(message("Decide", ballot, &decided(before, slot), from, to));
         }
         Action::Answer { replica, slot } => {
             let what = format!("answers the client of {}", decided(before, slot));
-            at_replica(picture, model, replica, &what);
+            at_replica(diagram, model, replica, &what);
         }
-        Action::Capture { replica } => at_replica(picture, model, replica, "takes a snapshot"),
+        Action::Capture { replica } => at_replica(diagram, model, replica, "takes a snapshot"),
         Action::Install { replica, upto } => {
-            at_replica(picture, model, replica, &format!("installs the snapshot up to slot {}", upto.0));
+            at_replica(diagram, model, replica, &format!("installs the snapshot up to slot {}", upto.0));
         }
         Action::Compact { replica, upto } => {
-            at_replica(picture, model, replica, &format!("forgets its votes below slot {}", upto.0));
+            at_replica(diagram, model, replica, &format!("forgets its votes below slot {}", upto.0));
         }
         Action::ReadIndex { read, ballot, index } => {
-            picture.label = format!("ballot {} begins read {read}, index {}", ballot.0, index.0);
+            diagram.label = format!("ballot {} begins read {read}, index {}", ballot.0, index.0);
             let probe = |to| message("Probe", ballot, &format!("read {read}"), owner(before, ballot), to);
-            picture.sends = before.acceptors().map(acceptor_id).map(probe).collect();
-            picture.actor = Some(owner(before, ballot));
+            diagram.sends = before.acceptors().map(acceptor_id).map(probe).collect();
+            diagram.actor = Some(owner(before, ballot));
         }
-        Action::Confirm { read, acceptor } => confirm(before, read, acceptor, picture),
+        Action::Confirm { read, acceptor } => confirm(before, read, acceptor, diagram),
         Action::Read { read, replica } => {
-            at_replica(picture, model, replica, &format!("answers read {read}"));
+            at_replica(diagram, model, replica, &format!("answers read {read}"));
         }
         // These are drawn in the parent module.
         Action::Submit { .. }
@@ -57,14 +57,14 @@ pub(super) fn picture(model: &Log, before: &State, action: Action, after: &State
     }
 }
 
-fn at_acceptor(picture: &mut Diagram, acceptor: Acceptor, what: &str) {
-    picture.actor = Some(acceptor_id(acceptor));
-    picture.label = format!("acceptor {} {what}", acceptor.0);
+fn at_acceptor(diagram: &mut Diagram, acceptor: Acceptor, what: &str) {
+    diagram.actor = Some(acceptor_id(acceptor));
+    diagram.label = format!("acceptor {} {what}", acceptor.0);
 }
 
-fn at_replica(picture: &mut Diagram, model: &Log, replica: Replica, what: &str) {
-    picture.actor = Some(replica_id(model, replica));
-    picture.label = match replica.0.checked_sub(model.acceptors) {
+fn at_replica(diagram: &mut Diagram, model: &Log, replica: Replica, what: &str) {
+    diagram.actor = Some(replica_id(model, replica));
+    diagram.label = match replica.0.checked_sub(model.acceptors) {
         None => format!("replica {} {what}", replica.0),
         Some(observer) => format!("observer {observer} {what}"),
     };
@@ -90,19 +90,19 @@ fn decided(state: &State, slot: Slot) -> String {
     state.decided.get(&slot).map_or_else(String::new, |decision| in_slot(slot, decision.value))
 }
 
-fn decide(model: &Log, before: &State, ballot: Ballot, slot: Slot, picture: &mut Diagram) {
+fn decide(model: &Log, before: &State, ballot: Ballot, slot: Slot, diagram: &mut Diagram) {
     let what = before.proposed.get(&(ballot, slot)).map_or_else(String::new, |value| in_slot(slot, *value));
-    picture.label = format!("ballot {} decides {what}", ballot.0);
+    diagram.label = format!("ballot {} decides {what}", ballot.0);
     let tell = |to: &Replica| message("Decide", ballot, &what, owner(before, ballot), replica_id(model, *to));
-    picture.sends = before.replicas.keys().map(tell).collect();
-    picture.actor = Some(owner(before, ballot));
+    diagram.sends = before.replicas.keys().map(tell).collect();
+    diagram.actor = Some(owner(before, ballot));
 }
 
-fn confirm(before: &State, read: u8, acceptor: Acceptor, picture: &mut Diagram) {
+fn confirm(before: &State, read: u8, acceptor: Acceptor, diagram: &mut Diagram) {
     let Some(begun) = before.reads.get(&read) else { return };
     let (leader, own) = (owner(before, begun.ballot), acceptor_id(acceptor));
     let what = format!("read {read}");
-    at_acceptor(picture, acceptor, &format!("confirms ballot {} for read {read}", begun.ballot.0));
-    picture.receives = Some(message("Probe", begun.ballot, &what, leader.clone(), own.clone()));
-    picture.sends = vec![message("Confirm", begun.ballot, &what, own, leader)];
+    at_acceptor(diagram, acceptor, &format!("confirms ballot {} for read {read}", begun.ballot.0));
+    diagram.receives = Some(message("Probe", begun.ballot, &what, leader.clone(), own.clone()));
+    diagram.sends = vec![message("Confirm", begun.ballot, &what, own, leader)];
 }

@@ -11,7 +11,7 @@ pub(super) fn claims(model: &Log, claims: &mut Claims<Log>) {
         claims
             .always(
                 "PX-S16",
-                "what is acknowledged is durable: a quorum holds every learned or decided value on disk",
+                "durability: a quorum holds every learned or decided value on disk",
                 acknowledged_is_durable,
             )
             .when(something_is_acknowledged);
@@ -56,7 +56,7 @@ fn holds(state: &State, acceptor: Acceptor, slot: Slot, ballot: Ballot, value: V
 pub fn told_is_synced(_: &Log, state: &State) -> bool {
     state.acceptors().all(|acceptor| {
         state.disk(acceptor).is_none_or(|disk| {
-            let synced = |place: &(Slot, Ballot)| state.vote(acceptor, place.0, place.1).is_some();
+            let synced = |key: &(Slot, Ballot)| state.vote(acceptor, key.0, key.1).is_some();
             disk.told.promised <= state.promised(acceptor) && disk.told.votes.iter().all(synced)
         })
     })

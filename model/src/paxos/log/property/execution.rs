@@ -22,13 +22,13 @@ pub(super) fn claims(model: &Log, claims: &mut Claims<Log>) {
         claims
             .always(
                 "PX-S14",
-                "exactly once: a command takes effect at most once, and every answer to it is the same",
+                "exactly once: a command takes effect at most once, and every reply to it is the same",
                 exactly_once,
             )
             .when(a_command_is_executed_again)
             .sometimes(
                 "PX-R8",
-                "a retry is answered: its command had taken effect in an earlier slot",
+                "a retried command is answered: it had already taken effect in an earlier slot",
                 a_retry_is_answered,
             );
     }
@@ -36,7 +36,7 @@ pub(super) fn claims(model: &Log, claims: &mut Claims<Log>) {
         claims
             .always(
                 "PX-S15",
-                "a snapshot is exact: it is the state after its slots, client table included",
+                "exact snapshots: a snapshot at slot i is the state after i slots, client table included",
                 snapshot_exact,
             )
             .when(a_snapshot_holds_a_command)
@@ -66,7 +66,7 @@ pub fn exactly_once(model: &Log, state: &State) -> bool {
     let order = commands(&chosen_log(model, state), Slot(u64::MAX));
     let replied_as_executed = state.calls.iter().all(|(operation, call)| match operation {
         Operation::Command(command) => {
-            let first = order.iter().position(|executed| executed == command).map(|place| place as u64);
+            let first = order.iter().position(|executed| executed == command).map(|index| index as u64);
             call.answers.values().all(|reply| Some(*reply) == first)
         }
         Operation::Read(_) => true,
@@ -85,7 +85,7 @@ pub fn snapshot_exact(model: &Log, state: &State) -> bool {
     })
 }
 
-/// PX-R6.
+/// PX-R6: some replica has installed another replica's snapshot.
 pub fn a_snapshot_is_installed(_: &Log, state: &State) -> bool {
     state.replicas.values().any(|execution| execution.installed > Slot(0))
 }

@@ -22,7 +22,7 @@ pub fn linearizable(_: &Log, state: &State) -> Result<(), Reason> {
     if can_follow(&calls, &Set::new(), 0) { Ok(()) } else { Err(contradiction(&calls)) }
 }
 
-/// The first call whose answers contradict each other, or the number of commands.
+/// Explains a violation by the first call whose replies contradict each other or the number of commands.
 fn contradiction(calls: &[(Operation, &Call)]) -> Reason {
     let is_command = |operation: &&Operation| matches!(operation, Operation::Command(_));
     for (operation, call) in calls {
@@ -34,18 +34,16 @@ fn contradiction(calls: &[(Operation, &Call)]) -> Reason {
         let reason = match answers.find(|other| *other != first) {
             Some(other) => format!("{operation} returned {first} and then {other}"),
             None if *first < before => {
-                format!(
-                    "{operation} returned {first}, although more commands were answered before it: {before}"
-                )
+                format!("{operation} returned {first}, but {before} commands were answered before it began")
             }
             None if *first > others => {
-                format!("{operation} returned {first}, although there are fewer other commands: {others}")
+                format!("{operation} returned {first}, but there are only {others} other commands")
             }
             None => continue,
         };
         return Reason::new(reason).refuses(operation.to_string());
     }
-    Reason::new("no order of the calls explains their answers")
+    Reason::new("no order of the calls explains their replies")
 }
 
 /// Whether the calls that are not in `done` can be ordered, if the calls in `done` have left the counter at `count`.
@@ -63,7 +61,7 @@ fn can_follow(calls: &[(Operation, &Call)], done: &Set<Operation>, count: u64) -
     })
 }
 
-/// Two answers are given: to two calls, or to one twice.
+/// Whether there are two replies: to two calls, or both to one call.
 fn two_answers_are_given(_: &Log, state: &State) -> bool {
     state.calls.values().map(|call| call.answers.len()).sum::<usize>() > 1
 }

@@ -26,7 +26,7 @@ impl fmt::Display for Operation {
 /// One call, as its client observes it.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Call {
-    /// The calls that were answered before this one began, which gives the order of real time.
+    /// The calls that were answered before this one began. This is the real-time order.
     #[serde(with = "quorate_spec::set")]
     pub after: Set<Operation>,
     /// Every answer, by the slot from which it was given. For a command, this is the slot that holds it, so a command

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 /// The state of one acceptor that is not yet durable, and the state that it has sent.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Disk {
-    /// The highest ballot that it has promised, synced or not. It decides by this one.
+    /// The highest ballot that the acceptor has promised, synced or not. Its guards use this ballot.
     pub promised: Ballot,
     /// The votes that it has written but not synced.
     pub unsynced: Map<(Slot, Ballot), Value>,
@@ -40,7 +40,7 @@ impl State {
         self.disks.get(acceptor.0 as usize)
     }
 
-    /// The highest ballot that `acceptor` has promised, synced or not. It decides by this one.
+    /// The highest ballot that `acceptor` has promised, synced or not. Its guards use this ballot.
     ///
     /// # Panics
     /// If there is no such acceptor.

@@ -13,10 +13,10 @@ pub(super) fn write_promise(state: &mut State, acceptor: Acceptor, ballot: Ballo
 }
 
 /// Records a vote.
-pub(super) fn write_vote(state: &mut State, acceptor: Acceptor, place: (Slot, Ballot), value: Value) {
+pub(super) fn write_vote(state: &mut State, acceptor: Acceptor, key: (Slot, Ballot), value: Value) {
     match state.disks.get_mut(acceptor.0 as usize) {
-        Some(disk) => disk.unsynced.insert(place, value),
-        None => state.votes[acceptor.0 as usize].insert(place, value),
+        Some(disk) => disk.unsynced.insert(key, value),
+        None => state.votes[acceptor.0 as usize].insert(key, value),
     };
 }
 

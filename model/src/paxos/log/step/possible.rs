@@ -1,4 +1,4 @@
-//! The actions that a search tries. Only this file knows its bounds.
+//! The actions that a search tries. The search bounds apply only in this file.
 
 use crate::paxos::log::Log;
 use crate::paxos::log::action::Action;
