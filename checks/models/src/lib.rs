@@ -1,6 +1,6 @@
 //! The checks that need no production code: the models of each protocol in their scopes, and models with known results.
 //!
-//! They are a package of their own, so that a change to a protocol's core does not compile them again.
+//! They are a separate package, so that a change to a protocol's core does not recompile them.
 
 pub mod balance;
 pub mod calibration;

@@ -1,4 +1,5 @@
-//! The register with clients that move: servers on a log, ordered connections and cuts, in one world.
+//! The cached register: servers on a log, ordered connections that may be cut, and clients that change
+//! servers.
 
 use quorate::engine::{Options, Report, search};
 use quorate_checks::calibration::cached_register::scopes::{
@@ -11,7 +12,12 @@ fn check(scope: InScope) -> Report<Refining> {
 
 /// The steps of the shortest run that breaks the claim.
 fn steps(report: &Report<Refining>, claim: &str) -> Option<usize> {
-    report.finding(claim).expect("it is a claim").verdict.run().map(|run| run.len())
+    report
+        .finding(claim)
+        .expect("the report must have a finding for the claim")
+        .verdict
+        .run()
+        .map(|run| run.len())
 }
 
 #[test]
@@ -24,13 +30,17 @@ fn servers_and_clients_refine_the_register_however_connections_are_cut() {
 }
 
 #[test]
-fn a_write_of_an_old_connection_that_takes_effect_after_the_new_one_was_used_is_caught() {
+fn a_late_write_from_an_old_connection_is_caught() {
     assert_eq!(steps(&check(renamed(moved(1))), "CR-2"), Some(8));
-    assert_eq!(steps(&check(renamed(moved(0))), "CR-2"), None, "nobody moves");
+    assert_eq!(steps(&check(renamed(moved(0))), "CR-2"), None, "without a cut, the defect must not show");
 }
 
 #[test]
-fn a_value_that_is_kept_without_a_connection_is_caught() {
+fn a_value_cached_after_disconnection_is_caught() {
     assert_eq!(steps(&check(hoarding(shared(1))), "refines"), Some(10));
-    assert_eq!(steps(&check(hoarding(shared(0))), "refines"), None, "nobody moves");
+    assert_eq!(
+        steps(&check(hoarding(shared(0))), "refines"),
+        None,
+        "without a cut, the defect must not show"
+    );
 }

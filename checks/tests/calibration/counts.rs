@@ -1,4 +1,4 @@
-//! Numbers of states that other tools report too. Each test also compares them with stateright's own.
+//! State counts that other tools also report. Some tests also compare them with stateright's own checker.
 
 use quorate::engine::{Options, Report, search};
 use quorate::verdict::Verdict;
@@ -33,7 +33,7 @@ fn two_phase_commit_has_the_known_counts() {
 }
 
 #[test]
-fn seven_managers_rich_and_packed_on_one_thread_and_two() {
+fn seven_managers_have_the_known_counts_packed_or_not_on_one_or_two_threads() {
     for threads in [1, 2] {
         let rich = search(&TwoPhaseCommit::new(7), &options(threads));
         let packed = PackedTwoPhaseCommit(TwoPhaseCommit::new(7)).search(&options(threads));
@@ -50,7 +50,7 @@ fn seven_managers_rich_and_packed_on_one_thread_and_two() {
 }
 
 #[test]
-fn eight_and_nine_managers_on_a_word_of_64_bits() {
+fn eight_and_nine_managers_have_the_known_counts_with_packed_states() {
     let eight = PackedTwoPhaseCommit(TwoPhaseCommit::new(8)).search(&options(1));
     holds(&eight);
     assert_eq!((eight.unique_states, eight.transitions + 1, eight.depth), (1_745_408, 18_507_778, 26));
@@ -67,7 +67,7 @@ fn the_planted_bug_is_found_in_fifteen_steps() {
     for threads in tier().select([(Quick, 1), (Quick, 2), (Full, 3)]) {
         let report = search(&TwoPhaseCommit::planted(7), &options(threads));
         let Verdict::Violated(run) = &report.finding("2PC-1").unwrap().verdict else {
-            panic!("not violated")
+            panic!("expected a violation of 2PC-1")
         };
         assert_eq!(run.len(), 15);
         runs.push(run.actions().copied().collect::<Vec<_>>());
@@ -89,7 +89,8 @@ fn the_paxos_register_has_the_known_count() {
 
 #[test]
 fn witnesses_are_the_same_at_any_number_of_threads() {
-    // The search uses one thread for small levels and several for large ones. Seven managers have both, in both orders.
+    // The search uses one thread for small levels and several for large ones. With seven managers it switches
+    // in both directions.
     let runs = |threads| {
         let report = search(&TwoPhaseCommit::new(7), &options(threads));
         let witness = |id: &str| {

@@ -16,7 +16,8 @@ impl Model for Pair {
 
     fn actions(&self, (one, other): &(u8, u8), actions: &mut Vec<bool>) {
         actions.extend((*one < 9).then_some(true));
-        // The guard only asks for a difference. In an unreachable state the second counter is ahead, and can still rise.
+        // The guard only requires that the counters differ. In an unreachable state the second counter is
+        // ahead, and can still increase.
         actions.extend((other != one && *other < 9).then_some(false));
     }
 
@@ -34,7 +35,7 @@ fn typed(_: &Pair, (one, other): &(u8, u8)) -> bool {
 }
 
 #[test]
-fn an_inductive_invariant_is_shown_with_its_numbers() {
+fn an_inductive_invariant_is_reported_with_state_and_step_counts() {
     for threads in [1, 2] {
         let result = inductive(&Pair, |_, (one, other)| other <= one, typed, all(), threads);
         let Induction::Inductive { states, satisfying, steps } = result else { panic!("{result:?}") };
@@ -63,7 +64,7 @@ fn an_invariant_that_is_false_initially_and_an_empty_set_of_states_are_reported(
 }
 
 #[test]
-fn a_step_out_of_the_enumerated_states_shows_nothing() {
+fn a_step_out_of_the_enumerated_states_is_reported_as_not_closed() {
     let small = |_: &Pair, (one, other): &(u8, u8)| *one < 5 && *other < 5;
     let states = all().filter(|(one, other)| *one < 5 && *other < 5);
     assert!(matches!(inductive(&Pair, |_, _| true, small, states, 1), Induction::NotClosed((0, 5))));

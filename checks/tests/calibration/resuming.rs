@@ -1,4 +1,4 @@
-//! A search that is cut and resumed finds the same as a search without a break.
+//! A search that is stopped and resumed from a checkpoint gives the same results as an uninterrupted one.
 
 use quorate::engine::{
     Checkpoint, CheckpointError, Ended, Limits, Options, Report, search, search_resumable,
@@ -7,7 +7,7 @@ use quorate::verdict::Verdict;
 use quorate_checks::calibration::two_phase_commit::{Action, TwoPhaseCommit};
 use std::path::PathBuf;
 
-fn place(folder: &tempfile::TempDir, configuration: &str) -> Checkpoint {
+fn checkpoint_in(folder: &tempfile::TempDir, configuration: &str) -> Checkpoint {
     let path: PathBuf = folder.path().join("search.checkpoint");
     Checkpoint { path, every_seconds: 0.0, configuration: configuration.to_owned() }
 }
@@ -17,17 +17,17 @@ fn cut_at(states: u64, threads: usize) -> Options {
 }
 
 fn bug(report: &Report<TwoPhaseCommit>) -> Vec<Action> {
-    let Verdict::Violated(run) = &report.findings[0].verdict else { panic!("not violated") };
+    let Verdict::Violated(run) = &report.findings[0].verdict else { panic!("expected a violation") };
     run.actions().copied().collect()
 }
 
 #[test]
-fn a_search_that_is_resumed_many_times_counts_the_same() {
+fn a_search_resumed_many_times_has_the_same_results() {
     let model = TwoPhaseCommit::planted(6);
     let whole = search(&model, &Options::single());
     for threads in [1, 2] {
         let folder = tempfile::tempdir().unwrap();
-        let checkpoint = place(&folder, "6 managers");
+        let checkpoint = checkpoint_in(&folder, "6 managers");
         let mut rounds = 0;
         let report = loop {
             rounds += 1;
@@ -39,7 +39,7 @@ fn a_search_that_is_resumed_many_times_counts_the_same() {
             }
             assert!(matches!(report.ended, Ended::Bounded { .. }));
         };
-        assert!(rounds > 5, "it was cut {rounds} times");
+        assert!(rounds > 5, "expected more than 5 rounds, got {rounds}");
         assert_eq!(report.unique_states, whole.unique_states);
         assert_eq!(report.transitions, whole.transitions);
         assert_eq!(report.levels, whole.levels);
@@ -54,23 +54,23 @@ fn a_search_that_is_resumed_many_times_counts_the_same() {
 #[test]
 fn a_checkpoint_of_another_model_or_configuration_is_refused() {
     let folder = tempfile::tempdir().unwrap();
-    let checkpoint = place(&folder, "6 managers");
+    let checkpoint = checkpoint_in(&folder, "6 managers");
     let cut = search_resumable(&TwoPhaseCommit::new(6), &cut_at(1_000, 1), &checkpoint).unwrap();
     assert!(!cut.ended.is_complete());
     let other = search_resumable(&TwoPhaseCommit::new(7), &cut_at(1_000, 1), &checkpoint);
-    let Err(error) = other else { panic!("another number of managers is another model") };
+    let Err(error) = other else { panic!("a checkpoint of 6 managers was accepted for 7") };
     assert!(matches!(error, CheckpointError::Foreign { .. }));
     let configured =
-        search_resumable(&TwoPhaseCommit::planted(6), &cut_at(1_000, 1), &place(&folder, "planted"));
-    let Err(error) = configured else { panic!("another configuration is another search") };
+        search_resumable(&TwoPhaseCommit::planted(6), &cut_at(1_000, 1), &checkpoint_in(&folder, "planted"));
+    let Err(error) = configured else { panic!("a checkpoint of another configuration was accepted") };
     assert!(error.to_string().contains("it is of: 6 managers"), "{error}");
-    assert!(checkpoint.path.exists(), "a refused checkpoint stays where it is");
+    assert!(checkpoint.path.exists(), "a refused checkpoint must not be deleted");
 }
 
 #[test]
 fn a_damaged_checkpoint_is_refused_wherever_the_damage_is() {
     let folder = tempfile::tempdir().unwrap();
-    let checkpoint = place(&folder, "5 managers");
+    let checkpoint = checkpoint_in(&folder, "5 managers");
     let model = TwoPhaseCommit::new(5);
     drop(search_resumable(&model, &cut_at(500, 1), &checkpoint).unwrap());
     let whole = std::fs::read(&checkpoint.path).unwrap();
@@ -81,6 +81,8 @@ fn a_damaged_checkpoint_is_refused_wherever_the_damage_is() {
         assert!(search_resumable(&model, &Options::single(), &checkpoint).is_err(), "damage at byte {at}");
     }
     std::fs::write(&checkpoint.path, &whole[..whole.len() / 2]).unwrap();
-    let Err(error) = search_resumable(&model, &Options::single(), &checkpoint) else { panic!("half a file") };
+    let Err(error) = search_resumable(&model, &Options::single(), &checkpoint) else {
+        panic!("a truncated checkpoint was accepted")
+    };
     assert!(error.to_string().contains("it ends too soon"), "{error}");
 }

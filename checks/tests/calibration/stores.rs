@@ -1,4 +1,5 @@
-//! Different stores of a search compared: whole states and fingerprints, encoded and packed states, states and orbits.
+//! Compares the state stores of a search: whole states and fingerprints, encoded and packed states, states
+//! and orbits.
 
 use quorate::engine::{
     Options, Store, Symmetry, graph, search, search_encoded, search_model, search_symmetric,
@@ -22,7 +23,7 @@ fn audit() -> Options {
 }
 
 #[test]
-fn eight_timers_are_256_states() {
+fn eight_timers_have_256_states() {
     let report = search(&EightTimers, &audit());
     assert_eq!(report.failures(), Vec::<String>::new());
     assert_eq!(report.unique_states, 256);
@@ -30,7 +31,7 @@ fn eight_timers_are_256_states() {
 }
 
 #[test]
-fn stateright_counts_nine_and_an_audit_names_the_broken_hash() {
+fn stateright_finds_only_nine_states_and_an_audit_reports_the_broken_hash() {
     let theirs = stateright_version().checker().spawn_bfs().join();
     assert_eq!(theirs.unique_state_count(), 9);
     theirs.assert_properties();
@@ -46,19 +47,21 @@ fn stateright_counts_nine_and_an_audit_names_the_broken_hash() {
     );
     let (one, other) = audit.alike.as_ref().unwrap();
     assert_ne!(one, other);
-    let Verdict::Violated(run) = &report.findings[0].verdict else { panic!("stateright is right after all") };
+    let Verdict::Violated(run) = &report.findings[0].verdict else {
+        panic!("expected the violation that stateright misses")
+    };
     assert_eq!(run.len(), 7);
 }
 
 #[test]
-fn an_audit_of_a_sound_hash_is_clean_and_counts_the_same() {
+fn an_audit_of_a_sound_hash_passes_with_the_same_state_count() {
     let report = search(&TwoPhaseCommit::new(5), &audit());
     assert_eq!(report.failures(), Vec::<String>::new());
     assert_eq!((report.unique_states, report.collision_odds), (8_832, 0.0));
 }
 
 #[test]
-fn states_as_bytes_and_states_in_16_bytes_give_the_same_search() {
+fn encoded_and_packed_states_give_the_same_results_as_plain_ones() {
     for threads in [1, 2] {
         let options = Options { threads, ..Options::default() };
         let plain = search(&TwoPhaseCommit::planted(6), &options);
@@ -71,7 +74,7 @@ fn states_as_bytes_and_states_in_16_bytes_give_the_same_search() {
         let (Verdict::Violated(one), Verdict::Violated(other)) =
             (&plain.findings[0].verdict, &packed.findings[0].verdict)
         else {
-            panic!("not violated")
+            panic!("expected a violation in both searches")
         };
         assert_eq!(one.actions().collect::<Vec<_>>(), other.actions().collect::<Vec<_>>());
         let model = PackedTwoPhaseCommit(TwoPhaseCommit::planted(6));
@@ -81,7 +84,7 @@ fn states_as_bytes_and_states_in_16_bytes_give_the_same_search() {
 }
 
 #[test]
-fn the_numbers_of_orbits_are_the_known_ones() {
+fn two_phase_commit_has_the_known_orbit_counts() {
     for (managers, orbits) in [(5, 314), (7, 920), (8, 1_461)] {
         let report = search_symmetric(&TwoPhaseCommit::new(managers), &symmetry(), &Options::single());
         assert_eq!(report.failures(), Vec::<String>::new());
@@ -90,12 +93,12 @@ fn the_numbers_of_orbits_are_the_known_ones() {
 }
 
 #[test]
-fn a_run_found_among_orbits_is_a_run_of_the_model_at_any_number_of_threads() {
+fn a_counterexample_found_under_symmetry_replays_at_any_thread_count() {
     let mut runs = Vec::new();
     for threads in [1, 2] {
         let model = TwoPhaseCommit::planted(7);
         let report = search_symmetric(&model, &symmetry(), &Options { threads, ..Options::default() });
-        let Verdict::Violated(run) = &report.findings[0].verdict else { panic!("not violated") };
+        let Verdict::Violated(run) = &report.findings[0].verdict else { panic!("expected a violation") };
         assert_eq!(run.len(), 15);
         let mut state = model.init_states().remove(0);
         for (action, after) in &run.steps {
@@ -153,7 +156,7 @@ fn a_claim_that_tells_symmetric_states_apart_is_caught() {
 }
 
 #[test]
-fn a_canonical_form_that_forgets_too_much_is_caught() {
+fn a_canonical_form_that_merges_inequivalent_states_is_caught() {
     let symmetry: Symmetry<TwoPhaseCommit, Canonical> = Symmetry {
         // Swapping the states of two managers without their messages is not a symmetry.
         images: |_, state| {

@@ -10,7 +10,7 @@ pub(crate) struct Ring {
     pub(crate) size: u32,
     /// Whether there is no initial state.
     pub(crate) empty: bool,
-    /// The number from which a `Jump` panics.
+    /// The state in which a `Jump` panics.
     pub(crate) trap: Option<u32>,
     /// Whether a step leads from `size` back to 0.
     pub(crate) closed: bool,
@@ -77,13 +77,15 @@ impl Spec for Ring {
 
     fn claims(&self, claims: &mut Claims<Self>) {
         claims.always("small", "no number is above the size", |ring, n| *n <= ring.size);
-        claims.always_step("near", "no step but back goes down", |_, before, action, after| {
-            after > before || *action == Step::Back
-        });
+        claims.always_step(
+            "near",
+            "every step except Back increases the number",
+            |_, before, action, after| after > before || *action == Step::Back,
+        );
         claims.sometimes("full", "the size is reached", |ring, n| *n == ring.size);
-        claims.at_end("ends full", "it ends at the size", |ring, n| *n == ring.size);
+        claims.at_end("ends full", "every run ends at the size", |ring, n| *n == ring.size);
         if let Some((holds, when)) = self.always {
-            claims.always("added", "what the test claims", holds).when(when);
+            claims.always("added", "the claim that the test adds", holds).when(when);
         }
     }
 }

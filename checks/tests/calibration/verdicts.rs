@@ -11,11 +11,11 @@ fn single() -> Options {
 }
 
 fn verdict<'a>(report: &'a Report<Ring>, id: &str) -> &'a Verdict<Ring> {
-    &report.finding(id).expect("the claim is made").verdict
+    &report.finding(id).expect("the report must have a finding for the claim").verdict
 }
 
 #[test]
-fn a_ring_that_never_ends_leaves_the_claim_about_ends_vacuous() {
+fn an_at_end_claim_is_vacuous_without_final_states() {
     let report = search(&Ring::new(100), &single());
     assert!(report.ended.is_complete());
     assert_eq!((report.unique_states, report.transitions), (101, 100 + 91 + 1));
@@ -27,7 +27,7 @@ fn a_ring_that_never_ends_leaves_the_claim_about_ends_vacuous() {
 }
 
 #[test]
-fn without_the_step_back_the_ring_ends_and_the_kind_of_that_step_is_unhit() {
+fn an_action_kind_that_is_never_taken_is_reported() {
     let report = search(&Ring { closed: false, ..Ring::new(100) }, &single());
     assert!(matches!(verdict(&report, "ends full"), Verdict::Complete { .. }));
     assert_eq!(report.unhit(), [Kind("back")]);
@@ -59,10 +59,10 @@ fn a_model_without_initial_states_is_not_green() {
 }
 
 #[test]
-fn every_limit_ends_in_bounded_with_what_cut_it() {
+fn every_limit_gives_a_bounded_verdict_that_names_it() {
     let limit = |limits: Limits| {
         let report = search(&Ring::new(1_000_000), &Options { limits, ..single() });
-        let Ended::Bounded { limit, frontier } = &report.ended else { panic!("not bounded") };
+        let Ended::Bounded { limit, frontier } = &report.ended else { panic!("expected a bounded search") };
         assert!(*frontier > 0);
         assert!(matches!(verdict(&report, "small"), Verdict::Bounded { .. }));
         assert!(matches!(verdict(&report, "full"), Verdict::Bounded { .. }));
@@ -92,16 +92,18 @@ impl Ring {
 fn an_interrupted_search_has_a_bounded_verdict() {
     let flag = Arc::new(AtomicBool::new(true));
     let report = search(&Ring::new(1_000_000), &Options { interrupt: Some(flag), ..single() });
-    let Ended::Bounded { limit, .. } = &report.ended else { panic!("not bounded") };
+    let Ended::Bounded { limit, .. } = &report.ended else { panic!("expected a bounded search") };
     assert_eq!(limit, "interrupted");
 }
 
 #[test]
-fn a_panic_in_the_model_comes_with_the_run_that_led_there() {
+fn a_panic_in_the_model_is_reported_with_its_trace() {
     let ring = Ring { trap: Some(12), ..Ring::new(100) };
     for threads in [1, 2] {
         let report = search(&ring, &Options { threads, ..Options::default() });
-        let Ended::Panicked { message, run, during } = &report.ended else { panic!("did not panic") };
+        let Ended::Panicked { message, run, during } = &report.ended else {
+            panic!("expected the model to panic")
+        };
         assert_eq!(message, "trapped at 12");
         assert_eq!(run.actions().collect::<Vec<_>>(), [&Step::Up, &Step::Up, &Step::Jump]);
         assert_eq!(*during, Some(Step::Jump));
@@ -113,7 +115,7 @@ fn a_panic_in_the_model_comes_with_the_run_that_led_there() {
 fn a_search_that_stops_at_the_first_violation_leaves_the_rest_undecided() {
     let ring = Ring::new(100_000).claiming(|_, n| *n != 23, |_, _| true);
     let report = search(&ring, &Options { stop: Stop::FirstViolation, ..single() });
-    let Verdict::Violated(run) = verdict(&report, "added") else { panic!("not violated") };
+    let Verdict::Violated(run) = verdict(&report, "added") else { panic!("expected a violation") };
     assert_eq!(run.states().copied().collect::<Vec<_>>(), [0, 1, 2, 3, 13, 23]);
     assert!(matches!(report.ended, Ended::Stopped));
     assert!(matches!(verdict(&report, "small"), Verdict::Bounded { .. }));
@@ -121,7 +123,7 @@ fn a_search_that_stops_at_the_first_violation_leaves_the_rest_undecided() {
 }
 
 #[test]
-fn a_search_until_all_is_decided_goes_on_while_claims_may_still_break() {
+fn stop_all_decided_continues_while_a_claim_can_still_be_violated() {
     let ring = Ring { closed: false, ..Ring::new(40) };
     let report = search(&ring, &Options { stop: Stop::AllDecided, ..single() });
     assert!(report.ended.is_complete(), "claims that hold are decided only at the end");

@@ -1,4 +1,4 @@
-//! Complete searches of the models.
+//! Complete searches of the load-balancing models.
 
 use crate::expected::{all_agree, all_caught};
 use quorate::test::tier;
@@ -6,7 +6,7 @@ use quorate_model::balance::{choose, health, keys, queries, registry, requests, 
 use quorate_spec::{Claims, Shape, Spec};
 
 #[test]
-fn every_claim_holds_in_every_scope_and_stateright_finds_as_many_states() {
+fn every_claim_holds_in_every_scope_and_stateright_agrees() {
     all_agree(tier().select(choose::scopes::tiered()));
     all_agree(schedule::scopes::all());
     all_agree(health::scopes::all());
@@ -17,7 +17,7 @@ fn every_claim_holds_in_every_scope_and_stateright_finds_as_many_states() {
 }
 
 #[test]
-fn every_planted_variant_is_caught_by_its_property_in_the_known_number_of_steps() {
+fn every_planted_defect_is_caught_by_its_property_in_the_known_number_of_steps() {
     all_caught(choose::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
     all_caught(schedule::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
     all_caught(health::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
@@ -28,7 +28,7 @@ fn every_planted_variant_is_caught_by_its_property_in_the_known_number_of_steps(
 }
 
 #[test]
-fn every_claim_that_must_hold_has_a_variant_that_breaks_it() {
+fn every_claim_that_must_hold_is_violated_by_some_planted_defect() {
     let broken: Vec<&str> = choose::planted::all().iter().map(|planted| planted.property).collect();
     assert_eq!(unbroken(&choose::scopes::together(), &broken), [""; 0]);
     let broken: Vec<&str> = schedule::planted::all().iter().map(|planted| planted.property).collect();

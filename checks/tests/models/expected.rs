@@ -31,7 +31,11 @@ where
         }
     }
     for (claim, _) in &scope.expect {
-        assert!(report.finding(claim).is_some(), "{}: {claim} is expected of, but never claimed", scope.name);
+        assert!(
+            report.finding(claim).is_some(),
+            "{}: the scope has an expectation for {claim}, but the model has no such claim",
+            scope.name
+        );
     }
     if scope.depth.is_none() {
         assert!(report.ended.is_complete());
@@ -84,7 +88,10 @@ where
         assert_eq!(theirs.unique_state_count() as u64, report.unique_states);
     }
     for property in properties {
-        let ours = &report.finding(property.name).expect("a property is a claim").verdict;
+        let ours = &report
+            .finding(property.name)
+            .expect("every stateright property must be one of our claims")
+            .verdict;
         let found = matches!(ours, Verdict::Violated(_) | Verdict::Reached(_));
         assert_eq!(theirs.discovery(property.name).is_some(), found, "{}", property.name);
     }

@@ -6,7 +6,7 @@ use quorate_model::lock::{clock, native, recipe, tree};
 use quorate_spec::{Claims, Shape, Spec};
 
 #[test]
-fn every_claim_holds_in_every_scope_and_stateright_finds_as_many_states() {
+fn every_claim_holds_in_every_scope_and_stateright_agrees() {
     all_agree(recipe::scopes::all());
     all_agree(clock::scopes::all());
     all_agree(native::scopes::all());
@@ -14,7 +14,7 @@ fn every_claim_holds_in_every_scope_and_stateright_finds_as_many_states() {
 }
 
 #[test]
-fn every_planted_variant_is_caught_by_its_property_in_the_known_number_of_steps() {
+fn every_planted_defect_is_caught_by_its_property_in_the_known_number_of_steps() {
     all_caught(recipe::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
     all_caught(clock::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
     all_caught(native::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
@@ -22,20 +22,23 @@ fn every_planted_variant_is_caught_by_its_property_in_the_known_number_of_steps(
 }
 
 #[test]
-fn a_lock_taken_unseen_needs_a_third_client_to_show() {
-    let planted = recipe::planted::all().into_iter().find(|planted| planted.id == "L01").expect("listed");
+fn taking_the_lock_without_listing_again_is_safe_with_only_two_clients() {
+    let planted = recipe::planted::all()
+        .into_iter()
+        .find(|planted| planted.id == "L01")
+        .expect("L01 must be a planted defect");
     let model = recipe::Recipe { clients: 2, ..planted.scope.model };
     let report = quorate::engine::search(&model, &quorate::engine::Options::default());
-    let finding = report.finding(planted.property).expect("claimed");
+    let finding = report.finding(planted.property).expect("the model must claim the defect's property");
     assert!(matches!(finding.verdict, Verdict::Complete { .. }), "{:?}", finding.verdict.word());
 }
 
 #[test]
-fn every_claim_that_must_hold_has_a_variant_that_breaks_it() {
+fn every_claim_that_must_hold_is_violated_by_some_planted_defect() {
     let broken: Vec<&str> = recipe::planted::all().iter().map(|planted| planted.property).collect();
     let mut claims = Claims::default();
     recipe::scopes::deep().model.claims(&mut claims);
-    // Two who wait for one node need a client that does not look, and no known defect is of that kind.
+    // LK-S14 is exempt: no planted defect makes two clients watch the same node.
     let unbroken = claims.as_slice().iter().filter(|claim| {
         !matches!(claim.shape(), Shape::Sometimes(_))
             && !broken.contains(&claim.id())

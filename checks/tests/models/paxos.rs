@@ -1,5 +1,5 @@
-//! Complete searches of the Paxos models: the number of steps in which each reading of the article fails, the numbers of
-//! states of Lamport's models, and the properties that catch the planted defects.
+//! Complete searches of the Paxos models: the number of steps in which each tutorial variant fails, the state
+//! counts of Lamport's models, and the properties that catch the planted defects.
 
 mod agreed;
 mod log;
@@ -14,8 +14,8 @@ use quorate_spec::Spec;
 use std::fmt::Debug;
 use std::hash::Hash;
 
-/// The number of states up to a symmetry. Each state found is compared with all its images: up to the symmetry they must
-/// have the same successors, and every claim must have the same truth in them.
+/// The number of states up to a symmetry. Each state found is compared with all its images: up to the
+/// symmetry they must have the same successors, and every claim must have the same value in them.
 fn orbits<M>(
     model: &M,
     canonical: fn(&M, &M::State) -> M::State,

@@ -7,10 +7,10 @@ use quorate_model::{
     balance::{choose, health, keys, queries, registry as instances, requests, schedule},
 };
 
-/// The name under which load balancing is checked.
+/// The protocol name under which load balancing is checked.
 pub const PROTOCOL: &str = "balance";
 
-/// Adds the protocol, with the earlier names of its models and scopes.
+/// Adds the protocol, and aliases for the earlier names of its models and scopes.
 pub fn describe(registry: &mut Registry) {
     registry.protocol(PROTOCOL, "service discovery, health checks and load balancing");
     registry.model_alias(PROTOCOL, "turns", "round-robin");

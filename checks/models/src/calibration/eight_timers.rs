@@ -22,7 +22,7 @@ pub struct Armed(pub [bool; ACTORS]);
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Fire(pub usize);
 
-/// The eight timers, in types of our own.
+/// The eight timers, modelled without stateright's actor types.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct EightTimers;
 
@@ -63,8 +63,8 @@ impl Spec for EightTimers {
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {
-        claims.sometimes("8T-1", "the last timer alone is still armed", |_, state| only_the_last(state));
-        claims.sometimes("8T-2", "the first timer alone is still armed", |_, state| {
+        claims.sometimes("8T-1", "only the last timer is still armed", |_, state| only_the_last(state));
+        claims.sometimes("8T-2", "only the first timer is still armed", |_, state| {
             state.0.iter().enumerate().all(|(actor, armed)| *armed == (actor == 0))
         });
     }

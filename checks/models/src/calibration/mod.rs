@@ -3,9 +3,9 @@
 //! * [`two_phase_commit`]: its numbers of states, depth and orbits are known from other tools, and so is the shortest
 //!   counterexample of its planted defect. There is also a packed version.
 //! * [`eight_timers`]: 256 states, and stateright's version of it, whose `Hash` is broken.
-//! * [`cached_register`]: servers on an agreed log, and clients that move when their connection is cut. It uses everything
-//!   that a world with clients has, in the smallest protocol that needs it.
-//! * [`paxos_register`]: large states, which show how much memory a search needs for each.
+//! * [`cached_register`]: servers on an agreed log, and clients that change servers when their connection is
+//!   cut. It is the smallest protocol that uses every feature of a world with clients.
+//! * [`paxos_register`]: large states, which show how much memory a search needs per state.
 
 pub mod cached_register;
 pub mod eight_timers;

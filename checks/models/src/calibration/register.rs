@@ -1,4 +1,4 @@
-//! The calibration models in the list of checks.
+//! Registers the calibration models as checks.
 
 use super::cached_register::{
     model::CachedRegister,
@@ -19,7 +19,7 @@ const USES: &str = "use quorate_checks::calibration::two_phase_commit::TwoPhaseC
 /// Adds the calibration models.
 #[inline]
 pub fn register(registry: &mut Registry) {
-    registry.protocol(PROTOCOL, "models with known answers, which measure the harness itself");
+    registry.protocol(PROTOCOL, "models with known results, which test the harness itself");
     registry.add(two_phase_commit(5));
     registry.add(two_phase_commit(7));
     registry.add(
@@ -48,7 +48,7 @@ pub fn register(registry: &mut Registry) {
 
 const REGISTER: &str = "use quorate_checks::calibration::cached_register::model::CachedRegister;";
 
-/// The register as clients see it, and as it would be if it forgot which writes have taken effect.
+/// The register's specification, and a variant that forgets which writes have taken effect.
 #[inline]
 fn cached_register() -> Vec<Search<CachedRegister>> {
     let model = |register, says| {
@@ -57,7 +57,8 @@ fn cached_register() -> Vec<Search<CachedRegister>> {
             .bound("clients", 2)
             .bound("writes of each", 2)
     };
-    let whole = model(CachedRegister::new(2, 2), "clients that keep what they read, and write in one order");
+    let whole =
+        model(CachedRegister::new(2, 2), "clients cache what they read, and writes have one total order");
     let planted = CachedRegister { forgets_writes: true, ..CachedRegister::new(2, 2) };
     let planted = model(planted, "a write takes effect a second time");
     vec![
@@ -71,28 +72,44 @@ fn cached_register() -> Vec<Search<CachedRegister>> {
     ]
 }
 
-/// Servers and clients that refine it, and defects that show when a client moves to another server.
+/// Servers and clients that refine the register, and defects that show when a client moves to another server.
 #[inline]
 fn clients() -> Vec<Search<Refining>> {
     vec![
-        code(moved(1), "a client writes twice, and what it sent first may arrive last", "moved(1)"),
-        code(shared(1), "a client keeps what it read while another one writes", "shared(1)"),
-        code(renamed(moved(1)), "a write is named by its connection", "renamed(moved(1))")
-            .planted("renamed-writes")
-            .only(&["CR-2"])
-            .violated("CR-2", 8),
-        code(renamed(moved(0)), "the same, and no connection is cut", "renamed(moved(0))")
-            .planted("renamed-writes")
-            .only(&["CR-2"])
-            .survives(),
-        code(hoarding(shared(1)), "a client keeps the value without a connection", "hoarding(shared(1))")
-            .planted("hoarding")
-            .only(&["refines"])
-            .violated("refines", 10),
-        code(hoarding(shared(0)), "the same, and no connection is cut", "hoarding(shared(0))")
-            .planted("hoarding")
-            .only(&["refines"])
-            .survives(),
+        code(moved(1), "a client writes twice, and its first request may arrive last", "moved(1)"),
+        code(shared(1), "a client caches what it read while another client writes", "shared(1)"),
+        code(
+            renamed(moved(1)),
+            "servers identify a write by its connection, so a resent write is a new one",
+            "renamed(moved(1))",
+        )
+        .planted("renamed-writes")
+        .only(&["CR-2"])
+        .violated("CR-2", 8),
+        code(
+            renamed(moved(0)),
+            "servers identify a write by its connection, but no connection is cut",
+            "renamed(moved(0))",
+        )
+        .planted("renamed-writes")
+        .only(&["CR-2"])
+        .survives(),
+        code(
+            hoarding(shared(1)),
+            "a client keeps its cached value after losing its connection",
+            "hoarding(shared(1))",
+        )
+        .planted("hoarding")
+        .only(&["refines"])
+        .violated("refines", 10),
+        code(
+            hoarding(shared(0)),
+            "a client would keep its cached value, but no connection is cut",
+            "hoarding(shared(0))",
+        )
+        .planted("hoarding")
+        .only(&["refines"])
+        .survives(),
     ]
 }
 
@@ -134,7 +151,7 @@ fn actor_model() -> Check {
     };
     let property = Property {
         id: "hash".to_owned(),
-        text: "states that differ hash differently, and equal ones alike".to_owned(),
+        text: "different states have different hashes, and equal states have equal hashes".to_owned(),
         expect: Expect::Violated { steps: None },
     };
     let listed = vec![property.clone()];

@@ -1,4 +1,4 @@
-//! The clients that wait for a lock in runs of the models, and its holders, for the board.
+//! Marks for the explorer: which clients wait for the lock, and which hold it, in runs of the models.
 
 use quorate::trace::Mark;
 use quorate_model::lock::{
@@ -6,7 +6,8 @@ use quorate_model::lock::{
     recipe::{self, Recipe, state::Phase},
 };
 
-/// A client waits from its place in the queue until it has the lock, and then holds it.
+/// Marks a client's `lock` call from the creation of its node until the grant, and then marks the client as
+/// the holder.
 pub(super) fn of_recipe(
     _: &Recipe,
     before: &recipe::state::State,
@@ -27,7 +28,7 @@ pub(super) fn of_recipe(
     marks
 }
 
-/// A client holds its share.
+/// Marks each holder with its share and its token.
 pub(super) fn of_native(
     model: &Native,
     _: &native::state::State,

@@ -9,10 +9,10 @@ use quorate_model::{
     lock::{clock, native, recipe, tree},
 };
 
-/// The name under which locks are checked.
+/// The protocol name under which locks are checked.
 pub const PROTOCOL: &str = "lock";
 
-/// Adds the protocol, with the earlier names of its models and scopes.
+/// Adds the protocol, and aliases for the earlier names of its models and scopes.
 pub fn describe(registry: &mut Registry) {
     registry.protocol(PROTOCOL, "locks and coordination: a tree of nodes, and sessions that may expire");
     registry.scope_alias(PROTOCOL, "reigns", "terms").scope_alias(PROTOCOL, "L15-reign", "L15-term");

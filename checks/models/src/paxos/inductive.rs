@@ -9,7 +9,8 @@ use quorate_spec::StateFn;
 /// Adds the inductive checks.
 #[inline]
 pub(super) fn register(registry: &mut Registry) {
-    let says = "safe votes stay safe, from every type-correct state: agreement at any depth";
+    let says =
+        "every step from every type-correct state preserves the invariant, so agreement holds at any depth";
     registry.add(inductive(property::inductive_invariant).scope("invariant", says));
     for planted::Weaker { name, says, holds } in planted::all() {
         registry.add(inductive(holds).scope(name, says).planted(name));
@@ -18,8 +19,7 @@ pub(super) fn register(registry: &mut Registry) {
 
 #[inline]
 fn inductive(invariant: StateFn<Voting>) -> Inductive<Voting> {
-    let text =
-        "safe at its ballot: an invariant that implies it holds initially, and is preserved by every step";
+    let text = "SafeAt: an invariant that implies SafeAt holds initially, and every step preserves it";
     Inductive::new(PROTOCOL, "voting", Voting, invariant, || Box::new(State::all()))
         .property("PX-S10", text)
         .typed(property::type_ok)

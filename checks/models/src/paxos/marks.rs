@@ -1,4 +1,4 @@
-//! The operations of clients in runs of the models, for the board.
+//! Marks for the explorer: the calls and returns of client operations in runs of the models.
 
 use quorate::trace::Mark;
 use quorate_model::paxos::{
@@ -6,7 +6,7 @@ use quorate_model::paxos::{
     log::{self, Log, diagram::CLIENTS, state::Value},
 };
 
-/// The beginnings and ends of operations over slots.
+/// The calls and returns of operations in one step of the log model.
 pub(super) fn over_slots(
     model: &Log,
     before: &log::state::State,
@@ -19,7 +19,7 @@ pub(super) fn over_slots(
     if let log::action::Action::Submit { command } = action {
         marks.push(called(named(*command)));
     }
-    // A command that is there from the start is first seen when somebody proposes it.
+    // A command that is submitted in the initial state is marked as called when it is first proposed.
     if let log::action::Action::Propose { value: value @ Value::Command(command), .. } = action
         && model.submitted_at_start
         && !before.proposed.values().any(|proposed| proposed == value)
@@ -43,7 +43,7 @@ pub(super) fn over_slots(
             marks.push(Mark::Returned { id: operation.to_string(), result: answer.to_string() });
         }
     }
-    // Without replicas nobody answers; the client's command is done once it is learned.
+    // Without replicas there are no replies, so a command returns when it is learned.
     if let log::action::Action::Learn { slot, value: Value::Command(command), .. } = action {
         marks.push(Mark::TakesEffect { id: named(*command) });
         marks.push(Mark::Returned { id: named(*command), result: format!("learned in slot {}", slot.0) });
@@ -51,7 +51,7 @@ pub(super) fn over_slots(
     marks
 }
 
-/// The beginnings and ends of operations on the agreed log.
+/// The calls and returns of operations in one step of the agreed log.
 pub(super) fn agreed(
     _: &Agreed,
     before: &agreed::state::State,
@@ -68,8 +68,8 @@ pub(super) fn agreed(
         }
         Action::Order { stamp } => Mark::TakesEffect { id: named(stamp) },
         Action::Answer { stamp, .. } => {
-            let place = after.calls.get(stamp).and_then(|call| call.answers.last());
-            let result = place.map_or_else(String::new, |place| format!("entry {}", place.0));
+            let index = after.calls.get(stamp).and_then(|call| call.answers.last());
+            let result = index.map_or_else(String::new, |index| format!("entry {}", index.0));
             Mark::Returned { id: named(stamp), result }
         }
         Action::Refuse { stamp, .. } => Mark::Returned { id: named(stamp), result: "refused".to_owned() },

@@ -10,10 +10,10 @@ use quorate::trace::Form;
 use quorate_model::Scope;
 use quorate_model::paxos::{agreed as agreed_model, log, naive, single_decree, voting};
 
-/// The name under which Paxos is checked.
+/// The protocol name under which Paxos is checked.
 pub const PROTOCOL: &str = "paxos";
 
-/// Adds the models, the readings of the article first.
+/// Adds the models, the tutorial's variants first.
 #[inline]
 pub fn register(registry: &mut Registry) {
     register_tutorial(registry);
@@ -23,7 +23,7 @@ pub fn register(registry: &mut Registry) {
     inductive::register(registry);
 }
 
-/// Adds the protocol, and the Paxos of a popular tutorial, which can be read in seven ways.
+/// Adds the protocol, and the seven variants of the tutorial's Paxos.
 #[inline]
 pub fn register_tutorial(registry: &mut Registry) {
     registry.protocol(PROTOCOL, "consensus on one value, and on a replicated log");
@@ -40,12 +40,12 @@ pub fn register_tutorial(registry: &mut Registry) {
     }
 }
 
-/// Lamport's Voting and Paxos, for one value.
+/// Adds Lamport's `Voting` and `Paxos`, for one value.
 #[inline]
 fn lamport(registry: &mut Registry) {
     registry.add(
         Search::new(PROTOCOL, "voting", voting::Voting, Form::serde())
-            .scope("3-ballots", "votes without messages: why Paxos is safe")
+            .scope("3-ballots", "Lamport's Voting: the safety argument of Paxos, without messages")
             .bound("acceptors", 3)
             .bound("ballots", 3)
             .bound("values", 2)
@@ -62,7 +62,7 @@ pub fn register_single_decree(registry: &mut Registry) {
     }
 }
 
-/// Paxos over slots, and the agreed log that services run on.
+/// Adds Paxos over slots, and the agreed log that services run on.
 #[inline]
 fn slots(registry: &mut Registry) {
     for (tier, scope) in log::scopes::tiered() {
@@ -73,7 +73,7 @@ fn slots(registry: &mut Registry) {
     }
 }
 
-/// Defects planted in Lamport's Paxos, in Paxos over slots and in the agreed log.
+/// Adds the defects planted in Lamport's Paxos, in Paxos over slots and in the agreed log.
 #[inline]
 fn planted(registry: &mut Registry) {
     for (tier, planted) in single_decree::planted::tiered() {

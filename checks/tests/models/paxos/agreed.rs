@@ -5,17 +5,17 @@ use quorate_model::paxos::agreed::{planted, scopes};
 use quorate_spec::{Claims, Shape, Spec};
 
 #[test]
-fn every_claim_holds_in_every_scope_and_stateright_finds_as_many_states() {
+fn every_claim_holds_in_every_scope_and_stateright_agrees() {
     all_agree(scopes::all());
 }
 
 #[test]
-fn every_planted_variant_is_caught_by_its_property_in_the_known_number_of_steps() {
+fn every_planted_defect_is_caught_by_its_property_in_the_known_number_of_steps() {
     all_caught(planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
 }
 
 #[test]
-fn every_claim_that_must_hold_has_a_variant_that_breaks_it() {
+fn every_claim_that_must_hold_is_violated_by_some_planted_defect() {
     for scope in scopes::all() {
         let mut claims = Claims::default();
         scope.model.claims(&mut claims);

@@ -25,7 +25,7 @@ fn acceptors_are_not_interchangeable_if_replicas_execute_or_restart() {
 }
 
 #[test]
-fn every_property_that_is_not_waived_is_put_to_the_test_in_some_scope() {
+fn every_property_that_is_not_waived_is_claimed_in_some_scope() {
     let mut tested = BTreeSet::new();
     for scope in scopes::all() {
         let mut claims = Claims::default();
@@ -41,12 +41,12 @@ fn every_property_that_is_not_waived_is_put_to_the_test_in_some_scope() {
 }
 
 #[test]
-fn every_planted_variant_is_caught_by_its_property_in_the_known_number_of_steps() {
+fn every_planted_defect_is_caught_by_its_property_in_the_known_number_of_steps() {
     all_caught(tier().select(planted::tiered()).into_iter().map(|planted| (planted.property, planted.scope)));
 }
 
 #[test]
-fn quorums_of_both_phases_intersect_iff_together_they_exceed_all_acceptors() {
+fn quorums_intersect_iff_their_sizes_sum_to_more_than_the_acceptors() {
     for acceptors in 1..=9_u8 {
         for phase1 in 1..=acceptors {
             for phase2 in 1..=acceptors {

@@ -1,4 +1,4 @@
-//! The readings N1 to N7 of the article's Paxos.
+//! The variants N1 to N7 of the tutorial's Paxos.
 
 use super::{as_expected, stateright_agrees};
 use quorate::engine::{Limits, Options, search};
@@ -7,7 +7,7 @@ use quorate_model::paxos::naive::{Naive, Variant, planted};
 use std::collections::BTreeSet;
 
 #[test]
-fn each_reading_breaks_in_the_expected_number_of_steps() {
+fn each_tutorial_variant_fails_in_the_expected_number_of_steps() {
     let mut scopes = BTreeSet::new();
     for (variant, scope) in planted::all() {
         let report = as_expected(&scope);
@@ -31,7 +31,7 @@ fn each_reading_breaks_in_the_expected_number_of_steps() {
 
 /// A copy of the table in the documentation, to compare with the expectations that `quorate check` uses.
 #[test]
-fn the_expected_steps_are_those_of_the_published_table() {
+fn expected_counterexample_lengths_match_the_documented_table() {
     let table = [
         (Variant::N1, "two-proposers", "PX-S4", 6),
         (Variant::N1, "two-proposers", "PX-S1", 6),
@@ -63,7 +63,10 @@ fn n5_is_refuted_from_states_1_1_2_and_n6_from_3_3_3() {
         &Options { limits: Limits { depth: Some(4), ..Limits::default() }, ..Options::default() },
     );
     let start = |report: &quorate::engine::Report<Naive>, claim: &str| {
-        let run = report.finding(claim).and_then(|finding| finding.verdict.run()).expect("it is violated");
+        let run = report
+            .finding(claim)
+            .and_then(|finding| finding.verdict.run())
+            .expect("the claim must be violated");
         run.init.acceptors.iter().map(|acceptor| acceptor.own.unwrap()).collect::<Vec<_>>()
     };
     assert_eq!(start(&n5, "PX-S4"), [1, 1, 2]);
@@ -71,7 +74,7 @@ fn n5_is_refuted_from_states_1_1_2_and_n6_from_3_3_3() {
 }
 
 #[test]
-fn stateright_agrees_on_every_reading() {
+fn stateright_agrees_on_every_tutorial_variant() {
     for variant in Variant::ALL {
         let start = matches!(variant, Variant::N5 | Variant::N6).then_some([1, 2, 3]);
         let model = Naive { start, ..Naive::new(variant) };

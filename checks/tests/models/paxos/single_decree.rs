@@ -9,14 +9,14 @@ use quorate_model::paxos::single_decree::{Paxos, scopes};
 use stateright::Model;
 
 #[test]
-fn it_has_the_states_of_the_tla_module() {
+fn state_counts_match_the_tla_module() {
     let counts: Vec<_> =
         scopes::all().iter().map(|scope| (scope.name, as_expected(scope).unique_states)).collect();
     assert_eq!(counts, [("two-ballots", 3_921), ("restart", 26_634), ("three-ballots", 185_369)]);
 }
 
 #[test]
-fn it_has_443_and_17153_states_up_to_symmetry() {
+fn two_and_three_ballots_have_443_and_17153_states_up_to_symmetry() {
     assert_eq!(orbits(&Paxos::new(), Paxos::canonical, Paxos::images), 443);
     // The symmetry itself is checked with two ballots above. Here only the number matters.
     assert_eq!(orbits(&Paxos { ballots: 3, ..Paxos::new() }, Paxos::canonical, |_, _| Vec::new()), 17_153);
@@ -28,7 +28,7 @@ fn stateright_agrees_in_every_scope() {
 }
 
 #[test]
-fn every_planted_variant_is_caught_by_its_property_in_the_known_number_of_steps() {
+fn every_planted_defect_is_caught_by_its_property_in_the_known_number_of_steps() {
     for planted in tier().select(planted::tiered()) {
         let report = as_expected(&planted.scope);
         let Some(property) = planted.property else { continue };
@@ -61,13 +61,13 @@ fn counting_votes_across_ballots_breaks_agreement_with_four_ballots_in_20_steps(
         [prepare(2), promise(1, 2), promise(2, 2), propose(2, 1)],
         // Acceptor 0 has promised nothing and votes at ballots 0 and 1; acceptor 2 votes at ballot 2.
         [prepare(3), promise(1, 3), accept(0, 0, 1), accept(2, 2, 1)],
-        // The promises for ballot 3 report no vote, and the vote at ballot 1. In the end, values 1 and 2 each have votes of
-        // two acceptors.
+        // Of the promises for ballot 3, one reports no vote and the other the vote at ballot 1. In the end,
+        // values 1 and 2 each have votes from two acceptors.
         [accept(0, 1, 2), promise(0, 3), propose(3, 2), accept(1, 3, 2)],
     ];
     let mut state = model.init_states().remove(0);
     for (number, action) in (1..).zip(run.into_iter().flatten()) {
-        assert!(agreement(&model, &state).is_ok(), "agreement falls before step {number}");
+        assert!(agreement(&model, &state).is_ok(), "agreement is already violated before step {number}");
         state = model
             .next_state(&state, action)
             .unwrap_or_else(|| panic!("step {number}: {action:?} is impossible"));

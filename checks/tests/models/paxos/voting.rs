@@ -19,7 +19,7 @@ fn every_claim_holds_in_every_reachable_state() {
 }
 
 #[test]
-fn all_states_of_the_right_type_are_visited_once() {
+fn every_type_correct_state_is_enumerated_once() {
     assert_eq!(State::COUNT, 1_259_712);
     assert!((0..State::COUNT).all(|number| State::unpack(number).pack() == number));
 }
@@ -47,7 +47,11 @@ fn weaker_invariants_hold_in_every_reachable_state_and_are_not_inductive() {
             panic!("{}: {:?}", weaker.name, induction(weaker.holds));
         };
         assert!((weaker.holds)(&Voting, &before), "{}", weaker.name);
-        assert!(!inductive_invariant(&Voting, &before), "{}: the real invariant excludes it", weaker.name);
+        assert!(
+            !inductive_invariant(&Voting, &before),
+            "{}: the inductive invariant must exclude this state",
+            weaker.name
+        );
         assert_eq!(Voting.next_state(&before, action), Some(after));
         assert!(!(weaker.holds)(&Voting, &after), "{}", weaker.name);
     }

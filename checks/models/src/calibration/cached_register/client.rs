@@ -1,4 +1,5 @@
-//! A client: it does what it has planned, one thing after the other, and asks again elsewhere when its connection is gone.
+//! A client. It performs its planned operations in order, and retries at another server when its connection
+//! closes.
 
 use super::{
     message::{ClientRequest, Message},
@@ -7,12 +8,12 @@ use super::{
 use quorate_machine::{Connection, Effects, Input, Machine, NodeId};
 use serde::{Deserialize, Serialize};
 
-/// One thing that a client does.
+/// One operation of a client.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Operation {
-    /// It reads the value: the one that it keeps, if it keeps one.
+    /// Reads the value, from the cache if there is one.
     Read,
-    /// It writes a value.
+    /// Writes a value.
     Write,
 }
 
@@ -23,20 +24,20 @@ pub struct Config {
     pub servers: u16,
     /// The operations of each client, by client.
     pub plans: Vec<&'static [Operation]>,
-    /// Planted: a client keeps the value when it has lost its connection.
+    /// A planted defect: a client keeps its cached value after losing its connection.
     pub keeps_for_ever: bool,
 }
 
-/// The answer of a client to its user.
+/// A result that a client reports to its user.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Notice {
-    /// This is written.
+    /// This write has taken effect.
     Written(Write),
-    /// This is the value.
+    /// A read returned this value.
     Value(Option<Write>),
 }
 
-/// The user wants the next thing. That may take any time.
+/// The timer that starts the client's next operation. It may fire at any time.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Next;
 
@@ -46,13 +47,13 @@ pub struct Client {
     index: u16,
     servers: u16,
     keeps_for_ever: bool,
-    /// The operations that are yet to be done. The first one is under way while `is_waiting`.
+    /// The remaining operations. The first one is in flight while `is_waiting`.
     plan: Vec<Operation>,
     is_waiting: bool,
     done: u32,
     writes: u32,
     on: Connection,
-    /// The value, until it changes or the connection is gone.
+    /// The cached value, until it changes or the connection closes.
     kept: Option<Option<Write>>,
 }
 
@@ -85,7 +86,7 @@ impl Machine for Client {
         match input {
             Input::Start | Input::Timer(Next) => self.begin(effects),
             Input::Message { message, .. } if message.connection() == Some(self.on) => {
-                self.hear(message, effects);
+                self.receive(message, effects);
             }
             Input::Message { .. } | Input::Request { .. } => {}
         }
@@ -103,19 +104,20 @@ impl Client {
         }
     }
 
-    /// The first connection leads to the last server, the second one to the server before it.
+    /// Sends the current operation. The first connection goes to the last server, the second to the server
+    /// before it.
     fn ask(&mut self, effects: &mut Effects<Self>) {
         self.is_waiting = true;
         let write = (self.plan.first() == Some(&Operation::Write))
             .then_some(Write { client: self.index, number: self.writes + 1 });
         let servers = u32::from(self.servers);
         let server = servers - 1 - self.on.number % servers;
-        let server = NodeId(u16::try_from(server).expect("there are at most as many as ids"));
+        let server = NodeId(u16::try_from(server).expect("a server number must fit in a node id"));
         effects.send(server, Message::Ask(ClientRequest { on: self.on, write, done: self.done }));
     }
 
-    fn hear(&mut self, line: Message, effects: &mut Effects<Self>) {
-        match line {
+    fn receive(&mut self, message: Message, effects: &mut Effects<Self>) {
+        match message {
             Message::Value(_, value) => {
                 self.kept = Some(value);
                 self.finish(Notice::Value(value), effects);

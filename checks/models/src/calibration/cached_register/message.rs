@@ -8,28 +8,28 @@ use serde::{Deserialize, Serialize};
 /// One message.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Message {
-    /// Between servers.
+    /// A message of the log, between servers.
     Log(MessageOf<Register>),
-    /// From a client.
+    /// A client's request.
     Ask(ClientRequest),
-    /// To a client that reads: the value. It is told when the value changes, and may keep it until then.
+    /// The reply to a read. The client may cache the value until it receives `Changed`.
     Value(Connection, Option<Write>),
-    /// To a client that keeps the value: it has changed.
+    /// Invalidates the client's cached value.
     Changed(Connection),
-    /// To a client that writes: this is written.
+    /// The reply to a write: this write has taken effect.
     Written(Connection, Write),
-    /// The connection is gone.
+    /// The connection has closed.
     Closed(Connection),
 }
 
 /// An operation of a client. A client waits for the answer before it begins the next.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct ClientRequest {
-    /// Where it wants the answer.
+    /// The connection on which the client expects the reply.
     pub on: Connection,
     /// The value to write; `None` to read.
     pub write: Option<Write>,
-    /// How much the client has done before. It tells apart what is asked on one connection.
+    /// How many operations the client has completed. This distinguishes the requests on one connection.
     pub done: u32,
 }
 

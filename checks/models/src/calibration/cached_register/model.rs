@@ -1,19 +1,19 @@
-//! The register as its clients see it: writes in one order, and how much of it each client knows.
+//! The register's specification: a total order of writes, and the prefix of it that each client knows.
 
 use quorate_spec::{Claims, Kind, Spec};
 use serde::{Deserialize, Serialize};
 use stateright::Model;
 
-/// A write, and the value that it writes. No two are the same.
+/// A write, which also serves as the written value. All writes are distinct.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Write {
     /// The client, from 0.
     pub client: u16,
-    /// Which of its writes it is, from 1.
+    /// The client's sequence number for the write, from 1.
     pub number: u32,
 }
 
-/// All that clients can tell.
+/// The state that clients can observe.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct State {
     /// The writes that took effect, in order.
@@ -27,13 +27,13 @@ pub struct State {
 pub enum Action {
     /// A write takes effect.
     Write(Write),
-    /// A client is told that its write took effect.
+    /// A client learns that its write took effect.
     Confirm(Write),
     /// A client reads the value that the register had after a given number of writes.
     Read {
         /// The client.
         client: u16,
-        /// How many writes.
+        /// The number of writes before the value that is read.
         upto: usize,
     },
 }
@@ -45,12 +45,12 @@ pub struct CachedRegister {
     pub clients: u16,
     /// How often each of them writes.
     pub writes: u32,
-    /// Planted: a write may take effect again, and late.
+    /// A planted defect: a write may take effect again, even after later writes.
     pub forgets_writes: bool,
 }
 
 impl CachedRegister {
-    /// The register as it should be.
+    /// The register without a planted defect.
     pub fn new(clients: u16, writes: u32) -> Self {
         CachedRegister { clients, writes, forgets_writes: false }
     }
@@ -60,17 +60,18 @@ impl CachedRegister {
         (0..clients).flat_map(move |client| (1..=writes).map(move |number| Write { client, number }))
     }
 
-    /// May the write take effect now? A client begins the next one when it knows of the last.
+    /// Whether the write may take effect now. A client begins a write only when it knows that its previous
+    /// one took effect.
     fn may_write(&self, state: &State, write: Write) -> bool {
         let is_done = state.order.contains(&write);
         let before = Write { number: write.number - 1, ..write };
         let may_begin =
-            write.number == 1 || place(state, before).is_some_and(|at| at < state.knows(write.client));
-        may_begin && (!is_done || self.forgets_writes) && state.order.len() < self.most()
+            write.number == 1 || index_of(state, before).is_some_and(|at| at < state.knows(write.client));
+        may_begin && (!is_done || self.forgets_writes) && state.order.len() < self.max_len()
     }
 
-    /// The longest order. A planted register needs a bound.
-    fn most(&self) -> usize {
+    /// The maximum length of the order. With the planted defect, the order would otherwise be unbounded.
+    fn max_len(&self) -> usize {
         usize::from(self.clients) * self.writes as usize + usize::from(self.forgets_writes)
     }
 }
@@ -81,8 +82,8 @@ impl State {
     }
 }
 
-/// The place of a write in the order.
-fn place(state: &State, write: Write) -> Option<usize> {
+/// The index of a write in the order.
+fn index_of(state: &State, write: Write) -> Option<usize> {
     state.order.iter().position(|other| *other == write)
 }
 
@@ -110,7 +111,7 @@ impl Model for CachedRegister {
             }
             Action::Confirm(write) => {
                 let known = state.known.get_mut(usize::from(write.client))?;
-                *known = (*known).max(place(before, write)? + 1);
+                *known = (*known).max(index_of(before, write)? + 1);
             }
             Action::Read { client, upto } => {
                 (before.knows(client) <= upto && upto <= before.order.len()).then_some(())?;

@@ -1,4 +1,4 @@
-//! The servers and clients refine the register as clients see it.
+//! The refinement mapping from the servers and clients to the register's specification.
 
 use super::{
     client::{Client, Notice},
@@ -24,12 +24,13 @@ pub struct History {
 }
 
 impl History {
-    /// After how many writes a client knows the register to be once it was told this; `None` if it never was so.
+    /// The number of writes that `notice` proves to have taken effect; `None` if it names a write that never
+    /// did.
     fn point(&self, notice: &Notice) -> Option<usize> {
-        let place = |write| Some(self.order.iter().position(|other| *other == write)? + 1);
+        let index_after = |write| Some(self.order.iter().position(|other| *other == write)? + 1);
         match notice {
             Notice::Value(None) => Some(0),
-            Notice::Value(Some(write)) | Notice::Written(write) => place(*write),
+            Notice::Value(Some(write)) | Notice::Written(write) => index_after(*write),
         }
     }
 }
@@ -49,7 +50,8 @@ impl Ghost<Party> for History {
     }
 }
 
-/// Reads the order off the disk of server 0, and what clients know off what they were told.
+/// The refinement mapping. It takes the order of writes from the disk of server 0, and each client's
+/// knowledge from its results.
 #[derive(Clone, Debug)]
 pub struct RefinesRegister {
     pub(super) register: CachedRegister,

@@ -18,7 +18,8 @@ pub type Refining = Refinement<OnWorld<RefinesRegister>>;
 /// A world of servers and clients.
 pub type InScope = Scope<Party, History>;
 
-/// Two servers of which the second lags behind, and a client for each plan, which connects to the second one first.
+/// Two servers, of which the second lags, and one client per plan. Clients connect to the second server
+/// first.
 fn scope(name: &'static str, plans: &[&'static [Operation]], cuts: u8) -> InScope {
     const SERVERS: u16 = 2;
     let clients = u16::try_from(plans.len()).expect("a scope has few clients");
@@ -32,23 +33,23 @@ fn scope(name: &'static str, plans: &[&'static [Operation]], cuts: u8) -> InScop
     scope
 }
 
-/// One client writes twice, and its connection may be cut: what it sent first may arrive last.
+/// One client writes twice, and its connection may be cut, so its first request may arrive last.
 pub fn moved(cuts: u8) -> InScope {
     scope("moved", &[&[Operation::Write, Operation::Write]], cuts)
 }
 
-/// One client reads and keeps the value while another one writes.
+/// One client reads and caches the value while another one writes.
 pub fn shared(cuts: u8) -> InScope {
     scope("shared", &[&[Operation::Read, Operation::Write, Operation::Read], &[Operation::Write]], cuts)
 }
 
-/// Planted: the servers take a write that is sent again for another write.
+/// Plants a defect: the servers treat a resent write as a new one.
 pub fn renamed(mut scope: InScope) -> InScope {
     scope.config.server.names_by_connection = true;
     scope
 }
 
-/// Planted: the clients keep the value when their connection is gone.
+/// Plants a defect: the clients keep their cached value after their connection closes.
 pub fn hoarding(mut scope: InScope) -> InScope {
     scope.config.client.keeps_for_ever = true;
     scope

@@ -1,4 +1,5 @@
-//! A server: it answers its clients from the register, and tells them when what they keep has changed.
+//! A server. It answers its clients from the register, and invalidates their cached values when the register
+//! changes.
 
 use super::{
     message::{ClientRequest, Message},
@@ -14,8 +15,8 @@ use serde::{Deserialize, Serialize};
 pub struct Config {
     /// The log.
     pub log: sequencer::Config,
-    /// Planted: a server names a write by the connection over which it came, and not by its client. A write that the
-    /// client sends again over another connection is then another write.
+    /// A planted defect: a server identifies a write by the connection over which it came, not just by its
+    /// client. A write that is resent over another connection then counts as a new write.
     pub names_by_connection: bool,
 }
 
@@ -24,9 +25,9 @@ pub struct Config {
 pub struct Server {
     names_by_connection: bool,
     log: Sequencer<Register>,
-    /// The requests that the log has received, and for whom.
+    /// The client requests that are pending in the log, by request id.
     asked: Map<RequestId, ClientRequest>,
-    /// Connections whose clients keep the value.
+    /// The connections whose clients have cached the value.
     keeping: Set<Connection>,
 }
 
@@ -66,8 +67,8 @@ impl Machine for Server {
 }
 
 impl Connected for Server {
-    fn connection(line: &Message) -> Option<Connection> {
-        line.connection()
+    fn connection(message: &Message) -> Option<Connection> {
+        message.connection()
     }
 
     fn closed(connection: Connection) -> Message {
@@ -102,7 +103,7 @@ impl Server {
         Input::Request { id, request: Request::Propose { stamp, command: write } }
     }
 
-    /// Does what the log wants done.
+    /// Performs the log's effects.
     fn perform(&mut self, mut wanted: Effects<Sequencer<Register>>, effects: &mut Effects<Self>) {
         for effect in wanted.drain() {
             match effect {
@@ -110,7 +111,7 @@ impl Server {
                 Effect::Persist(write) => effects.persist(write),
                 Effect::Barrier => effects.barrier(),
                 Effect::Reply { id, response } => self.answer(id, response, effects),
-                // Whatever the log announces, the register is not what it was.
+                // Any notice of the log may mean that the register has changed.
                 Effect::Publish(_) => self.has_changed(effects),
                 Effect::SetTimer(kind) => effects.set_timer(kind),
                 Effect::CancelTimer(kind) => effects.cancel_timer(kind),
@@ -126,18 +127,18 @@ impl Server {
 
     fn answer(&mut self, id: RequestId, response: Response<()>, effects: &mut Effects<Self>) {
         let Some(ClientRequest { on, write, .. }) = self.asked.remove(&id) else { return };
-        let line = match (response, write) {
+        let message = match (response, write) {
             (Response::Done { .. }, Some(write)) => Message::Written(on, write),
             (Response::Read { .. }, None) => {
                 self.keeping.insert(on);
                 Message::Value(on, self.log.state().0)
             }
-            // Nobody knows what became of it. The client asks again, elsewhere.
+            // The outcome is unknown. Close the connection, so that the client retries at another server.
             _ => {
                 self.keeping.remove(&on);
                 Message::Closed(on)
             }
         };
-        effects.send(on.client, line);
+        effects.send(on.client, message);
     }
 }

@@ -1,4 +1,4 @@
-//! Servers, clients, a network that neither loses nor duplicates, and what clients observed.
+//! The servers, the clients with their histories, and a network that neither loses nor duplicates messages.
 
 use super::server::{Message, Outbox, Proposal, SERVERS, Server};
 use quorate_flat::Map;
@@ -17,7 +17,7 @@ pub struct Envelope {
     pub message: Message,
 }
 
-/// A client, with the part of its history that decides about linearizability.
+/// A client, with the part of its history that linearizability depends on.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Client {
     /// It waits for its write.
@@ -76,7 +76,7 @@ impl State {
     }
 
     fn take(&mut self, envelope: &Envelope) {
-        let copies = self.network.get_mut(envelope).expect("only what is in flight is delivered");
+        let copies = self.network.get_mut(envelope).expect("a delivered message must be in flight");
         *copies -= 1;
         if *copies == 0 {
             self.network.remove(envelope);
@@ -174,8 +174,8 @@ fn linearizable(state: &State) -> bool {
     !reads || in_some_order(&state.clients, &mut vec![0; state.clients.len()], None)
 }
 
-/// `done` is the number of operations of each client that already have their place in the order, and `last` is the client
-/// with the last write so far.
+/// Whether the remaining operations can be ordered. `done` is the number of operations of each client that
+/// are already ordered, and `last` is the client with the last write so far.
 fn in_some_order(clients: &[Client], done: &mut [u8], last: Option<usize>) -> bool {
     if clients.iter().zip(&*done).all(|(client, done)| *done >= client.completed()) {
         return true;

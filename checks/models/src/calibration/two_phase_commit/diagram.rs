@@ -1,4 +1,5 @@
-//! The picture of a run: a lane for the transaction manager, one for each resource manager, and the messages between them.
+//! Sequence diagrams of the steps: a lane for the transaction manager, one for each resource manager, and the
+//! messages between them.
 
 use super::model::{Action, Messages, State, TwoPhaseCommit, kind};
 use quorate_spec::{Actor, Diagram, DiagramMessage};
@@ -21,7 +22,7 @@ pub(super) fn picture(before: &State, action: &Action, after: &State) -> Diagram
     let (actor, does) = match action {
         Action::TmCommit => (None, "decides to commit"),
         Action::TmAbort => (None, "decides to abort"),
-        Action::TmReceivePrepared(rm) => (None, heard(before, *rm)),
+        Action::TmReceivePrepared(rm) => (None, receive_verb(before, *rm)),
         Action::RmPrepare(rm) => (Some(*rm), "prepares"),
         Action::RmChooseToAbort(rm) => (Some(*rm), "aborts of its own accord"),
         Action::RmReceiveCommit(rm) => (Some(*rm), "receives Commit"),
@@ -29,9 +30,9 @@ pub(super) fn picture(before: &State, action: &Action, after: &State) -> Diagram
     };
     let name = actor.map_or("transaction manager".to_owned(), |rm| format!("resource manager {rm}"));
     let receives = match action {
-        Action::TmReceivePrepared(rm) => Some(said(Messages::Prepared(*rm), *rm)),
-        Action::RmReceiveCommit(rm) => Some(said(Messages::Commit, *rm)),
-        Action::RmReceiveAbort(rm) => Some(said(Messages::Abort, *rm)),
+        Action::TmReceivePrepared(rm) => Some(arrow(Messages::Prepared(*rm), *rm)),
+        Action::RmReceiveCommit(rm) => Some(arrow(Messages::Commit, *rm)),
+        Action::RmReceiveAbort(rm) => Some(arrow(Messages::Abort, *rm)),
         _ => None,
     };
     Diagram {
@@ -47,21 +48,21 @@ pub(super) fn picture(before: &State, action: &Action, after: &State) -> Diagram
     }
 }
 
-fn heard(before: &State, rm: usize) -> &'static str {
+fn receive_verb(before: &State, rm: usize) -> &'static str {
     if before.tm_prepared[rm] { "receives again" } else { "receives" }
 }
 
 /// The messages that the step adds, one for each receiver.
 fn sent(before: &State, after: &State) -> Vec<DiagramMessage> {
     let copies = |message: &Messages| match *message {
-        Messages::Prepared(rm) => vec![said(*message, rm)],
-        Messages::Commit | Messages::Abort => (0..after.rms.len()).map(|rm| said(*message, rm)).collect(),
+        Messages::Prepared(rm) => vec![arrow(*message, rm)],
+        Messages::Commit | Messages::Abort => (0..after.rms.len()).map(|rm| arrow(*message, rm)).collect(),
     };
     after.messages.difference(&before.messages).flat_map(copies).collect()
 }
 
 /// The message between the transaction manager and resource manager `rm`.
-fn said(message: Messages, rm: usize) -> DiagramMessage {
+fn arrow(message: Messages, rm: usize) -> DiagramMessage {
     let (word, from, to) = match message {
         Messages::Prepared(_) => ("Prepared", rm_id(rm), TM.to_owned()),
         Messages::Commit => ("Commit", TM.to_owned(), rm_id(rm)),

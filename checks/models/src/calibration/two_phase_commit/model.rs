@@ -53,7 +53,7 @@ pub struct State {
     pub messages: Set<Messages>,
 }
 
-/// Everything that can happen.
+/// The actions of the model.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Action {
     /// The transaction manager has received enough `Prepared` messages, and commits.

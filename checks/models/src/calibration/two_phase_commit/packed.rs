@@ -29,12 +29,13 @@ const HEARD: u64 = 0b1000;
 /// The lowest bit of every nibble.
 const ONES: u64 = 0x1111_1111_1111_1111;
 
-/// The model on bits.
+/// Two-phase commit with its state packed into [`Bits`].
 #[derive(Clone, Debug)]
 pub struct PackedTwoPhaseCommit(pub TwoPhaseCommit);
 
 impl PackedTwoPhaseCommit {
-    /// Searches the model as words. The search is compiled in this package, so it is optimised also for tests that are not.
+    /// Searches the model with packed states. The search is instantiated in this package, so it is optimised
+    /// even when the calling test is not.
     #[inline(never)]
     pub fn search(&self, options: &Options) -> Report<Self> {
         search_packed(self, options)
@@ -61,7 +62,7 @@ impl PackedTwoPhaseCommit {
         bits >> self.tm_shift() & 3
     }
 
-    /// The same state as the other model has it.
+    /// Converts a packed state to the state type of [`TwoPhaseCommit`].
     pub fn unfold(&self, Bits(bits): Bits) -> State {
         let nibble = |rm: usize| bits >> (4 * rm) & 15;
         let rm_states = [RmState::Working, RmState::Prepared, RmState::Committed, RmState::Aborted];

@@ -1,4 +1,4 @@
-//! The model as a specification: its kinds of actions, claims and pictures.
+//! The model as a specification: its kinds of actions, claims and diagrams.
 
 use super::diagram;
 use super::model::{Action, State, TwoPhaseCommit, all_aborted, all_committed, consistent, kind, kinds};

@@ -1,6 +1,6 @@
 //! The history of a run on an agreed log, the same for every log.
 //!
-//! For each log a [`LogReader`] says in [`Fact`]s what its observations mean; the history collects them.
+//! For each log, a [`LogReader`] translates observations into [`Fact`]s, and the history collects them.
 
 use quorate::world::{Checkable, Ghost, Observation};
 use quorate_flat::{Map, Set};
@@ -8,54 +8,55 @@ use quorate_machine::{NodeId, RequestId};
 use serde::{Deserialize, Serialize};
 use std::{fmt::Debug, hash::Hash};
 
-/// Reads the observations of an agreed log on which a ledger runs. It notes earlier ones, which later ones need for their
-/// meaning.
+/// Translates the observations of an agreed log that runs a ledger. A reader may keep state from earlier
+/// observations to interpret later ones.
 pub trait LogReader: Clone + Eq + Hash + Debug + Default + Serialize + Send + Sync + 'static {
     /// The machine that offers the log.
     type Log: Checkable;
 
-    /// The meaning of what server `at` shows, in order.
+    /// The facts that an observation at server `at` implies, in order.
     fn facts(&mut self, at: NodeId, seen: &Observation<Self::Log>, past: &Past) -> Vec<Fact>;
 }
 
-/// Names one command of one client.
+/// Identifies one command of one client.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct CommandId {
     /// The client.
     pub client: u64,
-    /// The client's number for the command.
+    /// The client's sequence number for the command.
     pub sequence: u64,
 }
 
-/// Something that has a place in the order.
+/// An entry of the agreed log.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Entry {
     /// A command that takes effect, and what it adds to the ledger.
     Command(CommandId, u32),
-    /// A client that leaves the client table.
+    /// The eviction of a client from the client table.
     Evict(u64),
 }
 
-/// A fact that an observation shows.
+/// A fact derived from an observation.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub enum Fact {
-    /// A client asks for a command.
+    /// A client submits a command.
     Asked(RequestId, CommandId),
-    /// A client asks for a read.
+    /// A client begins a read.
     AskedRead(RequestId),
-    /// An entry has the next place in the order.
+    /// An entry is appended to the log.
     Ordered(Entry),
     /// The server applied this entry.
     Applied(Entry),
-    /// The server took over a snapshot.
+    /// The server installed a snapshot.
     Installed(Snapshot),
     /// The server started with this state.
     Restarted(Snapshot),
-    /// A command is answered with the sum before it.
+    /// A command is answered with the ledger's sum before the command.
     Answered(RequestId, u64),
-    /// A read is answered from the state after this number of entries; with the sum there, if the log says it.
+    /// A read is answered from the state after this number of entries, with the ledger's sum there if the log
+    /// reports it.
     Read(RequestId, u64, Option<u64>),
-    /// A client is told that it was evicted.
+    /// A request is refused because its client was evicted.
     Refused(RequestId),
     /// A request gets no answer.
     Lost(RequestId),
@@ -82,22 +83,22 @@ pub struct Server {
 /// One command, as its client sees it.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct Call {
-    /// Attempts that wait for an answer.
+    /// The number of attempts that are waiting for a reply.
     pub open: u64,
     /// An attempt got no answer.
     pub lost: bool,
-    /// The places that answers show.
+    /// The log indices that the replies correspond to.
     pub answers: Set<u64>,
-    /// The client was told that it was evicted.
+    /// The client was refused because it had been evicted.
     pub refused: bool,
 }
 
 /// One read, as its client sees it.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct Read {
-    /// The highest point that answers had shown when it was asked.
+    /// The highest index that replies had revealed when the read began.
     pub covers: u64,
-    /// The point from which it was answered.
+    /// The index of the state from which the read was answered.
     pub answer: Option<u64>,
 }
 
@@ -106,25 +107,25 @@ pub struct Read {
 pub enum About {
     /// This command.
     Command(CommandId),
-    /// The read of this name.
+    /// The read with this id.
     Read(u64),
 }
 
-/// An answer that fits no place in the order.
-const NOWHERE: u64 = u64::MAX >> 1;
+/// The index recorded for a reply that matches no log position.
+const NO_INDEX: u64 = u64::MAX >> 1;
 
-/// The facts of a run, put together.
+/// The accumulated facts of a run.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct Past {
-    /// The order.
+    /// The agreed entries, in order.
     pub order: Vec<Entry>,
-    /// The state of each server. One that is missing has applied nothing.
+    /// The state of each server. A server without an entry has applied nothing.
     pub servers: Map<NodeId, Server>,
-    /// The commands that were asked for.
+    /// The commands that clients have submitted.
     pub calls: Map<CommandId, Call>,
-    /// The reads that were asked for.
+    /// The reads that clients have begun.
     pub reads: Map<u64, Read>,
-    /// The requests that wait for an answer, and where.
+    /// The requests that are waiting for a reply, each with its server.
     pub waiting: Map<RequestId, (NodeId, About)>,
 }
 
@@ -168,13 +169,13 @@ impl Past {
                 self.servers.insert(at, server);
             }
             Fact::Answered(id, sum) => {
-                let place = self.command(id).map_or(NOWHERE, |stamp| self.place(stamp, sum));
-                self.end(id, |call| call.answers.extend([place]));
+                let index = self.command(id).map_or(NO_INDEX, |stamp| self.index_of(stamp, sum));
+                self.end(id, |call| call.answers.extend([index]));
             }
             Fact::Read(id, upto, sum) => {
                 let is_right = sum.is_none_or(|sum| sum == self.sum(upto));
                 let read = self.reads.get_mut(&id.0);
-                read.into_iter().for_each(|read| read.answer = Some(if is_right { upto } else { NOWHERE }));
+                read.into_iter().for_each(|read| read.answer = Some(if is_right { upto } else { NO_INDEX }));
                 self.waiting.remove(&id);
             }
             Fact::Refused(id) => self.end(id, |call| call.refused = true),
@@ -182,7 +183,7 @@ impl Past {
         }
     }
 
-    /// An attempt ends. A read that ends without an answer is none any more.
+    /// Ends an attempt. A read that ends without a reply is only removed from the waiting requests.
     fn end(&mut self, id: RequestId, how: impl FnOnce(&mut Call)) {
         let Some((_, About::Command(stamp))) = self.waiting.remove(&id) else { return };
         let call = self.calls.entry(stamp).or_default();
@@ -190,11 +191,11 @@ impl Past {
         how(call);
     }
 
-    /// The place of a command whose answer shows this sum.
-    fn place(&self, stamp: CommandId, sum: u64) -> u64 {
+    /// The log index of a command whose reply is `sum`; [`NO_INDEX`] if the sum at that index differs.
+    fn index_of(&self, stamp: CommandId, sum: u64) -> u64 {
         let is_it = |entry: &Entry| matches!(entry, Entry::Command(other, _) if *other == stamp);
-        let place = self.order.iter().position(is_it).map(|place| place as u64);
-        place.filter(|place| self.sum(*place) == sum).unwrap_or(NOWHERE)
+        let index = self.order.iter().position(is_it).map(|index| index as u64);
+        index.filter(|index| self.sum(*index) == sum).unwrap_or(NO_INDEX)
     }
 
     /// The ledger's sum after the first `upto` entries.
@@ -202,18 +203,19 @@ impl Past {
         amounts(self.order.iter().take(upto as usize)).map(u64::from).sum()
     }
 
-    /// The entries of a snapshot. If its ledger differs from the one after `upto` entries, the ledger counts.
+    /// The entries that a snapshot holds. If its ledger differs from the one after `upto` entries, they are
+    /// derived from its ledger.
     fn held(&self, Snapshot { upto, amounts: held }: &Snapshot) -> Vec<Entry> {
         let claimed = self.order.get(..*upto as usize).unwrap_or_default();
         if amounts(claimed.iter()).eq(held.iter().copied()) {
             return claimed.to_vec();
         }
-        let unknown = CommandId { client: NOWHERE, sequence: 0 };
+        let unknown = CommandId { client: NO_INDEX, sequence: 0 };
         held.iter().map(|amount| Entry::Command(unknown, *amount)).collect()
     }
 
     fn shown(&self) -> u64 {
-        let commands = self.calls.values().flat_map(|call| &call.answers).map(|place| place + 1);
+        let commands = self.calls.values().flat_map(|call| &call.answers).map(|index| index + 1);
         commands.chain(self.reads.values().filter_map(|read| read.answer)).max().unwrap_or(0)
     }
 }
@@ -228,14 +230,14 @@ fn amounts<'a>(entries: impl Iterator<Item = &'a Entry>) -> impl Iterator<Item =
 /// The history of a run on a log that `R` reads.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct History<R> {
-    /// The reader, with its notes.
+    /// The reader, with its state.
     pub reader: R,
     /// The facts so far.
     pub past: Past,
 }
 
 impl<R: LogReader> History<R> {
-    /// The meaning of what server `at` shows.
+    /// The facts that an observation at server `at` implies.
     pub fn facts(&self, at: NodeId, seen: &Observation<R::Log>) -> Vec<Fact> {
         self.reader.clone().facts(at, seen, &self.past)
     }

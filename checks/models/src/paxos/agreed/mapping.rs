@@ -1,16 +1,17 @@
 //! The mapping from the history of a log to the model of the agreed log.
 //!
-//! Every log is read through one history of [`Fact`]s, in which nothing of its own is left:
+//! Every log is read through the same history of [`Fact`]s, which contains nothing specific to that log:
 //!
 //! | what happened | model |
 //! |---|---|
-//! | a command, or an eviction, has a place in the order | `Order`, `Evict` |
+//! | a command or an eviction is appended to the log | `Order`, `Evict` |
 //! | a server applied an entry, installed a snapshot, started | `Apply`, `Install`, `Restart` |
-//! | a client asked for a command; was answered, refused, or told nothing | `Ask`; `Answer`, `Refuse`, `Lose` |
-//! | a client asked for a read; was answered | `AskRead`; `ReadIndex` and `Read` |
+//! | a client submitted a command; it was answered, was refused, or got no reply | `Ask`; `Answer`, `Refuse`, `Lose` |
+//! | a client began a read; it was answered | `AskRead`; `ReadIndex` and `Read` |
 //!
-//! Outputs are sums of a ledger. One that is not the sum at the command's own place stands for an answer that the model
-//! does not have. The index that a read got is taken to be the point from which it was answered: it cannot have been higher.
+//! Outputs are sums of a ledger. An output that differs from the sum at the command's own index maps to a
+//! reply that the model does not allow. A read's index is taken to be the index from which it was answered,
+//! because it cannot have been higher.
 
 use super::history::{self, Entry, Fact, History, LogReader, Past};
 use quorate::{
@@ -36,7 +37,8 @@ pub struct RefinesAgreed<R> {
 impl<R> RefinesAgreed<R> {
     /// The mapping of `servers` servers, in a scope that cannot reach the `waived` actions.
     pub fn new(servers: u8, waived: &[Waiver]) -> Self {
-        // All but the number of servers bounds walks that the specification leads; refinement asks for single steps.
+        // Refinement only uses the step function, which ignores every bound except `servers`. The other
+        // bounds matter only for runs that the specification generates.
         let agreed = Agreed { servers, evictions: 1, reads: 1, restarts: 1, ..Agreed::new() };
         RefinesAgreed { agreed, waived: waived.to_vec(), reader: PhantomData }
     }
@@ -84,7 +86,7 @@ impl<R: LogReader> Refines for RefinesAgreed<R> {
     }
 }
 
-/// Takes the actions that a fact is.
+/// Takes the model actions that correspond to a fact.
 fn perform(server: Server, fact: &Fact, past: &Past, walk: &mut Walk<'_, Agreed>) {
     let about = |id| past.command(id).map(stamp);
     let action = match fact {
@@ -95,7 +97,7 @@ fn perform(server: Server, fact: &Fact, past: &Past, walk: &mut Walk<'_, Agreed>
         Fact::Applied(_) => Some(Action::Apply { server }),
         Fact::Installed(snapshot) => Some(Action::Install { server, upto: Index(snapshot.upto) }),
         Fact::Restarted(snapshot) => {
-            // To come back with the same state, or for the first time, is no step.
+            // The first start, or a restart with the same state, is not a step of the model.
             let restart = Action::Restart { server, upto: Index(snapshot.upto) };
             walk.model().apply(walk.state(), restart).map(|_| restart)
         }

@@ -1,14 +1,14 @@
-//! Logs on which a service can run: that each of them refines the agreed log.
+//! Checks that each log on which a service can run refines the agreed log.
 //!
 //! | file | what it holds |
 //! |---|---|
-//! | `history.rs` | the history of a run, the same for every log, and what must be said of a log for it |
+//! | `history.rs` | the history of a run, the same for every log, and the trait that a log implements to provide it |
 //! | `mapping.rs` | the mapping from the history to the model |
 //! | `sequencer.rs` | the harness's sequencer: the meaning of its observations, and its scope |
 //!
-//! A service is searched on the sequencer. That the result holds for one on the Paxos server rests on both refining one
-//! model, within the bounds of their scopes. The Paxos server's half needs the production core, and is in
-//! `checks/src/paxos/refine/agreed`.
+//! Services are searched on the sequencer. The results carry over to the Paxos server because both logs
+//! refine the same model, within the bounds of their scopes. The check of the Paxos server needs the
+//! production core, and is in `checks/paxos/src/refine/agreed`.
 
 pub mod history;
 mod mapping;
@@ -43,27 +43,28 @@ pub struct Named<R: LogReader> {
     pub properties: &'static [&'static str],
 }
 
-/// Adds the sequencer, and a known-wrong one.
+/// Adds the refinement check of the sequencer, and of a variant with a planted defect.
 #[inline]
 pub fn register(registry: &mut Registry) {
     registry.add(complete(sequencer::scope(), "sequencer").in_tier(Tier::Full));
-    let stale = "a server that lags answers a read from what it has";
+    let stale = "a lagging server answers a read from its stale state";
     registry.add(planted("P23", sequencer::stale_reads(), "sequencer", stale, 2));
 }
 
-/// The claim that logs that `R` reads refine the agreed log in `scope`.
+/// The claim that the log which `R` reads refines the agreed log in `scope`.
 pub fn refining<R: LogReader>(scope: Scope<R::Log, History<R>>, waived: &[Waiver]) -> Refining<R> {
     let servers = u8::try_from(scope.replicas).expect("a scope has fewer than 256 servers");
     Refinement::new(WorldModel::new(scope), OnWorld(RefinesAgreed::new(servers, waived)))
 }
 
-/// The search of a log that must refine the model.
+/// The complete search of a log that must refine the model.
 pub fn complete<R: LogReader<Log: Serialize>>(named: Named<R>, model: &str) -> Search<Refining<R>> {
     let Named { scope, says, waived, properties } = named;
     search(scope, model, says, &waived).kind("refinement").only(properties)
 }
 
-/// A log with the known defect `id`. Which actions it performs beside that is not the question: each is waived.
+/// The search of a log with the planted defect `id`. Action coverage does not matter here, so every action is
+/// waived.
 pub fn planted<R: LogReader<Log: Serialize>>(
     id: &str,
     scope: Scope<R::Log, History<R>>,

@@ -31,7 +31,7 @@ impl LogReader for Snapshots {
                 vec![Fact::Asked(*id, name(*stamp))]
             }
             Observation::Requested { id, request: Request::Read } => vec![Fact::AskedRead(*id)],
-            Observation::Durable(entry) => vec![Fact::Ordered(meant(entry))],
+            Observation::Durable(entry) => vec![Fact::Ordered(history_entry(entry))],
             Observation::Published(Notice::Applied { stamp, command, .. }) => {
                 vec![Fact::Applied(Entry::Command(name(*stamp), *command))]
             }
@@ -60,7 +60,7 @@ impl LogReader for Snapshots {
     }
 }
 
-/// Server 0 has everything on its disk, the others nothing.
+/// The state on a server's disk: server 0 has the whole log, the others nothing.
 fn on_disk(at: NodeId, past: &Past) -> Snapshot {
     let order = if at == NodeId(0) { past.order.as_slice() } else { &[] };
     let amounts = order.iter().filter_map(|entry| match entry {
@@ -74,30 +74,30 @@ fn name(stamp: sequencer::CommandId) -> CommandId {
     CommandId { client: stamp.client, sequence: stamp.sequence }
 }
 
-fn meant(entry: &sequencer::Entry<u32>) -> Entry {
+fn history_entry(entry: &sequencer::Entry<u32>) -> Entry {
     match entry {
         sequencer::Entry::Command { stamp, command } => Entry::Command(name(*stamp), *command),
         sequencer::Entry::Evict { client } => Entry::Evict(*client),
     }
 }
 
-/// The sequencer, with everything that it can do.
+/// The sequencer's scope, with all of its behaviours enabled.
 pub(super) fn scope() -> Named<Snapshots> {
     let mut scope = Scope::new("sequencer", 2, sequencer::Config { batch: 2, ..sequencer::Config::new(2) })
         .no_other_timers();
     scope.timers = Map::from([(Timer::Lose, 1), (Timer::Snapshot, 1), (Timer::Evict(0), 1)]);
-    scope.clients = Some((3, ask_sequencer));
+    scope.clients = Some((3, client_requests));
     scope.crashes = 1;
     Named {
         scope,
-        says: "answers are lost, a server jumps ahead, another crashes, and a client is evicted",
+        says: "replies are lost, a server installs a snapshot, a server crashes, and a client is evicted",
         waived: Vec::new(),
         properties: &["refines", "PX-S13", "PX-S14", "PX-S15", "PX-S17", "PX-S25", "PX-R6", "PX-R8", "PX-R9"],
     }
 }
 
-/// Two clients with a command each, which they ask again, and a read.
-fn ask_sequencer(world: &In, asks: &mut Vec<Request<u32>>) {
+/// The requests that clients may send: one command each from two clients, with retries, and one read.
+fn client_requests(world: &In, requests: &mut Vec<Request<u32>>) {
     let past = &world.ghost().past;
     let waits = |client| {
         let call = past.calls.get(&CommandId { client, sequence: 0 });
@@ -105,14 +105,14 @@ fn ask_sequencer(world: &In, asks: &mut Vec<Request<u32>>) {
     };
     for client in (0..2).filter(|client| !waits(*client)) {
         let stamp = sequencer::CommandId { client, sequence: 0 };
-        asks.push(Request::Propose { stamp, command: 1 << client });
+        requests.push(Request::Propose { stamp, command: 1 << client });
     }
     if past.reads.is_empty() {
-        asks.push(Request::Read);
+        requests.push(Request::Read);
     }
 }
 
-/// The same, with servers that answer reads from whatever they have.
+/// The sequencer's scope with a planted defect: servers answer reads from stale state.
 pub(super) fn stale_reads() -> Scope<Log, History<Snapshots>> {
     let mut scope = scope().scope;
     scope.name = "sequencer-p23";

@@ -1,5 +1,5 @@
-//! Steps beyond any search. Bounds only limit the actions that a search tries, while the step function accepts any numbers
-//! and always supports every optional part of the model.
+//! Steps beyond the bounds of any search. Bounds only limit the actions that a search tries; the step
+//! function accepts any numbers and always supports every optional part of the model.
 
 use quorate_model::paxos::log::Log;
 use quorate_model::paxos::log::action::Action::{self, *};
@@ -13,14 +13,24 @@ fn steps_are_possible_with_numbers_beyond_the_bounds_of_any_search() {
     let model = Log::one_slot();
     let ballot = Ballot(u64::MAX);
     let start = State::new(3, 2);
-    let started =
-        model.apply(&start, Prepare { ballot, owner: Incarnation(77) }).expect("any ballot will do");
-    let promised =
-        model.apply(&started, Promise { acceptor: Acceptor(2), ballot }).expect("it is the highest");
+    let started = model
+        .apply(&start, Prepare { ballot, owner: Incarnation(77) })
+        .expect("any unused ballot can be started");
+    let promised = model
+        .apply(&started, Promise { acceptor: Acceptor(2), ballot })
+        .expect("the highest ballot can be promised");
     assert_eq!(promised.promised(Acceptor(2)), ballot);
-    assert_eq!(model.apply(&promised, Promise { acceptor: Acceptor(2), ballot }), None, "it changes nothing");
+    assert_eq!(
+        model.apply(&promised, Promise { acceptor: Acceptor(2), ballot }),
+        None,
+        "a repeated promise is not a step"
+    );
     assert_eq!(model.apply(&start, Prepare { ballot: Ballot::NONE, owner: Incarnation(0) }), None);
-    assert_eq!(model.apply(&promised, Prepare { ballot, owner: Incarnation(78) }), None, "it has an owner");
+    assert_eq!(
+        model.apply(&promised, Prepare { ballot, owner: Incarnation(78) }),
+        None,
+        "a ballot cannot be started twice"
+    );
 }
 
 /// A state with all optional parts: three acceptors with slow disks, one of them with a replica that executes, and an
@@ -48,14 +58,14 @@ const OBSERVER: Replica = Replica(3);
 /// both slots are decided.
 fn decided_twice() -> Vec<Action> {
     let both = |steps: &dyn Fn(Acceptor) -> Vec<Action>| [steps(FIRST), steps(SECOND)].concat();
-    let told = |acceptor| vec![Sync { acceptor }, Tell { acceptor }];
+    let sync_and_send = |acceptor| vec![Sync { acceptor }, Tell { acceptor }];
     let slots = [Slot(0), Slot(1)];
     let mut run = vec![Submit { command: 200 }, Prepare { ballot: BALLOT, owner: Incarnation(9) }];
     run.extend(both(&|acceptor| vec![Promise { acceptor, ballot: BALLOT }]));
-    run.extend(both(&told));
+    run.extend(both(&sync_and_send));
     run.extend(slots.map(|slot| Propose { ballot: BALLOT, slot, value: Value::Command(200) }));
     run.extend(both(&|acceptor| slots.map(|slot| Accept { acceptor, ballot: BALLOT, slot }).to_vec()));
-    run.extend(both(&told));
+    run.extend(both(&sync_and_send));
     run.extend(slots.map(|slot| Decide { ballot: BALLOT, slot }));
     run
 }
@@ -79,7 +89,7 @@ fn all_optional_parts_work_together_although_no_search_combines_them() {
     run.push(Read { read: 99, replica: OBSERVER });
     let end = after(&model, everything(), &run);
     let answers = |operation| end.calls[&operation].answers.values().copied().collect::<Vec<_>>();
-    assert_eq!(answers(Operation::Command(200)), [0, 0], "the retry has the first reply");
+    assert_eq!(answers(Operation::Command(200)), [0, 0], "the retry must get the first reply");
     assert_eq!(answers(Operation::Read(99)), [1]);
     let executing = Log { replicas: 1, observers: 1, ..model };
     assert!(property::executed_prefix(&executing, &end));
@@ -115,7 +125,7 @@ fn a_crash_loses_unsynced_promises_and_executions_outside_of_snapshots() {
 }
 
 #[test]
-fn a_compacted_acceptor_counts_only_with_promises_given_before() {
+fn a_promise_counts_for_a_compacted_slot_only_if_it_preceded_compaction() {
     let model = Log::two_slots();
     let on_time =
         vec![Prepare { ballot: HIGHER, owner: Incarnation(10) }, Promise { acceptor: FIRST, ballot: HIGHER }];
@@ -136,34 +146,37 @@ fn a_compacted_acceptor_counts_only_with_promises_given_before() {
     let before =
         [decided_twice(), executes.to_vec(), on_time.clone(), compacts.to_vec(), rest.to_vec()].concat();
     let promised_before = after(&model, everything(), &before);
-    assert!(model.apply(&promised_before, proposal).is_some(), "it had reported its vote");
+    assert!(
+        model.apply(&promised_before, proposal).is_some(),
+        "a promise from before compaction reports the vote"
+    );
     assert_eq!(model.apply(&promised_before, noop), None);
 
     let late = [decided_twice(), executes.to_vec(), compacts.to_vec(), on_time, rest.to_vec()].concat();
     let promised_after = after(&model, everything(), &late);
     assert_eq!(model.apply(&promised_after, proposal), None, "only one acceptor has reported");
     assert_eq!(model.apply(&promised_after, noop), None);
-    let deaf = Log { planted: Some(quorate_model::paxos::log::planted::Defect::P21), ..model };
-    assert!(deaf.apply(&promised_after, noop).is_some(), "with the defect, silence counts as a report");
+    let defective = Log { planted: Some(quorate_model::paxos::log::planted::Defect::P21), ..model };
+    assert!(defective.apply(&promised_after, noop).is_some(), "with the defect, silence counts as a report");
 }
 
 #[test]
 fn acceptors_and_replicas_that_do_not_exist_take_no_step() {
     let model = Log::two_slots();
     let state = after(&model, everything(), &decided_twice());
-    let nobody = Replica(77);
+    let missing = Replica(77);
     let steps = [
         Sync { acceptor: Acceptor(77) },
         Tell { acceptor: Acceptor(77) },
-        Restart { replica: nobody },
-        Execute { replica: nobody, slot: Slot(0) },
-        Answer { replica: nobody, slot: Slot(0) },
-        Capture { replica: nobody },
-        Install { replica: nobody, upto: Slot(1) },
-        Compact { replica: nobody, upto: Slot(1) },
+        Restart { replica: missing },
+        Execute { replica: missing, slot: Slot(0) },
+        Answer { replica: missing, slot: Slot(0) },
+        Capture { replica: missing },
+        Install { replica: missing, upto: Slot(1) },
+        Compact { replica: missing, upto: Slot(1) },
         Compact { replica: OBSERVER, upto: Slot(1) },
         Confirm { read: 1, acceptor: Acceptor(77) },
-        Read { read: 1, replica: nobody },
+        Read { read: 1, replica: missing },
     ];
     for step in steps {
         assert_eq!(model.apply(&state, step), None, "{step:?}");
