@@ -1,9 +1,9 @@
-//! Claims about ends do not cover states that cannot reach an end: the report counts such states.
+//! `at_end` claims do not cover states that cannot reach a terminal state, so the report counts such states.
 
 use crate::toy::{Toy, says};
 use quorate::engine::{Ended, Limits, Options, Report, Stop, Symmetry, search, search_symmetric};
 
-/// 0 leads to 1, which is an end, and to 10, which leads into an endless ring of ten states.
+/// 0 leads to 1, which is terminal, and to 10, which enters a cycle of ten states.
 fn ring() -> Toy<u32> {
     let next = |n: &u32, action: u8| match (*n, action) {
         (0, 0) => Some(1),
@@ -19,17 +19,18 @@ fn counted(report: &Report<Toy<u32>>) -> (Option<u64>, u64) {
 }
 
 #[test]
-fn states_from_which_no_end_is_reachable_are_counted() {
+fn states_that_cannot_reach_a_terminal_state_are_counted() {
     let report = search(&ring(), &Options::single());
     assert_eq!(report.failures(), Vec::<String>::new());
     assert_eq!(counted(&report), (Some(10), 12));
-    assert!(says(&report.lines(), &["from 10 of 12 states no end can be reached"]));
-    assert!(report.summary().contains("from 10 of 12 states"), "{}", report.summary());
+    assert!(says(&report.lines(), &["10 of 12 states cannot reach a terminal state"]));
+    assert!(report.summary().contains("10 of 12 states"), "{}", report.summary());
 }
 
 #[test]
-fn the_count_does_not_depend_on_threads_or_on_a_canonical_form() {
-    // Wide enough for several threads: numbers below 100,000 lead to two others, and some of them to a ring.
+fn the_non_terminating_count_is_independent_of_threads_and_symmetry() {
+    // Wide enough for several threads: a binary tree of numbers below 100,000, some of which lead into a
+    // cycle.
     let next = |n: &u32, action: u8| match (*n, action) {
         (1_000_000.., 0) => Some(1_000_000 + (n + 1) % 5),
         (n, 0 | 1) if n < 50_000 && n % 7 != 3 => Some(2 * n + 1 + u32::from(action)),
@@ -48,7 +49,7 @@ fn the_count_does_not_depend_on_threads_or_on_a_canonical_form() {
 }
 
 #[test]
-fn a_search_that_was_cut_counts_nothing() {
+fn a_bounded_search_does_not_count_non_terminating_states() {
     let limits = Limits { depth: Some(3), ..Limits::default() };
     let report = search(&ring(), &Options { limits, ..Options::single() });
     assert_eq!(report.endless, None);
@@ -56,14 +57,15 @@ fn a_search_that_was_cut_counts_nothing() {
 }
 
 #[test]
-fn a_model_without_claims_about_ends_records_no_steps() {
+fn a_model_without_at_end_claims_records_no_steps() {
     let report = search(&Toy { end: None, ..ring() }, &Options::single());
     assert_eq!((report.endless, report.lines()), (None, Vec::new()));
 }
 
-/// The rest of the level is not expanded once a claim is broken, and what would break the other claim lies behind it.
+/// After the first violation the rest of the level is not expanded, and the other claim's violation is in
+/// that part.
 #[test]
-fn a_search_that_stops_at_a_violation_decides_nothing_else() {
+fn stopping_at_a_violation_does_not_pass_other_claims() {
     let next = |n: &u32, action: u8| match (*n, action) {
         (0, to) => Some(to.into()),
         (2, 1) => Some(3),

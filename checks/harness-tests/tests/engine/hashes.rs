@@ -11,7 +11,7 @@ use quorate::verdict::Verdict;
 use serde::{Deserialize, Serialize};
 use std::hash::{Hash, Hasher};
 
-/// One of four values that `Hash` sees, and a value that it leaves out.
+/// A state whose `Hash` covers `seen` and omits `left_out`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Holed {
     seen: u8,
@@ -24,7 +24,7 @@ impl Hash for Holed {
     }
 }
 
-/// 24 states: 4 values that `Hash` sees, times 6 that it leaves out.
+/// 24 states: 4 values of the hashed field times 6 values of the omitted field.
 fn holed() -> Toy<Holed> {
     let next = |state: &Holed, action: u8| match action {
         0 => (state.left_out < 5).then(|| Holed { left_out: state.left_out + 1, ..state.clone() }),
@@ -36,18 +36,18 @@ fn holed() -> Toy<Holed> {
 fn is_found(report: &Report<Toy<Holed>>) {
     assert_eq!(report.unique_states, 4);
     assert!(
-        says(&report.failures(), &["hash broken", "Holed", "leaves something out"]),
+        says(&report.failures(), &["hash broken", "Holed", "omits part of the state"]),
         "{:?}",
         report.failures()
     );
     assert!(matches!(report.findings[0].verdict, Verdict::Unsound { .. }));
-    let (one, other) = report.sample.alike.as_ref().expect("two states are shown");
+    let (one, other) = report.sample.alike.as_ref().expect("the report has two example states");
     assert_eq!(one.seen, other.seen);
     assert_ne!(one, other);
 }
 
 #[test]
-fn a_hash_with_a_hole_is_found_without_an_audit() {
+fn a_hash_that_omits_a_field_is_detected_without_an_audit() {
     for threads in [1, 2] {
         let options = Options { threads, ..Options::default() };
         is_found(&search(&holed(), &options));
@@ -73,9 +73,9 @@ impl Hash for Flagged {
     }
 }
 
-/// The flaw shows in the first steps alone, and hides half of all others.
+/// The hash collision occurs only in the first step, but hides half of all states.
 #[test]
-fn a_search_that_is_resumed_remembers_its_flaws() {
+fn a_resumed_search_reports_flaws_found_before_the_checkpoint() {
     let grow = |state: &Flagged, flag: u8| Some(Flagged(state.0 + 1, state.1 || flag == 1));
     let actions = |state: &Flagged| match state.0 {
         0 => vec![0, 1],
@@ -111,7 +111,7 @@ fn an_audit_counts_the_states_that_differ_by_eq() {
 }
 
 #[test]
-fn a_hole_that_opens_late_in_a_large_search_is_found_by_the_sample() {
+fn sampling_detects_hash_collisions_late_in_a_large_search() {
     #[derive(Clone, Debug, PartialEq, Eq)]
     struct Late(u32, u32);
     impl Hash for Late {
@@ -145,7 +145,7 @@ fn equal_states_that_hash_differently_are_found_without_an_audit() {
     }
     let next = |state: &Loose, action: u8| Some(Loose((state.0 + 1) % 4, action));
     let report = search(&Toy::new(|| vec![Loose(0, 0)], |_| vec![0, 1], next), &Options::single());
-    assert!(says(&report.failures(), &["hash broken", "another hash than an equal state", "Loose"]));
+    assert!(says(&report.failures(), &["hash broken", "a different hash than an equal state", "Loose"]));
     let (one, other) = report.sample.apart.as_ref().unwrap();
     assert_eq!(one, other);
 }
@@ -179,9 +179,9 @@ impl Packed for Holed {
 }
 
 #[test]
-fn a_pack_that_leaves_a_field_out_is_found() {
+fn packing_that_omits_a_field_is_detected() {
     let report = search_packed(&holed(), &Options::single());
-    let Ended::Panicked { message, .. } = &report.ended else { panic!("it was not noticed") };
+    let Ended::Panicked { message, .. } = &report.ended else { panic!("expected a panic about `Packed`") };
     assert!(message.contains("Packed") && message.contains("Holed"), "{message}");
 }
 
@@ -192,7 +192,7 @@ fn outcome(toy: Toy<Holed>, audit: bool, states: Option<u64>) -> Outcome {
 }
 
 #[test]
-fn an_audit_of_a_search_that_was_cut_does_not_say_that_it_is_complete() {
+fn an_audit_of_a_bounded_search_is_reported_as_bounded() {
     // A correct state type with more states than the limit.
     let next = |state: &Holed, by: u8| Some(Holed { seen: state.seen.wrapping_add(by), left_out: 0 });
     let sound = Toy::new(|| vec![Holed { seen: 0, left_out: 0 }], |_| vec![1], next);
@@ -212,7 +212,7 @@ fn a_check_reports_a_broken_hash_without_an_audit() {
     let outcome = outcome(holed(), false, None);
     let result = outcome.results.iter().find(|result| result.property == "hash").expect("it has a result");
     assert_eq!(result.conclusion, Conclusion::Violated);
-    let sentence = result.sentence.as_ref().expect("it says what was found");
+    let sentence = result.sentence.as_ref().expect("the result has a sentence");
     assert!(sentence.contains("Holed") && sentence.contains("left_out"), "{sentence}");
     let claim =
         outcome.results.iter().find(|result| result.property == "state").expect("the claim has its result");

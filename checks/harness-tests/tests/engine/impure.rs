@@ -1,4 +1,4 @@
-//! A model whose answers change on repetition is not a function of its state, and is never green.
+//! A nondeterministic model, whose results change when a call is repeated, never passes.
 
 use crate::toy::{Toy, says};
 use quorate::engine::{Ended, Options, Report, Stop, search};
@@ -43,7 +43,7 @@ fn searches<S: crate::toy::Plain>(toy: &Toy<S>, words: &[&str]) {
 }
 
 #[test]
-fn actions_in_another_order_each_time() {
+fn a_changing_action_order_is_detected() {
     let _alone = alone();
     let turning = |_: &u32| if calls().is_multiple_of(2) { vec![1, 10] } else { vec![10, 1] };
     let toy = Toy { actions: turning, ..counter() };
@@ -58,16 +58,16 @@ fn actions_in_another_order_each_time() {
         let report = search(&violated, &Options::single());
         is_found(&report, &["action"]);
         if let Some(run) = report.findings[0].verdict.run() {
-            assert_eq!(*run.last(), 333, "a run that is shown breaks the claim");
+            assert_eq!(*run.last(), 333, "a reported run must violate the claim");
             for (before, (action, after)) in run.states().zip(&run.steps) {
-                assert_eq!(before + u32::from(*action), *after, "each step is one of the model");
+                assert_eq!(before + u32::from(*action), *after, "each step must be a step of the model");
             }
         }
     }
 }
 
 #[test]
-fn initial_states_in_another_order_each_time() {
+fn a_changing_order_of_initial_states_is_detected() {
     let _alone = alone();
     let toy = Toy { init: || if calls().is_multiple_of(2) { vec![0, 7] } else { vec![7, 0] }, ..counter() };
     searches(&toy, &["initial state"]);
@@ -80,7 +80,7 @@ fn initial_states_in_another_order_each_time() {
 }
 
 #[test]
-fn another_number_of_initial_states_each_time() {
+fn a_changing_number_of_initial_states_is_detected() {
     let _alone = alone();
     let toy = Toy { init: || (0..1 + calls() as u32 % 5).collect(), ..counter() };
     is_found(&search(&toy, &Options::single()), &["there were", "initial states"]);
@@ -89,7 +89,7 @@ fn another_number_of_initial_states_each_time() {
 }
 
 #[test]
-fn a_step_that_depends_on_the_order_of_a_hash_map() {
+fn a_step_that_depends_on_hash_map_order_is_detected() {
     let _alone = alone();
     let next = |n: &u32, _: u8| {
         let set: HashSet<u32> = (0..3).collect();
@@ -106,14 +106,14 @@ fn a_step_that_depends_on_the_order_of_a_hash_map() {
 }
 
 #[test]
-fn a_step_that_is_possible_only_now_and_then() {
+fn an_intermittently_enabled_step_is_detected() {
     let _alone = alone();
     let toy = Toy { next: |n, by| (*n < 500 && calls() % 3 != 1).then_some(n + u32::from(by)), ..counter() };
     is_found(&search(&toy, &Options::single()), &["of kind act, led to", "nothing"]);
 }
 
 #[test]
-fn a_claim_that_reads_a_clock() {
+fn a_claim_that_reads_a_clock_is_detected() {
     let _alone = alone();
     // The clock does not change during the search, but has changed when the claim is evaluated again.
     static CLOCK: AtomicU64 = AtomicU64::new(0);
@@ -126,17 +126,17 @@ fn a_claim_that_reads_a_clock() {
 }
 
 #[test]
-fn a_violation_that_cannot_be_repeated_is_not_reported_as_one() {
+fn an_unreproducible_violation_is_reported_as_unsound() {
     let _alone = alone();
     static ONCE: AtomicU64 = AtomicU64::new(0);
     let once = |_: &Toy<u32>, n: &u32| *n != 1_000 || ONCE.fetch_add(1, Relaxed) > 0;
     let report = search(&Toy { always: once, ..counter() }, &Options::single());
-    is_found(&report, &["claim state was decided by a run that does not decide it again"]);
+    is_found(&report, &["claim state gave a different result when its run was replayed"]);
     assert!(matches!(report.findings[0].verdict, Verdict::Unsound { .. }));
 }
 
 #[test]
-fn a_claim_about_steps_that_answers_at_random() {
+fn a_nondeterministic_step_claim_is_detected() {
     let _alone = alone();
     let toy = Toy { step: Some(|_, _, _, _| calls() % 7 != 3), ..counter() };
     is_found(&search(&toy, &Options::single()), &["claim step"]);
@@ -147,7 +147,7 @@ fn a_claim_about_steps_that_answers_at_random() {
 }
 
 #[test]
-fn a_model_that_panics_on_repetition() {
+fn a_panic_on_reexamination_is_detected() {
     let _alone = alone();
     static CALLS: AtomicU64 = AtomicU64::new(0);
     let next = |n: &u32, by: u8| {
@@ -159,7 +159,7 @@ fn a_model_that_panics_on_repetition() {
 }
 
 #[test]
-fn a_panic_whose_run_does_not_replay_ends_only_the_search() {
+fn a_panic_whose_run_does_not_replay_yields_a_bounded_result() {
     let _alone = alone();
     static TURN: AtomicU64 = AtomicU64::new(0);
     let toy = Toy {
@@ -171,7 +171,9 @@ fn a_panic_whose_run_does_not_replay_ends_only_the_search() {
         ..counter()
     };
     let report = search(&toy, &Options::single());
-    let Ended::Bounded { limit, .. } = &report.ended else { panic!("the run was found again") };
+    let Ended::Bounded { limit, .. } = &report.ended else {
+        panic!("expected a bounded result, because the run cannot be replayed")
+    };
     assert!(limit.contains("trapped"), "{limit}");
     is_found(&report, &["initial state 0"]);
 }
@@ -185,7 +187,7 @@ fn a_pure_model_passes_the_second_examination() {
 }
 
 #[test]
-fn a_test_that_fails_shows_the_state_and_both_values() {
+fn a_nondeterminism_failure_shows_the_state_and_both_results() {
     let _alone = alone();
     let next = |n: &u32, _: u8| {
         let set: HashSet<u32> = (0..2).collect();

@@ -83,18 +83,18 @@ fn endless() -> Toy<u64> {
     Toy::new(|| vec![0], |_| vec![0], |n, _| Some(n + 1))
 }
 
-/// Twice as many new states with each step.
+/// A model whose number of states doubles with each level.
 fn doubling() -> Toy<u64> {
     Toy::new(|| vec![1], |_| vec![0, 1], |n, bit| Some(2 * n + u64::from(bit)))
 }
 
 fn failure<T: std::fmt::Debug>(test: impl FnOnce() -> T) -> String {
-    let panic = catch_unwind(AssertUnwindSafe(test)).expect_err("an endless model is not green");
+    let panic = catch_unwind(AssertUnwindSafe(test)).expect_err("an infinite model must fail");
     panic.downcast_ref::<String>().cloned().expect("the failure is a text")
 }
 
 #[test]
-fn a_test_of_an_endless_model_fails_and_names_the_limit() {
+fn a_test_of_an_infinite_model_fails_and_names_the_limit() {
     let message = failure(|| complete(doubling()));
     assert!(message.contains("cut at 5000000 states, "), "{message}");
     assert!(message.contains("complete_within"), "{message}");
@@ -117,14 +117,15 @@ fn a_test_may_set_its_own_limits() {
 }
 
 #[test]
-fn a_test_has_a_limit_of_memory_and_names_it() {
+fn tests_have_default_state_and_memory_limits() {
     assert_eq!((LIMITS.states, LIMITS.bytes), (Some(5_000_000), Some(4 << 30)));
 }
 
 #[test]
 #[cfg(target_os = "linux")]
-fn a_test_that_fills_the_memory_is_cut_and_names_it() {
-    // The memory limit should apply. The time limit is for a machine that frees as much memory elsewhere.
+fn a_test_that_reaches_the_memory_limit_fails_and_names_it() {
+    // The memory limit should apply first. The time limit is a fallback in case other tests free as much
+    // memory.
     let limits = Limits { bytes: Some(4 << 20), seconds: Some(60.0), ..Limits::default() };
     let message = failure(|| complete_within(doubling(), limits));
     assert!(message.contains("cut at 4.00 MiB of memory, "), "{message}");
@@ -142,7 +143,7 @@ fn memory_held_before_a_search_counts_for_the_process_limit() {
 }
 
 #[test]
-fn the_summary_says_what_was_searched() {
+fn the_summary_has_states_steps_depth_and_triggers() {
     let toy = Toy { within: |n| *n <= 3, ..Toy::new(|| vec![0_u64], |_| vec![0], |n, _| Some(n + 1)) };
     let summary = search(&toy, &Options::single()).summary();
     for part in ["complete", "4 states", "3 steps", "depth 4", "state ×4", "1 step left the boundary"] {

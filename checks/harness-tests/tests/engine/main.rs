@@ -1,4 +1,4 @@
-//! A search tests its own premises: each test here has a broken premise that would otherwise produce a false green.
+//! A search tests its own assumptions. Each test here breaks one that would otherwise produce a false pass.
 
 mod ends;
 mod hashes;

@@ -1,4 +1,4 @@
-//! A canonical form that merges too much is found, in whichever way the merged states differ.
+//! A canonical form that merges too much is detected, however the merged states differ.
 
 use crate::toy::{Toy, says};
 use quorate::engine::{Options, Symmetry, search, search_symmetric};
@@ -34,7 +34,7 @@ fn sorted_and_owned(_: &Toy<Lock>, (counters, owner): &Lock) -> ([u8; 2], bool) 
 }
 
 #[test]
-fn a_form_that_forgets_who_owns_the_lock_is_not_green() {
+fn a_canonical_form_that_drops_the_lock_owner_fails() {
     let plain = search(&steal(), &Options::single());
     assert_eq!(plain.findings[0].verdict.run().map(|run| run.len()), Some(2));
     for images in [swapped, |_: &Toy<Lock>, _: &Lock| Vec::new()] {
@@ -49,7 +49,7 @@ fn a_form_that_forgets_who_owns_the_lock_is_not_green() {
                 report.failures()
             );
             assert!(matches!(report.findings[0].verdict, Verdict::Unsound { .. }));
-            let (one, other) = report.merged.as_ref().expect("both states are said");
+            let (one, other) = report.merged.as_ref().expect("the report has both merged states");
             assert_eq!((one.0, one.1.is_some()), (other.0, true));
             assert_ne!(one.1, other.1);
         }
@@ -57,7 +57,7 @@ fn a_form_that_forgets_who_owns_the_lock_is_not_green() {
 }
 
 #[test]
-fn a_form_that_keeps_the_owners_place_finds_the_violation() {
+fn a_canonical_form_that_keeps_the_owner_finds_the_violation() {
     let symmetry = Symmetry {
         canonical: |_: &Toy<Lock>, (counters, owner): &Lock| {
             let mut all = [0, 1].map(|process| (counters[process], *owner == Some(process)));
@@ -71,7 +71,8 @@ fn a_form_that_keeps_the_owners_place_finds_the_violation() {
     assert_eq!(report.findings[0].verdict.run().map(|run| run.len()), Some(2));
 }
 
-/// Counts to 3 in tens. The canonical forms of the tests forget the unit, although only 13 leads on to 30.
+/// 0 leads to 11, 12 and 13, and only 13 leads on to 30. The canonical forms in the tests drop the last
+/// digit.
 fn tens() -> Toy<u8> {
     let next = |n: &u8, action: u8| match (*n, action) {
         (0, unit) => Some(10 + unit),
@@ -86,7 +87,7 @@ fn units_forgotten() -> Symmetry<Toy<u8>, u8> {
 }
 
 #[test]
-fn a_form_that_merges_states_with_other_successors_is_not_green() {
+fn merging_states_with_different_successors_fails() {
     let report = search_symmetric(&tens(), &units_forgotten(), &Options::single());
     assert_eq!(report.unique_states, 2, "30 is missed");
     assert!(says(&report.failures(), &["the canonical form merges states that have different successors"]));
@@ -95,15 +96,15 @@ fn a_form_that_merges_states_with_other_successors_is_not_green() {
 }
 
 #[test]
-fn a_form_that_merges_initial_states_is_compared_too() {
+fn merged_initial_states_are_compared_too() {
     let toy = Toy { init: || vec![11, 13], ..tens() };
     let report = search_symmetric(&toy, &units_forgotten(), &Options::single());
     assert!(says(&report.failures(), &["the canonical form merges states that have different successors"]));
 }
 
 #[test]
-fn a_form_that_merges_states_over_whose_steps_a_claim_differs_is_not_green() {
-    // All states lead to one class; the claim is about the unit before the step.
+fn merging_states_that_a_step_claim_distinguishes_fails() {
+    // All states lead to one class; the claim is about the last digit before the step.
     let next = |n: &u8, action: u8| match *n {
         0 => Some(10 + action),
         10..20 => Some(30),
@@ -119,15 +120,15 @@ fn a_form_that_merges_states_over_whose_steps_a_claim_differs_is_not_green() {
 }
 
 #[test]
-fn a_form_that_merges_ends_with_different_claims_is_not_green() {
+fn merging_terminal_states_that_a_claim_distinguishes_fails() {
     let next = |n: &u8, action: u8| (*n == 0).then_some(10 + action);
     let toy = Toy { end: Some(|_, n| *n != 13), ..Toy::new(|| vec![0], |_| vec![1, 2, 3], next) };
     let report = search_symmetric(&toy, &units_forgotten(), &Options::single());
-    assert!(says(&report.failures(), &["end: the canonical form merges states in which it differs"]));
+    assert!(says(&report.failures(), &["end: the canonical form merges states in which the claim differs"]));
 }
 
 #[test]
-fn a_form_may_merge_states_that_no_claim_and_no_step_distinguishes() {
+fn merging_equivalent_states_passes() {
     let next = |n: &u8, action: u8| match *n {
         0 => Some(10 + action),
         10..20 => Some(30 + action),
@@ -143,9 +144,9 @@ fn a_form_may_merge_states_that_no_claim_and_no_step_distinguishes() {
 }
 
 #[test]
-fn a_form_that_merges_too_much_late_in_a_large_search_is_found_by_the_sample() {
-    // A number below 60,000, and a flag that the form forgets. It is raised above 30,000, and affects the steps from
-    // there.
+fn sampling_detects_an_unsound_merge_late_in_a_large_search() {
+    // A number below 60,000, and a flag that the canonical form drops. The flag is set above 30,000, and
+    // affects the steps from there.
     type Pair = (u32, bool);
     let next = |(n, flag): &Pair, action: u8| match action {
         0 => (*n < 60_000).then_some((n + 1, *flag)),

@@ -18,7 +18,7 @@ pub(crate) struct Toy<S: Plain> {
     pub(crate) within: fn(&S) -> bool,
     /// A claim about every state.
     pub(crate) always: StateFn<Toy<S>>,
-    /// Claims about steps and about ends, if any.
+    /// An optional step claim, and an optional `at_end` claim.
     pub(crate) step: Option<StepFn<Toy<S>>>,
     pub(crate) end: Option<StateFn<Toy<S>>>,
 }

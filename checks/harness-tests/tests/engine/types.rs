@@ -1,5 +1,5 @@
-//! Every way to check a model sees all of it. The engine that is compiled for its types, and the one that is compiled once, find the
-//! same.
+//! Every way to check a model covers all of it. The monomorphized engine and the type-erased engine give the
+//! same results.
 
 use crate::toy::Toy;
 use quorate::engine::{Induction, Options, Report, inductive, search, search_typed};
@@ -7,7 +7,7 @@ use quorate::lockstep::{Choices, choice_driven};
 use quorate::verdict::Verdict;
 
 /// Everything in a report that does not depend on time.
-fn told(report: &Report<Toy<u32>>) -> String {
+fn outcome(report: &Report<Toy<u32>>) -> String {
     let findings = report.findings.iter().map(|finding| {
         let run = match &finding.verdict {
             Verdict::Violated(run) | Verdict::Reached(run) => Some((run.init, run.steps.clone())),
@@ -21,7 +21,7 @@ fn told(report: &Report<Toy<u32>>) -> String {
 }
 
 #[test]
-fn both_engines_find_the_same() {
+fn typed_and_erased_engines_give_the_same_report() {
     let double = |n: &u32, by: u8| Some(n * 2 + u32::from(by));
     let toy = || Toy {
         within: |n| *n < 40_000,
@@ -36,27 +36,27 @@ fn both_engines_find_the_same() {
     for (at, toy) in toys.iter().enumerate() {
         for threads in [1, 2] {
             let options = Options { threads, ..Options::default() };
-            assert_eq!(told(&search(toy, &options)), told(&search_typed(toy, &options)), "toy {at}");
+            assert_eq!(outcome(&search(toy, &options)), outcome(&search_typed(toy, &options)), "toy {at}");
         }
     }
     assert!(search(&toys[0], &Options::single()).unique_states > 10_000);
     let is_broken =
         |toy: &&Toy<u32>| search(*toy, &Options::single()).findings.iter().any(|one| !one.verdict.is_green());
-    assert_eq!(toys.iter().filter(is_broken).count(), 3, "the others have a violation each");
+    assert_eq!(toys.iter().filter(is_broken).count(), 3, "all but the first toy have a violation");
 }
 
-/// 0 to 5, of which an enumeration may forget the end.
+/// The model counts from 0 to 5. An enumeration that stops at 2 is not closed under its steps.
 #[test]
-fn an_invariant_is_tried_in_every_state_to_which_a_step_leads() {
+fn induction_requires_every_successor_to_be_enumerated() {
     let count = || Toy::new(|| vec![0_u32], |n| if *n < 5 { vec![0] } else { vec![] }, |n, _| Some(n + 1));
-    let result = |most| inductive(&count(), |_, n| *n != 7, |_, _| true, 0..most, 1);
+    let result = |max| inductive(&count(), |_, n| *n != 7, |_, _| true, 0..max, 1);
     assert!(matches!(result(6), Induction::Inductive { .. }), "{:?}", result(6));
     assert!(matches!(result(3), Induction::NotClosed(3)), "{:?}", result(3));
 }
 
 #[test]
-fn choices_begin_in_every_initial_state() {
+fn proptest_runs_start_from_every_initial_state() {
     let toy = Toy { always: |_, n| *n < 5, ..Toy::new(|| vec![0_u32, 9], |_| vec![0], |n, _| Some(n / 2)) };
     let found = choice_driven(&toy, Choices { cases: 50, longest: 10, seed: 1 });
-    assert!(found.is_err_and(|text| text.starts_with("state")), "9 is one of them");
+    assert!(found.is_err_and(|text| text.starts_with("state")), "the initial state 9 violates the claim");
 }

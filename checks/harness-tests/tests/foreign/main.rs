@@ -25,9 +25,9 @@ enum Turn {
 /// The projection of the safe.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum View {
-    /// The progress in the right sequence, and whether the door is open.
+    /// The progress in the opening sequence, and whether the door is open.
     Progress,
-    /// Only whether the door is open, which is too little.
+    /// Only whether the door is open, which omits relevant state.
     Door,
     /// The number of turns, which grows without limit.
     Turns,
@@ -89,12 +89,12 @@ impl Foreign for Dial {
 }
 
 #[test]
-fn a_search_finds_the_shortest_sequence_and_counts_what_replay_cost() {
+fn a_search_finds_the_shortest_sequence_and_counts_the_replay_cost() {
     let model = Replayed::new(Dial(View::Progress));
     let report = search(&model, &Options::single());
     assert!(report.ended.is_complete());
     assert_eq!(report.unique_states, 4);
-    let Verdict::Violated(run) = &report.findings[0].verdict else { panic!("not found") };
+    let Verdict::Violated(run) = &report.findings[0].verdict else { panic!("expected a violation") };
     assert_eq!(run.actions().copied().collect::<Vec<_>>(), [Turn::Left, Turn::Right, Turn::Left]);
     assert_eq!(run.last().events(), [Turn::Left, Turn::Right, Turn::Left]);
     // Two events from each of three states, which are 0, 1 and 2 events from the start. The first event uses the cached
@@ -173,7 +173,7 @@ fn a_system_that_can_be_copied_is_hardly_ever_replayed() {
 
 #[test]
 #[should_panic(expected = "a cached system behaves differently from a replayed one")]
-fn a_copy_that_shares_something_with_its_original_is_refused() {
+fn a_copy_that_shares_state_with_its_original_panics() {
     let model = Replayed::new(Copied { shares: true });
     let start = model.init_states().remove(0);
     for _ in 0..=AUDITED {
@@ -195,10 +195,13 @@ fn a_random_run_applies_each_event_once_and_replays_only_for_the_audit() {
 fn a_projection_that_hides_a_violation_is_found_by_the_sample() {
     let poor = Dial(View::Door);
     let report = search(&Replayed::new(poor.clone()), &Options::single());
-    assert!(matches!(report.findings[0].verdict, Verdict::Complete { .. }), "it never sees the door open");
+    assert!(
+        matches!(report.findings[0].verdict, Verdict::Complete { .. }),
+        "the projection hides the violation"
+    );
     let sample = sample_projection(&poor, 1, 50, 6);
     assert!(!sample.is_green());
-    let difference = sample.difference.expect("one way opens the door, another does not");
+    let difference = sample.difference.expect("one path opens the door, another does not");
     let opens = |way: &[Turn]| way.ends_with(&[Turn::Left, Turn::Right]);
     assert_eq!(difference.event, Some(Turn::Left));
     assert!(opens(&difference.one) != opens(&difference.other));
@@ -208,22 +211,23 @@ fn a_projection_that_hides_a_violation_is_found_by_the_sample() {
 }
 
 #[test]
-#[should_panic(expected = "replay of the same events led to another state")]
-fn a_system_that_is_not_deterministic_is_refused() {
+#[should_panic(expected = "replaying the same events led to a different state")]
+fn a_nondeterministic_system_panics_on_replay() {
     let model = Replayed::new(Dial(View::Restless));
     let start = model.init_states().remove(0);
     let _ = model.next_state(&start, Turn::Left);
 }
 
 #[test]
-fn a_search_of_a_system_without_end_is_cut_and_says_so() {
+fn a_depth_limited_search_of_an_infinite_system_is_bounded() {
     let limits = Limits { depth: Some(20), ..Limits::default() };
     let report = search(&Replayed::new(Dial(View::Turns)), &Options { limits, ..Options::single() });
     assert!(matches!(report.findings[0].verdict, Verdict::Bounded { .. }));
     assert_eq!(report.unique_states, 21);
 }
 
-/// Counts in two ways, but does not always offer both, or not always in the same order.
+/// Increments one of two counters. Depending on `habit`, it does not always list both events, or not in the
+/// same order.
 struct Unsteady {
     habit: Habit,
     asked: AtomicUsize,
@@ -232,13 +236,13 @@ struct Unsteady {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Habit {
     Steady,
-    /// The events come in another order each time.
+    /// The events are listed in a different order on each call.
     Turns,
-    /// One event is left out in every seventh answer.
+    /// One event is omitted in every seventh call.
     Drops,
-    /// Begins to drop events late, when only a sample of the answers is compared.
+    /// Starts to omit events late, when only a sample of the calls is compared.
     DropsLate,
-    /// One event is left out, in this answer only.
+    /// One event is omitted, in the call with this index only.
     DropsOnce(usize),
 }
 
@@ -317,15 +321,13 @@ fn says(lines: &[String], words: &[&str]) -> bool {
 }
 
 #[test]
-fn a_system_that_offers_other_events_when_it_is_asked_again_is_not_green() {
+fn inconsistent_event_lists_fail_a_search() {
     for (habit, words) in UNSTEADY {
         for threads in [1, 2] {
             let report = search(&Replayed::new(unsteady(habit)), &Options { threads, ..Options::default() });
-            let all = [
-                &["the model is not a function of its state: the events on offer in a state changed"],
-                words,
-            ]
-            .concat();
+            let all =
+                [&["the model is not a function of its state: the enabled events of a state changed"], words]
+                    .concat();
             assert!(says(&report.failures(), &all), "{habit:?}: {:?}", report.failures());
         }
     }
@@ -334,7 +336,7 @@ fn a_system_that_offers_other_events_when_it_is_asked_again_is_not_green() {
 }
 
 #[test]
-fn random_runs_of_such_a_system_are_not_green() {
+fn inconsistent_event_lists_fail_random_runs() {
     for (habit, words) in UNSTEADY {
         let model = Replayed::new(unsteady(habit));
         model.before_runs();
@@ -348,16 +350,16 @@ fn the_sample_of_a_projection_finds_inconsistent_events() {
     for (habit, words) in UNSTEADY {
         let sample = sample_projection(&unsteady(habit), 1, 50, 80);
         assert!(!sample.is_green() && sample.difference.is_none(), "{habit:?}: {sample:?}");
-        let (_, said) = sample.inconsistent.expect("the difference is reported");
-        assert!(says(std::slice::from_ref(&said), words), "{habit:?}: {said}");
+        let (_, message) = sample.inconsistent.expect("the difference is reported");
+        assert!(says(std::slice::from_ref(&message), words), "{habit:?}: {message}");
     }
     let sample = sample_projection(&unsteady(Habit::Steady), 1, 50, 80);
     assert!(sample.is_green() && sample.inconsistent.is_none(), "{sample:?}");
 }
 
-/// The inconsistent answer may come during a walk, or while two event lists are compared.
+/// The inconsistent call may come during a walk, or while two event lists are compared.
 #[test]
-fn a_single_inconsistent_answer_is_never_blamed_on_the_projection() {
+fn one_inconsistent_event_list_is_never_blamed_on_the_projection() {
     let sampled = |habit| {
         let foreign = unsteady(habit);
         (sample_projection(&foreign, 1, 12, 8), foreign.asked.into_inner())
@@ -411,7 +413,7 @@ impl Foreign for Door {
 }
 
 #[test]
-fn a_claim_about_steps_sees_those_that_change_nothing_and_ends_stay_ends() {
+fn step_claims_see_stutters_and_a_stuttering_state_is_terminal() {
     let report = search(&Replayed::new(Door), &Options::single());
     assert_eq!(report.unique_states, 2);
     assert_eq!(report.findings[0].verdict.run().map(|run| run.len()), Some(2));

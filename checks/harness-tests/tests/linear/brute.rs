@@ -11,8 +11,8 @@ pub(crate) fn explains<S: Sequential>(
     let answered = |id: &OperationId| history[*id].response().is_some();
     let complete = history.operations().all(|(id, _)| !answered(&id) || order.contains(&id));
     let returned = |id: &OperationId| history[*id].response().map_or(u64::MAX, |(at, _)| at);
-    let in_time = order.iter().enumerate().all(|(place, id)| {
-        order[place + 1..].iter().all(|later| later != id && returned(later) > history[*id].invoked)
+    let in_time = order.iter().enumerate().all(|(index, id)| {
+        order[index + 1..].iter().all(|later| later != id && returned(later) > history[*id].invoked)
     });
     let failed = |id: &OperationId| matches!(history[*id].outcome, Outcome::Failed { .. });
     complete && in_time && !order.iter().any(failed) && obeys(object, object.init(), history, order)

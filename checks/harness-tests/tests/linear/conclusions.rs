@@ -1,11 +1,11 @@
-//! The texts of conclusions; an empty history or a cut search is never green.
+//! The texts of results. An empty history, or a search that runs out of budget, never passes.
 
 use crate::objects::{Access, Access::*, FetchAdd, Register, Reply, Reply::*, Store, bar, history, open};
 use quorate::linear::{History, HistoryError, Linearizability, OperationId, check};
 use quorate::simulate::Random;
 
 #[test]
-fn a_history_without_a_response_is_not_green() {
+fn a_history_without_a_response_is_vacuous() {
     let mut nothing = History::default();
     assert!(nothing.is_empty());
     assert_eq!(check(&Register, &nothing, 1_000), Linearizability::Vacuous);
@@ -17,7 +17,7 @@ fn a_history_without_a_response_is_not_green() {
 }
 
 #[test]
-fn a_search_that_was_cut_is_unknown_and_not_green() {
+fn an_exhausted_budget_yields_unknown() {
     let all: Vec<_> = (0..20).map(|client| bar(client, 0, 1, (7, Write(client as u8)), Done)).collect();
     let all = history(&all);
     let conclusion = check(&Store { split: true }, &all, 5);
@@ -28,7 +28,7 @@ fn a_search_that_was_cut_is_unknown_and_not_green() {
 }
 
 #[test]
-fn a_refutation_of_one_key_stands_even_if_another_was_cut() {
+fn one_refuted_key_refutes_the_history_even_if_another_is_undecided() {
     let mut bars: Vec<_> = (0..20).map(|client| bar(client, 0, 1, (1, Write(client as u8)), Done)).collect();
     bars.push(bar(21, 0, 1, (2, Read), Value(9)));
     let conclusion = check(&Store { split: true }, &history(&bars), 5);
@@ -51,7 +51,7 @@ fn a_stale_read_is_explained_by_three_operations() {
          client 1: Write(1) -> Done, from 0 to 2\n  \
          client 2: Write(2) -> Done, from 3 to 4\n  \
          client 3: Read -> Value(1), from 5 to 6\n\
-         whatever the 9 other operations did";
+         regardless of the 9 other operations";
     assert_eq!(conclusion.sentence(&history), sentence);
     let Linearizability::NotLinearizable(refutation) = conclusion else { panic!("not refuted") };
     assert_eq!(refutation.unplaced.first().map(|id| &history[*id].asked), Some(&Read));
@@ -72,7 +72,7 @@ fn with_a_small_budget_a_refutation_is_marked_as_not_minimal() {
         Linearizability::NotLinearizable(refutation) => Some(refutation),
         _ => None,
     };
-    let least = (1..1_000).find(|budget| wanted(*budget).is_some()).expect("enough of a budget refutes");
+    let least = (1..1_000).find(|budget| wanted(*budget).is_some()).expect("a large enough budget refutes");
     assert!(!wanted(least).expect("it refutes").minimal);
     assert!(wanted(100_000).expect("it refutes").minimal);
 }
@@ -91,8 +91,8 @@ fn equal_operations_of_unknown_outcome_do_not_multiply_the_search() {
 fn impossible_events_cannot_be_recorded() {
     let mut one = History::default();
     let id = one.invoke(1, Write(1));
-    one.unknown(id).expect("it is open");
-    one.complete(id, Done).expect("a late answer says what happened");
+    one.unknown(id).expect("the operation is open");
+    one.complete(id, Done).expect("a late response is accepted");
     assert_eq!(one.complete(id, Done), Err(HistoryError::Answered(id)));
     assert_eq!(one.unknown(id), Err(HistoryError::Answered(id)));
     let other: &mut History<u8, u8> = &mut History::default();
@@ -115,13 +115,15 @@ fn atomic_run(seed: u64, clients: usize, operations: usize, patience: usize) -> 
                 let access = [Write(value), Read, Cas(state, value)][random.below(3)];
                 open[client] = Some((history.invoke(client as u64, access), access, None));
             }
-            Some((id, _, _)) if random.below(patience) == 0 => history.unknown(id).expect("it is open"),
+            Some((id, _, _)) if random.below(patience) == 0 => {
+                history.unknown(id).expect("the operation is open")
+            }
             Some((id, access, None)) => {
                 let (after, reply) = Register::invoke(state, access);
                 state = after;
                 open[client] = Some((id, access, Some(reply)));
             }
-            Some((id, _, Some(reply))) => history.complete(id, reply).expect("it is open"),
+            Some((id, _, Some(reply))) => history.complete(id, reply).expect("the operation is open"),
         }
     }
     history
@@ -141,7 +143,7 @@ fn one_wrong_answer_among_hundreds_is_isolated() {
     for seed in 0..3 {
         let mut history = atomic_run(seed, 4, 300, 200);
         let read = history.invoke(99, Read);
-        history.complete(read, Value(201)).expect("it is open");
+        history.complete(read, Value(201)).expect("the operation is open");
         let conclusion = check(&Register, &history, 100_000);
         let Linearizability::NotLinearizable(refutation) = conclusion else {
             panic!("seed {seed}: {conclusion:?}")

@@ -1,4 +1,4 @@
-//! Histories read from files: valid ones are read unchanged, impossible ones are refused.
+//! Histories read from files: valid ones are read unchanged, impossible ones are rejected.
 
 use crate::objects::{Access, Register, Reply};
 use proptest::{collection::vec, prelude::*, test_runner::*};
@@ -27,41 +27,39 @@ fn refused(events: u64, operations: &[(u64, Value)], line: usize, reason: &str) 
 }
 
 #[test]
-fn a_history_that_cannot_have_happened_is_refused_with_line_and_reason() {
+fn an_impossible_history_is_rejected_with_line_and_reason() {
     refused(
         9,
         &[(0, answered(2)), (5, answered(3))],
         3,
-        "operation 1 is answered at moment 3, which is not after its invocation at moment 5",
+        "operation 1 completes at time 3, which is not after its invocation at time 5",
     );
     refused(
         9,
         &[(4, json!({ "Failed": { "at": 4 } }))],
         2,
-        "operation 0 is answered at moment 4, which is not after its invocation at moment 4",
+        "operation 0 completes at time 4, which is not after its invocation at time 4",
     );
     let twice = |at, other| {
-        format!(
-            "operation 1 has an event at moment {at}, which is the moment of an event of operation {other}"
-        )
+        format!("operation 1 has an event at time {at}, the same time as an event of operation {other}")
     };
     refused(9, &[(0, answered(2)), (0, answered(3))], 3, &twice(0, 0));
     refused(9, &[(0, answered(2)), (1, answered(2))], 3, &twice(2, 0));
     refused(9, &[(0, answered(2)), (2, json!("Unknown"))], 3, &twice(2, 0));
-    let short = "the history counts 3 events, yet operation 0 has one at moment 3";
+    let short = "the history declares 3 events, but operation 0 has an event at time 3";
     refused(3, &[(0, answered(3)), (1, json!("Pending"))], 3, short);
     refused(
         0,
         &[(0, json!("Pending"))],
         2,
-        "the history counts 0 events, yet operation 0 has one at moment 0",
+        "the history declares 0 events, but operation 0 has an event at time 0",
     );
 }
 
 /// Operations may be listed in the order of their responses, as in the log of a test run. A stale read is still
 /// detected.
 #[test]
-fn operations_out_of_order_are_sorted_and_a_stale_read_stays_one() {
+fn unordered_operations_are_sorted_and_a_stale_read_is_still_detected() {
     let operation = |client: u64, asked: Access, invoked: u64, at: u64, response: Reply| {
         let (asked, response) = (format!("{asked:?}"), format!("{response:?}"));
         json!({ "client": client, "asked": asked, "invoked": invoked,
@@ -83,19 +81,19 @@ fn operations_out_of_order_are_sorted_and_a_stale_read_stays_one() {
             _ => (Access::Read, Reply::Value(1)),
         };
         let id = history.invoke(operation.client, asked);
-        history.complete(id, reply).expect("it is open");
+        history.complete(id, reply).expect("the operation is open");
     }
     assert!(matches!(check(&Register, &history, 1_000), Linearizability::NotLinearizable(_)));
 }
 
 #[test]
-fn a_definite_failure_has_no_effect_and_an_unknown_outcome_may() {
+fn an_unknown_outcome_may_take_effect_but_a_definite_failure_cannot() {
     let of = |end: fn(&mut History<Access, Reply>, OperationId) -> Result<(), HistoryError>| {
         let mut history = History::default();
         let write = history.invoke(1, Access::Write(7));
-        end(&mut history, write).expect("it is open");
+        end(&mut history, write).expect("the operation is open");
         let read = history.invoke(2, Access::Read);
-        history.complete(read, Reply::Value(7)).expect("it is open");
+        history.complete(read, Reply::Value(7)).expect("the operation is open");
         history
     };
     let unknown = of(History::unknown);
@@ -120,8 +118,8 @@ fn a_definite_failure_has_no_effect_and_an_unknown_outcome_may() {
 fn a_failed_operation_accepts_no_further_outcome() {
     let mut history: History<u8, u8> = History::default();
     let id = history.invoke(1, 0);
-    history.unknown(id).expect("it is open");
-    history.failed(id).expect("a late failure still says what happened");
+    history.unknown(id).expect("the operation is open");
+    history.failed(id).expect("a late failure is accepted");
     for again in [history.complete(id, 0), history.failed(id), history.unknown(id)] {
         assert_eq!(again, Err(HistoryError::Answered(id)));
     }
@@ -143,10 +141,10 @@ fn check_nothing(history: &History<u8, u8>) -> Linearizability<()> {
     check(&Any, history, 1_000)
 }
 
-/// Two moments of a history are exchanged or made equal. The history must be refused, unless the moments are still
-/// unique and every response comes after its invocation.
+/// The event times are random. The history must be rejected, unless the times are unique and in range, and
+/// every response comes after its invocation.
 #[test]
-fn a_history_with_changed_moments_is_refused_if_it_is_impossible() {
+fn a_history_with_random_times_is_rejected_exactly_if_impossible() {
     let moments = vec((0u64..12, 0u64..12, 0u8..4), 1..6);
     let rng = TestRng::deterministic_rng(RngAlgorithm::ChaCha);
     let config = Config { cases: 4_000, failure_persistence: None, ..Config::default() };
@@ -170,7 +168,7 @@ fn a_history_with_changed_moments_is_refused_if_it_is_impossible() {
         let possible = in_time && below && all.len() == count;
         match serde_json::from_str::<History<u64, u8>>(&text(events, &operations)) {
             Ok(history) => {
-                prop_assert!(possible, "believed: {operations:?}, {events} events");
+                prop_assert!(possible, "accepted an impossible history: {operations:?}, {events} events");
                 let order: Vec<u64> = history.operations().map(|(_, operation)| operation.invoked).collect();
                 prop_assert!(order.is_sorted());
                 let again: History<u64, u8> =

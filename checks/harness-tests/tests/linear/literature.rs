@@ -68,7 +68,7 @@ fn one_item_is_not_dequeued_twice() {
 }
 
 #[test]
-fn a_bag_hands_out_in_any_order_and_nothing_twice() {
+fn a_bag_returns_items_in_any_order_but_each_only_once() {
     let after = |first, second| {
         let took = [bar(1, 4, 5, Dequeue, first), bar(2, 6, 7, Dequeue, second)];
         let put = [bar(1, 0, 1, Enqueue('x'), None), bar(2, 2, 3, Enqueue('y'), None)];
@@ -78,7 +78,7 @@ fn a_bag_hands_out_in_any_order_and_nothing_twice() {
     assert!(!after(Some('y'), Some('y')) && !after(Some('x'), None));
 }
 
-/// A bag that notes the most items that it ever held.
+/// A bag that records the maximum number of items that it held.
 #[derive(Default)]
 struct Measured(Cell<usize>);
 
@@ -103,7 +103,8 @@ impl Sequential for Measured {
     }
 }
 
-/// The explanation of this history once filled the bag with two thousand items, and took ten seconds.
+/// Explaining this refutation repeats the enqueues. Without a small budget the bag would grow to thousands of
+/// items.
 #[test]
 fn a_short_history_is_refuted_with_small_states() {
     let bag = Measured::default();
@@ -113,15 +114,15 @@ fn a_short_history_is_refuted_with_small_states() {
     assert!(bag.0.get() < 50, "{} items", bag.0.get());
 }
 
-/// An account that cannot be overdrawn. An operation takes out an amount, and returns the balance before it.
+/// An account that cannot be overdrawn. An operation withdraws an amount, and returns the balance before it.
 struct Account {
     first: u32,
-    /// The most that was missing in any state.
+    /// The largest total withdrawal in any state visited.
     missing: Cell<u32>,
 }
 
 impl Account {
-    /// The verdict on withdrawals of unknown outcome, followed by a balance above the first one.
+    /// The verdict on withdrawals of unknown outcome, followed by a read of more than the initial balance.
     fn check(&self, amounts: impl Iterator<Item = u32>, budget: u64) -> Linearizability<()> {
         let taken = amounts.map(|amount| open(amount.into(), 0, amount));
         check(self, &history(&taken.chain([bar(0, 1, 2, 0, self.first + 1)]).collect::<Vec<_>>()), budget)
@@ -144,20 +145,22 @@ impl Sequential for Account {
     }
 }
 
-/// The exact search is cut among the subsets of twenty amounts. The faster one has to repeat them until the account is empty.
+/// The exact search runs out of budget among the subsets of twenty amounts. The faster one repeats them until
+/// the account is empty.
 #[test]
-fn the_faster_search_refutes_where_the_exact_one_is_cut() {
+fn the_faster_search_refutes_where_the_exact_one_runs_out_of_budget() {
     let account = Account { first: 500, missing: Cell::new(0) };
     assert!(matches!(account.check(1..=20, 2_000), Linearizability::NotLinearizable(_)));
 }
 
-/// The faster search used to repeat operations until its budget was used up. A queue in place of the account grew all that time.
+/// Without this limit, the faster search would repeat operations for its whole budget, and a state such as a
+/// queue would keep growing.
 #[test]
 fn the_faster_search_gives_up_after_a_thousand_repetitions() {
     let account = Account { first: 1 << 30, missing: Cell::new(0) };
     let verdict = account.check((0..15).rev().map(|power| 1 << power), 20_000);
     assert!(matches!(verdict, Linearizability::Unknown { .. }));
-    assert!(account.missing.get() <= 1_000 << 14, "{} are missing", account.missing.get());
+    assert!(account.missing.get() <= 1_000 << 14, "{} was withdrawn", account.missing.get());
 }
 
 #[test]
@@ -170,7 +173,7 @@ fn a_read_after_a_write_that_returned_sees_it() {
     };
     assert!(reads(2));
     assert!(!reads(1), "a stale read");
-    assert!(!reads(3), "nobody wrote it");
+    assert!(!reads(3), "no client wrote this value");
 }
 
 #[test]
@@ -192,7 +195,7 @@ fn a_new_value_followed_by_an_old_one_is_not_atomic() {
 }
 
 #[test]
-fn a_write_of_unknown_outcome_takes_effect_late_or_never_but_once() {
+fn a_write_of_unknown_outcome_takes_effect_at_most_once() {
     let lost = |reads: &[u8]| {
         let mut bars = vec![open(1, 0, Write(1)), bar(2, 1, 2, Write(2), Done)];
         for (number, value) in (1..).zip(reads) {
@@ -233,7 +236,7 @@ fn one_compare_and_set_wins() {
 }
 
 #[test]
-fn a_command_that_is_executed_twice_shows_on_a_counter_and_not_on_a_register() {
+fn double_execution_is_visible_on_a_counter_but_not_on_a_register() {
     // A client retried, both attempts took effect, and it received only one response.
     assert!(!is_linearizable(&FetchAdd, &[bar(1, 0, 1, 1, 1), bar(2, 2, 3, 1, 2)]));
     assert!(is_linearizable(&FetchAdd, &[bar(1, 0, 1, 1, 0), bar(2, 2, 3, 1, 1)]));

@@ -43,8 +43,8 @@ impl Sequential for Register {
     }
 
     fn step(&self, state: &u8, access: &Access, reply: Option<&Reply>) -> impl IntoIterator<Item = u8> {
-        let (after, tells) = Register::invoke(*state, *access);
-        reply.is_none_or(|reply| *reply == tells).then_some(after)
+        let (after, response) = Register::invoke(*state, *access);
+        reply.is_none_or(|reply| *reply == response).then_some(after)
     }
 }
 
@@ -93,14 +93,14 @@ impl Sequential for Queue {
         reply: Option<&Option<char>>,
     ) -> impl IntoIterator<Item = VecDeque<char>> {
         let mut after = state.clone();
-        let tells = match turn {
+        let response = match turn {
             Turn::Enqueue(item) => {
                 after.push_back(*item);
                 None
             }
             Turn::Dequeue => after.pop_front(),
         };
-        reply.is_none_or(|reply| *reply == tells).then_some(after)
+        reply.is_none_or(|reply| *reply == response).then_some(after)
     }
 }
 
@@ -140,7 +140,7 @@ impl Sequential for Bag {
         };
         outcomes
             .into_iter()
-            .filter(move |(tells, _)| reply.is_none_or(|reply| reply == tells))
+            .filter(move |(response, _)| reply.is_none_or(|reply| reply == response))
             .map(|(_, after)| after)
     }
 }
@@ -166,10 +166,10 @@ impl Sequential for Store {
         (name, access): &(u8, Access),
         reply: Option<&Reply>,
     ) -> impl IntoIterator<Item = Self::State> {
-        let (after, tells) = Register::invoke(state.get(name).copied().unwrap_or(0), *access);
+        let (after, response) = Register::invoke(state.get(name).copied().unwrap_or(0), *access);
         let mut states = state.clone();
         states.insert(*name, after);
-        reply.is_none_or(|reply| *reply == tells).then_some(states)
+        reply.is_none_or(|reply| *reply == response).then_some(states)
     }
 
     fn key(&self, (name, _): &(u8, Access)) -> Option<u8> {
@@ -196,7 +196,8 @@ pub(crate) fn open<O, R>(client: u64, from: u32, asked: O) -> Bar<O, R> {
     Bar { client, asked, reply: None, from, to: u32::MAX }
 }
 
-/// The history drawn by bars. Events at the same time happen in the order of the list, responses last.
+/// Builds the history from the intervals. Events at the same time happen in the order of the list, responses
+/// last.
 pub(crate) fn history<O: Clone, R: Clone>(bars: &[Bar<O, R>]) -> History<O, R> {
     let mut events: Vec<(u32, bool, usize)> = Vec::new();
     for (number, bar) in bars.iter().enumerate() {
@@ -210,8 +211,10 @@ pub(crate) fn history<O: Clone, R: Clone>(bars: &[Bar<O, R>]) -> History<O, R> {
         let bar = &bars[number];
         match (ids[number], &bar.reply) {
             (None, _) => ids[number] = Some(history.invoke(bar.client, bar.asked.clone())),
-            (Some(id), Some(reply)) if ends => history.complete(id, reply.clone()).expect("it is open"),
-            (Some(id), _) => history.unknown(id).expect("it is open"),
+            (Some(id), Some(reply)) if ends => {
+                history.complete(id, reply.clone()).expect("the operation is open")
+            }
+            (Some(id), _) => history.unknown(id).expect("the operation is open"),
         }
     }
     history

@@ -28,17 +28,17 @@ fn history<O: Clone, R: Clone>(events: &[Event<O, R>]) -> History<O, R> {
             }
             Event::Answer(client, response) => {
                 if let Some(id) = open[*client as usize].take() {
-                    history.complete(id, response.clone()).expect("it is open");
+                    history.complete(id, response.clone()).expect("the operation is open");
                 }
             }
             Event::Fail(client) => {
                 if let Some(id) = open[*client as usize].take() {
-                    history.failed(id).expect("it is open");
+                    history.failed(id).expect("the operation is open");
                 }
             }
             Event::GiveUp(client) => {
                 if let Some(id) = open[*client as usize].take() {
-                    history.unknown(id).expect("it is open");
+                    history.unknown(id).expect("the operation is open");
                     gone[*client as usize] = true;
                 }
             }
@@ -85,7 +85,10 @@ impl Seen {
         let result =
             TestRunner::new_with_rng(config, rng).run(&events, |events| judge(&seen, &history(&events)));
         result.unwrap_or_else(|failure| panic!("with the fixed seed of proptest: {failure}"));
-        assert!(seen.green.get() > cases / 20 && seen.red.get() > cases / 20, "too few of a kind: {seen:?}");
+        assert!(
+            seen.green.get() > cases / 20 && seen.red.get() > cases / 20,
+            "too few histories of one verdict: {seen:?}"
+        );
         assert!(seen.unknown_outcomes.get() > cases / 20, "too few open operations: {seen:?}");
         assert!(seen.failures.get() > cases / 20, "too few failed operations: {seen:?}");
     }
@@ -161,8 +164,8 @@ fn believing<O: Clone, R: Clone>(history: &History<O, R>, believed: &[OperationI
             _ if at == operation.invoked => {
                 assert_eq!(weakened.invoke(operation.client, operation.asked.clone()), id);
             }
-            Some((_, response)) => weakened.complete(id, response.clone()).expect("it is open"),
-            None => weakened.failed(id).expect("it is open"),
+            Some((_, response)) => weakened.complete(id, response.clone()).expect("the operation is open"),
+            None => weakened.failed(id).expect("the operation is open"),
         }
     }
     weakened
@@ -282,7 +285,7 @@ fn tester(history: &History<Access, Reply>) -> LinearizabilityTester<u64, Refere
             None => tester.on_invoke(client, asked).map(drop),
             Some(reply) => tester.on_return(client, reply).map(drop),
         }
-        .expect("clients ask one thing at a time");
+        .expect("a client has one operation at a time");
     }
     tester
 }

@@ -169,7 +169,7 @@ fn failures(model: &Refinement<AsLock>, options: &Options) -> Vec<String> {
 }
 
 #[test]
-fn a_complete_search_of_code_that_performs_everything_is_green() {
+fn code_that_performs_or_waives_every_action_passes() {
     quorate::test::complete(whole());
     quorate::test::complete(server(false, false, true));
 }
@@ -199,7 +199,7 @@ fn a_check_fails_if_the_code_never_performs_an_action() {
 }
 
 #[test]
-fn a_search_that_was_cut_or_refuted_reports_no_missing_action() {
+fn a_bounded_or_refuted_search_reports_no_missing_action() {
     assert_eq!(failures(&idle(), &Options::single()), [MISSED]);
     let depth = Options { limits: Limits { depth: Some(1), ..Limits::default() }, ..Options::single() };
     let cut = failures(&idle(), &depth);
@@ -211,7 +211,7 @@ fn a_search_that_was_cut_or_refuted_reports_no_missing_action() {
 }
 
 #[test]
-fn each_search_counts_for_itself() {
+fn adequacy_counts_reset_for_each_search() {
     let model = whole();
     assert_eq!(failures(&model, &Options::single()), [""; 0]);
     let first = model.adequacy();
@@ -229,18 +229,22 @@ fn sampled(model: Refinement<AsLock>, expect: Expect) -> (Judgement, Vec<String>
 }
 
 #[test]
-fn random_runs_that_never_perform_an_action_are_not_green() {
+fn random_runs_fail_if_the_code_never_performs_an_action() {
     let (judgement, lines) = sampled(whole(), Expect::Holds);
     assert_eq!(judgement, Judgement::Met);
     assert!(lines.iter().any(|line| line.starts_with("the code performed: Grant ")), "{lines:?}");
     assert!(matches!(sampled(idle(), Expect::Holds).0, Judgement::Unmet(_)));
     assert_eq!(sampled(server(false, false, true), Expect::Holds).0, Judgement::Met);
     let broken = Expect::Violated { steps: None };
-    assert_eq!(sampled(server(false, true, false), broken).0, Judgement::Met, "a refutation is not about it");
+    assert_eq!(
+        sampled(server(false, true, false), broken).0,
+        Judgement::Met,
+        "a refutation needs no coverage"
+    );
 }
 
 #[test]
-fn lists_of_choices_that_never_perform_an_action_are_not_green() {
+fn proptest_runs_fail_if_the_code_never_performs_an_action() {
     let choices = Choices { cases: 20, longest: 8, seed: 1 };
     assert_eq!(choice_driven(&whole(), choices), Ok(()));
     assert_eq!(choice_driven(&idle(), choices), Err(format!("seed 1: {MISSED}")));
@@ -248,7 +252,7 @@ fn lists_of_choices_that_never_perform_an_action_are_not_green() {
 }
 
 #[test]
-fn lockstep_is_not_green_if_the_code_never_follows_an_action() {
+fn lockstep_fails_if_the_code_never_follows_an_action() {
     let follow = |model| {
         let reach = Reach { events: 2, states: 100 };
         model_driven(&model, &Plan { seeds: 0..5, steps: 4 }, reach).failures()
@@ -260,8 +264,8 @@ fn lockstep_is_not_green_if_the_code_never_follows_an_action() {
 
 #[test]
 fn lockstep_shows_the_events_that_lead_to_a_disagreement() {
-    let following = LockstepTest::new("toy", "lock", server(true, true, false));
-    let outcome = Check::from(following).run(&Context::default(), "stolen");
+    let lockstep = LockstepTest::new("toy", "lock", server(true, true, false));
+    let outcome = Check::from(lockstep).run(&Context::default(), "stolen");
     let sentence = outcome.results[0].sentence.as_deref().unwrap();
     let steps: Vec<_> = sentence.lines().skip(1).map(str::trim).collect();
     assert_eq!(steps.len(), 2, "{sentence}");
@@ -270,12 +274,12 @@ fn lockstep_shows_the_events_that_lead_to_a_disagreement() {
 }
 
 #[test]
-#[should_panic(expected = "the same was allowed until step 1, in which")]
-fn a_refused_step_is_told_with_the_step_since_which_it_is_forbidden() {
+#[should_panic(expected = "this action was allowed until step 1, in which")]
+fn a_refused_action_is_reported_with_the_step_that_disabled_it() {
     quorate::test::complete(server(true, true, false));
 }
 
-/// Reads each grant as a grant, a release and the grant again.
+/// Maps each grant to three actions: a grant, a release and the grant again.
 struct Twice;
 
 impl Mapping for Twice {

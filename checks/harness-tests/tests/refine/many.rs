@@ -7,10 +7,10 @@ use quorate::trace::{CheckInfo, Form, Recorder, verify};
 use quorate_spec::{Claims, Kind, OfState, OfStep, Reason, Shape, Spec, Trigger};
 use stateright::Model;
 
-/// More than the bits of a word.
+/// More than the 64 bits of one bit-set word.
 const CLAIMS: usize = 70;
 
-/// The claim that is broken in the specification, and the one in the code.
+/// A counter, with the index of the violated claim in the specification and in the code.
 #[derive(Clone, Copy, Debug)]
 struct Count {
     specified: Option<usize>,
@@ -57,7 +57,7 @@ fn never_to_two(m: &Coded, _: &u8, _: &u8, after: &u8, at: usize) -> Result<(), 
 }
 
 /// Claims with an odd index apply to odd counts, the others to even ones.
-fn is_of_place<M: Model<State = u8>>(_: &M, count: &u8, at: usize) -> Result<(), Option<Reason>> {
+fn matches_parity<M: Model<State = u8>>(_: &M, count: &u8, at: usize) -> Result<(), Option<Reason>> {
     if at % 2 == usize::from(count % 2) { Ok(()) } else { Err(None) }
 }
 
@@ -102,7 +102,7 @@ counts!(
     fn claims(&self, claims: &mut Claims<Self>) {
         for at in 0..CLAIMS {
             let says = OfState::at(at, below_three);
-            let trigger = Trigger::State(OfState::at(at, is_of_place));
+            let trigger = Trigger::State(OfState::at(at, matches_parity));
             claims.add(id("S", at), "below three", Shape::Always(says)).triggered(trigger);
         }
     }
@@ -115,9 +115,9 @@ counts!(
             let says = OfStep::at(at, never_to_two);
             claims.add(id("C", at), "never to two", Shape::AlwaysStep(says));
             let says = OfState::at(at, below_two);
-            let trigger = Trigger::State(OfState::at(at, is_of_place));
+            let trigger = Trigger::State(OfState::at(at, matches_parity));
             claims.add(id("O", at), "below two", Shape::Always(says)).triggered(trigger);
-            let by = Trigger::Step(OfStep::at(at, to_place));
+            let by = Trigger::Step(OfStep::at(at, reaches_own_count));
             claims.add(id("T", at), "any step", Shape::AlwaysStep(OfStep::at(at, any_step))).triggered(by);
         }
         claims.at_end("end", "it ends at three", at_three);
@@ -139,7 +139,7 @@ fn any_step(m: &Coded, _: &u8, _: &u8, after: &u8, at: usize) -> Result<(), Opti
 }
 
 /// The trigger: only the step to one count, which depends on the index.
-fn to_place(_: &Coded, _: &u8, _: &u8, after: &u8, at: usize) -> Result<(), Option<Reason>> {
+fn reaches_own_count(_: &Coded, _: &u8, _: &u8, after: &u8, at: usize) -> Result<(), Option<Reason>> {
     if usize::from(*after) == 1 + at % 3 { Ok(()) } else { Err(None) }
 }
 
@@ -185,7 +185,7 @@ fn every_claim_is_evaluated_by_its_own_index() {
     assert!(all.is_green(), "{:?}", all.failures());
     assert_eq!(all.findings.len(), 1 + 4 * CLAIMS + 2);
     for at in 0..CLAIMS {
-        assert_eq!(all.finding(id("T", at)).expect("it is there").triggers, 1, "{at}");
+        assert_eq!(all.finding(id("T", at)).expect("the claim has a finding").triggers, 1, "{at}");
     }
     for at in [0, 1, 23, 24, 31, 32, 63, 64, CLAIMS - 1] {
         let report = search(&refinement(Some(at), Some(at)), &Options::default());
@@ -197,32 +197,38 @@ fn every_claim_is_evaluated_by_its_own_index() {
         let own = [id("C", at), id("O", at), "end"];
         assert_eq!(broken, Vec::from_iter(specified.into_iter().chain(own)));
         // Counts 0 and 2, or 1 and 3.
-        assert_eq!(all.finding(id("S", at)).expect("it is there").triggers, 2);
+        assert_eq!(all.finding(id("S", at)).expect("the claim has a finding").triggers, 2);
     }
 }
 
 #[test]
-fn a_trace_has_the_reason_for_each_broken_claim() {
+fn a_trace_has_the_reason_for_each_violated_claim() {
     let model = refinement(Some(65), Some(66));
     let form = Form::debug();
-    let told = [
+    let expected = [
         ("S-65", 3, "3 at 65"),
         ("C-66", 2, "to 2 at 66"),
         ("O-66", 2, "own 2 at 66"),
         ("end", 3, "ends at 3"),
     ];
-    for (property, at, why) in told {
+    for (property, at, why) in expected {
         let report = search(&model, &Options::default());
-        let run = report.finding(property).expect("it is there").verdict.run().expect("it is broken").clone();
+        let run = report
+            .finding(property)
+            .expect("the claim has a finding")
+            .verdict
+            .run()
+            .expect("it is broken")
+            .clone();
         let about = CheckInfo { property: property.to_owned(), ..CheckInfo::default() };
         let trace = Recorder::new(&model, form).trace(&run.init, &run.steps, about);
         assert!(trace.description.ends_with(&format!(": {why}")), "{}", trace.description);
         let mut edited = trace.clone();
-        let rows = &mut edited.harness.as_mut().expect("it is ours").properties;
+        let rows = &mut edited.harness.as_mut().expect("the trace has a harness section").properties;
         let row = rows.iter_mut().find(|row| row.name == property).expect("it has a row");
         assert_eq!(row.why.get(&at).map(String::as_str), Some(why));
         assert_eq!(row.why.len(), 1);
-        verify(&model, &form, &trace).expect("it is as it was recorded");
+        verify(&model, &form, &trace).expect("the trace verifies");
         row.why.insert(at, "no reason".to_owned());
         let astray = verify(&model, &form, &edited).expect_err("another reason");
         assert!(astray.at.contains(property), "{}", astray.at);
@@ -242,7 +248,7 @@ fn a_registered_check_reports_the_reason_in_its_sentence_and_its_trace() {
     assert!(sentence.ends_with(": own 2 at 66"), "{sentence}");
     let file = result.trace.expect("a file");
     let trace = Trace::load(&file).expect("it is a trace");
-    let rows = trace.harness.expect("it is ours").properties;
+    let rows = trace.harness.expect("the trace has a harness section").properties;
     let why = |rows: Vec<quorate::trace::PropertyRow>| rows.into_iter().find(|row| row.name == "O-66");
     assert_eq!(
         why(rows).expect("it has a row").why.into_iter().collect::<Vec<_>>(),

@@ -1,4 +1,4 @@
-//! The statements of a mapping and of its specification about themselves are tried on the code that is searched.
+//! The assumptions about a mapping and its specification are checked during the search.
 
 use quorate::engine::{Options, search};
 use quorate::refine::{Mapping, Refinement, Walk};
@@ -13,16 +13,16 @@ type State = (u8, bool);
 enum Step {
     Count,
     Leak,
-    /// Both at once.
+    /// Counts and changes the flag in one step.
     Slip,
 }
 
-/// Counts up to 2. The guard stands in `actions` alone, as in many models.
+/// Counts up to 2. The guard is only in `actions`, as in many models.
 struct Counter;
 
-/// Counts up to `most`, and may change the flag.
+/// Counts up to `max`, and may change the flag.
 struct Code {
-    most: u8,
+    max: u8,
     leaks: bool,
     slips: bool,
 }
@@ -57,9 +57,9 @@ impl Model for Code {
     }
 
     fn actions(&self, (count, _): &State, actions: &mut Vec<Step>) {
-        actions.extend((*count < self.most).then_some(Step::Count));
+        actions.extend((*count < self.max).then_some(Step::Count));
         actions.extend(self.leaks.then_some(Step::Leak));
-        actions.extend((self.slips && *count < self.most).then_some(Step::Slip));
+        actions.extend((self.slips && *count < self.max).then_some(Step::Slip));
     }
 
     fn next_state(&self, state: &State, step: Step) -> Option<State> {
@@ -97,7 +97,7 @@ impl Mapping for AsCounter {
         *state
     }
 
-    /// It forgets the flag, which the abstraction reads.
+    /// Omits the flag, although the abstraction reads it.
     fn view(&self, _: &Code, (count, _): &State) -> u128 {
         (*count).into()
     }
@@ -113,9 +113,9 @@ impl Mapping for AsCounter {
     }
 }
 
-/// The steps after which the code no longer refines the counter.
-fn steps(most: u8, leaks: bool) -> Option<usize> {
-    refuted(Code { most, leaks, slips: false })
+/// The length of the shortest refinement counterexample, if there is one.
+fn steps(max: u8, leaks: bool) -> Option<usize> {
+    refuted(Code { max, leaks, slips: false })
 }
 
 fn refuted(code: Code) -> Option<usize> {
@@ -136,11 +136,11 @@ fn an_action_that_the_specification_does_not_offer_is_refused() {
 }
 
 #[test]
-fn a_view_that_forgets_a_part_of_the_state_hides_no_change() {
+fn an_incomplete_view_does_not_hide_a_change_in_a_stutter() {
     assert_eq!(steps(2, true), Some(1));
 }
 
 #[test]
-fn a_view_that_forgets_a_part_of_the_state_hides_no_change_beside_an_action() {
-    assert_eq!(refuted(Code { most: 2, leaks: false, slips: true }), Some(1));
+fn an_incomplete_view_does_not_hide_a_change_during_an_action() {
+    assert_eq!(refuted(Code { max: 2, leaks: false, slips: true }), Some(1));
 }

@@ -1,4 +1,4 @@
-//! A scope that is written in one expression has the bounds that its words say, and no others.
+//! Each builder method of a scope sets its own fields and no others.
 
 use crate::ledger::{Ledger, Receipts};
 use quorate::world::{NetworkKind, Persistence, Postcard, RestartPolicy, Role, Scope};
@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 type Ledgers = Scope<Ledger<false>, Receipts>;
 
-/// Everything that a scope prints, and the few things that it does not.
+/// The `Display` text of a scope, and the fields that it omits.
 fn shown(scope: &Ledgers) -> String {
     format!("{scope}, {:?}", (&scope.requests, scope.role_of(NodeId(1))))
 }
@@ -17,7 +17,7 @@ fn plain() -> Ledgers {
 }
 
 #[test]
-fn each_word_sets_its_field() {
+fn each_builder_method_sets_its_field() {
     let in_words = plain()
         .requests([1, 2])
         .clients(3, |_, asks| asks.push(3))
@@ -46,7 +46,7 @@ fn each_word_sets_its_field() {
 }
 
 #[test]
-fn a_network_that_falls_apart_is_a_lossy_one() {
+fn partitions_make_the_network_lossy() {
     let lossy = |drops, duplicates| NetworkKind::Lossy { drops, duplicates };
     assert_eq!(plain().network, NetworkKind::Monotone);
     assert_eq!(plain().partitions(1).network, lossy(0, 0));

@@ -1,4 +1,4 @@
-//! The calls of clients, as a history: what they tell of time, and what they leave out.
+//! The `Calls` history: which orderings of requests and replies it records, and which it ignores.
 
 use crate::replies::{Ask, Clerk};
 use quorate::{
@@ -10,11 +10,11 @@ use quorate_machine::{NodeId, RequestId};
 type Seen = Observation<Clerk>;
 type Past = Calls<Ask, Option<u8>>;
 
-fn asked(id: u64) -> Seen {
+fn requested(id: u64) -> Seen {
     Observation::Requested { id: RequestId(id), request: Ask::Read }
 }
 
-fn told(id: u64, value: u8) -> Seen {
+fn replied(id: u64, value: u8) -> Seen {
     Observation::Replied { id: RequestId(id), response: Some(value) }
 }
 
@@ -24,45 +24,45 @@ fn past<const N: usize>(seen: [Seen; N]) -> Past {
     past
 }
 
-/// For each operation, whether it was over before the last one began.
+/// For each operation, whether it completed before the last one was invoked.
 fn over_before_the_last(history: &History<Ask, Option<u8>>) -> Vec<bool> {
     let (_, last) = history.operations().last().expect("an operation");
     history.operations().map(|(_, operation)| operation.settled() < Some(last.invoked)).collect()
 }
 
 #[test]
-fn a_reply_before_a_request_is_told_from_one_after_it() {
-    let before = past([asked(0), told(0, 1), asked(1), told(1, 1)]);
-    let after = past([asked(0), asked(1), told(0, 1), told(1, 1)]);
+fn the_order_of_a_reply_and_a_later_request_is_recorded() {
+    let before = past([requested(0), replied(0, 1), requested(1), replied(1, 1)]);
+    let after = past([requested(0), requested(1), replied(0, 1), replied(1, 1)]);
     assert_ne!(before, after);
     assert_eq!(over_before_the_last(&before.history(|_| false)), [true, false]);
     assert_eq!(over_before_the_last(&after.history(|_| false)), [false, false]);
 }
 
 #[test]
-fn the_order_of_replies_between_two_requests_makes_no_further_history() {
-    let first = past([asked(0), asked(1), told(0, 1), told(1, 2), asked(2)]);
-    let second = past([asked(0), asked(1), told(1, 2), told(0, 1), asked(2)]);
+fn the_order_of_replies_between_two_requests_is_ignored() {
+    let first = past([requested(0), requested(1), replied(0, 1), replied(1, 2), requested(2)]);
+    let second = past([requested(0), requested(1), replied(1, 2), replied(0, 1), requested(2)]);
     assert_eq!(first, second);
     assert_eq!(first.history(|_| false), second.history(|_| false));
 }
 
 #[test]
 fn a_second_reply_counts_only_if_it_differs() {
-    assert_eq!(past([asked(0), told(0, 1), told(0, 1)]), past([asked(0), told(0, 1)]));
-    let twice = past([asked(0), told(0, 1), told(0, 2), told(0, 1), told(0, 2)]);
-    assert_eq!(twice.alternatives().collect::<Vec<_>>(), [past([asked(0), told(0, 2)])]);
+    assert_eq!(past([requested(0), replied(0, 1), replied(0, 1)]), past([requested(0), replied(0, 1)]));
+    let twice = past([requested(0), replied(0, 1), replied(0, 2), replied(0, 1), replied(0, 2)]);
+    assert_eq!(twice.alternatives().collect::<Vec<_>>(), [past([requested(0), replied(0, 2)])]);
     assert_eq!(twice.iter().collect::<Vec<_>>(), [(&Ask::Read, Some(&Some(1)))]);
 }
 
 #[test]
 fn a_request_without_a_definite_reply_stays_open() {
-    let history = past([asked(0), told(0, 9), asked(1)]).history(|reply| *reply == Some(9));
+    let history = past([requested(0), replied(0, 9), requested(1)]).history(|reply| *reply == Some(9));
     let outcomes: Vec<_> = history.operations().map(|(_, operation)| operation.outcome.clone()).collect();
     assert_eq!(outcomes, [Outcome::Unknown, Outcome::Pending]);
 }
 
-/// The specification of the clerks: one value, which is 1 until somebody changes it to 2.
+/// The sequential specification of `Clerk`: a value that is 1 until a `Change` sets it to 2.
 #[derive(Default)]
 struct Value;
 
@@ -79,15 +79,15 @@ impl Sequential for Value {
     fn step(&self, value: &u8, ask: &Ask, response: Option<&Option<u8>>) -> impl IntoIterator<Item = u8> {
         let after = if *ask == Ask::Change { 2 } else { *value };
         match response {
-            // It was turned down.
+            // The request was rejected.
             Some(None) => Some(*value),
-            Some(Some(told)) => (*told == after).then_some(after),
+            Some(Some(replied)) => (*replied == after).then_some(after),
             None => Some(after),
         }
     }
 }
 
-fn asked_for<const N: usize>(script: [Ask; N]) {
+fn check_script<const N: usize>(script: [Ask; N]) {
     let world = Scope::<Clerk, Past>::new("clerks", 2, ()).requests(script).world();
     quorate::test::complete(world.claim(|claims| {
         claims.linearizable::<Value>();
@@ -96,19 +96,21 @@ fn asked_for<const N: usize>(script: [Ask; N]) {
 
 #[test]
 fn replies_that_some_order_explains_are_linearizable() {
-    asked_for([Ask::Read, Ask::Change]);
+    check_script([Ask::Read, Ask::Change]);
 }
 
 #[test]
-#[should_panic(expected = "Read returned 1, although Change was answered (with 2) before it was asked")]
-fn a_test_says_which_replies_contradict_each_other() {
-    asked_for([Ask::Read, Ask::Change, Ask::Read]);
+#[should_panic(expected = "Read returned 1, although Change completed (with 2) before it was invoked")]
+fn a_failure_names_the_contradicting_replies() {
+    check_script([Ask::Read, Ask::Change, Ask::Read]);
 }
 
 #[test]
-#[should_panic(expected = "answered twice, and with the later reply: nothing explains that Read returned 99")]
-fn a_second_reply_needs_an_explanation_too() {
+#[should_panic(
+    expected = "answered twice, and with the later reply: no order explains that Read returned 99"
+)]
+fn a_second_reply_must_be_linearizable_too() {
     let mut scope = Scope::<Clerk, Past>::new("clerks", 1, ());
-    scope.past = || past([asked(0), told(0, 1), told(0, 99)]);
+    scope.past = || past([requested(0), replied(0, 1), replied(0, 99)]);
     quorate::test::complete(scope.claim(|claims| _ = claims.linearizable::<Value>()));
 }

@@ -1,10 +1,10 @@
-//! Timers of which one kind takes longer than the other.
+//! Ordered timers: one kind takes longer than another.
 
 use quorate::engine::{Options, search};
 use quorate::prelude::*;
 use serde::{Deserialize, Serialize};
 
-/// Sets the timers that it is asked for, and says when they run out.
+/// Sets the timers that clients request, and publishes a notice when one fires.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 struct Alarm;
 
@@ -39,11 +39,11 @@ impl Machine for Alarm {
     fn persist((): &mut (), (): &()) {}
 }
 
-/// The timers that have run out, in order.
+/// The timers that have fired, in order.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
-struct Rung(Vec<Clock>);
+struct Fired(Vec<Clock>);
 
-impl Ghost<Alarm> for Rung {
+impl Ghost<Alarm> for Fired {
     fn observe(&mut self, _: NodeId, seen: &Observation<Alarm>) {
         if let Observation::Published(clock) = seen {
             self.0.push(*clock);
@@ -51,12 +51,12 @@ impl Ghost<Alarm> for Rung {
     }
 }
 
-/// Can the long timer run out first, if clients set these, one after the other?
-fn can_be_first(set: &[Clock], scope: impl Fn(Scope<Alarm, Rung>) -> Scope<Alarm, Rung>) -> bool {
-    let own = Scope::<Alarm, Rung>::new("alarms", 2, ()).requests(set.iter().copied());
+/// Whether the long timer can fire first, if clients request the timers in `set` in this order.
+fn can_be_first(set: &[Clock], scope: impl Fn(Scope<Alarm, Fired>) -> Scope<Alarm, Fired>) -> bool {
+    let own = Scope::<Alarm, Fired>::new("alarms", 2, ()).requests(set.iter().copied());
     let own = own.timer(Clock::Short, 3).timer(Clock::Long, 1).outlasts(Clock::Long, Clock::Short);
     let world = scope(own).world().claim(|claims| {
-        claims.sometimes("first", "the long one runs out first", |_, world| {
+        claims.sometimes("first", "the long timer fires first", |_, world| {
             world.left().next_request > 1 && world.ghost().0.first() == Some(&Clock::Long)
         });
     });
@@ -65,77 +65,77 @@ fn can_be_first(set: &[Clock], scope: impl Fn(Scope<Alarm, Rung>) -> Scope<Alarm
 }
 
 #[test]
-fn a_longer_timer_waits_for_those_that_run_when_it_is_set() {
+fn a_longer_timer_waits_for_shorter_timers_set_before_it() {
     use Clock::{Long, Short};
-    assert!(!can_be_first(&[Short, Long], |scope| scope), "on the same node or on another one");
-    assert!(can_be_first(&[Long, Short], |scope| scope), "the short one began later");
-    assert!(can_be_first(&[Short, Long, Short], |scope| scope), "the short one has begun again");
-    assert!(!can_be_first(&[Short, Long, Long], |scope| scope), "it waits again if it begins again");
-    assert!(can_be_first(&[Short, Long], |scope| scope.crashes(1)), "a crash takes the short one away");
-    let without = |scope: Scope<Alarm, Rung>| Scope { outlasts: Vec::new(), ..scope };
-    assert!(can_be_first(&[Short, Long], without), "clocks are not compared");
+    assert!(!can_be_first(&[Short, Long], |scope| scope), "the long timer waits for a short one on any node");
+    assert!(can_be_first(&[Long, Short], |scope| scope), "the short timer was set later");
+    assert!(can_be_first(&[Short, Long, Short], |scope| scope), "the short timer was reset");
+    assert!(!can_be_first(&[Short, Long, Long], |scope| scope), "a reset long timer waits again");
+    assert!(can_be_first(&[Short, Long], |scope| scope.crashes(1)), "a crash cancels the short timer");
+    let without = |scope: Scope<Alarm, Fired>| Scope { outlasts: Vec::new(), ..scope };
+    assert!(can_be_first(&[Short, Long], without), "without `outlasts`, timers fire in any order");
 }
 
 #[test]
-fn a_bound_names_the_kinds_of_steps_that_it_keeps_out() {
-    let scope = Scope::<Alarm, Rung>::new("alarms", 1, ()).requests([Clock::Short, Clock::Short]);
-    let scope = scope.timer(Clock::Short, 2).bound("one runs out", |world| world.ghost().0.len() < 2);
+fn a_bound_reports_the_kinds_of_steps_that_it_excludes() {
+    let scope = Scope::<Alarm, Fired>::new("alarms", 1, ()).requests([Clock::Short, Clock::Short]);
+    let scope = scope.timer(Clock::Short, 2).bound("one firing", |world| world.ghost().0.len() < 2);
     let world = scope.world().claim(|claims| {
-        claims.sometimes("rung", "a timer runs out", |_, world| world.ghost().0.len() == 1);
+        claims.sometimes("rung", "a timer fires", |_, world| world.ghost().0.len() == 1);
     });
     let lines = quorate::test::complete(world).remarks.lines;
-    let named = "the bound `one runs out` keeps out steps of these kinds: timer";
+    let named = "the bound `one firing` excludes steps of these kinds: timer";
     assert!(lines.iter().any(|line| line == named), "{lines:?}");
 }
 
 #[test]
 fn no_timer_waits_for_itself() {
-    let alike = |scope: Scope<Alarm, Rung>| {
+    let alike = |scope: Scope<Alarm, Fired>| {
         scope.outlasts(Clock::Long, Clock::Long).outlasts(Clock::Short, Clock::Long)
     };
     assert!(
         can_be_first(&[Clock::Long, Clock::Short], alike),
-        "the long one fires although it takes as long as itself"
+        "a timer that outlasts its own kind must still fire"
     );
 }
 
 #[test]
 #[should_panic(expected = "`outlasts` names Short, which needs a budget above 0")]
-fn clocks_that_are_compared_need_budgets() {
-    let scope = Scope::<Alarm, Rung>::new("alarms", 1, ()).requests([Clock::Long]).timer(Clock::Long, 1);
+fn ordered_timers_need_budgets() {
+    let scope = Scope::<Alarm, Fired>::new("alarms", 1, ()).requests([Clock::Long]).timer(Clock::Long, 1);
     let scope = scope.outlasts(Clock::Long, Clock::Short);
     quorate::test::complete(scope.claim(|claims| _ = claims.always("any", "anything", |_, _| true)));
 }
 
-/// The long timer would wait for ever, so nothing that it causes would be searched.
+/// The long timer would wait forever, so its consequences would never be searched.
 #[test]
 #[should_panic(expected = "`outlasts` names Short, which needs a budget above 0")]
-fn a_clock_that_is_compared_must_be_able_to_fire() {
-    let scope = Scope::<Alarm, Rung>::new("alarms", 1, ()).requests([Clock::Short, Clock::Long]);
+fn an_ordered_timer_needs_a_budget_above_0() {
+    let scope = Scope::<Alarm, Fired>::new("alarms", 1, ()).requests([Clock::Short, Clock::Long]);
     let scope = scope.timer(Clock::Long, 1).timer(Clock::Short, 0).outlasts(Clock::Long, Clock::Short);
     quorate::test::complete(scope.claim(|claims| _ = claims.always("any", "anything", |_, _| true)));
 }
 
 #[test]
 #[should_panic(expected = "`outlasts` names Short, which never fires at a replica")]
-fn a_clock_that_is_compared_must_be_able_to_fire_in_every_role() {
-    let scope = Scope::<Alarm, Rung>::new("alarms", 1, ()).requests([Clock::Short, Clock::Long]);
+fn an_ordered_timer_needs_a_budget_above_0_in_every_role() {
+    let scope = Scope::<Alarm, Fired>::new("alarms", 1, ()).requests([Clock::Short, Clock::Long]);
     let scope = scope.timer(Clock::Long, 1).timer(Clock::Short, 1).outlasts(Clock::Long, Clock::Short);
     let scope = scope.timer_of(Role::REPLICA, Clock::Short, 0);
     quorate::test::complete(scope.claim(|claims| _ = claims.always("any", "anything", |_, _| true)));
 }
 
 #[test]
-fn a_longer_timer_that_a_used_up_budget_holds_back_is_named() {
+fn a_timer_blocked_by_an_exhausted_budget_is_reported() {
     use Clock::{Long, Short};
     let warns = |short| {
-        let scope = Scope::<Alarm, Rung>::new("alarms", 1, ()).requests([Short, Short, Long]);
+        let scope = Scope::<Alarm, Fired>::new("alarms", 1, ()).requests([Short, Short, Long]);
         let scope = scope.timer(Short, short).timer(Long, 1).outlasts(Long, Short);
         let world = scope.claim(|claims| _ = claims.always("any", "anything", |_, _| true));
         let named =
-            "a bound: once the budget of Short is used up, a Long cannot fire while it waits for a Short";
+            "scope limit: once the budget of Short is used up, a Long cannot fire while it waits for a Short";
         quorate::test::complete(world).remarks.lines.iter().any(|line| line.starts_with(named))
     };
-    assert!(warns(1), "the first short timer has fired, and the second one runs for ever");
+    assert!(warns(1), "the first short timer has fired, and the second one has no budget left");
     assert!(!warns(2), "each short timer may fire");
 }

@@ -1,5 +1,5 @@
-//! The reduction that is derived from the machine, where machines crash, restart and sync: it finds what a search without
-//! any reduction finds.
+//! With crashes, restarts and syncs, the derived dead-message reduction finds the same as an unreduced
+//! search.
 
 use crate::ledger::{Ledger, Receipts};
 use quorate::{
@@ -11,8 +11,10 @@ use quorate_machine::{Effects, Input, Machine, NodeId};
 use quorate_spec::Claims;
 use serde::{Deserialize, Serialize};
 
-/// The result of a search for one claim: its word, and the length of its run if it has one.
-fn said<M: Checkable, G: Ghost<M>>(report: &Report<WorldModel<M, G>>) -> Vec<(&'static str, Option<usize>)> {
+/// For each claim: its verdict, and the length of its run if it has one.
+fn verdicts<M: Checkable, G: Ghost<M>>(
+    report: &Report<WorldModel<M, G>>,
+) -> Vec<(&'static str, Option<usize>)> {
     assert!(report.ended.is_complete() && report.remarks.failures.is_empty(), "{:?}", report.remarks);
     report
         .findings
@@ -21,11 +23,11 @@ fn said<M: Checkable, G: Ghost<M>>(report: &Report<WorldModel<M, G>>) -> Vec<(&'
         .collect()
 }
 
-/// Messages were dropped, and no state was added by it.
+/// Asserts that the reduction dropped messages and added no states.
 fn drops<M: Checkable, G: Ghost<M>>(reduced: &Report<WorldModel<M, G>>, whole: &Report<WorldModel<M, G>>) {
-    let [told] = reduced.remarks.reductions.as_slice() else { panic!("{:?}", reduced.remarks) };
-    assert!(!told.contains("dropped 0 times"), "{told}");
-    assert!(reduced.unique_states <= whole.unique_states, "{told}");
+    let [line] = reduced.remarks.reductions.as_slice() else { panic!("{:?}", reduced.remarks) };
+    assert!(!line.contains("dropped 0 times"), "{line}");
+    assert!(reduced.unique_states <= whole.unique_states, "{line}");
     assert!(whole.remarks.reductions.is_empty(), "{:?}", whole.remarks);
 }
 
@@ -38,13 +40,13 @@ const FAULTS: [(RestartPolicy, bool); 4] = [
 
 fn ledgers<const EARLY: bool>(claims: &mut Claims<WorldModel<Ledger<EARLY>, Receipts>>) {
     claims.always("durable", "what was acknowledged is on disk", |_, world| {
-        let told = &world.ghost().acknowledged;
-        told.iter().all(|(at, value)| world.node(*at).durable().contains(value))
+        let acknowledged = &world.ghost().acknowledged;
+        acknowledged.iter().all(|(at, value)| world.node(*at).durable().contains(value))
     });
     claims.sometimes("spread", "both values reach every disk", |_, world| {
         world.nodes().iter().all(|node| node.durable().len() == 2)
     });
-    claims.sometimes("copied", "a value is copied to a disk after another was asked of it", |_, world| {
+    claims.sometimes("copied", "a value is copied to a replica that was sent another", |_, world| {
         let (node, asked) = (world.node(NodeId(1)), &world.ghost().asked);
         asked.as_slice() == [(NodeId(1), 1), (NodeId(0), 2)] && node.durable().len() == 2
     });
@@ -61,20 +63,20 @@ fn alike<const EARLY: bool>(expected: (&str, Option<usize>)) {
             search(&model, &Options::default())
         };
         let (reduced, whole) = (check(true), check(false));
-        assert_eq!(said(&reduced), said(&whole), "{scope}");
-        assert_eq!(said(&whole)[0], expected, "{scope}");
+        assert_eq!(verdicts(&reduced), verdicts(&whole), "{scope}");
+        assert_eq!(verdicts(&whole)[0], expected, "{scope}");
         drops(&reduced, &whole);
     }
 }
 
 #[test]
-fn ledgers_that_crash_are_judged_alike_with_the_reduction_and_without() {
+fn the_reduction_preserves_verdicts_under_crashes() {
     alike::<false>(("complete", None));
     alike::<true>(("violated", Some(1)));
 }
 
-/// A machine that writes news into its diary, unless it remembers to have done so. A crash makes it forget, and the diary
-/// stays.
+/// Logs each message that is higher than the last one it received. A crash makes it forget that message, but
+/// the log survives.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Writer {
     id: NodeId,
@@ -100,7 +102,7 @@ impl Machine for Writer {
             Input::Message { message, .. } if message > self.heard => {
                 self.heard = message;
                 effects.persist(message);
-                // Somebody waits for the disk.
+                // The notice waits for the sync.
                 effects.barrier();
                 effects.publish(());
             }
@@ -116,17 +118,17 @@ impl Machine for Writer {
 
 type Diary = WorldModel<Writer, ()>;
 
-/// It describes a machine that does not crash.
-fn old_news(node: &Node<Writer>, _crashes: u8, envelope: &Envelope<u8>) -> bool {
+/// A dead-message predicate that is correct only if the machine never crashes.
+fn is_old(node: &Node<Writer>, _crashes: u8, envelope: &Envelope<u8>) -> bool {
     node.driver().is_some_and(|driver| envelope.message <= driver.machine().heard)
 }
 
-/// It says the same of machines that crash no more.
-fn old_news_for_ever(node: &Node<Writer>, crashes: u8, envelope: &Envelope<u8>) -> bool {
-    crashes == 0 && old_news(node, crashes, envelope)
+/// A correct predicate: `is_old`, restricted to machines with no crashes left.
+fn is_old_forever(node: &Node<Writer>, crashes: u8, envelope: &Envelope<u8>) -> bool {
+    crashes == 0 && is_old(node, crashes, envelope)
 }
 
-fn no_news_twice(_: &Diary, world: &World<Writer, ()>) -> bool {
+fn is_logged_once(_: &Diary, world: &World<Writer, ()>) -> bool {
     let diary = &**world.node(NodeId(1)).durable();
     (1..=3).all(|news| diary.iter().filter(|entry| **entry == news).count() <= 1)
 }
@@ -141,37 +143,38 @@ fn diary(persistence: Persistence, comeback: RestartPolicy, crash_within: bool) 
 
 fn check(scope: Scope<Writer, ()>) -> Report<Diary> {
     let claims = |claims: &mut Claims<Diary>| {
-        claims.always("once", "no news is written twice", no_news_twice);
+        claims.always("once", "no message is logged twice", is_logged_once);
     };
     search(&WorldModel::new(scope).claim(claims), &Options::default())
 }
 
 #[test]
-fn a_machine_that_forgets_by_a_crash_is_found_whether_deadness_is_stated_or_derived() {
+fn a_crash_defect_is_found_with_declared_or_derived_dead_messages() {
     for persistence in [Persistence::Atomic, Persistence::Asynchronous] {
         for (comeback, crash_within) in FAULTS {
             let scope = diary(persistence, comeback, crash_within);
             let check = |dead: Option<Dead<Writer>>| check(Scope { dead, ..scope.clone() });
             let whole = self::check(Scope { reduced: false, ..scope.clone() });
             let Verdict::Violated(run) = &whole.findings[0].verdict else {
-                panic!("{scope}: {:?}", said(&whole))
+                panic!("{scope}: {:?}", verdicts(&whole))
             };
-            // Asked, heard, crashed, heard again; and a sync, a restart, or a crash while it hears.
+            // Request, delivery, crash, second delivery. A sync and a restart each add a step; a crash during
+            // the delivery saves one.
             let steps = 4
                 + usize::from(persistence == Persistence::Asynchronous)
                 + usize::from(comeback == RestartPolicy::Later)
                 - usize::from(crash_within);
             assert_eq!(run.len(), steps, "{scope}");
-            for dead in [None, Some(old_news as Dead<Writer>), Some(old_news_for_ever)] {
-                assert_eq!(said(&check(dead)), said(&whole), "{scope}");
+            for dead in [None, Some(is_old as Dead<Writer>), Some(is_old_forever)] {
+                assert_eq!(verdicts(&check(dead)), verdicts(&whole), "{scope}");
             }
-            let stated = check(Some(old_news));
+            let stated = check(Some(is_old));
             assert!(
-                stated.remarks.lines.iter().any(|line| line.contains("stated to be dead, and acts")),
+                stated.remarks.lines.iter().any(|line| line.contains("declared dead but has an effect")),
                 "{scope}: {:?}",
                 stated.remarks
             );
-            for right in [None, Some(old_news_for_ever as Dead<Writer>)] {
+            for right in [None, Some(is_old_forever as Dead<Writer>)] {
                 let reduced = check(right);
                 drops(&reduced, &whole);
                 assert_eq!(reduced.remarks.lines, Vec::<String>::new(), "nothing was refuted");

@@ -1,4 +1,5 @@
-//! Faults that may happen, and need not, hide nothing: neither the end of a run without them, nor a write that nobody waits for.
+//! Optional faults hide nothing: neither a terminal state before the fault, nor a write that no effect waits
+//! for.
 
 use quorate::{
     engine::{Options, search},
@@ -9,23 +10,23 @@ use quorate_machine::{Effects, Input, Machine, NodeId, RequestId};
 use quorate_spec::Claims;
 use serde::{Deserialize, Serialize};
 
-/// Keeps each request on its disk, and answers only those that it finds there when it starts.
+/// Persists each request, and replies only to those that it finds on disk when it starts.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-struct Desk(Vec<u64>);
+struct Journal(Vec<u64>);
 
-impl Machine for Desk {
+impl Machine for Journal {
     type Config = ();
     type Message = ();
     type Write = u64;
     type Durable = Vec<u64>;
-    /// Whether it waits for the disk.
+    /// Whether the request waits for the sync.
     type Request = bool;
     type Response = ();
     type Notice = ();
     type TimerKind = ();
 
     fn recover((): &(), _: NodeId, disk: &Vec<u64>) -> Self {
-        Desk(disk.clone())
+        Journal(disk.clone())
     }
 
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
@@ -48,14 +49,14 @@ impl Machine for Desk {
 }
 
 type History = Calls<bool, ()>;
-type Desks = WorldModel<Desk, History>;
+type Journals = WorldModel<Journal, History>;
 
-fn scope(requests: &[bool]) -> Scope<Desk, History> {
+fn scope(requests: &[bool]) -> Scope<Journal, History> {
     Scope::new("desk", 1, ()).requests(requests.iter().copied())
 }
 
-/// The length of the shortest run that breaks the claim.
-fn broken(scope: Scope<Desk, History>, claim: fn(&mut Claims<Desks>)) -> Option<usize> {
+/// The length of the shortest run that violates the claim.
+fn broken(scope: Scope<Journal, History>, claim: fn(&mut Claims<Journals>)) -> Option<usize> {
     let report = search(&WorldModel::new(scope).claim(claim), &Options::default());
     match &report.findings[0].verdict {
         Verdict::Violated(run) => Some(run.len()),
@@ -67,10 +68,11 @@ fn broken(scope: Scope<Desk, History>, claim: fn(&mut Claims<Desks>)) -> Option<
 }
 
 #[test]
-fn a_run_may_end_before_the_crash_that_may_happen() {
-    let answered = |claims: &mut Claims<Desks>| {
-        let all =
-            |_: &Desks, world: &World<Desk, History>| world.ghost().iter().all(|(_, reply)| reply.is_some());
+fn a_state_is_terminal_even_if_a_crash_is_still_possible() {
+    let answered = |claims: &mut Claims<Journals>| {
+        let all = |_: &Journals, world: &World<Journal, History>| {
+            world.ghost().iter().all(|(_, reply)| reply.is_some())
+        };
         claims.at_end("answered", "every request is answered in the end", all);
     };
     for crashes in [0, 1] {
@@ -79,9 +81,9 @@ fn a_run_may_end_before_the_crash_that_may_happen() {
 }
 
 #[test]
-fn a_slow_disk_completes_writes_for_which_nobody_waits() {
-    let few = |claims: &mut Claims<Desks>| {
-        let few = |_: &Desks, world: &World<Desk, History>| world.node(NodeId(0)).durable().len() <= 1;
+fn a_slow_disk_also_syncs_writes_without_a_barrier() {
+    let few = |claims: &mut Claims<Journals>| {
+        let few = |_: &Journals, world: &World<Journal, History>| world.node(NodeId(0)).durable().len() <= 1;
         claims.always("few", "at most one request is on disk", few);
     };
     assert_eq!(broken(scope(&[true, false]), few), Some(2));

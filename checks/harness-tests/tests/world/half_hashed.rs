@@ -1,4 +1,5 @@
-//! A machine whose `Hash` leaves out a field: a search must not pass over the states that differ in it alone.
+//! If a machine's `Hash` omits a field, a search must not silently skip the states that differ only in that
+//! field.
 
 use quorate::{
     engine::{Options, search},
@@ -42,7 +43,7 @@ impl Machine for Door {
 }
 
 #[test]
-fn a_search_is_not_green_if_a_hash_leaves_out_what_a_request_changes() {
+fn a_search_fails_if_a_machines_hash_omits_a_changed_field() {
     let mut scope = Scope::<Door, ()>::new("door", 1, ());
     scope.requests = vec![()];
     let world = WorldModel::new(scope).claim(|claims| {
@@ -51,7 +52,7 @@ fn a_search_is_not_green_if_a_hash_leaves_out_what_a_request_changes() {
         });
     });
     let mut failures = search(&world, &Options::single()).failures();
-    // The door is alone, so no message is ever delivered.
+    // There is only one node, so no message is ever delivered.
     failures.retain(|failure| failure != "no step of kind deliver was ever taken");
-    assert!(!failures.is_empty(), "the open door was passed over");
+    assert!(!failures.is_empty(), "the search silently skipped the open door");
 }

@@ -1,4 +1,5 @@
-//! A machine small enough to know every answer: a ledger that acknowledges what is on its disk, and tells its peers.
+//! A minimal machine with known results: a ledger that acknowledges a value once it is durable, and sends it
+//! to its peers.
 
 use quorate::world::{Ghost, Observation};
 use quorate_machine::{Effects, Input, Machine, NodeId};
@@ -81,7 +82,7 @@ impl<const EARLY: bool> Ghost<Ledger<EARLY>> for Receipts {
             Observation::Requested { request, .. } => self.asked.push((at, *request)),
             Observation::Replied { id, .. } => {
                 let (node, value) = self.asked[id.0 as usize];
-                assert_eq!(node, at, "a reply from another replica than was asked");
+                assert_eq!(node, at, "the reply must come from the replica that got the request");
                 self.acknowledged.insert((at, value));
             }
             Observation::Sent { .. }

@@ -1,4 +1,5 @@
-//! Clients that send numbered letters to one server, and move to the next when their connection is gone.
+//! Test machines: clients send numbered letters to one server, and fail over to the next when their
+//! connection closes.
 
 use quorate::world::{Ghost, Member, Members, Observation, Scope, Streams};
 use quorate_machine::{Connected, Connection, Effects, Input, Machine, NodeId};
@@ -16,11 +17,11 @@ pub(crate) enum Line {
         number: u8,
     },
     Closed(Connection),
-    /// Between servers: no connection is needed.
+    /// A datagram between servers, which needs no connection.
     News(u8),
 }
 
-/// A server keeps what it hears, and sends a receipt for each letter.
+/// A server that records the messages it receives, and sends a receipt for each letter.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(crate) struct Office {
     pub(crate) heard: Vec<Line>,
@@ -70,7 +71,8 @@ impl Connected for Office {
     }
 }
 
-/// A client keeps what it hears. It writes to server 0 first, and to the next server on its next connection.
+/// A client that records the messages it receives. It writes to server 0 first, and to the next server on its
+/// next connection.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(crate) struct Writer {
     pub(crate) on: Connection,
@@ -88,7 +90,7 @@ impl Writer {
 }
 
 impl Machine for Writer {
-    /// How many letters it writes on each connection.
+    /// The number of letters that the client sends on each connection.
     type Config = u8;
     type Message = Line;
     type Write = ();
@@ -96,7 +98,7 @@ impl Machine for Writer {
     type Request = ();
     type Response = ();
     type Notice = ();
-    /// It grows impatient, and moves although nothing is wrong.
+    /// A timeout, after which the client reconnects although nothing failed.
     type TimerKind = ();
 
     fn recover(letters: &u8, client: NodeId, (): &()) -> Self {
@@ -129,7 +131,8 @@ impl Machine for Writer {
 
 pub(crate) type Post = Member<Office, Writer>;
 
-/// Did server 1 hear from a client, and server 0 after that?
+/// Whether server 1 has received a letter, and the number of the last letter that server 0 received after
+/// that.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub(crate) struct Order {
     pub(crate) has_moved: bool,

@@ -1,4 +1,4 @@
-//! Links that fail in one direction, and what comes about once nothing fails any more.
+//! One-way link failures, and liveness once faults stop.
 
 use crate::ledger::{Ledger, Receipts};
 use quorate::{
@@ -11,7 +11,7 @@ use stateright::Model;
 type Ledgers = WorldModel<Ledger<false>, Receipts>;
 type In = World<Ledger<false>, Receipts>;
 
-/// Two ledgers, and a value for each to be asked to keep.
+/// Two ledgers, two requests, and one link failure.
 fn scope(network: NetworkKind) -> Scope<Ledger<false>, Receipts> {
     let mut scope = Scope::new("links", 2, 2);
     scope.requests = vec![1, 2];
@@ -29,8 +29,8 @@ fn offered(model: &Ledgers, world: &In) -> Vec<Event<Ledger<false>>> {
 }
 
 fn taken(model: &Ledgers, world: &In, is: impl Fn(&Event<Ledger<false>>) -> bool) -> In {
-    let event = offered(model, world).into_iter().find(is).expect("it is on offer");
-    model.next_state(world, event).expect("it happens")
+    let event = offered(model, world).into_iter().find(is).expect("the event is enabled");
+    model.next_state(world, event).expect("the event has a successor")
 }
 
 fn is_failure(event: &Event<Ledger<false>>, (from, to): (u16, u16)) -> bool {
@@ -41,7 +41,7 @@ fn is_asked(event: &Event<Ledger<false>>, at: u16) -> bool {
     matches!(event, Event::Request { node, .. } if *node == NodeId(at))
 }
 
-/// The messages that may arrive, and those that may be lost.
+/// The number of messages that may be delivered, and of those that may be dropped.
 fn count(model: &Ledgers, world: &In) -> (usize, usize) {
     let events = offered(model, world);
     let count = |is: fn(&Event<Ledger<false>>) -> bool| events.iter().filter(|event| is(event)).count();
@@ -49,7 +49,7 @@ fn count(model: &Ledgers, world: &In) -> (usize, usize) {
 }
 
 #[test]
-fn a_link_that_fails_holds_up_one_direction_and_not_the_other() {
+fn a_failed_link_blocks_only_one_direction() {
     for network in [LOSSY, NetworkKind::Monotone] {
         let model = WorldModel::new(scope(network));
         let init = model.init_states().remove(0);
@@ -63,7 +63,7 @@ fn a_link_that_fails_holds_up_one_direction_and_not_the_other() {
 }
 
 #[test]
-fn on_a_lossy_network_it_heals_and_on_a_monotone_one_it_would_be_nothing_new() {
+fn a_failed_link_heals_only_on_a_lossy_network() {
     for (network, heals) in [(LOSSY, true), (NetworkKind::Monotone, false)] {
         let model = WorldModel::new(scope(network));
         let down = taken(&model, &model.init_states()[0], |event| is_failure(event, (0, 1)));
@@ -72,13 +72,13 @@ fn on_a_lossy_network_it_heals_and_on_a_monotone_one_it_would_be_nothing_new() {
         assert_eq!(model.next_state(&asked, Event::Heal).is_some(), heals);
         if heals {
             let whole = taken(&model, &asked, |event| *event == Event::Heal);
-            assert_eq!(count(&model, &whole), (1, 0), "it waited");
+            assert_eq!(count(&model, &whole), (1, 0), "the message waited for the heal");
         }
     }
 }
 
 #[test]
-fn every_state_and_every_kind_of_event_is_found_with_them() {
+fn a_search_with_link_failures_takes_every_kind_of_event() {
     for network in [LOSSY, NetworkKind::Monotone] {
         let report = search(&WorldModel::new(scope(network)), &Options::default());
         assert!(matches!(report.ended, Ended::Complete));
@@ -87,55 +87,59 @@ fn every_state_and_every_kind_of_event_is_found_with_them() {
 }
 
 #[test]
-fn a_set_of_links_has_what_was_put_into_it() {
+fn a_link_set_contains_exactly_the_added_links() {
     let all: Vec<_> = Links::all(3).collect();
     assert_eq!(all.len(), 6);
     let one = Links::NONE.with(NodeId(2), NodeId(0));
     for (from, to) in all {
         assert_eq!(one.is_down(from, to), (from.0, to.0) == (2, 0));
     }
-    assert!(!one.with(NodeId(0), NodeId(9)).is_down(NodeId(0), NodeId(9)), "only among the first eight");
+    assert!(
+        !one.with(NodeId(0), NodeId(9)).is_down(NodeId(0), NodeId(9)),
+        "only links among the first eight replicas can fail"
+    );
 }
 
 #[test]
-fn a_world_settles_once_nothing_fails_any_more() {
+fn a_world_settles_once_faults_stop() {
     let is_settled = |_: &Ledgers, world: &In| world.nodes().iter().all(|node| node.durable().len() == 1);
-    let calm = LivenessTimers { rounds: 3, seldom: (), links_stay_down: false, is_settled };
+    let timers = LivenessTimers { rounds: 3, seldom: (), links_stay_down: false, is_settled };
     for network in [LOSSY, NetworkKind::Monotone] {
         let model = WorldModel::new(scope(network));
         let init = model.init_states().remove(0);
-        assert!(!model.settles(&init, &calm), "nobody was asked to keep anything");
+        assert!(!model.settles(&init, &timers), "no value was requested");
         let asked = taken(&model, &init, |event| is_asked(event, 0));
         let down = taken(&model, &asked, |event| is_failure(event, (0, 1)));
-        assert!(model.settles(&down, &calm), "what waits arrives");
-        assert_eq!(down.down(), Links::NONE.with(NodeId(0), NodeId(1)), "the world itself stays as it is");
+        assert!(model.settles(&down, &timers), "the blocked message is delivered");
+        assert_eq!(down.down(), Links::NONE.with(NodeId(0), NodeId(1)), "the original world is unchanged");
     }
 }
 
 #[test]
-fn a_world_settles_without_the_links_that_stay_down_or_not_at_all() {
+fn links_that_stay_down_deliver_nothing_while_a_world_settles() {
     let all = |_: &Ledgers, world: &In| world.nodes().iter().all(|node| node.durable().len() == 1);
     let asked = |_: &Ledgers, world: &In| world.node(NodeId(0)).durable().len() == 1;
-    let calm = |is_settled| LivenessTimers { rounds: 3, seldom: (), links_stay_down: true, is_settled };
+    let timers = |is_settled| LivenessTimers { rounds: 3, seldom: (), links_stay_down: true, is_settled };
     for network in [LOSSY, NetworkKind::Monotone] {
         let model = WorldModel::new(scope(network));
         let down = taken(&model, &model.init_states()[0], |event| is_failure(event, (0, 1)));
         let world = taken(&model, &down, |event| is_asked(event, 0));
-        assert!(!model.settles(&world, &calm(all)), "what waits does not arrive");
-        let end = model.settled(&world, &calm(asked)).expect("who was asked keeps it");
-        assert_eq!((end.down(), end.network().len()), (world.down(), 1), "it waits on");
+        assert!(!model.settles(&world, &timers(all)), "the blocked message is not delivered");
+        let end =
+            model.settled(&world, &timers(asked)).expect("the replica that got the request stores the value");
+        assert_eq!((end.down(), end.network().len()), (world.down(), 1), "the message is still in flight");
         let world = taken(&model, &down, |event| is_asked(event, 1));
-        let end = model.settled(&world, &calm(all)).expect("the other direction works");
-        assert!(end.network().is_empty(), "what has arrived is gone: {:?}", end.network());
+        let end = model.settled(&world, &timers(all)).expect("the other direction works");
+        assert!(end.network().is_empty(), "delivered messages are removed: {:?}", end.network());
     }
 }
 
 #[test]
-fn no_bound_of_the_scope_keeps_a_world_from_settling() {
+fn settling_ignores_the_scopes_bound() {
     let is_settled = |_: &Ledgers, world: &In| world.nodes().iter().all(|node| node.durable().len() == 1);
     let alone = |world: &In| world.node(NodeId(1)).durable().is_empty();
     let model = WorldModel::new(Scope { bound: Some(("replica 1 keeps nothing", alone)), ..scope(LOSSY) });
     let asked = taken(&model, &model.init_states()[0], |event| is_asked(event, 0));
-    let calm = LivenessTimers { rounds: 3, seldom: (), links_stay_down: false, is_settled };
-    assert!(model.settles(&asked, &calm));
+    let timers = LivenessTimers { rounds: 3, seldom: (), links_stay_down: false, is_settled };
+    assert!(model.settles(&asked, &timers));
 }

@@ -1,26 +1,26 @@
-//! The world keeps its contract: crashes lose what was not synced, between any two outputs too; networks lose,
-//! duplicate and reorder; codecs and recovery are inside the circle.
+//! The world keeps its contract. Crashes lose unsynced writes, and can occur between any two outputs.
+//! Networks lose, duplicate and reorder messages. Codecs and log recovery are checked too.
 
-mod asked;
 mod bounds;
 mod calls;
 mod clocks;
 mod derived;
 mod faults;
-mod following;
 mod half_hashed;
 mod ledger;
 mod letters;
 mod links;
+mod lockstep;
 mod misuse;
 mod out_of_scope;
 mod reduction;
-mod remembered;
 mod replies;
 mod roles;
 mod sequencer;
+mod step_cache;
 mod streams;
 mod symmetry;
+mod unsent_requests;
 
 use ledger::{Ledger, Receipts};
 use quorate::{
@@ -101,14 +101,14 @@ fn a_ledger_that_waits_for_its_disk_never_loses_what_it_acknowledged() {
 
 #[test]
 fn acknowledging_before_the_barrier_is_caught_by_a_lost_suffix() {
-    // The acknowledgement shows at once what the disk does not hold.
+    // The first step already acknowledges a value that is not on disk.
     assert_eq!(steps_to_violation(scope::<true>(Persistence::Asynchronous)), Some(1));
 }
 
 #[test]
-fn with_atomic_writes_it_takes_a_crash_between_two_outputs() {
+fn with_atomic_writes_an_early_reply_needs_a_crash_between_outputs() {
     let whole = scope::<true>(Persistence::Atomic);
-    assert_eq!(steps_to_violation(whole.clone()), None, "no crash falls inside a step");
+    assert_eq!(steps_to_violation(whole.clone()), None, "no crash occurs inside a step");
     assert_eq!(steps_to_violation(Scope { crash_within: true, ..whole }), Some(1));
 }
 
@@ -118,11 +118,11 @@ fn a_crash_keeps_any_prefix_of_the_unsynced_writes() {
     let report = search(&model, &Options::default());
     let crash = report.coverage.iter().find(|(kind, _)| kind.0 == "crash").expect("the scope has crashes");
     assert!(crash.1 > 0, "no crash was taken");
-    assert!(matches!(report.ended, Ended::Complete), "nothing cuts this search");
+    assert!(matches!(report.ended, Ended::Complete), "the search has no limit");
 }
 
 #[test]
-fn coming_back_at_once_leaves_out_nothing_that_a_claim_can_see() {
+fn immediate_and_delayed_restarts_give_the_same_verdicts() {
     for persistence in [Persistence::Atomic, Persistence::Asynchronous] {
         let later = check(Scope { comeback: RestartPolicy::Later, ..scope::<false>(persistence) });
         let at_once = check(scope::<false>(persistence));
@@ -146,7 +146,7 @@ fn a_lossy_network_takes_every_kind_of_fault() {
 }
 
 #[test]
-fn codec_and_recovery_change_nothing() {
+fn a_codec_does_not_change_the_verdicts() {
     let plain = check(scope::<false>(Persistence::Asynchronous));
     let mut scope = scope::<false>(Persistence::Asynchronous);
     scope.codec = Some(Arc::new(Postcard));
@@ -155,7 +155,7 @@ fn codec_and_recovery_change_nothing() {
     assert!(coded.unique_states >= plain.unique_states, "the bytes of a log hold at least its state");
 }
 
-/// Forgets the checksum: takes a torn record for a whole one.
+/// A codec without checksums, which accepts a torn record as complete.
 struct Careless;
 
 impl<M: Machine<Message = ledger::Copy, Write = u8>> Codec<M> for Careless {
@@ -174,11 +174,11 @@ impl<M: Machine<Message = ledger::Copy, Write = u8>> Codec<M> for Careless {
 }
 
 #[test]
-fn recovery_that_takes_a_torn_record_is_caught() {
+fn recovery_that_accepts_a_torn_record_is_caught() {
     let mut scope = scope::<false>(Persistence::Asynchronous);
     scope.codec = Some(Arc::new(Careless));
     let Ended::Panicked { message, run, .. } = check(scope).ended else {
-        panic!("the torn record was taken")
+        panic!("expected a panic about the torn record")
     };
     assert!(message.contains("recovery kept"), "{message}");
     assert_eq!(run.len(), 1, "a write, and then the crash that recovery does not survive");
@@ -200,10 +200,10 @@ fn random_runs_and_proptest_find_what_search_finds() {
     choice_driven(&sound, Choices { cases: 50, longest: 20, seed: 1 }).expect("sound");
 }
 
-/// While the network is apart a message from one side to the other is not delivered, and may be lost though nothing else
-/// is; once it is whole again the message arrives.
+/// During a partition, a message across it is not delivered, and may be dropped even without a drop budget.
+/// After the partition heals, the message is delivered.
 #[test]
-fn what_is_sent_across_a_partition_waits_or_is_lost() {
+fn a_message_across_a_partition_waits_or_is_lost() {
     let network = NetworkKind::Lossy { drops: 0, duplicates: 0 };
     let scope = Scope { network, partitions: 1, crashes: 0, ..scope::<false>(Persistence::Atomic) };
     let model = WorldModel::new(scope.clone());
@@ -215,8 +215,8 @@ fn what_is_sent_across_a_partition_waits_or_is_lost() {
         (arrive, count(|event| matches!(event, Event::Drop(_))), events)
     };
     let take = |world: &World<_, _>, is: fn(&Event<Ledger<false>>) -> bool| {
-        let event = offered(world).2.into_iter().find(is).expect("it is on offer");
-        model.next_state(world, event).expect("it happens")
+        let event = offered(world).2.into_iter().find(is).expect("the event is enabled");
+        model.next_state(world, event).expect("the event has a successor")
     };
     let init = model.init_states().remove(0);
     let asked = take(&init, |event| matches!(event, Event::Request { .. }));

@@ -1,4 +1,4 @@
-//! A machine that breaks the contract of connections is stopped, and told which node did what.
+//! A machine that breaks the contract of connections causes a panic that names the node and the violation.
 
 use crate::letters::Order;
 use quorate::world::{Event, Ghost, Observation, RestartPolicy, Scope, Streams, WorldModel};
@@ -6,7 +6,7 @@ use quorate_machine::{Connected, Connection, Effects, Input, Machine, NodeId};
 use serde::{Deserialize, Serialize};
 use stateright::Model;
 
-/// Node 1 greets node 0 on the connection that its configuration names.
+/// Node 1 sends one message to node 0, on the connection in its configuration.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Greeter(NodeId, Connection);
 
@@ -55,13 +55,13 @@ fn greeting_on(client: u16) -> WorldModel<Greeter, Order> {
 
 #[test]
 #[should_panic(expected = "node 1 sends to node 0 on connection 0 of node 2")]
-fn a_node_cannot_speak_on_the_connection_of_another() {
+fn a_node_cannot_send_on_another_nodes_connection() {
     let _ = greeting_on(2).init_states();
 }
 
 #[test]
 #[should_panic(expected = "node 1 crashed, and uses connection 0 of node 1 again")]
-fn a_client_that_comes_back_cannot_use_an_old_connection() {
+fn a_restarted_client_cannot_reuse_an_old_connection() {
     let model = greeting_on(1);
     let init = model.init_states().remove(0);
     let _ = model.next_state(&init, Event::Crash { node: NodeId(1), keep: 0 });

@@ -1,4 +1,4 @@
-//! Effects that fall outside the scope lead nowhere, and the result says so.
+//! The result reports effects that fall outside the scope.
 
 use quorate::{
     engine::{Options, search},
@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 enum Do {
     /// Reply to the request of this number.
     Reply(u64),
-    /// Write to this node.
+    /// Send a message to this node.
     Write(NodeId),
     /// Set this timer.
     Set(Timer),
@@ -24,7 +24,7 @@ enum Timer {
     Long,
 }
 
-/// A replica that does as it is told. It writes to the node of its configuration when it starts.
+/// A replica that executes each `Do` request. At start it sends a message to the node in its configuration.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Obedient(NodeId);
 
@@ -55,7 +55,7 @@ impl Machine for Obedient {
     fn persist((): &mut (), (): &()) {}
 }
 
-/// Two replicas, which greet replica 0 when they start.
+/// Two replicas, which send a message to replica 0 when they start.
 fn scope(script: &[Do]) -> Scope<Obedient> {
     Scope::new("obedient", 2, NodeId(0)).requests(script.iter().copied())
 }
@@ -66,7 +66,7 @@ fn world(scope: Scope<Obedient>) -> WorldModel<Obedient> {
     })
 }
 
-/// The failures of a complete search, which those of random runs agree with.
+/// The failures of a complete search. Asserts that random runs report the same failures.
 fn failures(scope: &Scope<Obedient>) -> Vec<String> {
     let model = world(scope.clone());
     let report = search(&model, &Options::single());
@@ -80,47 +80,47 @@ fn failures(scope: &Scope<Obedient>) -> Vec<String> {
 }
 
 #[test]
-fn a_message_to_a_node_that_the_scope_lacks_is_named() {
-    let told = scope(&[Do::Write(NodeId(1)), Do::Write(NodeId(2))]);
-    let well = "replica 0 sends \"well\" to node 2, and the scope has only nodes 0 to 1";
-    assert_eq!(failures(&told), [well]);
-    assert_eq!(failures(&told.lossy(1, 1)), [well]);
+fn a_message_to_a_missing_node_is_reported() {
+    let reported = scope(&[Do::Write(NodeId(1)), Do::Write(NodeId(2))]);
+    let well = "replica 0 sends \"well\" to node 2, but the scope has only nodes 0 to 1";
+    assert_eq!(failures(&reported), [well]);
+    assert_eq!(failures(&reported.lossy(1, 1)), [well]);
     let from_the_start = Scope { config: NodeId(7), ..scope(&[Do::Reply(0)]) };
-    let hello = "replica 0 sends \"hello\" to node 7, and the scope has only nodes 0 to 1";
+    let hello = "replica 0 sends \"hello\" to node 7, but the scope has only nodes 0 to 1";
     assert_eq!(failures(&from_the_start), [hello]);
     assert_eq!(failures(&scope(&[Do::Write(NodeId(0)), Do::Write(NodeId(1))])), Vec::<String>::new());
 }
 
 #[test]
-fn a_reply_to_a_request_that_nobody_has_asked_is_named() {
+fn a_reply_to_an_unsent_request_is_reported() {
     // The first reply comes before the request that it names, the second one after it.
     assert_eq!(
         failures(&scope(&[Do::Reply(1), Do::Reply(0)])),
-        [0, 1].map(|id| format!("replica {id} replies to request 1, which nobody has asked"))
+        [0, 1].map(|id| format!("replica {id} replies to request 1, which no client has sent"))
     );
     assert_eq!(failures(&scope(&[Do::Reply(0), Do::Reply(0)])), Vec::<String>::new());
 }
 
 #[test]
-fn a_timer_that_is_set_and_that_the_scope_does_not_name_fails_unless_that_is_meant() {
+fn a_timer_without_a_budget_fails_unless_excluded_on_purpose() {
     let lines = |scope: Scope<Obedient>| {
         let report = search(&world(scope), &Options::single());
         assert_eq!(report.remarks.failures, Vec::<String>::new());
         (report.remarks.lines.clone(), report.summary())
     };
     let both = || scope(&[Do::Set(Timer::Long), Do::Set(Timer::Short)]);
-    let forgotten =
-        "set, and never fired in this scope: Long; add `.timer(kind, times)`, with 0 if that is meant";
+    let forgotten = "timers that are set but have no budget in this scope: Long; \
+                     add `.timer(kind, times)`, with 0 times to exclude the timer on purpose";
     assert_eq!(failures(&both().timer(Timer::Short, 1)), [forgotten]);
-    let (told, summary) = lines(both().timer(Timer::Short, 1).no_other_timers());
-    assert_eq!(told, ["set, and never fired in this scope: Long"]);
-    assert!(summary.contains(&told[0]), "{summary}");
+    let (reported, summary) = lines(both().timer(Timer::Short, 1).no_other_timers());
+    assert_eq!(reported, ["timers that are set but have no budget in this scope: Long"]);
+    assert!(summary.contains(&reported[0]), "{summary}");
     // A budget of 0 is deliberate, so it gets no remark.
     assert_eq!(lines(both().timer(Timer::Short, 1).timer(Timer::Long, 0)).0, Vec::<String>::new());
 }
 
 #[test]
-fn a_scope_whose_timers_all_have_a_budget_of_0_demands_no_firing() {
+fn timer_coverage_is_not_required_if_all_budgets_are_0() {
     let alone = Scope { replicas: 1, ..scope(&[Do::Set(Timer::Long)]) }.timer(Timer::Long, 0);
     quorate::test::complete(alone.claim(|claims| _ = claims.always("any", "anything", |_, _| true)));
 }

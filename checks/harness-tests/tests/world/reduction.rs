@@ -1,5 +1,5 @@
-//! The reduction of dead messages on machines that a statement about them does not describe: it is noticed, the search
-//! is made again, and what is reported is what a search without any reduction reports.
+//! The dead-message reduction with a wrong `dead` predicate: the error is detected, the search restarts, and
+//! the result equals that of an unreduced search.
 
 use quorate::{
     engine::{Options, Report, search},
@@ -10,24 +10,24 @@ use quorate_machine::{Effects, Input, Machine, NodeId};
 use quorate_spec::Claims;
 use serde::{Deserialize, Serialize};
 
-/// Numbered news, which a pupil counts if it is newer than what it heard.
+/// Counts each numbered message that is higher than the last one it received.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-struct Pupil {
+struct Receiver {
     id: NodeId,
     habit: Habit,
     heard: u8,
-    /// How often, up to 3.
+    /// The number of messages counted, up to 3.
     counted: u8,
 }
 
-/// A habit that a pupil has beside counting.
+/// What a `Receiver` does besides counting.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 enum Habit {
-    /// Nothing.
+    /// Nothing else.
     Plain,
-    /// Receipts to forget, it takes old news for new.
+    /// After `Forget`, it counts old messages again.
     Forgets,
-    /// Whatever comes in, it sets a timer that is armed already.
+    /// On every input it sets a timer that is already armed.
     Rearms,
 }
 
@@ -37,7 +37,7 @@ enum Said {
     Forget,
 }
 
-impl Machine for Pupil {
+impl Machine for Receiver {
     type Config = Habit;
     type Message = Said;
     type Write = ();
@@ -48,7 +48,7 @@ impl Machine for Pupil {
     type TimerKind = ();
 
     fn recover(habit: &Habit, id: NodeId, _: &()) -> Self {
-        Pupil { id, habit: *habit, heard: 0, counted: 0 }
+        Receiver { id, habit: *habit, heard: 0, counted: 0 }
     }
 
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
@@ -76,35 +76,35 @@ impl Machine for Pupil {
     fn persist((): &mut (), (): &()) {}
 }
 
-type Class = WorldModel<Pupil, ()>;
+type Receivers = WorldModel<Receiver, ()>;
 
-fn no_news_is_counted_twice(_: &Class, world: &World<Pupil, ()>) -> bool {
+fn is_counted_once(_: &Receivers, world: &World<Receiver, ()>) -> bool {
     world.nodes().iter().filter_map(|node| node.driver()).all(|driver| driver.machine().counted <= 2)
 }
 
-fn claims(claims: &mut Claims<Class>) {
-    claims.always("once", "no news is counted twice", no_news_is_counted_twice);
+fn claims(claims: &mut Claims<Receivers>) {
+    claims.always("once", "no message is counted twice", is_counted_once);
 }
 
-/// It describes a pupil that does not forget.
-fn old_news(node: &Node<Pupil>, _crashes: u8, envelope: &Envelope<Said>) -> bool {
+/// A dead-message predicate that is correct only if the receiver never forgets.
+fn is_old(node: &Node<Receiver>, _crashes: u8, envelope: &Envelope<Said>) -> bool {
     let heard = node.driver().map_or(0, |driver| driver.machine().heard);
     matches!(&envelope.message, Said::News(number) if *number <= heard)
 }
 
-fn scope(habit: Habit) -> Scope<Pupil, ()> {
+fn scope(habit: Habit) -> Scope<Receiver, ()> {
     let mut scope = Scope::new("class", 2, habit).no_other_timers();
     scope.requests = vec![Said::News(1), Said::News(2), Said::Forget];
     scope
 }
 
-fn check(scope: Scope<Pupil, ()>) -> Report<Class> {
+fn check(scope: Scope<Receiver, ()>) -> Report<Receivers> {
     let report = search(&WorldModel::new(scope).claim(claims), &Options::default());
     assert!(report.ended.is_complete() && report.remarks.failures.is_empty(), "{:?}", report.remarks);
     report
 }
 
-fn steps(report: &Report<Class>) -> Option<usize> {
+fn steps(report: &Report<Receivers>) -> Option<usize> {
     match &report.findings[0].verdict {
         Verdict::Violated(run) => Some(run.len()),
         verdict => {
@@ -115,9 +115,9 @@ fn steps(report: &Report<Class>) -> Option<usize> {
 }
 
 #[test]
-fn a_statement_that_is_right_drops_what_it_may_and_leaves_the_verdict() {
+fn a_correct_dead_predicate_reduces_states_and_preserves_the_verdict() {
     let whole = check(Scope { reduced: false, ..scope(Habit::Plain) });
-    for dead in [Some(old_news as _), None] {
+    for dead in [Some(is_old as _), None] {
         let reduced = check(Scope { dead, ..scope(Habit::Plain) });
         assert!(reduced.unique_states < whole.unique_states, "nothing was dropped");
         assert_eq!((steps(&reduced), steps(&whole)), (None, None));
@@ -125,27 +125,27 @@ fn a_statement_that_is_right_drops_what_it_may_and_leaves_the_verdict() {
 }
 
 #[test]
-fn a_statement_that_is_refuted_makes_the_search_void_and_its_kind_of_message_is_kept() {
+fn a_refuted_dead_predicate_restarts_the_search_and_keeps_the_messages() {
     let whole = check(Scope { reduced: false, ..scope(Habit::Forgets) });
-    assert_eq!(steps(&whole), Some(7), "two pieces of news, each heard, forgotten, and the second again");
-    let stated = check(Scope { dead: Some(old_news), ..scope(Habit::Forgets) });
+    assert_eq!(steps(&whole), Some(7), "expected a 7-step run that counts a message again after `Forget`");
+    let stated = check(Scope { dead: Some(is_old), ..scope(Habit::Forgets) });
     assert_eq!(steps(&stated), steps(&whole), "the reduction hides nothing");
-    let told = stated.remarks.lines.iter().any(|line| line.contains("stated to be dead, and acts"));
-    assert!(told, "it is said that the statement was refuted: {:?}", stated.remarks);
+    let reported = stated.remarks.lines.iter().any(|line| line.contains("declared dead but has an effect"));
+    assert!(reported, "expected a remark that the predicate was refuted: {:?}", stated.remarks);
     assert!(stated.remarks.reductions[0].contains("dropped 0 times"), "{:?}", stated.remarks);
-    // Nothing is stated: what is derived is derived from this very machine.
+    // Without a predicate, the dead messages are derived from this machine.
     let derived = check(scope(Habit::Forgets));
     assert_eq!(steps(&derived), steps(&whole));
 }
 
-/// It describes a pupil that has heard the second piece of news and does not forget, and nothing else.
-fn first_after_second(node: &Node<Pupil>, _crashes: u8, envelope: &Envelope<Said>) -> bool {
+/// Declares message 1 dead once message 2 was received. Correct only if the receiver never forgets.
+fn first_after_second(node: &Node<Receiver>, _crashes: u8, envelope: &Envelope<Said>) -> bool {
     envelope.message == Said::News(1) && node.driver().is_some_and(|driver| driver.machine().heard == 2)
 }
 
-/// The pupil was seen to forget long before anybody sends the first piece of news.
+/// The search sees the receiver forget long before message 1 is first sent.
 #[test]
-fn a_message_that_is_dropped_late_is_tried_where_earlier_steps_led() {
+fn a_late_drop_is_verified_in_previously_visited_successors() {
     let mut late = scope(Habit::Forgets);
     late.requests = vec![Said::Forget; 10];
     late.requests[0] = Said::News(2);
@@ -153,63 +153,68 @@ fn a_message_that_is_dropped_late_is_tried_where_earlier_steps_led() {
     let whole = check(Scope { reduced: false, ..late.clone() });
     let stated = check(Scope { dead: Some(first_after_second), ..late.clone() });
     assert_eq!(steps(&stated), steps(&whole));
-    let told = stated.remarks.lines.iter().any(|line| line.contains("stated to be dead, and acts"));
-    assert!(told, "{:?}", stated.remarks);
+    let reported = stated.remarks.lines.iter().any(|line| line.contains("declared dead but has an effect"));
+    assert!(reported, "{:?}", stated.remarks);
     late.config = Habit::Plain;
     let right = check(Scope { dead: Some(first_after_second), ..late });
-    assert_eq!(right.remarks.lines, Vec::<String>::new(), "of a pupil that does not forget it is true");
+    assert_eq!(
+        right.remarks.lines,
+        Vec::<String>::new(),
+        "the predicate is correct for a receiver that never forgets"
+    );
 }
 
-/// Clients who ask for what is in no script: the local graph cannot have known.
-fn ask_to_forget(_: &World<Pupil, ()>, asks: &mut Vec<Said>) {
+/// Clients send a request that is not in the script, so the local graph lacks it.
+fn ask_to_forget(_: &World<Receiver, ()>, asks: &mut Vec<Said>) {
     asks.push(Said::Forget);
 }
 
 #[test]
-fn a_step_that_the_local_graph_does_not_have_makes_the_search_void() {
+fn a_step_missing_from_the_local_graph_restarts_the_search() {
     let mut scope = scope(Habit::Forgets);
     scope.requests.pop();
-    assert_eq!(steps(&check(scope.clone())), None, "nobody is told to forget");
+    assert_eq!(steps(&check(scope.clone())), None, "no client sends `Forget`");
     scope.clients = Some((1, ask_to_forget));
     let whole = check(Scope { reduced: false, ..scope.clone() });
     assert_eq!(steps(&whole), Some(7));
-    assert_eq!(steps(&check(scope)), Some(7), "old news was dropped although it would be news again");
+    assert_eq!(steps(&check(scope)), Some(7), "a message was dropped although `Forget` revives it");
 }
 
 #[test]
-fn to_set_a_timer_that_is_armed_is_no_act() {
+fn setting_an_armed_timer_does_not_keep_a_message_alive() {
     let rearms = |dead| Scope { dead, ..scope(Habit::Rearms) };
     let whole = check(Scope { reduced: false, ..rearms(None) });
-    for dead in [Some(old_news as _), None] {
+    for dead in [Some(is_old as _), None] {
         let reduced = check(rearms(dead));
         let is_refuted =
-            reduced.remarks.lines.iter().any(|line| line.contains("stated to be dead, and acts"));
+            reduced.remarks.lines.iter().any(|line| line.contains("declared dead but has an effect"));
         assert!(!is_refuted, "{:?}", reduced.remarks);
         assert!(reduced.unique_states < whole.unique_states, "nothing was dropped");
     }
 }
 
-/// Every received message stays in the network for ever. This is true only without the reduction.
-fn what_was_heard_is_there(world: &World<Pupil, ()>) -> bool {
+/// Every received message stays in the network forever. This is true only without the reduction.
+fn what_was_heard_is_there(world: &World<Receiver, ()>) -> bool {
     let heard = world.node(NodeId(1)).driver().map_or(0, |driver| driver.machine().heard);
     let is_there = |news| world.network().messages().iter().any(|sent| sent.message == Said::News(news));
     heard == 0 || is_there(heard)
 }
 
-/// Clients who ask once all news is in the network.
-fn ask_for_what_is_there(world: &World<Pupil, ()>, asks: &mut Vec<Said>) {
+/// Clients send `Forget` once both numbered messages are in the network.
+fn ask_for_what_is_there(world: &World<Receiver, ()>, asks: &mut Vec<Said>) {
     let is_there = |news| world.network().messages().iter().any(|sent| sent.message == Said::News(news));
     asks.extend((is_there(1) && is_there(2)).then_some(Said::Forget));
 }
 
-/// The reduced search names what depends on the network, and the one that is not reduced is green.
-fn depends(scope: &Scope<Pupil, ()>, claims: fn(&mut Claims<Class>), name: &str) {
+/// Asserts that the reduced search reports `name` as depending on dead messages, and that the unreduced
+/// search passes.
+fn depends(scope: &Scope<Receiver, ()>, claims: fn(&mut Claims<Receivers>), name: &str) {
     let check = |reduced| {
         let model = WorldModel::new(Scope { reduced, ..scope.clone() }).claim(claims);
         search(&model, &Options::default())
     };
     let reduced = check(true);
-    let depends = format!("{name} depends on a message that nobody will react to any more, ");
+    let depends = format!("{name} depends on a dead message, ");
     let is_named = |failure: &String| failure.starts_with(&depends) && failure.ends_with("`reduced: false`");
     assert!(!reduced.is_green());
     assert!(reduced.failures().iter().any(is_named), "{name}: {:?}", reduced.failures());
@@ -217,12 +222,12 @@ fn depends(scope: &Scope<Pupil, ()>, claims: fn(&mut Claims<Class>), name: &str)
 }
 
 #[test]
-fn a_claim_that_depends_on_dropped_messages_is_named() {
-    let claims = |claims: &mut Claims<Class>| {
+fn a_claim_that_depends_on_dropped_messages_is_reported() {
+    let claims = |claims: &mut Claims<Receivers>| {
         claims.always("there", "what was heard is in the network", |_, world| what_was_heard_is_there(world));
     };
     depends(&scope(Habit::Plain), claims, "claim there");
-    let over_steps = |claims: &mut Claims<Class>| {
+    let over_steps = |claims: &mut Claims<Receivers>| {
         claims.always_step("stays", "what was sent stays in the network", |_, before, _, after| {
             before.network().messages().iter().all(|sent| after.network().contains(sent))
         });
@@ -231,43 +236,44 @@ fn a_claim_that_depends_on_dropped_messages_is_named() {
 }
 
 #[test]
-fn a_bound_that_depends_on_dropped_messages_is_named() {
+fn a_bound_that_depends_on_dropped_messages_is_reported() {
     let bound = Some(("what was heard is there", what_was_heard_is_there as fn(&_) -> bool));
     depends(&Scope { bound, ..scope(Habit::Plain) }, claims, "the bound `what was heard is there`");
 }
 
 #[test]
-fn clients_whose_asks_depend_on_dropped_messages_are_named() {
+fn client_requests_that_depend_on_dropped_messages_are_reported() {
     let mut scope = scope(Habit::Plain);
     scope.requests.pop();
     scope.clients = Some((1, ask_for_what_is_there));
-    depends(&scope, claims, "what clients ask");
+    depends(&scope, claims, "the choice of client requests");
 }
 
 #[test]
-fn the_verdict_says_how_often_it_was_tried_what_a_dropped_message_changes() {
-    for dead in [Some(old_news as _), None] {
+fn the_report_counts_the_drops_checked_against_claims() {
+    for dead in [Some(is_old as _), None] {
         let report = check(Scope { dead, ..scope(Habit::Plain) });
-        let [told] = report.remarks.reductions.as_slice() else { panic!("{:?}", report.remarks) };
-        let (_, tried) = told.rsplit_once("; ").expect("the last part says what was tried");
+        let [reported] = report.remarks.reductions.as_slice() else { panic!("{:?}", report.remarks) };
+        let (_, tried) = reported.rsplit_once("; ").expect("the last part counts the checked drops");
         let (number, what) = tried.split_once(' ').expect("a number comes first");
-        assert_eq!(what, "drops tried against claims and bounds", "{told}");
-        assert!(number.parse::<u64>().expect("a number") > 0, "{told}");
-        assert!(report.summary().contains(told), "{}", report.summary());
+        assert_eq!(what, "drops checked against claims and bounds", "{reported}");
+        assert!(number.parse::<u64>().expect("a number") > 0, "{reported}");
+        assert!(report.summary().contains(reported), "{}", report.summary());
     }
 }
 
 #[test]
-fn a_scope_says_that_foretold_crashes_are_a_bound() {
+fn a_scope_prints_crashes_chosen_in_advance_as_a_bound() {
     let crashes = |foretold| Scope { crashes: 1, foretold, ..scope(Habit::Plain) }.to_string();
-    assert!(crashes(true).contains(", 1 crash foretold (a bound),"), "{}", crashes(true));
-    assert!(crashes(false).contains(", 1 crash,") && !crashes(false).contains("foretold"));
+    assert!(crashes(true).contains(", 1 crash chosen in advance (a bound),"), "{}", crashes(true));
+    assert!(crashes(false).contains(", 1 crash,") && !crashes(false).contains("in advance"));
 }
 
-/// It holds whatever was dropped, and another claim like it need not, some steps later.
+/// This claim holds whatever is dropped, but a similar one could differ a few steps later. So any read of the
+/// network fails.
 #[test]
-fn a_claim_that_looks_at_the_network_needs_a_search_that_drops_nothing() {
-    let claims = |claims: &mut Claims<Class>| {
+fn a_claim_that_reads_the_network_needs_an_unreduced_search() {
+    let claims = |claims: &mut Claims<Receivers>| {
         claims.always("looks", "there are not many messages", |_, world| world.network().len() < 1_000);
     };
     let check = |reduced| {
@@ -275,7 +281,7 @@ fn a_claim_that_looks_at_the_network_needs_a_search_that_drops_nothing() {
         search(&model, &Options::default())
     };
     let says =
-        |failure: &String| failure.contains("looks at the network") && failure.ends_with("`reduced: false`");
+        |failure: &String| failure.contains("reads the network") && failure.ends_with("`reduced: false`");
     assert!(check(true).failures().iter().any(says), "{:?}", check(true).failures());
     assert_eq!(check(false).failures(), Vec::<String>::new());
 }

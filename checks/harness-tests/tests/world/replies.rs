@@ -1,4 +1,4 @@
-//! A delivery that only answers a client is no silence, even if it leaves the replica as it is.
+//! A delivery whose only effect is a reply to a client is not idle, even if the replica is unchanged.
 
 use quorate::{
     engine::{Options, Report, search},
@@ -10,8 +10,8 @@ use quorate_spec::Claims;
 use serde::{Deserialize, Serialize};
 use stateright::Model;
 
-/// Replica 0 has a value. Replica 1 is asked for it, keeps the name of that request, asks replica 0, and passes on
-/// whatever comes back: what was on its way before the request, too.
+/// Replica 0 holds a value. Replica 1 receives a read, stores its id, queries replica 0, and replies with any
+/// answer that arrives, even one that was in flight before the read.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(crate) struct Clerk {
     id: NodeId,
@@ -69,8 +69,7 @@ impl Machine for Clerk {
     fn persist((): &mut (), (): &()) {}
 }
 
-/// Which requests change the value, and whether one was answered before the last read began; and an answer to such a read
-/// with the value from before.
+/// Detects a stale read: one that began after a change was acknowledged, but returned the old value.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 struct Answers {
     changes: Vec<RequestId>,
@@ -112,25 +111,25 @@ fn offered(model: &Clerks, world: &In) -> Vec<Event<Clerk>> {
     events
 }
 
-/// After the value was asked for, and an answer is on its way to replica 1.
+/// The world after one read, with replica 0's answer in flight to replica 1.
 fn on_its_way(model: &Clerks) -> In {
     let asked = |event: &Event<Clerk>| matches!(event, Event::Request { node: NodeId(1), .. });
     let arrives = |event: &Event<Clerk>| matches!(event, Event::Deliver(_));
     let mut world = model.init_states().remove(0);
     for is in [&asked as &dyn Fn(&Event<Clerk>) -> bool, &arrives] {
-        let event = offered(model, &world).into_iter().find(is).expect("it is on offer");
-        world = model.next_state(&world, event).expect("it happens");
+        let event = offered(model, &world).into_iter().find(is).expect("the event is enabled");
+        world = model.next_state(&world, event).expect("the event has a successor");
     }
     world
 }
 
 #[test]
-fn a_delivery_that_only_replies_is_not_idle_and_stays_on_offer() {
+fn a_delivery_that_only_replies_is_not_idle_and_stays_enabled() {
     for network in [NetworkKind::Monotone, LOSSY] {
         let model = WorldModel::new(scope(network));
         let world = on_its_way(&model);
         let answer = world.network().messages().iter().find(|sent| sent.to == NodeId(1));
-        let answer: Shared<_> = answer.expect("the answer is on its way").clone();
+        let answer: Shared<_> = answer.expect("the answer is in flight").clone();
         assert!(!model.idle_delivery(&world, &answer), "{network:?}");
         let deliver = Event::Deliver(answer.clone());
         assert!(offered(&model, &world).contains(&deliver), "{network:?}");
@@ -146,14 +145,13 @@ fn a_delivery_that_only_replies_is_not_idle_and_stays_on_offer() {
 
 fn check(scope: Scope<Clerk, Answers>) -> Report<Clerks> {
     let claims = |claims: &mut Claims<Clerks>| {
-        claims
-            .always("fresh", "no answer is older than its question", |_, world: &In| !world.ghost().is_stale);
+        claims.always("fresh", "no read returns a stale value", |_, world: &In| !world.ghost().is_stale);
     };
     search(&WorldModel::new(scope).claim(claims), &Options::default())
 }
 
 #[test]
-fn a_stale_answer_that_is_a_reply_and_nothing_else_is_found() {
+fn a_stale_read_from_a_reply_only_delivery_is_found() {
     for network in [NetworkKind::Monotone, LOSSY] {
         for reduced in [true, false] {
             let report = check(Scope { reduced, ..scope(network) });
@@ -161,7 +159,7 @@ fn a_stale_answer_that_is_a_reply_and_nothing_else_is_found() {
             let Verdict::Violated(run) = &report.findings[0].verdict else {
                 panic!("{network:?}: {:?}", report.failures())
             };
-            // It is asked for, the question arrives, it is changed, asked for again, and the old answer arrives.
+            // A read, delivery of its query, a change, a second read, and delivery of the old answer.
             assert_eq!(run.len(), 5, "{network:?}, reduced: {reduced}");
         }
     }

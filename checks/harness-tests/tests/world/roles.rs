@@ -67,7 +67,7 @@ fn searched(scope: Scope<Ticker>) -> Report<WorldModel<Ticker>> {
 }
 
 #[test]
-fn no_role_uses_the_budget_of_another_whether_or_not_dead_messages_are_dropped() {
+fn role_budgets_are_separate_with_and_without_the_reduction() {
     for scope in [scope().timer_of(Role::SERVER, 't', 1), scope().timer('t', 1)] {
         let (whole, reduced) = (searched(Scope { reduced: false, ..scope.clone() }), searched(scope));
         assert!(whole.is_green() && reduced.is_green(), "{:?}", (whole.failures(), reduced.failures()));
@@ -95,11 +95,14 @@ fn the_scope_prints_each_budget() {
 
 #[test]
 fn the_result_names_a_role_whose_timer_never_fires() {
-    assert_eq!(searched(scope()).remarks.lines, ["set, and never fired in this scope: server 't'"]);
+    assert_eq!(
+        searched(scope()).remarks.lines,
+        ["timers that are set but have no budget in this scope: server 't'"]
+    );
 }
 
 #[test]
 #[should_panic(expected = "a budget for the role replica, which no node has")]
-fn a_budget_for_a_role_without_nodes_is_refused() {
+fn a_budget_for_a_role_without_nodes_panics() {
     scope().timer_of(Role::REPLICA, 't', 1).world().init_states();
 }

@@ -1,4 +1,5 @@
-//! A service on the sequencer: a ticket office with a counter on every server, and one roll of tickets for all.
+//! A service on the sequencer: a ticket office on every server, all drawing from one replicated roll of
+//! tickets.
 
 use quorate::{
     engine::{Options, Report, search},
@@ -51,11 +52,11 @@ impl Replicated for Roll {
     }
 }
 
-/// One counter. It asks the log again when an answer is lost, so that its clients need not.
+/// The service on one server. It retries when the log loses a response, so that its clients need not.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Office {
     id: NodeId,
-    /// The defect: it asks again under a new stamp.
+    /// The planted defect: it retries with a new command id.
     restamps: bool,
     log: Sequencer<Roll>,
     /// How often each client's command was proposed.
@@ -79,7 +80,7 @@ impl Machine for Office {
     type Durable = Vec<Entry<()>>;
     type Request = ();
     type Response = u64;
-    /// The state jumped: whoever watches the roll is to look at it anew.
+    /// A snapshot was installed at this index, so watchers must reread the state.
     type Notice = u64;
     type TimerKind = Timer;
 
@@ -128,7 +129,7 @@ impl Machine for Office {
     }
 }
 
-/// The tickets that clients hold, and whether a watcher was told of a jump.
+/// The number of requests, the tickets that clients hold, and whether a snapshot was installed.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 struct Seen {
     asked: u64,
@@ -172,8 +173,8 @@ fn claims(claims: &mut Claims<Offices>) {
             let tickets = &world.ghost().tickets;
             tickets.iter().enumerate().all(|(at, ticket)| !tickets[..at].contains(ticket))
         })
-        .sometimes("all", "everybody is served", |_, world| world.ghost().tickets.len() == 2)
-        .sometimes("jump", "a counter jumps ahead", |_, world| world.ghost().jumped);
+        .sometimes("all", "every client gets a ticket", |_, world| world.ghost().tickets.len() == 2)
+        .sometimes("jump", "a server installs a snapshot", |_, world| world.ghost().jumped);
 }
 
 fn offices(restamps: bool) -> Report<Offices> {
@@ -184,34 +185,34 @@ fn offices(restamps: bool) -> Report<Offices> {
 }
 
 #[test]
-fn a_service_that_asks_again_under_the_same_stamp_draws_every_ticket_once() {
+fn retrying_with_the_same_command_id_executes_once() {
     let report = offices(false);
     assert!(report.is_green(), "{:?}", report.failures());
     assert!(report.ended.is_complete());
 }
 
 #[test]
-fn one_that_asks_again_under_a_new_stamp_is_caught() {
+fn retrying_with_a_new_command_id_is_caught() {
     let report = offices(true);
     let found = report.finding("once").expect("it is claimed").verdict.run().map(|run| run.len());
-    assert_eq!(found, Some(4), "asked, lost, and both attempts are ordered");
+    assert_eq!(found, Some(4), "a request, a lost response, and both attempts ordered");
 }
 
 type Log = Sequencer<Roll>;
 
 /// The replies and the messages of a server that gets this input.
-fn tell(log: &mut Log, input: Input<Log>) -> (Vec<Response<u64>>, Vec<MessageOf<Roll>>) {
-    let (mut effects, mut said, mut sent) = (Effects::default(), Vec::new(), Vec::new());
+fn step(log: &mut Log, input: Input<Log>) -> (Vec<Response<u64>>, Vec<MessageOf<Roll>>) {
+    let (mut effects, mut replies, mut sent) = (Effects::default(), Vec::new(), Vec::new());
     log.handle(input, &mut effects);
     log.check_invariants();
     for effect in effects.drain() {
         match effect {
-            Effect::Reply { response, .. } => said.push(response),
+            Effect::Reply { response, .. } => replies.push(response),
             Effect::Send { message, .. } => sent.push(message),
             _ => {}
         }
     }
-    (said, sent)
+    (replies, sent)
 }
 
 fn propose(id: u64, client: u64) -> Input<Log> {
@@ -219,76 +220,80 @@ fn propose(id: u64, client: u64) -> Input<Log> {
     Input::Request { id: RequestId(id), request: Request::Propose { stamp, command: () } }
 }
 
-fn hear(from: u16, message: &MessageOf<Roll>) -> Input<Log> {
+fn message_from(from: u16, message: &MessageOf<Roll>) -> Input<Log> {
     Input::Message { from: NodeId(from), message: message.clone() }
 }
 
 #[test]
-fn a_lost_answer_is_given_again_and_an_evicted_client_gets_none() {
+fn a_retry_gets_the_original_response_unless_the_client_was_evicted() {
     let server = |id| Log::recover(&Config::new(2), NodeId(id), &Vec::new());
     let (mut first, mut other) = (server(0), server(1));
-    let (said, sent) = tell(&mut other, propose(0, 5));
-    assert_eq!((said, sent.len()), (vec![], 1));
-    assert_eq!(tell(&mut other, Input::Timer(Timer::Lose)).0, [Response::Lost]);
-    let (_, entries) = tell(&mut first, hear(1, &sent[0]));
-    assert_eq!(tell(&mut first, hear(1, &sent[0])), (vec![], vec![]), "it is ordered once");
-    assert_eq!(tell(&mut other, hear(0, &entries[0])), (vec![], vec![]), "nobody waits");
+    let (replies, sent) = step(&mut other, propose(0, 5));
+    assert_eq!((replies, sent.len()), (vec![], 1));
+    assert_eq!(step(&mut other, Input::Timer(Timer::Lose)).0, [Response::Lost]);
+    let (_, entries) = step(&mut first, message_from(1, &sent[0]));
+    assert_eq!(step(&mut first, message_from(1, &sent[0])), (vec![], vec![]), "a duplicate is not appended");
+    assert_eq!(step(&mut other, message_from(0, &entries[0])), (vec![], vec![]), "no request is pending");
     let done = Response::Done { index: 0, output: 1 };
-    assert_eq!(tell(&mut other, propose(1, 5)), (vec![done], vec![]));
+    assert_eq!(step(&mut other, propose(1, 5)), (vec![done], vec![]));
 
-    let (_, evicted) = tell(&mut first, Input::Timer(Timer::Evict(5)));
-    assert_eq!(tell(&mut first, propose(2, 5)).0, [Response::Refused]);
-    tell(&mut other, hear(0, &evicted[0]));
-    assert_eq!(tell(&mut other, propose(3, 5)), (vec![Response::Refused], vec![]));
+    let (_, evicted) = step(&mut first, Input::Timer(Timer::Evict(5)));
+    assert_eq!(step(&mut first, propose(2, 5)).0, [Response::Refused]);
+    step(&mut other, message_from(0, &evicted[0]));
+    assert_eq!(step(&mut other, propose(3, 5)), (vec![Response::Refused], vec![]));
     assert_eq!(first.state(), &Roll(1));
 }
 
 #[test]
-fn entries_that_arrive_together_are_announced_in_order_from_the_state_after_the_last() {
+fn batched_entries_are_applied_in_one_step_and_published_in_order() {
     let mut first = Log::recover(&Config { batch: 2, ..Config::new(2) }, NodeId(0), &Vec::new());
     let mut other = Log::recover(&Config::new(2), NodeId(1), &Vec::new());
-    assert_eq!(tell(&mut first, propose(0, 5)).1.len(), 1, "there is one entry");
-    let (_, entries) = tell(&mut first, propose(1, 6));
+    assert_eq!(step(&mut first, propose(0, 5)).1.len(), 1, "there is one entry");
+    let (_, entries) = step(&mut first, propose(1, 6));
     let mut effects = Effects::default();
-    other.handle(hear(0, &entries[0]), &mut effects);
-    let told = effects.drain().filter_map(|effect| match effect {
+    other.handle(message_from(0, &entries[0]), &mut effects);
+    let notices = effects.drain().filter_map(|effect| match effect {
         Effect::Publish(Notice::Applied { index, output, .. }) => Some((index, output)),
         _ => None,
     });
-    assert_eq!(told.collect::<Vec<_>>(), [(0, 1), (1, 2)]);
+    assert_eq!(notices.collect::<Vec<_>>(), [(0, 1), (1, 2)]);
     assert_eq!((other.state(), other.applied()), (&Roll(2), 2));
     assert!(other.ignores(NodeId(0), &entries[0]) && other.ignores(NodeId(0), &entries[1]));
 }
 
 #[test]
-fn a_read_waits_until_its_server_has_seen_what_was_answered() {
+fn a_read_waits_until_its_server_reaches_the_read_index() {
     let read = |id| Input::Request { id: RequestId(id), request: Request::Read };
     let server = |id, config| Log::recover(&config, NodeId(id), &Vec::new());
     let (mut first, mut other) = (server(0, Config::new(2)), server(1, Config::new(2)));
-    let (_, entries) = tell(&mut first, propose(0, 5));
-    let (said, asked) = tell(&mut other, read(1));
-    assert_eq!(said, []);
-    let (_, index) = tell(&mut first, hear(1, &asked[0]));
-    assert_eq!(tell(&mut other, hear(0, &index[0])).0, [], "it lags");
+    let (_, entries) = step(&mut first, propose(0, 5));
+    let (replies, asked) = step(&mut other, read(1));
+    assert_eq!(replies, []);
+    let (_, index) = step(&mut first, message_from(1, &asked[0]));
+    assert_eq!(step(&mut other, message_from(0, &index[0])).0, [], "the server is behind the read index");
     assert!(other.ignores(NodeId(0), &index[0]) && first.ignores(NodeId(1), &asked[0]));
-    assert_eq!(tell(&mut other, hear(0, &entries[0])).0, [Response::Read { index: 1 }]);
+    assert_eq!(step(&mut other, message_from(0, &entries[0])).0, [Response::Read { index: 1 }]);
 
     let mut stale = server(1, Config { stale_reads: true, ..Config::new(2) });
-    assert_eq!(tell(&mut stale, read(1)).0, [Response::Read { index: 0 }], "switched on, it does not wait");
+    assert_eq!(
+        step(&mut stale, read(1)).0,
+        [Response::Read { index: 0 }],
+        "with `stale_reads`, a read does not wait"
+    );
 }
 
 #[test]
-fn server_0_comes_back_with_everything_and_a_snapshot_brings_the_others_forward() {
+fn server_0_recovers_its_log_and_a_snapshot_catches_the_others_up() {
     let mut first = Log::recover(&Config::new(2), NodeId(0), &Vec::new());
-    tell(&mut first, propose(0, 5));
-    tell(&mut first, propose(1, 6));
+    step(&mut first, propose(0, 5));
+    step(&mut first, propose(1, 6));
     let entry = |client| Entry::Command { stamp: CommandId { client, sequence: 0 }, command: () };
     let disk = vec![entry(5), entry(6)];
     let mut back = Log::recover(&Config::new(2), NodeId(0), &disk);
     assert_eq!((back.state(), back.applied()), (first.state(), 2));
-    let (_, snapshots) = tell(&mut back, Input::Timer(Timer::Snapshot));
+    let (_, snapshots) = step(&mut back, Input::Timer(Timer::Snapshot));
     let mut other = Log::recover(&Config::new(2), NodeId(1), &Vec::new());
-    tell(&mut other, hear(0, &snapshots[0]));
+    step(&mut other, message_from(0, &snapshots[0]));
     assert_eq!((other.state(), other.applied()), (&Roll(2), 2));
-    assert_eq!(tell(&mut other, propose(2, 6)).0, [Response::Done { index: 1, output: 2 }]);
+    assert_eq!(step(&mut other, propose(2, 6)).0, [Response::Done { index: 1, output: 2 }]);
 }

@@ -30,7 +30,8 @@ fn writer(world: &In) -> Option<&Writer> {
     }
 }
 
-/// The letters, or the receipts, of the first connection that an end has read, and whether it was told of the end.
+/// The letters or receipts that one end has read on the first connection, and whether it saw the connection
+/// close.
 fn read(heard: &[Line]) -> (Vec<u8>, bool) {
     let numbers = heard.iter().filter_map(|line| match line {
         Line::Letter { on: FIRST, number } | Line::Receipt { on: FIRST, number } => Some(*number),
@@ -39,7 +40,7 @@ fn read(heard: &[Line]) -> (Vec<u8>, bool) {
     (numbers.collect(), heard.contains(&Line::Closed(FIRST)))
 }
 
-/// Every state of the scope, by what `see` makes of it: sorted, each once.
+/// The distinct values of `see` over all reachable states of the scope, sorted.
 fn all<T: Ord>(scope: Scope<Post, Order>, see: impl Fn(&In) -> T) -> Vec<T> {
     let model = WorldModel::new(scope);
     let mut known: Vec<In> = model.init_states();
@@ -61,8 +62,8 @@ fn all<T: Ord>(scope: Scope<Post, Order>, see: impl Fn(&In) -> T) -> Vec<T> {
 fn taken(model: &Posts, world: &In, is: impl Fn(&Event<Post>) -> bool) -> In {
     let mut events = Vec::new();
     model.actions(world, &mut events);
-    let event = events.into_iter().find(is).expect("it is on offer");
-    model.next_state(world, event).expect("it happens")
+    let event = events.into_iter().find(is).expect("the event is enabled");
+    model.next_state(world, event).expect("the event has a successor")
 }
 
 fn arrives_at(node: u16) -> impl Fn(&Event<Post>) -> bool {
@@ -78,7 +79,7 @@ fn cuts(event: &Event<Post>) -> bool {
 }
 
 #[test]
-fn messages_of_one_connection_never_overtake() {
+fn messages_on_one_connection_arrive_in_order() {
     for network in [NetworkKind::Monotone, NetworkKind::Lossy { drops: 1, duplicates: 1 }] {
         let scope = Scope { network, ..scope(3, 0) };
         let read = all(scope, |world| office(world, 0).map(|office| read(&office.heard)));
@@ -88,34 +89,34 @@ fn messages_of_one_connection_never_overtake() {
 }
 
 #[test]
-fn a_cut_keeps_every_prefix_in_each_direction() {
-    let told = |heard: &[Line]| {
-        let (read, is_told) = read(heard);
-        is_told.then_some(read.len())
+fn after_a_cut_any_prefix_may_arrive_in_each_direction() {
+    let closed = |heard: &[Line]| {
+        let (read, is_closed) = read(heard);
+        is_closed.then_some(read.len())
     };
     let ends = all(scope(2, 1), |world| {
         let (office, writer) = (office(world, 0)?, writer(world)?);
-        Some((told(&office.heard)?, told(&writer.heard)?))
+        Some((closed(&office.heard)?, closed(&writer.heard)?))
     });
-    // A receipt is written for what was read. The server may have read more than it can say after the cut.
+    // The server sends a receipt for each letter that it reads, but receipts sent after the cut are lost.
     let every = [(0, 0), (1, 0), (1, 1), (2, 0), (2, 1), (2, 2)];
     assert_eq!(ends, [None].into_iter().chain(every.map(Some)).collect::<Vec<_>>());
 }
 
 #[test]
-fn each_end_learns_of_a_cut_at_a_moment_of_its_own() {
-    let told = all(scope(1, 1), |world| {
-        let told = |heard: &[Line]| heard.contains(&Line::Closed(FIRST));
+fn each_end_learns_of_a_cut_independently() {
+    let closed = all(scope(1, 1), |world| {
+        let closed = |heard: &[Line]| heard.contains(&Line::Closed(FIRST));
         (
-            office(world, 0).is_some_and(|office| told(&office.heard)),
-            writer(world).is_some_and(|writer| told(&writer.heard)),
+            office(world, 0).is_some_and(|office| closed(&office.heard)),
+            writer(world).is_some_and(|writer| closed(&writer.heard)),
         )
     });
-    assert_eq!(told, [(false, false), (false, true), (true, false), (true, true)]);
+    assert_eq!(closed, [(false, false), (false, true), (true, false), (true, true)]);
 }
 
 #[test]
-fn what_is_sent_after_a_cut_is_lost_and_what_was_under_way_is_not() {
+fn a_cut_loses_later_messages_but_not_those_in_flight() {
     let model = WorldModel::new(scope(1, 1));
     let cut = taken(&model, &model.init_states()[0], cuts);
     let read = taken(&model, &cut, arrives_at(0));
@@ -125,19 +126,19 @@ fn what_is_sent_after_a_cut_is_lost_and_what_was_under_way_is_not() {
 }
 
 #[test]
-fn a_late_letter_of_an_old_connection_arrives_after_the_new_one_was_used() {
+fn a_message_on_an_old_connection_can_arrive_after_a_reconnect() {
     let late = |scope| all(scope, |world: &In| world.ghost().late);
-    assert_eq!(late(scope(2, 0)), [None], "nobody moves");
-    // The second letter may be the only one that is late, and the first one may be it, too.
+    assert_eq!(late(scope(2, 0)), [None], "the client never reconnects");
+    // The last late letter may be either the first or the second.
     assert_eq!(late(scope(2, 1)), [None, Some(1), Some(2)]);
-    // Nothing was cut: the client was impatient.
+    // Without a cut, the client reconnects after a timeout.
     let mut impatient = scope(2, 0);
     impatient.timers = [(Member::Client(()), 1)].into();
     assert_eq!(late(impatient), [None, Some(1), Some(2)]);
 }
 
 #[test]
-fn a_client_reads_nothing_from_a_connection_that_it_gave_up() {
+fn a_client_reads_nothing_from_an_abandoned_connection() {
     let mut scope = scope(1, 0);
     scope.timers = [(Member::Client(()), 1)].into();
     let model = WorldModel::new(scope);
@@ -146,14 +147,14 @@ fn a_client_reads_nothing_from_a_connection_that_it_gave_up() {
     let all = moved.connections().expect("the scope has connections");
     assert_eq!(all.streams().len(), 2, "the server still reads from the old one");
     assert_eq!(all.stream(FIRST).and_then(|old| old.under_way_to(CLIENT)), None);
-    // The server reads the old connection to its end, and then it is forgotten.
-    let told = taken(&model, &moved, arrives_at(0));
-    assert_eq!(office(&told, 0).map(|office| read(&office.heard)), Some((vec![1], true)));
-    assert_eq!(told.connections().map(|all| all.streams().len()), Some(1));
+    // The server reads the old connection to its end, and then the connection is removed.
+    let closed = taken(&model, &moved, arrives_at(0));
+    assert_eq!(office(&closed, 0).map(|office| read(&office.heard)), Some((vec![1], true)));
+    assert_eq!(closed.connections().map(|all| all.streams().len()), Some(1));
 }
 
 #[test]
-fn an_end_that_is_closed_by_its_peer_reads_everything_before() {
+fn a_close_by_the_peer_arrives_after_all_earlier_messages() {
     let mut closing = scope(2, 0);
     closing.config.server = 1;
     let read = all(closing, |world| writer(world).map(|writer| read(&writer.heard)));
@@ -161,25 +162,25 @@ fn an_end_that_is_closed_by_its_peer_reads_everything_before() {
 }
 
 #[test]
-fn a_crash_cuts_the_connections_of_its_node_and_one_to_a_node_that_is_down_is_refused() {
+fn a_crash_cuts_connections_and_a_down_node_refuses_new_ones() {
     let scope = Scope { crashes: 1, comeback: RestartPolicy::Later, ..scope(1, 1) };
     let model = WorldModel::new(scope);
     let crash =
         |at| move |event: &Event<Post>| matches!(event, Event::Crash { node, .. } if *node == NodeId(at));
     let init = model.init_states().remove(0);
     let crashed = taken(&model, &init, crash(0));
-    let told = taken(&model, &crashed, learns(CLIENT));
-    assert_eq!(writer(&told).map(|writer| writer.on), Some(FIRST.next()));
+    let closed = taken(&model, &crashed, learns(CLIENT));
+    assert_eq!(writer(&closed).map(|writer| writer.on), Some(FIRST.next()));
     // The client moves to server 1, which is down.
     let crashed = taken(&model, &taken(&model, &init, crash(1)), cuts);
     let refused = taken(&model, &crashed, learns(CLIENT));
-    let told =
+    let closed =
         taken(&model, &refused, |event| *event == Event::Close { node: CLIENT, connection: FIRST.next() });
-    assert_eq!(writer(&told).map(|writer| writer.heard.len()), Some(2));
+    assert_eq!(writer(&closed).map(|writer| writer.heard.len()), Some(2));
 }
 
 #[test]
-fn a_client_is_not_asked_and_does_not_come_back() {
+fn a_client_receives_no_requests_and_does_not_restart() {
     let mut scope = Scope { crashes: 1, ..scope(1, 0) };
     scope.requests = vec![Member::Server(())];
     for comeback in [RestartPolicy::AtOnce, RestartPolicy::Later] {
@@ -196,7 +197,7 @@ fn a_client_is_not_asked_and_does_not_come_back() {
         assert_eq!(
             office(&read, 0).map(|office| office.heard.len()),
             Some(1),
-            "what it had sent still arrives"
+            "messages sent before the crash still arrive"
         );
     }
 }
@@ -217,10 +218,7 @@ fn every_kind_of_event_happens_and_no_message_counts_as_dead() {
     let mut scope = Scope { crashes: 1, ..scope(2, 1) };
     scope.timers = [(Member::Client(()), 1)].into();
     let text = scope.to_string();
-    assert!(
-        text.contains("ordered connections, 1 cut, dead messages kept, as there are connections"),
-        "{text}"
-    );
+    assert!(text.contains("ordered connections, 1 cut, dead messages kept because of connections"), "{text}");
     let report = check(scope);
     assert!(report.ended.is_complete());
     assert!(report.unhit().is_empty(), "never taken: {:?}", report.unhit());
@@ -228,7 +226,7 @@ fn every_kind_of_event_happens_and_no_message_counts_as_dead() {
 }
 
 #[test]
-fn a_run_with_a_cut_is_drawn_with_lanes_for_servers_and_clients_and_replays() {
+fn a_trace_with_a_cut_has_server_and_client_lanes_and_replays() {
     let model = WorldModel::new(scope(2, 1));
     let init = model.init_states().remove(0);
     let mut run = Run::<Posts> { init: init.clone(), steps: Vec::new() };
@@ -241,36 +239,36 @@ fn a_run_with_a_cut_is_drawn_with_lanes_for_servers_and_clients_and_replays() {
     ] {
         let mut events = Vec::new();
         model.actions(run.last(), &mut events);
-        let event = events.into_iter().find(is).expect("it is on offer");
-        let next = model.next_state(run.last(), event.clone()).expect("it happens");
+        let event = events.into_iter().find(is).expect("the event is enabled");
+        let next = model.next_state(run.last(), event.clone()).expect("the event has a successor");
         run.steps.push((event, next));
     }
     let form = Form::serde();
     let trace = Recorder::new(&model, form).trace(&run.init, &run.steps, CheckInfo::default());
-    let trace = Trace::from_json(&trace.to_json()).expect("it reads what it wrote");
-    verify(&model, &form, &trace).expect("it is as it was recorded");
-    let drawn = trace.harness.expect("it is ours");
+    let trace = Trace::from_json(&trace.to_json()).expect("the trace parses");
+    verify(&model, &form, &trace).expect("the trace verifies");
+    let drawn = trace.harness.expect("the trace has a harness section");
     let lanes: Vec<_> = drawn.actors.iter().map(|lane| lane.name.as_str()).collect();
     assert_eq!(lanes, ["server 0", "server 1", "client 0"]);
     let labels: Vec<_> = drawn.steps.iter().map(|step| step.label.as_str()).collect();
     assert_eq!(
         labels[2..4],
-        ["connection 0 of client 0 breaks", "client 0 learns that its connection 0 is gone"]
+        ["connection 0 of client 0 breaks", "client 0 learns that its connection 0 is closed"]
     );
-    assert_eq!(labels[5], "server 0 learns that connection 0 of client 0 is gone");
+    assert_eq!(labels[5], "server 0 learns that connection 0 of client 0 is closed");
     // The receipt and the second letter.
     assert_eq!(drawn.messages.iter().filter(|message| message.fate == Delivery::Dropped).count(), 2);
 }
 
 #[test]
-fn once_nothing_fails_any_more_everything_is_read_and_every_end_hears_of_the_cut() {
+fn once_faults_stop_each_end_reads_everything_and_learns_of_the_cut() {
     let is_settled = |_: &Posts, world: &In| {
         let read_all = |at| office(world, at).is_some_and(|office| office.heard.len() == 3 - usize::from(at));
         read_all(0) && read_all(1)
     };
-    let calm = LivenessTimers { rounds: 1, seldom: Member::Client(()), links_stay_down: false, is_settled };
+    let timers = LivenessTimers { rounds: 1, seldom: Member::Client(()), links_stay_down: false, is_settled };
     let model = WorldModel::new(scope(2, 1));
     let init = model.init_states().remove(0);
-    assert!(!model.settles(&init, &calm), "nothing was cut, so that nobody moves");
-    assert!(model.settles(&taken(&model, &init, cuts), &calm));
+    assert!(!model.settles(&init, &timers), "without a cut the client never reconnects");
+    assert!(model.settles(&taken(&model, &init, cuts), &timers));
 }

@@ -1,4 +1,4 @@
-//! A search of one state for each class of interchangeable nodes finds what the whole search finds, or it is not green.
+//! A search with symmetry reduction either finds the same as the full search, or fails.
 
 use quorate::engine::{Options, Report, Symmetry, search, search_symmetric};
 use quorate::prelude::*;
@@ -26,11 +26,11 @@ enum Defect {
     Partial,
     /// The renaming leaves out the disk.
     Unrenamed,
-    /// The server turns every client away.
+    /// The server rejects every client.
     Dismissive,
 }
 
-/// Grants a lock to the first client that asks, and announces it.
+/// Grants a lock to the first client that requests it, and publishes the holder.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 struct Server {
     defect: Defect,
@@ -109,7 +109,7 @@ impl Symmetric for Server {
     }
 }
 
-/// Asks once.
+/// Requests the lock once.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 struct Client {
     id: NodeId,
@@ -200,7 +200,8 @@ fn verdicts(report: &Report<Lock>) -> Vec<(&'static str, Option<usize>)> {
     verdicts.map(|verdict| (verdict.word(), verdict.run().map(|run| run.len()))).collect()
 }
 
-/// The number of reachable states and of their classes, by a walk that knows no canonical form. Every image must be reachable.
+/// The number of reachable states and of their classes, computed without a canonical form. Asserts that every
+/// image is reachable.
 fn counted(lock: &Lock) -> (u64, u64) {
     let (mut open, mut states) = (lock.init_states(), HashSet::new());
     while let Some(state) = open.pop() {
@@ -222,7 +223,7 @@ fn counted(lock: &Lock) -> (u64, u64) {
     (states.len() as u64, classes)
 }
 
-/// One scope for each part of a world that names nodes.
+/// One scope for each part of a world that contains node ids.
 fn scopes(defect: Defect) -> Vec<Scope<Party, Granted>> {
     let (server, client) = (Member::Server(()), Member::Client(()));
     let crashing = |clients| scope(clients, defect).slow_disk().crashes(1);
@@ -238,7 +239,7 @@ fn scopes(defect: Defect) -> Vec<Scope<Party, Granted>> {
 }
 
 #[test]
-fn the_search_finds_each_class_once_and_the_verdicts_of_the_whole_search() {
+fn symmetry_reduction_visits_each_class_once_and_preserves_verdicts() {
     for scope in [Defect::None, Defect::Hasty].into_iter().flat_map(scopes) {
         let (states, classes) = counted(&lock(scope.clone()));
         let (whole, reduced) =
@@ -250,7 +251,7 @@ fn the_search_finds_each_class_once_and_the_verdicts_of_the_whole_search() {
 }
 
 #[test]
-fn it_works_beside_the_dropping_of_dead_messages_and_names_both_reductions() {
+fn symmetry_combines_with_the_dead_message_reduction() {
     let scope = |defect| scope(3, defect).slow_disk().crashes(1);
     let report = by_classes(&lock(scope(Defect::None)));
     assert!(report.is_green(), "{:?}", report.failures());
@@ -275,7 +276,7 @@ fn nodes_of_two_symmetric_roles_are_exchanged_only_within_their_role() {
 }
 
 #[test]
-fn a_machine_that_compares_ids_and_a_renaming_that_forgets_one_are_not_green() {
+fn comparing_ids_or_an_incomplete_renaming_fails_the_search() {
     for defect in [Defect::Partial, Defect::Unrenamed] {
         let report = by_classes(&lock(scope(2, defect).lossy(0, 0).crashes(1)));
         assert_eq!(report.asymmetries[..1], ["symmetric states have different successors"], "{defect:?}");
@@ -284,7 +285,7 @@ fn a_machine_that_compares_ids_and_a_renaming_that_forgets_one_are_not_green() {
 }
 
 #[test]
-fn a_claim_about_one_particular_node_is_not_green() {
+fn a_claim_about_one_particular_node_is_unsound() {
     // The search itself meets only the states in which client 1 has the lock.
     let world = scope(2, Defect::None).lossy(0, 0).claim(|claims| {
         claims.always("state", "client 2 never holds it", |_, world| !holds(world, NodeId(2)));
@@ -293,7 +294,7 @@ fn a_claim_about_one_particular_node_is_not_green() {
     let report = by_classes(&world);
     assert_eq!(
         report.asymmetries[..2],
-        ["state: symmetric states are told apart", "step: symmetric steps are told apart"]
+        ["state: symmetric states give different results", "step: symmetric steps give different results"]
     );
     assert_eq!(verdicts(&report), [("unsound", None); 2]);
 }
@@ -316,23 +317,23 @@ impl Ghost<Party> for Arrivals {
 
 /// The class has 120 members. Swaps of neighbours would not bring the last client to the front within the 24 that are compared.
 #[test]
-fn a_claim_about_one_particular_node_is_not_green_in_a_class_that_is_compared_in_part() {
+fn an_asymmetric_claim_is_detected_in_a_partly_compared_class() {
     let world = scope_with::<Arrivals>(5, Defect::Dismissive).lossy(0, 0).claim(|claims| {
         claims.always("order", "client 5 is never the first of all five", |_, world| {
             !matches!(world.ghost().0[..], [NodeId(5), _, _, _, _])
         });
     });
-    assert_eq!(by_classes(&world).asymmetries, ["order: symmetric states are told apart"]);
+    assert_eq!(by_classes(&world).asymmetries, ["order: symmetric states give different results"]);
 }
 
 #[test]
 #[should_panic(expected = "lock: no two nodes have the same symmetric role")]
-fn a_scope_without_interchangeable_nodes_is_refused() {
+fn a_scope_without_interchangeable_nodes_panics() {
     drop(by_classes(&lock(scope(2, Defect::None).roles(Members::role))));
 }
 
 #[test]
-#[should_panic(expected = "lock: the symmetric nodes have over 5040 permutations")]
-fn a_scope_with_too_many_of_them_is_refused() {
+#[should_panic(expected = "lock: the symmetric nodes have more than 5040 permutations")]
+fn a_scope_with_too_many_interchangeable_nodes_panics() {
     drop(by_classes(&lock(scope(8, Defect::None))));
 }

@@ -6,17 +6,17 @@ use std::fmt;
 
 /// The result of comparing whole states.
 pub struct Audit<M: Model> {
-    /// The name of the type of the states.
+    /// The name of the state type.
     pub of: &'static str,
-    /// The number of states that differ (`Eq`) from an earlier state with the same `Hash`. Any number above 0 means
-    /// that `Hash` leaves something out: 128 bits do not collide by chance.
+    /// The number of states that differ (`Eq`) from an earlier state with the same `Hash`. Any number above 0
+    /// means that `Hash` omits part of the state, because 128-bit hashes do not collide by chance.
     pub hash_broken: u64,
-    /// Two states that differ and hash alike.
+    /// Two different states with the same hash.
     pub alike: Option<(M::State, M::State)>,
-    /// The number of states that equal (`Eq`) a recent state, or their own clone, and hash differently. Only the 32
-    /// latest states are compared, so 0 is no proof.
+    /// The number of states that equal (`Eq`) a recent state, or their own clone, but hash differently. Only
+    /// the 32 most recent states are compared, so 0 is not a proof.
     pub eq_broken: u64,
-    /// Two states that are equal and hash differently.
+    /// Two equal states with different hashes.
     pub apart: Option<(M::State, M::State)>,
     /// The number of states compared.
     pub compared: u64,
@@ -41,13 +41,13 @@ impl<M: Model> Audit<M> {
         let mut list = Vec::new();
         if self.hash_broken > 0 {
             list.push(format!(
-                "hash broken: {} with the hash of a different state: the Hash of {of} leaves something out",
+                "hash broken: {} with the hash of a different state: the Hash of {of} omits part of the state",
                 plural(self.hash_broken, "state")
             ));
         }
         if self.eq_broken > 0 {
             list.push(format!(
-                "hash broken: {} with another hash than an equal state: Hash and Eq of {of} disagree",
+                "hash broken: {} with a different hash than an equal state: Hash and Eq of {of} disagree",
                 plural(self.eq_broken, "state")
             ));
         }

@@ -1,7 +1,7 @@
-//! Stores whole states and compares them by `Eq`, so that it does not rely on `Hash`.
+//! The audit store: keeps whole states and compares them by `Eq`, so that a search does not rely on `Hash`.
 //!
-//! It sits in front of the table: different states get different fingerprints, whatever their `Hash` says. Each
-//! disagreement between `Hash` and `Eq` is counted, with an example.
+//! The store sits in front of the fingerprint table. It gives different states different fingerprints, even
+//! if their hashes are equal. Each disagreement between `Hash` and `Eq` is counted, with an example.
 
 use super::audit::Audit;
 use super::fingerprint::fingerprint;
@@ -11,17 +11,17 @@ use stateright::Model;
 use std::collections::VecDeque;
 use std::sync::Mutex;
 
-/// The number of separately locked shelves, so that threads seldom wait for each other.
-const SHELVES: usize = 64;
-/// A new state is compared with this many latest states, even if their fingerprints differ.
+/// The number of separately locked shards, to reduce contention.
+const SHARDS: usize = 64;
+/// The number of recent states that a new state is compared with, even if their fingerprints differ.
 const RECENT: usize = 32;
 
-/// The states by their hash, and the number of states that were compared with them.
-type Shelf<S> = Mutex<(HashMap<u128, Vec<S>>, u64)>;
+/// The states by hash, and the number of lookups in this shard.
+type Shard<S> = Mutex<(HashMap<u128, Vec<S>>, u64)>;
 
-/// Stores every state.
+/// Stores every visited state in full.
 pub(super) struct Audited<M: Model> {
-    shelves: Vec<Shelf<M::State>>,
+    shards: Vec<Shard<M::State>>,
     recent: Mutex<VecDeque<(u128, M::State)>>,
     result: Mutex<Audit<M>>,
     hash: fn(&M::State) -> u128,
@@ -30,7 +30,7 @@ pub(super) struct Audited<M: Model> {
 impl<M: Model> Audited<M> {
     pub(super) fn new(hash: fn(&M::State) -> u128) -> Self {
         Audited {
-            shelves: std::iter::repeat_with(Shelf::default).take(SHELVES).collect(),
+            shards: std::iter::repeat_with(Shard::default).take(SHARDS).collect(),
             recent: Mutex::default(),
             result: Mutex::default(),
             hash,
@@ -38,7 +38,7 @@ impl<M: Model> Audited<M> {
     }
 
     pub(super) fn result(self) -> Audit<M> {
-        let compared = self.shelves.iter().map(|shelf| lock(shelf).1).sum();
+        let compared = self.shards.iter().map(|shard| lock(shard).1).sum();
         Audit { compared, ..into_inner(self.result) }
     }
 }
@@ -47,7 +47,7 @@ impl<M: Model> Audited<M>
 where
     M::State: Clone + Eq,
 {
-    /// A fingerprint that no other state has; `print` is the hash of the state.
+    /// Returns a fingerprint that is unique to `state`. `print` is the hash of the state.
     #[cold]
     pub(super) fn distinct_fingerprint(&self, print: u128, state: &(impl Like<M::State> + ?Sized)) -> u128 {
         match self.number(print, state) {
@@ -58,10 +58,10 @@ where
 
     /// The index of this state among those with the same hash.
     fn number(&self, print: u128, state: &(impl Like<M::State> + ?Sized)) -> usize {
-        let mut shelf = lock(&self.shelves[print as usize % SHELVES]);
-        shelf.1 += 1;
-        // Unless `Hash` is broken, no second state joins the first.
-        let alike = shelf.0.entry(print).or_insert_with(|| Vec::with_capacity(1));
+        let mut shard = lock(&self.shards[print as usize % SHARDS]);
+        shard.1 += 1;
+        // A correct `Hash` gives one state per entry.
+        let alike = shard.0.entry(print).or_insert_with(|| Vec::with_capacity(1));
         if let Some(number) = alike.iter().position(|known| state.is(known)) {
             return number;
         }
@@ -72,7 +72,7 @@ where
             result.alike.get_or_insert_with(|| (first.clone(), last.clone()));
         }
         let number = alike.len() - 1;
-        drop(shelf);
+        drop(shard);
         self.compare_with_recent(print, state);
         number
     }

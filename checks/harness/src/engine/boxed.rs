@@ -1,4 +1,4 @@
-//! The states and actions of any model, each as one type.
+//! Type-erased states and actions.
 
 use super::fingerprint::fingerprint;
 use super::frontier::Queue;
@@ -125,7 +125,8 @@ impl Action {
     }
 }
 
-/// A queue of the states of any model. They lie side by side with their own type, so that none has an allocation of its own.
+/// A type-erased queue of states. The states are stored inline with their concrete type, so they are not
+/// boxed one by one.
 #[derive(Default)]
 pub(super) struct States(Option<Box<dyn AnyQueue>>);
 

@@ -1,15 +1,15 @@
 //! Saves a long search to a file and resumes it.
 //!
-//! The file holds everything that a search knows between two levels: fingerprints, parents, the frontier, the counts.
-//! It is written to a temporary file and renamed, so that a crash leaves the previous checkpoint intact. A checkpoint
-//! belongs to one model in one configuration; a search of any other refuses it.
+//! The file holds the whole search state between two levels: fingerprints, parent links, the frontier and the
+//! counts. It is written to a temporary file and renamed, so that a crash leaves the previous checkpoint
+//! intact. A checkpoint belongs to one model in one configuration; any other search rejects it.
 
 use super::conclude::pursue;
 use super::keep::Encoded;
 use super::options::Options;
 use super::purity::Purity;
 use super::report::{Ended, IMPURE, Report};
-use super::search::{Search, Standing};
+use super::search::{Progress, Search};
 use super::stored::{self, CheckpointError};
 use super::subject::{ByPart, BySpec, Subject};
 use quorate_spec::Spec;
@@ -22,10 +22,10 @@ use std::time::{Duration, Instant};
 /// Where and how often a search is saved.
 #[derive(Clone, Debug)]
 pub struct Checkpoint {
-    /// The file. If it exists, the search resumes from it.
+    /// The checkpoint file. If it exists, the search resumes from it.
     pub path: PathBuf,
-    /// The least number of seconds between two checkpoints. The file is written between levels, and when the search is
-    /// cut.
+    /// The minimum number of seconds between two checkpoints. The file is written between levels, and when a
+    /// limit stops the search.
     pub every_seconds: f64,
     /// A description of the model's configuration: bounds, budgets, variants. Two searches that explore different
     /// states must use different descriptions. (The program, and the model's type, claims, kinds and initial states are compared,
@@ -33,8 +33,8 @@ pub struct Checkpoint {
     pub configuration: String,
 }
 
-/// Searches like [`search_encoded`](super::search_encoded), and resumes from the checkpoint if there is one. A search
-/// that is cut leaves a checkpoint; a search that finishes removes it.
+/// Searches like [`search_encoded`](super::search_encoded), and resumes from the checkpoint if there is one.
+/// A search that stops at a limit leaves a checkpoint; a search that finishes removes it.
 ///
 /// # Errors
 /// [`CheckpointError`] if the file belongs to another search, is damaged, or cannot be read or written.
@@ -54,11 +54,11 @@ where
     let claims = BySpec.claims(model);
     let search = Search { model, keep: &keep, subject, claims, options, purity: Purity::new() };
     let identity = identity(model, &checkpoint.configuration);
-    let (mut standing, earlier) = if subject.resumed {
+    let (mut progress, earlier) = if subject.resumed {
         stored::read(path, &identity, &BySpec.kinds(model))?
     } else {
         let begun = search.begin();
-        let panicked = |message| panic!("the model panicked before its first state: {message}");
+        let panicked = |message| panic!("the model panicked while listing its initial states: {message}");
         (begun.unwrap_or_else(panicked), Vec::new())
     };
     let flaws = |own: Vec<String>| -> Vec<String> { earlier.iter().cloned().chain(own).collect() };
@@ -66,13 +66,13 @@ where
     let mut failed = None;
     let mut written = Instant::now();
     let every = Duration::from_secs_f64(checkpoint.every_seconds.max(0.0));
-    let mut save = |standing: &Standing<stored::Bytes>| {
+    let mut save = |progress: &Progress<stored::Bytes>| {
         if failed.is_none() && written.elapsed() >= every {
-            failed = stored::write(path, (&identity, &flaws(keep.failures())), standing).err();
+            failed = stored::write(path, (&identity, &flaws(keep.failures())), progress).err();
             written = Instant::now();
         }
     };
-    let mut report = pursue(&search, &mut standing, &mut save);
+    let mut report = pursue(&search, &mut progress, &mut save);
     let impure = report.impure.iter().map(|impurity| format!("{IMPURE}: {}", impurity.says));
     let flaws = flaws(
         report
@@ -83,23 +83,23 @@ where
             .chain(report.remarks.failures.iter().cloned())
             .collect(),
     );
-    // A flaw of the first part may have hidden states from this one.
+    // A flaw found before the checkpoint may have hidden states from the resumed search too.
     let before = earlier.iter().map(|flaw| format!("{flaw} (before the search was resumed)"));
     report.asymmetries.extend(before);
-    report.doubt();
+    report.mark_unsound();
     if report.remarks.again {
-        report
-            .remarks
-            .failures
-            .push("the search refuted one of its reductions: start again from the beginning".to_owned());
+        report.remarks.failures.push(
+            "a reduction turned out to be unsound during the search: restart it from the beginning"
+                .to_owned(),
+        );
     }
     if let Some(error) = failed {
         return Err(error);
     }
     match report.ended {
         // States at the depth limit are not expanded and not kept, so there is nothing to resume from.
-        Ended::Bounded { .. } if standing.begun.is_some() && !report.is_deep() && !report.remarks.again => {
-            stored::write(path, (&identity, &flaws), &standing)?;
+        Ended::Bounded { .. } if progress.begun.is_some() && !report.is_deep() && !report.remarks.again => {
+            stored::write(path, (&identity, &flaws), &progress)?;
         }
         _ => remove(path)?,
     }
@@ -123,7 +123,7 @@ where
     let claims: Vec<&str> = BySpec.claims(model).iter().map(|claim| claim.id()).collect();
     let kinds: Vec<&str> = model.kinds().iter().map(|kind| kind.0).collect();
     let initial = super::fingerprint(&model.init_states());
-    // Predicates and steps can only be compared as a part of the program.
+    // Claim predicates and transitions are code, so they are compared by hashing the executable.
     let program = std::env::current_exe().and_then(std::fs::read).map(|bytes| blake3::hash(&bytes));
     let program = program.map_or_else(|_| "unknown".to_owned(), |hash| hash.to_hex()[..16].to_owned());
     format!(

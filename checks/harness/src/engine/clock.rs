@@ -7,12 +7,12 @@ use std::{
     sync::atomic::{AtomicBool, Ordering::Relaxed},
 };
 
-/// Nanoseconds that this thread has run on a core; `None` where the system does not report it (only Linux does).
+/// CPU time of this thread in nanoseconds. Linux only; `None` elsewhere.
 pub(crate) fn thread_nanoseconds() -> Option<u64> {
     fs::read_to_string("/proc/thread-self/schedstat").ok()?.split(' ').next()?.parse().ok()
 }
 
-/// Bytes of memory that this process holds; `None` where the system does not report it (only Linux does).
+/// The resident set size of this process in bytes. Linux only; `None` elsewhere.
 pub(crate) fn resident_bytes() -> Option<u64> {
     let status = fs::read_to_string("/proc/self/status").ok()?;
     let line = status.lines().find(|line| line.starts_with("VmRSS:"))?;
@@ -20,28 +20,29 @@ pub(crate) fn resident_bytes() -> Option<u64> {
     Some(kilobytes * 1024)
 }
 
-/// The memory limit that has been reached, if any; `held` is the memory that this process held when the work began.
+/// Describes the memory limit that has been reached, if any. `held` is the resident set size when the work
+/// began.
 pub(crate) fn full(limits: &Limits, held: u64) -> Option<String> {
     if limits.bytes.is_none() && limits.process.is_none() {
         return None;
     }
     let now = resident_bytes()?;
-    let grown = limits.bytes.filter(|most| now.saturating_sub(held) >= *most);
-    let whole = limits.process.filter(|most| now >= *most);
+    let grown = limits.bytes.filter(|max| now.saturating_sub(held) >= *max);
+    let whole = limits.process.filter(|max| now >= *max);
     grown
-        .map(|most| format!("{} of memory", HumanBytes(most)))
-        .or_else(|| whole.map(|most| format!("{} of memory in this process", HumanBytes(most))))
+        .map(|max| format!("{} of memory", HumanBytes(max)))
+        .or_else(|| whole.map(|max| format!("{} of memory in this process", HumanBytes(max))))
 }
 
 /// The progress line on stderr; it may be switched off.
 pub(super) struct Meter {
     bar: Option<ProgressBar>,
     label: String,
-    /// Whether this search has the line. One has it at a time.
+    /// Whether this search owns the progress line. Only one search owns it at a time.
     has_line: AtomicBool,
 }
 
-/// Whether a search has the progress line.
+/// Whether any search owns the progress line.
 static IS_TAKEN: AtomicBool = AtomicBool::new(false);
 
 impl Meter {

@@ -1,7 +1,7 @@
 //! Runs a search and builds its report.
 //!
-//! A model with a reduction may find out during a search that the reduction was wrong. It then declares the result *void*, and the
-//! search starts again.
+//! A search may reveal that the model's state-space reduction was unsound. The model then declares the result
+//! *void* (invalid), and the search restarts.
 
 use super::audit::Audit;
 use super::clock;
@@ -9,19 +9,19 @@ use super::control::Control;
 use super::keep::{Flaws, Keep};
 use super::options::Options;
 use super::path::{Retraced, Retracer};
-use super::purity::{Eye, Impurity, Initial, Purity};
+use super::purity::{Examiner, Impurity, Initial, Purity};
 use super::report::{Ended, Finding, Report};
-use super::search::{Decision, Search, Standing};
+use super::search::{Decision, Progress, Search};
 use super::subject::Subject;
 use crate::verdict::{PANIC, Run, Verdict};
 use quorate_spec::{Claim, Shape, Truth};
 use stateright::Model;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-/// The most searches made when the model keeps declaring the result void.
-const SEARCHES: usize = 20;
+/// The maximum number of searches if the model keeps declaring the result void.
+const MAX_SEARCHES: usize = 20;
 
-/// Searches from the beginning, and again while the model declares the result void.
+/// Searches from the initial states, and restarts as long as the model declares the result void.
 pub(super) fn conclude<M, K, S>(model: &M, keep: &K, subject: S, options: &Options) -> Report<M>
 where
     M: Model + Sync,
@@ -32,15 +32,15 @@ where
 {
     let mut searches = 1;
     loop {
-        // Notes from a void search are void too, so each search starts with new ones.
+        // Purity samples of a void search are invalid too, so each search starts with new ones.
         let claims = subject.claims(model);
         let search = Search { model, keep, subject, claims, options, purity: Purity::new() };
         let mut report = once(&search);
         if !report.remarks.again {
             return report;
         }
-        if searches == SEARCHES {
-            let unsettled = format!("after {SEARCHES} searches the reduction was still being refuted");
+        if searches == MAX_SEARCHES {
+            let unsettled = format!("the reduction was still unsound after {MAX_SEARCHES} searches");
             report.remarks.failures.push(unsettled);
             return report;
         }
@@ -58,16 +58,16 @@ where
 {
     search.subject.before(search.model);
     match search.begin() {
-        Ok(mut standing) => pursue(search, &mut standing, &mut |_| ()),
-        Err(message) => panic!("the model panicked before its first state: {message}"),
+        Ok(mut progress) => pursue(search, &mut progress, &mut |_| ()),
+        Err(message) => panic!("the model panicked while listing its initial states: {message}"),
     }
 }
 
-/// Continues a search from `standing`, and builds its report.
+/// Continues a search from `progress`, and builds its report.
 pub(super) fn pursue<M, K, S>(
     search: &Search<'_, M, K, S>,
-    standing: &mut Standing<K::Queue>,
-    after_level: &mut dyn FnMut(&Standing<K::Queue>),
+    progress: &mut Progress<K::Queue>,
+    after_level: &mut dyn FnMut(&Progress<K::Queue>),
 ) -> Report<M>
 where
     M: Model + Sync,
@@ -76,30 +76,30 @@ where
     K: Keep<M>,
     S: Subject<M> + Send,
 {
-    let control = Control::new(search.options, standing.total.found);
+    let control = Control::new(search.options, progress.total.found);
     let before = clock::thread_nanoseconds();
-    let empty = standing.total.found == 0;
-    let (ended, others) = search.run(standing, &control, after_level);
+    let empty = progress.total.found == 0;
+    let (ended, others) = search.run(progress, &control, after_level);
     control.finish();
     let ended = if empty { Ended::Empty } else { ended };
-    let unique_states = standing.total.found;
-    let table = standing.table.get_mut().expect("no model code runs while the table grows");
+    let unique_states = progress.total.found;
+    let table = progress.table.get_mut().expect("no model code runs while the table grows");
     let retracer = Retracer { model: search.model, keep: search.keep, table };
     let odds = if search.keep.is_exact() { 0.0 } else { collision_odds(unique_states) };
-    let facts = Facts { ended: &ended, unique_states, depth: standing.levels.len() as u32, odds };
+    let facts = Facts { ended: &ended, unique_states, depth: progress.levels.len() as u32, odds };
     let void = search.subject.is_void(search.model);
     let findings = search.claims.iter().enumerate().map(|(number, claim)| {
-        let triggers = standing.total.triggers[number];
-        let verdict = match standing.decisions[number].filter(|_| !void) {
+        let triggers = progress.total.triggers[number];
+        let verdict = match progress.decisions[number].filter(|_| !void) {
             Some(decision) => search.decided(&retracer, claim, decision),
             None => undecided(claim, triggers, &facts),
         };
         Finding { claim: *claim, verdict, triggers }
     });
     let mut findings: Vec<Finding<M>> = findings.collect();
-    let endless = standing.reach.as_ref().filter(|_| ended.is_complete());
+    let endless = progress.reach.as_ref().filter(|_| ended.is_complete());
     let endless = endless.and_then(|reach| reach.endless(unique_states, table.next_id()));
-    let (impure, looks) = if void { Default::default() } else { search.impurities(&standing.initial) };
+    let (impure, looks) = if void { Default::default() } else { search.impurities(&progress.initial) };
     let Flaws { audit: sample, merged, pair } = search.keep.flaws();
     let own = before.zip(clock::thread_nanoseconds()).map(|(before, after)| (after - before) as f64 / 1e9);
     let wall_seconds = control.seconds();
@@ -111,11 +111,11 @@ where
     let mut report = Report {
         findings,
         unique_states,
-        transitions: standing.total.transitions,
-        outside: standing.total.outside,
+        transitions: progress.total.transitions,
+        outside: progress.total.outside,
         depth,
-        levels: standing.levels.clone(),
-        coverage: standing.total.coverage.counts().to_vec(),
+        levels: progress.levels.clone(),
+        coverage: progress.total.coverage.counts().to_vec(),
         cpu_seconds: own.map_or(wall_seconds, |own| own + others),
         wall_seconds,
         store_bytes: table.bytes(),
@@ -131,7 +131,7 @@ where
         declared: search.subject.kinds(search.model).len(),
         ended,
     };
-    report.doubt();
+    report.mark_unsound();
     report
 }
 
@@ -183,13 +183,13 @@ where
 {
     /// The verdict of a decided claim, with its run. The run is replayed first and must decide the claim again.
     fn decided(&self, retracer: &Retracer<'_, M, K>, claim: &Claim<M>, decision: Decision) -> Verdict<M> {
-        let Retraced { run, odd, whole } = retracer.run(decision.at.id, decision.at.action);
+        let Retraced { run, difference, whole } = retracer.run(decision.at.id, decision.at.action);
         let shown = run.filter(|_| whole).filter(|run| {
             let shows = AssertUnwindSafe(|| shows(self.model, claim, run));
             catch_unwind(shows).unwrap_or(false)
         });
-        let changed = || format!("claim {} was decided by a run that does not decide it again", claim.id());
-        let says = odd.or_else(|| shown.is_none().then(changed));
+        let changed = || format!("claim {} gave a different result when its run was replayed", claim.id());
+        let says = difference.or_else(|| shown.is_none().then(changed));
         if let Some(says) = &says {
             self.purity.note(says.clone());
         }
@@ -200,13 +200,13 @@ where
         }
     }
 
-    /// Checks a sample of states for answers that change on repetition. Returns the differences and the size of the
+    /// Re-examines the sampled states to detect nondeterminism. Returns the differences and the size of the
     /// sample.
     fn impurities(&self, initial: &Initial) -> (Vec<Impurity<M>>, u64) {
         let Search { model, keep, subject, claims, .. } = self;
-        let eye = Eye { model: *model, keep: *keep, subject: *subject, claims };
+        let examiner = Examiner { model: *model, keep: *keep, subject: *subject, claims };
         let mut list = Vec::from_iter(initial.again(*model, *keep));
-        let (differing, looks) = self.purity.look_again(&eye);
+        let (differing, looks) = self.purity.examine_again(&examiner);
         list.extend(differing);
         (list, looks)
     }
@@ -229,7 +229,7 @@ where
     }
 }
 
-/// An upper bound for the odds that two of `states` random 128-bit numbers are equal.
+/// An upper bound on the probability that two of `states` random 128-bit numbers are equal.
 fn collision_odds(states: u64) -> f64 {
     (states as f64).powi(2) / 2f64.powi(129)
 }

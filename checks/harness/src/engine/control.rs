@@ -1,4 +1,4 @@
-//! State shared by the threads of a search: progress, limits, and whether to go on.
+//! State shared by the threads of a search: progress, limits, and the stop flag.
 
 use super::clock::{self, Meter};
 use super::options::Options;
@@ -16,7 +16,7 @@ const MEMORY: u64 = 32;
 pub(super) struct Caught {
     /// The rank, in its level, of the state being examined.
     pub(super) rank: u32,
-    /// The identity of that state.
+    /// The id of that state.
     pub(super) id: u32,
     /// The index of the action being taken, if the panic came from an action.
     pub(super) action: Option<u32>,
@@ -28,7 +28,7 @@ pub(super) struct Caught {
 pub(super) struct Control<'a> {
     options: &'a Options,
     started: Instant,
-    /// The memory that the process held when the search began. Earlier searches may have left some behind.
+    /// The resident set size when the search began. It may include memory left by earlier searches.
     held: u64,
     /// The number of states found so far; threads report theirs in batches.
     found: AtomicU64,
@@ -42,7 +42,7 @@ pub(super) struct Control<'a> {
     /// Set after the first violation if the search is to stop there: examine the rest of the level, but expand no
     /// state.
     pub(super) only_examine: AtomicBool,
-    /// The least rank at which the model panicked; states of higher rank are skipped.
+    /// The lowest rank of a state in which the model panicked. States of higher rank are skipped.
     pub(super) panicked_at: AtomicU32,
     panic: Mutex<Option<Caught>>,
     meter: Meter,
@@ -71,7 +71,7 @@ impl<'a> Control<'a> {
         self.started.elapsed().as_secs_f64()
     }
 
-    /// The number of states found, as far as threads have reported.
+    /// The number of states that the threads have reported so far.
     pub(super) fn found(&self) -> u64 {
         self.found.load(Relaxed)
     }
@@ -81,27 +81,27 @@ impl<'a> Control<'a> {
         self.halted.load(Relaxed)
     }
 
-    /// Ends the search as bounded. The first reason is kept.
+    /// Stops the search with a bounded result. Only the first reason is kept.
     pub(super) fn halt(&self, reason: String) {
-        self.reason.lock().expect("no panic while it is locked").get_or_insert(reason);
+        self.reason.lock().expect("the lock is not poisoned").get_or_insert(reason);
         self.halted.store(true, Relaxed);
     }
 
     pub(super) fn reason(&self) -> Option<String> {
-        self.reason.lock().expect("no panic while it is locked").clone()
+        self.reason.lock().expect("the lock is not poisoned").clone()
     }
 
-    /// Records a panic; the one with the least rank is kept.
+    /// Records a panic. Of several, the one with the lowest rank is kept.
     pub(super) fn panicked(&self, caught: Caught) {
         self.panicked_at.fetch_min(caught.rank, Relaxed);
-        let mut panic = self.panic.lock().expect("no panic while it is locked");
+        let mut panic = self.panic.lock().expect("the lock is not poisoned");
         if panic.as_ref().is_none_or(|known| caught.rank < known.rank) {
             *panic = Some(caught);
         }
     }
 
     pub(super) fn take_panic(&self) -> Option<Caught> {
-        self.panic.lock().expect("no panic while it is locked").take()
+        self.panic.lock().expect("the lock is not poisoned").take()
     }
 
     /// Reports the states that a thread found and examined since its last report, and enforces the limits.
@@ -109,14 +109,14 @@ impl<'a> Control<'a> {
         let found = self.found.fetch_add(found, Relaxed) + found;
         self.open.fetch_update(Relaxed, Relaxed, |open| Some(open.saturating_sub(examined))).ok();
         let limits = &self.options.limits;
-        if let Some(most) = limits.states.filter(|most| found >= *most) {
-            self.halt(plural(most, "state"));
+        if let Some(max) = limits.states.filter(|max| found >= *max) {
+            self.halt(plural(max, "state"));
         }
         if self.options.interrupt.as_ref().is_some_and(|flag| flag.load(Relaxed)) {
             self.halt("interrupted".to_owned());
         }
-        if let Some(most) = limits.seconds.filter(|most| self.seconds() >= *most) {
-            self.halt(plural(most, "second"));
+        if let Some(max) = limits.seconds.filter(|max| self.seconds() >= *max) {
+            self.halt(plural(max, "second"));
         }
         if self.polls.fetch_add(1, Relaxed).is_multiple_of(MEMORY) {
             self.watch(found);

@@ -22,13 +22,13 @@ impl Coverage {
     #[inline]
     pub(super) fn index(&mut self, kind: Kind) -> usize {
         let (address, length) = (kind.0.as_ptr() as usize, kind.0.len());
-        let place = (address.wrapping_mul(0x9e37_79b9_7f4a_7c15_u64 as usize) >> (usize::BITS - 6)) % CACHE;
-        let known = self.cache[place];
+        let slot = (address.wrapping_mul(0x9e37_79b9_7f4a_7c15_u64 as usize) >> (usize::BITS - 6)) % CACHE;
+        let known = self.cache[slot];
         if known.0 == address && known.1 == length {
             return known.2;
         }
         let index = self.find(kind);
-        self.cache[place] = (address, length, index);
+        self.cache[slot] = (address, length, index);
         index
     }
 

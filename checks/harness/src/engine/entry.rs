@@ -17,7 +17,7 @@ use stateright::Model;
 use std::convert::identity;
 use std::hash::Hash;
 
-/// Searches every reachable state of a model, and decides its claims.
+/// Searches every reachable state of a model, and checks its claims.
 ///
 /// Panics in the model's code are caught and reported with the run that leads to them.
 ///
@@ -33,7 +33,8 @@ where
     model.report(search_erased, options, (identity, identity), model.claims())
 }
 
-/// As [`search`], with the result in the types of another model, which has the same `claims`. `to` makes its states and actions.
+/// Like [`search`], but returns the report in the types of model `N`, which must have the same `claims`. `to`
+/// converts states and actions.
 pub(crate) fn search_as<M, N>(model: &M, options: &Options, to: Casts<M, N>, claims: &[Claim<N>]) -> Report<N>
 where
     M: Spec + Sync,
@@ -46,8 +47,8 @@ where
     Typed::new(model, BySpec).report(search_erased, options, to, claims)
 }
 
-/// Searches like [`search`], with an engine that is compiled for this model, whose states may then borrow. That takes the compiler
-/// seconds for each model, and gains a few percent at most.
+/// Searches like [`search`], with an engine monomorphized for this model, so states need not be `'static`.
+/// This costs seconds of compile time per model, and runs a few percent faster at most.
 #[must_use = "the report may hold a violation"]
 pub fn search_typed<M>(model: &M, options: &Options) -> Report<M>
 where
@@ -61,10 +62,10 @@ where
     report
 }
 
-/// Searches a plain stateright model, and decides its own `properties()`.
+/// Searches a plain stateright model, and checks its `properties()`.
 ///
 /// # Panics
-/// If one of them is `eventually`: such a property is about whole runs, and a search over states cannot decide it.
+/// If a property is `eventually`. Such a property is about whole runs, which a state search cannot check.
 #[must_use = "the report may hold a violation"]
 pub fn search_model<M>(model: &M, options: &Options) -> Report<M>
 where
@@ -122,7 +123,7 @@ where
     report
 }
 
-/// As [`search_symmetric`], with the result in the types of another model, as [`search_as`] has it.
+/// Like [`search_symmetric`], but returns the report in the types of model `N`; see [`search_as`].
 pub(crate) fn search_symmetric_as<M, C, N>(
     (model, symmetry): (&M, &Symmetry<M, C>),
     options: &Options,

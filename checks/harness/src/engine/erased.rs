@@ -1,8 +1,8 @@
-//! Any model as one type: [`Erased`]. The engine is compiled once for it, instead of once for every model that is searched, which
-//! takes seconds for each.
+//! The type-erased model, [`Erased`]. The engine is compiled once for it, which saves seconds of compile time
+//! per model.
 //!
-//! The model is called through a table of functions, once for each state (`expand.rs`) and once for each batch of successors. Only
-//! the states of samples and of reported runs lose their types one by one.
+//! Dynamic dispatch happens once per state (`expand.rs`) and once per batch of successors. Individual states
+//! are boxed only for samples and for reported runs.
 
 use super::boxed::{Action, AnyState, State, States};
 use super::expand::{Lists, Notes, Rules, Visit};
@@ -21,14 +21,14 @@ use std::hash::Hash;
 /// Any model, with its claims and kinds.
 pub(super) struct Erased<'m>(pub(super) &'m dyn Object);
 
-/// The comparison of whole states: of all in an audit, and else of a sample.
+/// How whole states are compared: every state in an audit, otherwise a sample.
 pub(super) struct Comparison<'a> {
     pub(super) is_audit: bool,
     /// Compares a state with those that have the same hash, and returns its fingerprint.
     pub(super) compare: &'a dyn Fn(u128, &dyn AnyState) -> u128,
 }
 
-/// The questions that a search asks a model.
+/// The object-safe interface through which a search calls a model.
 pub(super) trait Object: Sync {
     fn visit(
         &self,
@@ -57,17 +57,17 @@ pub(super) trait Object: Sync {
     fn is_stutter(&self, before: &State, after: &State) -> bool;
 }
 
-/// A model with its types.
+/// A model with its concrete types; implements [`Object`].
 pub(super) struct Typed<'m, M: Model, S> {
     model: &'m M,
     subject: S,
     claims: Vec<Claim<M>>,
 }
 
-/// A search of a model without its types.
+/// A search function for the type-erased model.
 type Search = for<'e> fn(&Erased<'e>, &Options) -> Report<Erased<'e>>;
 
-/// The functions that make a state and an action of `N` from those of `M`.
+/// The functions that convert a state and an action of `M` to those of `N`.
 pub(super) type Casts<M, N> =
     (fn(<M as Model>::State) -> <N as Model>::State, fn(<M as Model>::Action) -> <N as Model>::Action);
 
@@ -87,8 +87,8 @@ where
         &self.claims
     }
 
-    /// The report of `search`, which is given the model without its types, in the types of `N`. That may be the model itself, or
-    /// another one with the same claims.
+    /// Runs `search` on the type-erased model, and converts its report to the types of `N`. `N` is this
+    /// model, or another one with the same claims.
     pub(super) fn report<N: Model>(
         &self,
         search: Search,
@@ -257,7 +257,7 @@ fn trigger<'m, M: Model>(at: usize, shape: Shape<M>) -> Trigger<Erased<'m>> {
     }
 }
 
-/// The answer without a reason: reports ask the model itself for it.
+/// Converts a claim's result without a reason. Reports get the reason from the typed model.
 fn silently(holds: bool) -> Result<(), Option<Reason>> {
     if holds { Ok(()) } else { Err(None) }
 }
@@ -283,7 +283,7 @@ impl Model for Erased<'_> {
     }
 }
 
-/// Claims and kinds as the erased model has them.
+/// Takes claims and kinds from the erased model.
 #[derive(Clone, Copy)]
 pub(super) struct ByObject;
 

@@ -1,7 +1,7 @@
-//! The inner loop of a search: every step from one state.
+//! The inner loop of a search: expands one state.
 //!
-//! This file is the only part of the engine that is compiled for each model. The other parts see fingerprints, and queues of states
-//! without their types (`erased.rs`).
+//! This file is the only part of the engine that is compiled for each model. The other parts see only
+//! fingerprints and type-erased queues of states (`erased.rs`).
 
 use super::frontier::link;
 use super::reach::Steps;
@@ -9,40 +9,41 @@ use super::recent::Recent;
 use super::sample;
 use super::subject::Subject;
 use super::table::Seen;
-use super::tally::{Place, Tally};
+use super::tally::{Position, Tally};
 use quorate_spec::Claim;
 use stateright::Model;
 use std::any::Any;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
-/// The place of a state in the search, and the work that is wanted for it.
+/// The position of a state in the search, and the work to do for it.
 pub(super) struct Visit<'a> {
-    pub(super) at: Place,
-    /// The number that identifies the state in links.
+    pub(super) at: Position,
+    /// The number that stands for this state in its successors' parent links.
     pub(super) from: u32,
     /// Whether a claim is about steps, so that each action must be cloned for its evaluation.
     pub(super) has_step_claims: bool,
-    /// Whether steps are recorded, to find the states that can reach an end.
+    /// Whether steps are recorded, to find the states that can reach a terminal state.
     pub(super) records_steps: bool,
     /// Whether the states of this level are expanded, or only examined.
     pub(super) expands: bool,
     /// Whether a violation ends the expansion of this level.
     pub(super) stops_at_violation: bool,
-    /// Set when a violation has ended it.
+    /// Set once a violation has ended the expansion of this level.
     pub(super) only_examine: &'a AtomicBool,
-    /// Whether the state is examined a second time after its expansion, to test that the model answers alike (`purity.rs`).
+    /// Whether the state is examined again after its expansion, to test that the model is deterministic
+    /// (`purity.rs`).
     pub(super) is_repeated: bool,
 }
 
-/// The notes of one thread about the steps that it takes. They are the same for every model.
+/// One thread's records of the steps that it takes. Independent of the model's types.
 pub(super) struct Notes {
     pub(super) tally: Tally,
     /// The steps recorded in this level, if steps are recorded.
     pub(super) steps: Steps,
     pub(super) recent: Recent,
-    /// The fingerprint and the link of each state in the batch.
+    /// The fingerprint and the parent link of each state in the batch.
     pub(super) batch: Vec<(u128, u64)>,
-    /// The number of the action that is being taken, for the report of a panic.
+    /// The index of the action being taken, for the panic report.
     pub(super) doing: Option<u32>,
     /// The number of states that are still compared in full before sampling begins.
     early: u32,
@@ -66,7 +67,8 @@ impl Notes {
         self.early > 0 || sample::is_chosen(fingerprint)
     }
 
-    /// Records a step. Returns whether its state joins the batch: it does not if the thread met it a moment ago.
+    /// Records a step. Returns whether the successor joins the batch; it is left out if it is in the
+    /// recent-state cache.
     #[inline(always)]
     fn admit(&mut self, visit: &Visit<'_>, action: u32, fingerprint: u128) -> bool {
         self.early = self.early.saturating_sub(1);
@@ -80,7 +82,8 @@ impl Notes {
     }
 }
 
-/// Pushes an item if it is wanted. A processor cannot predict that, so a small and plain item is pushed and taken back without a branch.
+/// Pushes `item` if `is_wanted`. The branch is unpredictable, so a small item without a destructor is always
+/// pushed and then truncated away if unwanted.
 #[inline(always)]
 fn push_if<T>(list: &mut Vec<T>, item: T, is_wanted: bool) {
     if size_of::<T>() <= 32 && !std::mem::needs_drop::<T>() {
@@ -92,16 +95,17 @@ fn push_if<T>(list: &mut Vec<T>, item: T, is_wanted: bool) {
     }
 }
 
-/// The lists of one thread, which keep their memory from state to state.
+/// One thread's buffers, reused from state to state.
 pub(super) struct Lists<State, Action> {
     /// The successors that wait to be inserted into the table.
     pub(super) batch: Vec<State>,
     actions: Vec<Action>,
-    /// For a model without its types: the lists with its types, which are used instead of these.
+    /// For a type-erased model: the buffers with its concrete types, which are used instead of the fields
+    /// above.
     typed: Option<Box<dyn Any + Send>>,
 }
 
-/// The lists for the model `M`.
+/// The buffers for the model `M`.
 pub(super) type Buffers<M> = Lists<<M as Model>::State, <M as Model>::Action>;
 
 impl<State, Action> Lists<State, Action> {
@@ -109,14 +113,14 @@ impl<State, Action> Lists<State, Action> {
         Lists { batch: Vec::new(), actions: Vec::new(), typed: None }
     }
 
-    /// The lists with the types of the model.
+    /// The buffers with the model's concrete types.
     #[inline]
     pub(super) fn typed<S: Any + Send, A: Any + Send>(&mut self) -> &mut Lists<S, A> {
         let typed = self.typed.get_or_insert_with(|| Box::new(Lists::<S, A>::new()));
         typed.downcast_mut().expect("the lists of this model")
     }
 
-    /// Empties the batch, and gives `keep` each new state with its identity.
+    /// Drains the batch, and passes each new state with its id to `keep`.
     #[inline]
     pub(super) fn keep_new(&mut self, seen: &[Seen], mut keep: impl FnMut(State, u32)) {
         let mut seen = seen.iter();
@@ -136,8 +140,8 @@ pub(super) struct Rules<'a, M: Model, S> {
 }
 
 impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
-    /// Evaluates the claims about a state, and expands it if that is wanted. `identify` gives the fingerprint of a successor. Returns
-    /// whether the state is to be examined a second time.
+    /// Evaluates the state claims, and expands the state if `visit` says so. `identify` returns the
+    /// fingerprint of a successor. Returns whether the state must be examined a second time.
     #[inline]
     pub(super) fn visit(
         &self,
@@ -161,7 +165,8 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
         visit.is_repeated
     }
 
-    /// Takes every step from `state` and evaluates the claims about it. Returns whether the state is an end: only a fault changes it.
+    /// Takes every step from `state` and evaluates the step claims. Returns whether the state is terminal,
+    /// meaning that only a fault can change it.
     #[inline]
     fn expand(
         &self,
@@ -189,7 +194,12 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
             }
             tally.transitions += 1;
             if let Some(action) = &copy {
-                tally.step(model, claims, (state, action, &next), Place { action: Some(number), ..visit.at });
+                tally.step(
+                    model,
+                    claims,
+                    (state, action, &next),
+                    Position { action: Some(number), ..visit.at },
+                );
             }
             if is_stutter {
                 continue;

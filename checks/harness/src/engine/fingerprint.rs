@@ -1,4 +1,4 @@
-//! 128 bits of hash for any value that is `Hash`: the same bits in every run, on every machine, with any number of
+//! A 128-bit hash of any `Hash` value. It is the same in every run, on every machine, with any number of
 //! threads.
 //!
 //! Two 64-bit lanes with different fixed seeds absorb the same words, each by a folded multiply as in the foldhash
@@ -8,10 +8,10 @@
 //! A packed word is absorbed together with its shape: the widths of its integers, in order. So two different sequences
 //! of writes are two different inputs, no matter how they are split into words.
 //!
-//! There are two exceptions, and neither affects derived hashes. A signed integer is written as the unsigned integer of
-//! the same width, which is `Hasher`'s default; two values of one type have signed integers in the same places. And two
-//! byte strings written in sequence are not delimited; `Hash` delimits them itself, slices by a length before them and
-//! `str` by the byte 255 after them.
+//! There are two exceptions, and neither affects derived hashes. First, a signed integer is written as the
+//! unsigned integer of the same width, which is `Hasher`'s default; two values of one type have signed
+//! integers at the same positions. Second, consecutive byte strings are not delimited; `Hash` delimits them
+//! itself, with a length prefix for slices and a trailing byte 255 for `str`.
 
 use std::hash::{Hash, Hasher};
 
@@ -31,9 +31,9 @@ enum Part {
     U32,
     /// A `usize` that fits into one byte.
     Small,
-    /// The marker before a `usize` that does not.
+    /// The marker before a `usize` that does not fit into one byte.
     Wide,
-    /// One of the bytes that remain of a byte string after its blocks of eight.
+    /// A trailing byte of a byte string, after its eight-byte blocks.
     Byte,
 }
 
@@ -68,7 +68,7 @@ pub(super) fn scatter(packed: u128) -> u128 {
     spread ^ (spread >> 64)
 }
 
-/// A hasher with 128 bits of state and of result.
+/// A hasher with a 128-bit state and a 128-bit result.
 struct Fingerprinter {
     left: u64,
     right: u64,

@@ -3,7 +3,7 @@
 use super::table::Table;
 use std::collections::VecDeque;
 
-/// States in a chunk: enough to make taking one cheap, few enough that memory is freed as the level is consumed.
+/// States per chunk: enough to amortize taking one, few enough that memory is freed as the level is consumed.
 pub(super) const CHUNK: usize = 256;
 
 /// The states of a chunk, first in, first out.
@@ -36,9 +36,9 @@ impl<T: Send> Queue for VecDeque<T> {
 pub(super) struct Chunk<K> {
     /// The states, in the form in which the search stores them.
     pub(super) kept: K,
-    /// Their identities.
+    /// The ids of the states.
     pub(super) ids: Vec<u32>,
-    /// Their ranks in the level: the order in which a single thread would have found them.
+    /// The ranks of the states in the level: the order in which a single thread would have found them.
     pub(super) ranks: Vec<u32>,
     /// The number of the thread that produced the chunk. The same thread should free it, which is faster with most
     /// allocators.
@@ -60,11 +60,11 @@ impl<K: Queue> Chunk<K> {
     }
 }
 
-/// One level.
+/// The states of one breadth-first level.
 pub(super) struct Frontier<K> {
-    /// Its chunks, in the order in which they were produced.
+    /// The chunks, in the order in which they were produced.
     pub(super) chunks: Vec<Chunk<K>>,
-    /// The identity at every rank.
+    /// The state ids, indexed by rank.
     pub(super) order: Vec<u32>,
     /// Whether the chunks hold the states by ascending rank.
     pub(super) in_order: bool,
@@ -86,9 +86,9 @@ impl<K: Queue> Frontier<K> {
         Frontier { chunks, order, in_order: true }
     }
 
-    /// A level that several threads produced, with identities from `fresh` on. The links of its states hold (rank of
-    /// the parent, action), which does not depend on which thread was faster, so ranks are derived from them. Then each
-    /// link is replaced by its final form: (identity of the parent, action).
+    /// Builds a level that several threads produced, with ids from `fresh` on. Each state's link holds
+    /// (parent's rank, action), which does not depend on thread timing, so ranks are derived from the links.
+    /// Each link is then rewritten to its final form, (parent's id, action).
     pub(super) fn ranked(mut chunks: Vec<Chunk<K>>, table: &Table, parents: &[u32], fresh: u32) -> Self {
         // A counting sort by parent. Links arrive almost in that order, so memory is read nearly in sequence.
         let mut ends = vec![0_u32; parents.len()];
@@ -129,31 +129,31 @@ impl<K: Queue> Frontier<K> {
         if self.in_order {
             return self;
         }
-        let mut places: Vec<Option<K::Item>> =
+        let mut slots: Vec<Option<K::Item>> =
             std::iter::repeat_with(|| None).take(self.order.len()).collect();
         for mut chunk in self.chunks {
             for rank in chunk.ranks {
-                places[rank as usize] = chunk.kept.pop();
+                slots[rank as usize] = chunk.kept.pop();
             }
         }
         let mut chunks = vec![Chunk::new()];
-        for (kept, id) in places.into_iter().zip(&self.order) {
+        for (kept, id) in slots.into_iter().zip(&self.order) {
             if chunks.last().is_none_or(|chunk| chunk.len() == CHUNK) {
                 chunks.push(Chunk::new());
             }
-            let chunk = chunks.last_mut().expect("a chunk was just put there");
+            let chunk = chunks.last_mut().expect("a chunk was just pushed");
             chunk.push(kept.expect("every rank of a level belongs to one state"), *id);
         }
         Frontier::in_order(chunks)
     }
 }
 
-/// Packs the origin of a state: its parent, and the action that led to it.
+/// Packs a parent link: the parent state, and the index of the action taken there.
 pub(super) fn link(from: u32, action: u32) -> u64 {
     u64::from(from) << 32 | u64::from(action)
 }
 
-/// The two halves of a link.
+/// Unpacks a link into its parent and its action index.
 pub(super) fn unlink(link: u64) -> (u32, u32) {
     ((link >> 32) as u32, link as u32)
 }

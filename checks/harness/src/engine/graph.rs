@@ -6,18 +6,18 @@ use hashbrown::HashTable;
 use stateright::Model;
 use std::hash::Hash;
 
-/// One step of a graph.
+/// One edge of a state graph.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Edge<A> {
-    /// The number of the state before.
+    /// The index of the source state.
     pub from: u32,
     /// The action taken.
     pub action: A,
-    /// The number of the state after.
+    /// The index of the target state.
     pub to: u32,
 }
 
-/// States and steps, numbered breadth-first: the same in every run.
+/// A state graph, numbered in breadth-first order. The numbering is deterministic.
 pub struct Graph<M: Model> {
     /// The states. The initial ones come first.
     pub states: Vec<M::State>,
@@ -25,14 +25,14 @@ pub struct Graph<M: Model> {
     pub initial: usize,
     /// The distance of each state from the initial ones, in steps.
     pub depths: Vec<u32>,
-    /// Every step between two states of the graph, ordered by the state before.
+    /// Every step between two states of the graph, ordered by source state.
     pub edges: Vec<Edge<M::Action>>,
     /// The number of states that were not expanded because the graph was full. 0: the graph is complete.
     pub open: usize,
 }
 
-/// The graph of a model, limited to `most` states.
-pub fn graph<M>(model: &M, most: usize) -> Graph<M>
+/// Builds the state graph of a model, with at most `max` states.
+pub fn graph<M>(model: &M, max: usize) -> Graph<M>
 where
     M: Model,
     M::State: Clone + Eq + Hash,
@@ -42,7 +42,7 @@ where
         Graph { states: Vec::new(), initial: 0, depths: Vec::new(), edges: Vec::new(), open: 0 };
     let mut known = HashTable::new();
     for (_, state) in steps::initial(model) {
-        number(&mut graph, &mut known, state, 0, most);
+        number(&mut graph, &mut known, state, 0, max);
     }
     graph.initial = graph.states.len();
     let mut from = 0;
@@ -52,7 +52,7 @@ where
         for action in steps::offers(model, &state) {
             let Some(next) = steps::take(model, &state, action.clone()) else { continue };
             let depth = graph.depths[from] + 1;
-            let Some(to) = number(&mut graph, &mut known, next, depth, most) else {
+            let Some(to) = number(&mut graph, &mut known, next, depth, max) else {
                 // If not all successors of a state fit, the state counts as open, and none of its steps is kept.
                 graph.edges.truncate(before);
                 graph.open += 1;
@@ -65,13 +65,13 @@ where
     graph
 }
 
-/// The number of a state, new if the state is; `None` if the graph is full.
+/// The index of `state`, which is added if it is new; `None` if the graph is full.
 fn number<M: Model>(
     graph: &mut Graph<M>,
     known: &mut HashTable<u32>,
     state: M::State,
     depth: u32,
-    most: usize,
+    max: usize,
 ) -> Option<u32>
 where
     M::State: Eq + Hash,
@@ -81,7 +81,7 @@ where
     if let Some(number) = known.find(print, |number| graph.states[*number as usize] == state) {
         return Some(*number);
     }
-    if graph.states.len() >= most {
+    if graph.states.len() >= max {
         return None;
     }
     let number = graph.states.len() as u32;

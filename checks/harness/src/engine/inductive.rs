@@ -37,15 +37,15 @@ pub enum Induction<M: Model> {
     NotPreserved {
         /// The state before: the first such state in the order of enumeration.
         before: M::State,
-        /// The step.
+        /// The action taken.
         action: M::Action,
         /// The state after.
         after: M::State,
     },
-    /// A step from a state that satisfies the invariant, or an initial state, leaves the enumerated states: nothing was
-    /// shown.
+    /// This state was not enumerated, although it is an initial state or a successor of a state that
+    /// satisfies the invariant. Nothing was proved.
     NotClosed(M::State),
-    /// No enumerated state satisfies the invariant, or no such state has a step: nothing was shown.
+    /// No enumerated state satisfies the invariant, or no such state has a step. Nothing was proved.
     Vacuous,
 }
 
@@ -66,24 +66,26 @@ where
             Induction::Inductive { states, satisfying, steps } => {
                 write!(
                     f,
-                    "inductive (true in {satisfying} of {}, kept by {})",
+                    "inductive (true in {satisfying} of {}, preserved by {})",
                     plural(states, "state"),
                     plural(steps, "step")
                 )
             }
-            Induction::NotInitially(state) => write!(f, "false at first: {state:?}"),
+            Induction::NotInitially(state) => write!(f, "false in an initial state: {state:?}"),
             Induction::NotPreserved { before, action, after } => {
                 write!(f, "not preserved:\n  {before:?}\n  {action:?}\n  {after:?}")
             }
             Induction::NotClosed(state) => write!(f, "not among the enumerated states: {state:?}"),
-            Induction::Vacuous => f.write_str("vacuous: no state satisfies it, or none of these has a step"),
+            Induction::Vacuous => {
+                f.write_str("vacuous: no state satisfies the invariant, or no such state has a step")
+            }
         }
     }
 }
 
 /// A failure, with the index of its state in the enumeration.
 struct Failure<M: Model> {
-    place: u64,
+    index: u64,
     what: Induction<M>,
 }
 
@@ -131,11 +133,11 @@ where
     if let Some(message) = panicked.into_inner().unwrap_or_else(PoisonError::into_inner) {
         panic!("{message}");
     }
-    if let Some(failure) = first.into_inner().expect("a panic has left the scope already") {
+    if let Some(failure) = first.into_inner().expect("a panic would have been propagated above") {
         return failure.what;
     }
     let Counts { states, satisfying, steps } =
-        total.into_inner().expect("a panic has left the scope already");
+        total.into_inner().expect("a panic would have been propagated above");
     if steps == 0 {
         return Induction::Vacuous;
     }
@@ -143,7 +145,7 @@ where
     missing.map_or(Induction::Inductive { states, satisfying, steps }, Induction::NotClosed)
 }
 
-/// The states that were enumerated, and those to which steps lead and that were not, so far.
+/// Tracks closure: the states enumerated so far, and the successors that have not been enumerated yet.
 struct Reached<S> {
     enumerated: HashSet<u128>,
     others: HashMap<u128, S>,
@@ -156,7 +158,7 @@ impl<S> Default for Reached<S> {
 }
 
 impl<S: Hash> Reached<S> {
-    /// A step leads to this state, or a run begins there.
+    /// Records a successor or an initial state.
     fn note(&mut self, state: S) {
         let print = fingerprint(&state);
         if !self.enumerated.contains(&print) {
@@ -164,7 +166,7 @@ impl<S: Hash> Reached<S> {
         }
     }
 
-    /// These states are enumerated.
+    /// Marks the states with these fingerprints as enumerated.
     fn enumerate(&mut self, prints: &[u128]) {
         self.enumerated.extend(prints);
         if !self.others.is_empty() {
@@ -172,7 +174,7 @@ impl<S: Hash> Reached<S> {
         }
     }
 
-    /// A state that was never enumerated, the same with any number of threads.
+    /// A reached state that was never enumerated. The choice does not depend on the number of threads.
     fn missing(self) -> Option<S> {
         self.others.into_iter().min_by_key(|(print, _)| *print).map(|(_, state)| state)
     }
@@ -189,9 +191,9 @@ fn work<M: Model>(
     M::Action: Clone,
 {
     let mut counts = Counts { states: 0, satisfying: 0, steps: 0 };
-    let known = |place: u64| {
-        let first = first.lock().expect("no panic while it is locked");
-        first.as_ref().is_some_and(|failure| failure.place < place)
+    let known = |index: u64| {
+        let first = first.lock().expect("the lock is not poisoned");
+        first.as_ref().is_some_and(|failure| failure.index < index)
     };
     loop {
         let (start, batch) = {
@@ -205,14 +207,14 @@ fn work<M: Model>(
         }
         let prints: Vec<u128> = batch.iter().map(fingerprint).collect();
         let mut after = Vec::new();
-        for (place, state) in (start..).zip(batch) {
+        for (index, state) in (start..).zip(batch) {
             counts.states += 1;
             let what = caught(|| one(model, invariant, typed, state, (&mut counts, &mut after)))
-                .unwrap_or_else(|message| panic!("in state {place} of those enumerated: {message}"));
+                .unwrap_or_else(|message| panic!("in enumerated state {index}: {message}"));
             if let Some(what) = what {
-                let mut first = first.lock().expect("no panic while it is locked");
-                if first.as_ref().is_none_or(|failure| place < failure.place) {
-                    *first = Some(Failure { place, what });
+                let mut first = first.lock().expect("the lock is not poisoned");
+                if first.as_ref().is_none_or(|failure| index < failure.index) {
+                    *first = Some(Failure { index, what });
                 }
                 break;
             }
@@ -221,7 +223,7 @@ fn work<M: Model>(
         reached.enumerate(&prints);
         after.into_iter().for_each(|state| reached.note(state));
     }
-    let mut total = total.lock().expect("no panic while it is locked");
+    let mut total = total.lock().expect("the lock is not poisoned");
     total.states += counts.states;
     total.satisfying += counts.satisfying;
     total.steps += counts.steps;

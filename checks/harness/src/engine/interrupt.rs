@@ -4,8 +4,8 @@ use std::sync::{Arc, OnceLock, atomic::AtomicBool, atomic::Ordering::Relaxed};
 
 static FLAG: OnceLock<Arc<AtomicBool>> = OnceLock::new();
 
-/// The flag that Ctrl-C raises, for [`Options::interrupt`](super::Options::interrupt). The first call in a process
-/// installs the handler. A second Ctrl-C ends the process at once.
+/// The flag that Ctrl-C sets, for [`Options::interrupt`](super::Options::interrupt). The first call in a
+/// process installs the handler. A second Ctrl-C exits the process immediately.
 pub fn on_ctrl_c() -> Arc<AtomicBool> {
     let flag = FLAG.get_or_init(|| {
         let flag = Arc::new(AtomicBool::new(false));
@@ -15,7 +15,7 @@ pub fn on_ctrl_c() -> Arc<AtomicBool> {
                 std::process::exit(130);
             }
         });
-        // If the program already handles Ctrl-C itself, its handler stays, and the flag is never raised.
+        // If the program already handles Ctrl-C itself, its handler stays, and the flag is never set.
         drop(installed);
         flag
     });

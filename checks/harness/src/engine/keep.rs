@@ -22,7 +22,7 @@ use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 pub trait Packed: Sized {
     /// The state as 16 bytes.
     fn pack(&self) -> u128;
-    /// The state back from its bytes.
+    /// Reconstructs the state from the result of `pack`.
     fn unpack(packed: u128) -> Self;
 }
 
@@ -48,7 +48,7 @@ pub(super) trait Keep<M: Model>: Sync {
     /// Compares a state with the first state that had the same fingerprint. Called for a sample of states.
     fn arrive(&self, model: &M, print: u128, state: &M::State);
 
-    /// The flaws found by these comparisons. The next search starts with none.
+    /// Takes the flaws that `arrive` has found, so that the next search starts with none.
     fn flaws(&self) -> Flaws<M>;
 
     /// Whether states are identified only up to an equivalence, so that two states with one fingerprint may differ.
@@ -56,8 +56,8 @@ pub(super) trait Keep<M: Model>: Sync {
         false
     }
 
-    /// Visits the first state of `queue`, and adds its successors to the batch, except those found in the cache. Returns the state
-    /// if it is to be examined a second time.
+    /// Visits the first state of `queue`, and adds its successors to the batch, except those in the
+    /// recent-state cache. Returns the state if it must be examined a second time.
     #[inline]
     fn visit<S: Subject<M>>(
         &self,
@@ -80,7 +80,8 @@ pub(super) trait Keep<M: Model>: Sync {
         rules.visit((&state, visit), notes, buffers, identify).then_some(state)
     }
 
-    /// Empties the batch, of whose states the table has said `seen`. The new states go into `chunk`.
+    /// Drains the batch into `chunk`, keeping only new states. `seen` holds the table's result for each
+    /// state.
     #[inline]
     fn store(&self, _: &M, buffers: &mut Buffers<M>, seen: &[Seen], chunk: &mut Chunk<Self::Queue>) {
         buffers.keep_new(seen, |state, id| chunk.push(self.keep(state), id));
@@ -108,7 +109,7 @@ impl<M: Model> Default for Flaws<M> {
 pub(super) struct Plain<M: Model> {
     sample: Sample<M>,
     audited: Option<Audited<M>>,
-    /// The hash of a state, for the copies that are compared.
+    /// Hashes a state; used on the clones that are compared.
     hash: fn(&M::State) -> u128,
 }
 
@@ -117,7 +118,7 @@ impl<M: Model> Plain<M> {
         Plain { sample: Sample::new(), audited: is_audited.then(|| Audited::new(hash)), hash }
     }
 
-    /// The fingerprint of a state with the hash `print`. In an audit, no other state has it.
+    /// The fingerprint of a state with the hash `print`. In an audit the fingerprint is unique.
     #[inline]
     pub(super) fn distinct(&self, print: u128, state: &M::State) -> u128
     where
@@ -129,7 +130,8 @@ impl<M: Model> Plain<M> {
         }
     }
 
-    /// Compares a state that has the hash `print` in full, for the audit or else for the sample. Returns its fingerprint.
+    /// Compares a state by `Eq` in the audit, or else in the sample. `print` is its hash. Returns its
+    /// fingerprint.
     pub(super) fn compare(&self, print: u128, state: &(impl Like<M::State> + ?Sized)) -> u128
     where
         M::State: Clone + Eq,
@@ -217,7 +219,7 @@ where
         let back = M::State::unpack(state.pack());
         assert!(
             back == *state,
-            "a state is not the same after packing and unpacking: `Packed` of {} leaves something out",
+            "a state is not the same after packing and unpacking: `Packed` of {} omits part of the state",
             std::any::type_name::<M::State>()
         );
     }
@@ -262,7 +264,7 @@ pub(super) fn encode<S: Serialize>(state: &S) -> Box<[u8]> {
     })
 }
 
-/// The state from its bytes.
+/// Decodes a state.
 pub(super) fn decode<S: DeserializeOwned>(bytes: &[u8]) -> S {
     postcard::from_bytes(bytes).unwrap_or_else(|error| panic!("an encoded state does not decode: {error}"))
 }
@@ -283,7 +285,7 @@ where
         let bytes = encode(&state);
         if self.tried.load(Relaxed) < TRIED {
             self.tried.fetch_add(1, Relaxed);
-            try_back(&state, &bytes);
+            assert_round_trip(&state, &bytes);
         }
         bytes
     }
@@ -298,7 +300,7 @@ where
     fn arrive(&self, _: &M, print: u128, state: &M::State) {
         self.sample.arrive(print, state, fingerprint);
         if is_chosen(print) {
-            try_back(state, &encode(state));
+            assert_round_trip(state, &encode(state));
         }
     }
 
@@ -309,10 +311,10 @@ where
 
 /// # Panics
 /// If the bytes do not decode to the state.
-fn try_back<S: Eq + DeserializeOwned>(state: &S, bytes: &[u8]) {
+fn assert_round_trip<S: Eq + DeserializeOwned>(state: &S, bytes: &[u8]) {
     assert!(
         decode::<S>(bytes) == *state,
-        "a state is not the same after encoding and decoding: serde of {} leaves something out",
+        "a state is not the same after encoding and decoding: serde of {} omits part of the state",
         std::any::type_name::<S>()
     );
 }

@@ -2,12 +2,13 @@
 //!
 //! * Counterexamples are shortest runs, and the same run with any number of threads: the first shortest run in the
 //!   order in which the model lists its actions.
-//! * An expanded state costs about 40 bytes: 128 bits of fingerprint and a link to its parent. Whole states are stored
-//!   only in the frontier.
-//! * The search counts how often each claim was triggered. A claim that never was is [`Verdict::Vacuous`].
-//! * A search that was cut is [`Ended::Bounded`], whatever cut it.
-//! * A search tests its own premises on a sample: `Hash` and `Eq` agree, the model is a function of its state, and a
-//!   canonical form merges only equivalent states. If one fails, the verdict is [`Verdict::Unsound`].
+//! * An expanded state costs about 40 bytes: a 128-bit fingerprint and a link to its parent. Whole states are
+//!   stored only in the frontier.
+//! * The search counts how often each claim was triggered. A claim that was never triggered is
+//!   [`Verdict::Vacuous`].
+//! * A search that any limit stops early is [`Ended::Bounded`].
+//! * A search tests its own assumptions on a sample: `Hash` and `Eq` agree, the model is deterministic, and a
+//!   canonical form merges only equivalent states. If one of them fails, the verdict is [`Verdict::Unsound`].
 //!
 //! ```
 //! use quorate::prelude::*;

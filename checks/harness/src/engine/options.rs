@@ -3,18 +3,18 @@
 use crate::threads::ThreadBudget;
 use std::sync::{Arc, atomic::AtomicBool};
 
-/// How the engine remembers the states that it has seen.
+/// How the engine stores visited states.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Store {
-    /// 128 bits of hash per state. Two states may collide; the report prints the odds.
+    /// A 128-bit hash per state. Two states may collide; the report gives the probability.
     #[default]
     Fingerprint,
-    /// Whole states, compared by `Eq`. Slow and large, but it detects a `Hash` that leaves something out.
+    /// Whole states, compared by `Eq`. Slow and large, but it detects a `Hash` that omits a field.
     Audit,
 }
 
-/// Limits that cut a search. A search that was cut ends in [`Ended::Bounded`](super::Ended::Bounded) and is never
-/// green.
+/// Limits that stop a search early. Such a search ends in [`Ended::Bounded`](super::Ended::Bounded) and never
+/// passes.
 #[derive(Clone, Copy, PartialEq, Debug, Default)]
 pub struct Limits {
     /// Distinct states. The search may overshoot by the states that its threads are working on.
@@ -31,7 +31,8 @@ pub struct Limits {
 }
 
 impl Limits {
-    /// These limits, with unset ones taken from `others`. For `process`, the lower of the two applies.
+    /// Returns these limits, with unset ones taken from `others`. For `process`, the lower of the two
+    /// applies.
     pub fn or(self, others: Limits) -> Limits {
         Limits {
             states: self.states.or(others.states),
@@ -51,7 +52,7 @@ pub enum Stop {
     Exhausted,
     /// Also when every claim is violated or reached.
     AllDecided,
-    /// Also when the first violation is found. It is a shortest one.
+    /// Also at the first violation, which has a shortest counterexample.
     FirstViolation,
 }
 
@@ -60,17 +61,17 @@ pub enum Stop {
 pub struct Options {
     /// Worker threads, at least 1. The result does not depend on their number.
     pub threads: usize,
-    /// The free threads of searches that run at the same time. `None`: this one runs alone.
+    /// The thread budget shared with concurrent searches; `None` if this search runs alone.
     pub crew: Option<Arc<ThreadBudget>>,
-    /// How states are remembered.
+    /// How visited states are stored.
     pub store: Store,
-    /// Limits that cut the search.
+    /// Limits that stop the search early.
     pub limits: Limits,
     /// When to end early.
     pub stop: Stop,
     /// Show a progress line on stderr: states per second, depth, frontier, memory.
     pub progress: bool,
-    /// The name of the search in that line.
+    /// The name of the search in the progress line.
     pub label: String,
     /// Set this flag from outside (for example by [`on_ctrl_c`](super::on_ctrl_c)) to end the search as bounded.
     pub interrupt: Option<Arc<AtomicBool>>,

@@ -1,11 +1,11 @@
 //! Rebuilds a run from the links between states and their parents.
 //!
-//! The search keeps no runs. For each state, the table has an identity (a number) and a link: the identity of the parent, and the
-//! index of the action that led from it. The links are followed back to an initial state.
+//! The search stores no runs. For each state, the table has a numeric id and a link: the id of the parent,
+//! and the index of the action taken there. The links are followed back to an initial state.
 //!
-//! The run is then replayed from that state. Each state must have the identity that the search recorded for it. If
-//! the model answers differently this time, it is not a function of its state; the run is then followed as far as
-//! possible, and the difference is reported.
+//! The run is then replayed from that state. Each replayed state must have the id that the search recorded.
+//! If it does not, the model is nondeterministic; the run is then followed as far as possible, and the
+//! difference is reported.
 
 use super::frontier::unlink;
 use super::keep::Keep;
@@ -23,8 +23,8 @@ pub(super) const ROOT: u32 = u32::MAX;
 pub(super) struct Retraced<M: Model> {
     /// The run, as far as it could be followed; `None` if even its initial state was not found.
     pub(super) run: Option<Run<M>>,
-    /// The first difference in the model's answers, if any.
-    pub(super) odd: Option<String>,
+    /// The first difference between the search and the replay, if any.
+    pub(super) difference: Option<String>,
     /// Whether the run was followed to its end.
     pub(super) whole: bool,
 }
@@ -43,46 +43,47 @@ where
     M::Action: Clone,
     K: Keep<M>,
 {
-    /// The run to the state with identity `id`, followed by the action with the index `then`, if there is one.
+    /// The run to the state `id`, followed by the action with the index `then`, if there is one.
     pub(super) fn run(&self, id: u32, then: Option<u32>) -> Retraced<M> {
-        let mut places = vec![(id, 0)];
+        let mut path = vec![(id, 0)];
         let (mut from, mut number) = unlink(self.table.link(id));
         while from != ROOT {
-            places.last_mut().expect("it was never empty").1 = number;
-            places.push((from, 0));
+            path.last_mut().expect("the path is not empty").1 = number;
+            path.push((from, 0));
             (from, number) = unlink(self.table.link(from));
         }
-        places.last_mut().expect("it was never empty").1 = number;
-        places.reverse();
-        let mut retraced = Retraced { run: None, odd: None, whole: false };
-        let follow = AssertUnwindSafe(|| self.follow(&places, then, &mut retraced));
+        path.last_mut().expect("the path is not empty").1 = number;
+        path.reverse();
+        let mut retraced = Retraced { run: None, difference: None, whole: false };
+        let follow = AssertUnwindSafe(|| self.follow(&path, then, &mut retraced));
         if let Err(panic) = catch_unwind(follow) {
-            let message = format!("it panicked when a run was taken again: {}", panic_message(&*panic));
-            retraced.odd.get_or_insert(message);
+            let message = format!("it panicked when a run was replayed: {}", panic_message(&*panic));
+            retraced.difference.get_or_insert(message);
         }
         retraced
     }
 
-    /// Follows states by identity, each with the index of the initial state or action that leads to it.
-    fn follow(&self, places: &[(u32, u32)], then: Option<u32>, retraced: &mut Retraced<M>) {
-        let [(first, number), steps @ ..] = places else { return };
+    /// Replays `path`: a list of state ids, each with the index of the initial state or action that leads to
+    /// it.
+    fn follow(&self, path: &[(u32, u32)], then: Option<u32>, retraced: &mut Retraced<M>) {
+        let [(first, number), steps @ ..] = path else { return };
         let mut inits = self.model.init_states().into_iter().map(|state| ((), Some(state))).collect();
-        let odd = &mut retraced.odd;
+        let difference = &mut retraced.difference;
         let what = || format!("initial state {number}");
-        let Some(((), init)) = self.pick(&mut inits, *first, *number, odd, what) else { return };
+        let Some(((), init)) = self.pick(&mut inits, *first, *number, difference, what) else { return };
         let run = retraced.run.insert(Run { init, steps: Vec::new() });
         for (index, (id, number)) in steps.iter().enumerate() {
             let before = run.last();
             let mut next = self.successors(before);
             let what = || format!("action {number} after {} of a run", plural(index, "step"));
-            let Some(step) = self.pick(&mut next, *id, *number, odd, what) else { return };
+            let Some(step) = self.pick(&mut next, *id, *number, difference, what) else { return };
             run.steps.push(step);
         }
         let Some(number) = then else {
             retraced.whole = true;
             return;
         };
-        // The claim judges the last step, so its target is not compared with the table.
+        // The claim is evaluated on the last step, so the target of that step is not compared with the table.
         let last = action(self.model, run.last(), number)
             .and_then(|action| Some((action.clone(), self.model.next_state(run.last(), action)?)));
         match last {
@@ -91,8 +92,9 @@ where
                 retraced.whole = true;
             }
             None => {
-                let (after, was) = (run.len(), "was possible, and no longer is");
-                odd.get_or_insert(format!("action {number} after {} of a run {was}", plural(after, "step")));
+                let (after, was) = (run.len(), "was possible in the search, but not in the replay");
+                difference
+                    .get_or_insert(format!("action {number} after {} of a run {was}", plural(after, "step")));
             }
         }
     }
@@ -111,7 +113,7 @@ where
         alternatives: &mut Vec<(A, Option<M::State>)>,
         id: u32,
         number: u32,
-        odd: &mut Option<String>,
+        difference: &mut Option<String>,
         what: impl Fn() -> String,
     ) -> Option<(A, M::State)> {
         let mut print = None;
@@ -124,7 +126,10 @@ where
         }
         let other = print.map_or_else(|| "nothing".to_owned(), |print| format!("state {print:032x}"));
         let where_to = self.table.print_of(id).map_or_else(String::new, |print| format!(" {print:032x}"));
-        odd.get_or_insert(format!("{} was state{where_to}, and is {other} when it is asked again", what()));
+        difference.get_or_insert(format!(
+            "{} gave state{where_to} in the search, but {other} in the replay",
+            what()
+        ));
         alternatives.drain(..).find_map(|(action, state)| {
             let state = state?;
             let print = self.keep.fingerprint(self.model, &state);

@@ -1,4 +1,5 @@
-//! Checks that the model is a function of its state, by examining a sample of states twice.
+//! Checks that the model is deterministic (a pure function of its state), by examining a sample of states
+//! twice.
 //!
 //! The first examination takes place during the search, the second after it. They compare the actions in their order,
 //! the successors, and the values of the claims. They differ if a step depends on the order of a `HashMap`, on a clock,
@@ -15,22 +16,22 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 
-/// The number of states that each thread samples at first; later states are chosen by identity.
+/// The number of states that each thread samples at the start. Later states are sampled by id.
 pub(super) const EARLY: u32 = 500;
-/// The most states kept for a second examination.
-const KEPT: u32 = 4_000;
+/// The maximum number of states kept for a second examination.
+const MAX_KEPT: u32 = 4_000;
 /// The number of initial states whose fingerprints are recorded.
 const INITIAL: usize = 1_000;
-/// How often a step is repeated in search of the state that it led to at first.
+/// How often a nondeterministic step is repeated to reproduce both of its results.
 const TRIES: usize = 16;
-/// The most differences that are reported.
-const LINES: usize = 10;
+/// The maximum number of differences reported.
+const MAX_LINES: usize = 10;
 
-/// One proof that a model is not a function of its state.
+/// Evidence that a model is nondeterministic.
 pub struct Impurity<M: Model> {
-    /// The question that was asked twice, and both answers.
+    /// Describes the call that was repeated, and both results.
     pub says: String,
-    /// The state about which it was asked, if any.
+    /// The state in which the results differed, if any.
     pub at: Option<M::State>,
     /// The two states to which one step led, if both could be reproduced.
     pub values: Option<(M::State, M::State)>,
@@ -42,33 +43,33 @@ struct Seen {
     kind: Kind,
     to: Option<u128>,
     outside: bool,
-    /// It may never happen, or changes nothing.
+    /// Whether the action is a fault or a stutter.
     is_fault: bool,
     truths: Vec<Truth>,
 }
 
 /// Everything that is compared about one state.
-struct Look {
+struct Examination {
     actions: Vec<Seen>,
     truths: Vec<Truth>,
 }
 
 /// The parts of a search that an examination needs.
-pub(super) struct Eye<'a, M: Model, K, S> {
+pub(super) struct Examiner<'a, M: Model, K, S> {
     pub(super) model: &'a M,
     pub(super) keep: &'a K,
     pub(super) subject: S,
     pub(super) claims: &'a [Claim<M>],
 }
 
-impl<M, K, S> Eye<'_, M, K, S>
+impl<M, K, S> Examiner<'_, M, K, S>
 where
     M: Model,
     M::Action: Clone,
     K: Keep<M>,
     S: Subject<M>,
 {
-    fn look(&self, state: &M::State) -> Look {
+    fn examine(&self, state: &M::State) -> Examination {
         let mut actions = Vec::new();
         self.model.actions(state, &mut actions);
         let actions: Vec<Seen> = actions.into_iter().map(|action| self.step(state, action)).collect();
@@ -77,7 +78,7 @@ where
             Truth::Silent if is_end => claim.at_end(self.model, state),
             truth => truth,
         };
-        Look { actions, truths: self.claims.iter().map(truth).collect() }
+        Examination { actions, truths: self.claims.iter().map(truth).collect() }
     }
 
     fn step(&self, state: &M::State, action: M::Action) -> Seen {
@@ -95,7 +96,7 @@ where
     }
 
     /// The first difference between two examinations of a state.
-    fn compare(&self, state: &M::State, one: &Look, other: &Look) -> Option<Impurity<M>>
+    fn compare(&self, state: &M::State, one: &Examination, other: &Examination) -> Option<Impurity<M>>
     where
         M::State: Clone,
     {
@@ -126,12 +127,14 @@ where
             Some((self.claims[at].id(), word(one[at]), word(other[at])))
         };
         if let Some((id, one, other)) = differs(&one.truths, &other.truths) {
-            return says(format!("claim {id} {one} in a state, and then {other} in the same"));
+            return says(format!("claim {id} {one} in a state, and then {other} in the same state"));
         }
         let step =
             pairs().find_map(|(number, (one, other))| Some((number, differs(&one.truths, &other.truths)?)));
         step.and_then(|(number, (id, one, other))| {
-            says(format!("claim {id} {one} over action {number} of a state, and then {other} over the same"))
+            says(format!(
+                "claim {id} {one} over action {number} of a state, and then {other} over the same action"
+            ))
         })
     }
 
@@ -162,7 +165,7 @@ fn destination(seen: &Seen) -> String {
 
 fn word(truth: Truth) -> &'static str {
     match truth {
-        Truth::Silent => "said nothing",
+        Truth::Silent => "was not triggered",
         Truth::Holds => "held",
         Truth::Broken => "was broken",
     }
@@ -170,10 +173,10 @@ fn word(truth: Truth) -> &'static str {
 
 /// The sample of states, with the result of their first examination.
 pub(super) struct Purity<M: Model> {
-    seen: Mutex<Vec<(M::State, Look)>>,
+    seen: Mutex<Vec<(M::State, Examination)>>,
     count: AtomicU32,
     /// Differences found elsewhere, for example when a run was replayed.
-    odd: Mutex<Vec<String>>,
+    difference: Mutex<Vec<String>>,
 }
 
 impl<M: Model> Purity<M>
@@ -182,40 +185,46 @@ where
     M::Action: Clone,
 {
     pub(super) fn new() -> Self {
-        Purity { seen: Mutex::default(), count: AtomicU32::new(0), odd: Mutex::default() }
+        Purity { seen: Mutex::default(), count: AtomicU32::new(0), difference: Mutex::default() }
     }
 
-    /// Examines a state for the first time, if there is room for another.
-    pub(super) fn look<K: Keep<M>, S: Subject<M>>(&self, eye: &Eye<'_, M, K, S>, state: &M::State) {
-        if self.count.load(Relaxed) < KEPT {
+    /// Examines a state for the first time, unless the sample is full.
+    pub(super) fn examine<K: Keep<M>, S: Subject<M>>(
+        &self,
+        examiner: &Examiner<'_, M, K, S>,
+        state: &M::State,
+    ) {
+        if self.count.load(Relaxed) < MAX_KEPT {
             self.count.fetch_add(1, Relaxed);
-            let look = eye.look(state);
-            lock(&self.seen).push((state.clone(), look));
+            let examination = examiner.examine(state);
+            lock(&self.seen).push((state.clone(), examination));
         }
     }
 
     /// Records a difference that was found elsewhere.
     pub(super) fn note(&self, says: String) {
-        lock(&self.odd).push(says);
+        lock(&self.difference).push(says);
     }
 
     /// Examines every sampled state again. Returns the differences, and the number of states.
-    pub(super) fn look_again<K: Keep<M>, S: Subject<M>>(
+    pub(super) fn examine_again<K: Keep<M>, S: Subject<M>>(
         &self,
-        eye: &Eye<'_, M, K, S>,
+        examiner: &Examiner<'_, M, K, S>,
     ) -> (Vec<Impurity<M>>, u64) {
         self.count.store(0, Relaxed);
-        let odd = std::mem::take(&mut *lock(&self.odd)).into_iter();
-        let mut list: Vec<Impurity<M>> = odd.map(|says| Impurity { says, at: None, values: None }).collect();
+        let difference = std::mem::take(&mut *lock(&self.difference)).into_iter();
+        let mut list: Vec<Impurity<M>> =
+            difference.map(|says| Impurity { says, at: None, values: None }).collect();
         let looks = lock(&self.seen).len() as u64;
         for (state, before) in std::mem::take(&mut *lock(&self.seen)) {
-            if list.len() >= LINES {
+            if list.len() >= MAX_LINES {
                 break;
             }
-            let differs = catch_unwind(AssertUnwindSafe(|| eye.compare(&state, &before, &eye.look(&state))));
+            let differs = catch_unwind(AssertUnwindSafe(|| {
+                examiner.compare(&state, &before, &examiner.examine(&state))
+            }));
             let found = differs.unwrap_or_else(|panic| {
-                let says =
-                    format!("it panicked when a state was looked at again: {}", panic_message(&*panic));
+                let says = format!("it panicked when a state was examined again: {}", panic_message(&*panic));
                 Some(Impurity { says, at: Some(state.clone()), values: None })
             });
             list.extend(found);
@@ -232,7 +241,7 @@ pub(super) struct Initial {
 }
 
 impl Initial {
-    /// Records the next one.
+    /// Records the fingerprint of the next initial state.
     pub(super) fn note(&mut self, print: u128) {
         if self.prints.len() < INITIAL {
             self.prints.push(print);
@@ -258,10 +267,7 @@ impl Initial {
         });
         let says = match catch_unwind(ask) {
             Err(panic) => {
-                format!(
-                    "it panicked when it was asked for its initial states again: {}",
-                    panic_message(&*panic)
-                )
+                format!("it panicked when its initial states were listed again: {}", panic_message(&*panic))
             }
             Ok(again) if again.count != self.count => {
                 format!("there were {} initial states, and then {}", self.count, again.count)

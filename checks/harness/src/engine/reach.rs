@@ -1,15 +1,16 @@
-//! Counts the states from which no end is reachable. Claims about ends do not cover such states.
+//! Counts the states that cannot reach a terminal state. `at_end` claims do not cover such states.
 //!
-//! The search records every step. Once it is complete, the states that can reach an end are found by walking backwards
-//! from the ends. This is done only if a claim is about ends, and costs eight bytes per step.
+//! The search records every step. Once it is complete, a backward walk from the terminal states finds the
+//! states that can reach one. This is done only if there is an `at_end` claim, and costs eight bytes per
+//! step.
 
 use super::table::Table;
 
-/// The most steps recorded: 64 MB.
-const STEPS: usize = 8_000_000;
+/// The maximum number of steps recorded (64 MB).
+const MAX_STEPS: usize = 8_000_000;
 
-/// The steps of one level, as recorded by one thread: from an identity to a fingerprint, because the successor may not
-/// have an identity yet.
+/// The steps of one level, as recorded by one thread. A step leads from an id to a fingerprint, because the
+/// successor may not have an id yet.
 #[derive(Default)]
 pub(super) struct Steps {
     steps: Vec<(u32, u128)>,
@@ -21,14 +22,14 @@ impl Steps {
     /// Records a step.
     #[inline]
     pub(super) fn step(&mut self, from: u32, to: u128) {
-        if self.steps.len() < STEPS {
+        if self.steps.len() < MAX_STEPS {
             self.steps.push((from, to));
         } else {
             self.overflow = true;
         }
     }
 
-    /// Records a state without a successor.
+    /// Records a terminal state.
     pub(super) fn end(&mut self, id: u32) {
         self.ends.push(id);
     }
@@ -44,12 +45,13 @@ pub(super) struct Reach {
 }
 
 impl Reach {
-    /// Whether there is room for more steps.
+    /// Whether more steps can be recorded.
     pub(super) fn is_open(&self) -> bool {
         !self.overflow
     }
 
-    /// Adds the steps that one thread recorded in a level, once every state of the next level has its identity.
+    /// Adds the steps that one thread recorded in a level. Every state of the next level must have its id by
+    /// now.
     pub(super) fn absorb(&mut self, steps: &mut Steps, table: &Table) {
         for (from, print) in steps.steps.drain(..) {
             if let Some(to) = table.find(print) {
@@ -58,12 +60,12 @@ impl Reach {
             }
         }
         self.ends.append(&mut steps.ends);
-        if self.from.len() > STEPS || steps.overflow {
+        if self.from.len() > MAX_STEPS || steps.overflow {
             *self = Reach { overflow: true, ..Reach::default() };
         }
     }
 
-    /// The number of states, out of `states`, that reach no end. All identities are below `ids`.
+    /// How many of the `states` states cannot reach a terminal state. All ids are below `ids`.
     pub(super) fn endless(&self, states: u64, ids: u32) -> Option<u64> {
         if self.overflow {
             return None;
@@ -74,12 +76,12 @@ impl Reach {
         for id in 0..ids as usize {
             starts[id + 1] += starts[id];
         }
-        let mut places = starts.clone();
+        let mut cursors = starts.clone();
         let mut before = vec![0_u32; self.from.len()];
         for (from, to) in self.from.iter().zip(&self.to) {
-            let place = &mut places[*to as usize];
-            before[*place as usize] = *from;
-            *place += 1;
+            let cursor = &mut cursors[*to as usize];
+            before[*cursor as usize] = *from;
+            *cursor += 1;
         }
         let mut known = vec![false; ids as usize];
         let mut open = Vec::new();

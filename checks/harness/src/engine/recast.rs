@@ -1,5 +1,5 @@
-//! Results of a search in the types of another model. What judges and prints them is then compiled for that model alone,
-//! and not again for each model that is searched.
+//! Converts a search report to the types of another model. The code that evaluates and prints reports is then
+//! compiled only for that model, instead of once per searched model.
 
 use super::{
     audit::Audit,
@@ -10,20 +10,20 @@ use crate::verdict::{Run, Verdict};
 use quorate_spec::Claim;
 use stateright::Model;
 
-/// How the states and actions of one model become those of another.
+/// Converts the states and actions of `M` to those of `N`.
 pub(super) struct Recast<M: Model, N: Model> {
     pub(super) state: Box<dyn Fn(M::State) -> N::State>,
     pub(super) action: Box<dyn Fn(M::Action) -> N::Action>,
 }
 
 impl<M: Model, N: Model> Recast<M, N> {
-    /// `report` with the claims of the other model, which are the same in the same order.
+    /// Converts `report`. `claims` are the claims of `N`, which must be those of `M` in the same order.
     ///
     /// # Panics
-    /// If the other model has more claims, or fewer.
+    /// If the number of claims differs.
     pub(super) fn report(&self, report: Report<M>, claims: &[Claim<N>]) -> Report<N> {
         let counts = (report.findings.len(), claims.len());
-        assert_eq!(counts.0, counts.1, "the model lists other claims than in its search");
+        assert_eq!(counts.0, counts.1, "the model has a different number of claims than in its search");
         let mut findings = Vec::new();
         for finding in report.findings {
             let (claim, verdict) = (claims[findings.len()], self.verdict(finding.verdict));

@@ -1,14 +1,14 @@
-//! A cache of the states that one thread met last, which saves lookups in the table.
+//! A per-thread cache of recently seen states, which saves lookups in the table.
 //!
 //! Most successors were seen before, and most of those a moment ago: siblings reach the same states, and a step that
 //! changes nothing leads back to its origin. Each thread has a small direct-mapped cache, which fits into the cache of
 //! its core.
 
-/// The least and the greatest size, as powers of two. 2^14 entries take 256 KiB.
-const LEAST: u32 = 8;
-const MOST: u32 = 14;
-/// The cache grows by one entry for this many states found.
-const STATES_PER_PLACE: u64 = 4;
+/// The minimum and maximum size, as powers of two. 2^14 entries take 256 KiB.
+const MIN_BITS: u32 = 8;
+const MAX_BITS: u32 = 14;
+/// The number of states found per cache entry; the cache grows with the search.
+const STATES_PER_ENTRY: u64 = 4;
 
 pub(super) struct Recent {
     prints: Vec<u128>,
@@ -18,13 +18,13 @@ pub(super) struct Recent {
 }
 
 /// Empty entries. Each holds a fingerprint that belongs at another index, so a lookup never matches it.
-fn vacant(places: usize) -> Vec<u128> {
-    (0..places as u128).map(|place| !place).collect()
+fn vacant(entries: usize) -> Vec<u128> {
+    (0..entries as u128).map(|index| !index).collect()
 }
 
 impl Recent {
     pub(super) fn new() -> Self {
-        Recent { prints: vacant(1 << LEAST), links: Vec::new(), compare: false }
+        Recent { prints: vacant(1 << MIN_BITS), links: Vec::new(), compare: false }
     }
 
     /// Whether this state is in the cache (and, if links are compared, with a link that is not greater). Otherwise it
@@ -34,11 +34,11 @@ impl Recent {
     #[inline]
     pub(super) fn knew(&mut self, fingerprint: u128, link: u64) -> bool {
         // Indexed by the low bits, because the table uses the high ones.
-        let place = fingerprint as usize & (self.prints.len() - 1);
-        let mut knew = std::mem::replace(&mut self.prints[place], fingerprint) == fingerprint;
+        let index = fingerprint as usize & (self.prints.len() - 1);
+        let mut knew = std::mem::replace(&mut self.prints[index], fingerprint) == fingerprint;
         if self.compare {
-            knew &= self.links[place] <= link;
-            self.links[place] = std::hint::select_unpredictable(knew, self.links[place], link);
+            knew &= self.links[index] <= link;
+            self.links[index] = std::hint::select_unpredictable(knew, self.links[index], link);
         }
         knew
     }
@@ -46,7 +46,7 @@ impl Recent {
     /// Prepares the cache for a level. It grows with the search, so that small searches do not pay for a large cache.
     /// Links are only valid if they were compared in the level before, so they are cleared.
     pub(super) fn prepare(&mut self, found: u64, compare: bool) {
-        let wanted = 1 << (found / STATES_PER_PLACE).max(1).ilog2().clamp(LEAST, MOST);
+        let wanted = 1 << (found / STATES_PER_ENTRY).max(1).ilog2().clamp(MIN_BITS, MAX_BITS);
         if wanted > self.prints.len() {
             self.prints = vacant(wanted);
         }

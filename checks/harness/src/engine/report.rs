@@ -8,14 +8,14 @@ use quorate_spec::{Claim, Kind, Remarks, Shape};
 use stateright::Model;
 use std::fmt;
 
-/// The message for a model whose answers change on repetition.
+/// The message for a nondeterministic model.
 pub(super) const IMPURE: &str = "the model is not a function of its state";
 
 /// The result for one claim, whether it holds or not.
 pub struct Finding<M: Model> {
     /// The claim.
     pub claim: Claim<M>,
-    /// The verdict. A run in it is a shortest one, and the same with any number of threads.
+    /// The verdict. Its run, if any, is a shortest one and does not depend on the number of threads.
     pub verdict: Verdict<M>,
     /// How often the claim was triggered; for `sometimes`, the number of states in which it held.
     pub triggers: u64,
@@ -25,9 +25,9 @@ pub struct Finding<M: Model> {
 pub enum Ended<M: Model> {
     /// Every reachable state was examined.
     Complete,
-    /// The search was cut.
+    /// A limit stopped the search.
     Bounded {
-        /// The limit that cut it, as a phrase.
+        /// A description of the limit.
         limit: String,
         /// The number of states found and not expanded.
         frontier: u64,
@@ -41,14 +41,14 @@ pub enum Ended<M: Model> {
         /// The action that was being taken; `None` if the state itself was being examined.
         during: Option<M::Action>,
     },
-    /// The search ended early, as [`Options::stop`](super::Options::stop) asks.
+    /// The search ended early because of [`Options::stop`](super::Options::stop).
     Stopped,
     /// The model has no initial state (within its boundary): nothing was checked.
     Empty,
 }
 
 impl<M: Model> Ended<M> {
-    /// Was every reachable state examined?
+    /// Whether every reachable state was examined.
     pub fn is_complete(&self) -> bool {
         matches!(self, Ended::Complete)
     }
@@ -64,7 +64,8 @@ pub struct Report<M: Model> {
     pub transitions: u64,
     /// Steps not taken because they leave the model's boundary.
     pub outside: u64,
-    /// Levels of the search: 1 for initial states alone. The shortest run to the farthest state has one step less.
+    /// The number of breadth-first levels, 1 for the initial states alone. The farthest state is `depth - 1`
+    /// steps away.
     pub depth: u32,
     /// States found in each level, the initial ones first.
     pub levels: Vec<u64>,
@@ -72,15 +73,15 @@ pub struct Report<M: Model> {
     pub coverage: Vec<(Kind, u64)>,
     /// How the search ended.
     pub ended: Ended<M>,
-    /// Processor seconds of all threads together.
+    /// CPU seconds, summed over all threads.
     pub cpu_seconds: f64,
     /// Wall-clock seconds.
     pub wall_seconds: f64,
     /// Bytes used by the set of fingerprints and the links to parents.
     pub store_bytes: u64,
-    /// The odds that two states shared a fingerprint, assuming random fingerprints: n² / 2^129.
+    /// The probability that two states shared a fingerprint, assuming random fingerprints: n² / 2^129.
     pub collision_odds: f64,
-    /// The result of comparing whole states, if [`Store::Audit`](super::Store::Audit) asked for it.
+    /// The result of comparing whole states, with [`Store::Audit`](super::Store::Audit).
     pub audit: Option<Audit<M>>,
     /// The result of comparing a sample of states, in every search that identifies states by a hash: the first 10,000
     /// states that each thread reaches, and later one in 256.
@@ -89,13 +90,13 @@ pub struct Report<M: Model> {
     pub asymmetries: Vec<String>,
     /// Two states that a canonical form merges although their successors or the values of their claims differ.
     pub merged: Option<(M::State, M::State)>,
-    /// Cases in which the model answered differently on repetition, which means that it is not a function of its state.
+    /// Cases in which the model gave different results for the same state, so that it is nondeterministic.
     pub impure: Vec<Impurity<M>>,
-    /// The number of states that were examined twice for this.
+    /// The number of states that were examined twice to detect nondeterminism.
     pub looks: u64,
-    /// The number of states that cannot reach an end (a state without a successor but by faults); claims about ends do not cover
-    /// them. Counted if a claim is about ends, and if the search is complete, was not resumed, and took at most 8
-    /// million steps.
+    /// The number of states that cannot reach a terminal state (one whose only successors are by faults).
+    /// `at_end` claims do not cover them. Counted only if there is an `at_end` claim, and the search is
+    /// complete, was not resumed, and took at most 8 million steps.
     pub endless: Option<u64>,
     /// Remarks of the model about the search.
     pub remarks: Remarks,
@@ -124,11 +125,11 @@ impl<M: Model> Report<M> {
         self.coverage[self.declared..].iter().map(|(kind, _)| *kind).collect()
     }
 
-    /// Every reason why this report is not green, one sentence each; empty if it is green.
+    /// Every reason why this report fails, one sentence each; empty if it passes.
     pub fn failures(&self) -> Vec<String> {
         let mut list = self.ended_badly();
         if self.findings.is_empty() {
-            list.push("the model claims nothing".to_owned());
+            list.push("the model has no claims".to_owned());
         }
         for finding in &self.findings {
             if !finding.verdict.is_green() {
@@ -154,23 +155,23 @@ impl<M: Model> Report<M> {
         self.failures().is_empty()
     }
 
-    /// Further facts about the search, one line each.
+    /// Notes about the search, one line each: how many states cannot reach a terminal state.
     pub fn lines(&self) -> Vec<String> {
         let about_ends = |finding: &Finding<M>| matches!(finding.claim.shape(), Shape::AtEnd(_));
         if !self.findings.iter().any(about_ends) {
             return Vec::new();
         }
         vec![match self.endless {
-            Some(0) => "every state can reach an end".to_owned(),
+            Some(0) => "every state can reach a terminal state".to_owned(),
             Some(count) => format!(
-                "from {count} of {} no end can be reached: claims about ends say nothing of them",
+                "{count} of {} cannot reach a terminal state: `at_end` claims do not cover them",
                 plural(self.unique_states, "state")
             ),
-            None => "the states from which no end can be reached were not counted".to_owned(),
+            None => "the states that cannot reach a terminal state were not counted".to_owned(),
         }]
     }
 
-    /// The search in one line.
+    /// A one-line summary of the search.
     pub fn summary(&self) -> String {
         let how = match &self.ended {
             Ended::Complete => "complete".to_owned(),
@@ -200,9 +201,9 @@ impl<M: Model> Report<M> {
         parts.join(" · ")
     }
 
-    /// If the examined states may not be those of the model, a complete search proves nothing, so its verdicts become
-    /// unsound. Verdicts with a replayed run stand.
-    pub(super) fn doubt(&mut self) {
+    /// Marks verdicts as unsound if an assumption of the search failed, because the search may then have
+    /// missed states. Verdicts with a replayed run are kept.
+    pub(super) fn mark_unsound(&mut self) {
         let impure = self.impure.iter().map(|impurity| format!("{IMPURE}: {}", impurity.says));
         let reasons = impure.chain(self.sample.failures()).chain(self.asymmetries.iter().cloned());
         let Some(why) = reasons.into_iter().next() else { return };
@@ -211,12 +212,12 @@ impl<M: Model> Report<M> {
         }
     }
 
-    /// Whether the search was cut before its end, and not by a limit of depth.
+    /// Whether a limit other than the depth limit stopped the search.
     pub(crate) fn is_too_large(&self) -> bool {
         matches!(&self.ended, Ended::Bounded { limit, .. } if !limit.starts_with("depth"))
     }
 
-    /// Whether the search was cut by its depth limit.
+    /// Whether the depth limit stopped the search.
     pub(super) fn is_deep(&self) -> bool {
         matches!(&self.ended, Ended::Bounded { limit, .. } if limit.starts_with("depth "))
     }
@@ -244,5 +245,9 @@ fn uncovered(coverage: &[(Kind, u64)], declared: usize) -> Vec<String> {
     let (declared, others) = coverage.split_at(declared);
     let unhit = unhit(declared).into_iter().map(|kind| format!("no step of kind {kind} was ever taken"));
     let others = others.iter().filter(|_| !declared.is_empty());
-    unhit.chain(others.map(|(kind, _)| format!("steps of kind {kind}, which is not declared"))).collect()
+    unhit
+        .chain(
+            others.map(|(kind, _)| format!("steps of kind {kind} were taken, but the kind is not declared")),
+        )
+        .collect()
 }

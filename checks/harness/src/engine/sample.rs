@@ -1,4 +1,5 @@
-//! Compares a sample of the reached states by `Eq`, so that every search can detect a `Hash` that leaves a field out.
+//! Compares a sample of the reached states by `Eq`, so that every search can detect a `Hash` that omits a
+//! field.
 //!
 //! The first states that each thread reaches are compared in full, later ones only if eight bits of their fingerprint
 //! are zero. States with equal fingerprints are therefore both in the sample or both outside it, in any order.
@@ -11,10 +12,10 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// The number of states that each thread compares before it samples by fingerprint.
 pub(super) const EARLY: u32 = 10_000;
-/// The most states stored: twice as many as one thread stores at first, so that the later part of a large search is
+/// The maximum number of states stored. It is twice `EARLY`, so that the later part of a large search is
 /// covered too.
-const KEPT: usize = 20_000;
-/// A new state is compared with this many latest states, even if their fingerprints differ.
+const MAX_KEPT: usize = 20_000;
+/// The number of recent states that a new state is compared with, even if their fingerprints differ.
 const RECENT: usize = 16;
 
 /// Whether a state with this fingerprint is always in the sample. One in 256 is.
@@ -57,9 +58,9 @@ impl<T> Store<T> {
         self.by_print.get(&print)
     }
 
-    /// Whether there is room for another value.
+    /// Whether another value can be stored.
     pub(super) fn has_room(&self) -> bool {
-        self.by_print.len() < KEPT
+        self.by_print.len() < MAX_KEPT
     }
 
     /// Stores a value.
@@ -74,7 +75,7 @@ impl<T> Store<T> {
 
 struct Kept<M: Model> {
     states: Store<M::State>,
-    /// The fingerprints of the latest ones.
+    /// The fingerprints of the most recently stored states.
     recent: VecDeque<u128>,
     result: Audit<M>,
 }

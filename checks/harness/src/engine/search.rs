@@ -1,4 +1,4 @@
-//! The search itself: level by level, each with as many threads as its size is worth.
+//! The search loop: level by level, with more threads for larger levels.
 
 use super::control::Control;
 use super::frontier::{CHUNK, Chunk, Frontier, Queue, link};
@@ -10,8 +10,8 @@ use super::reach::Reach;
 use super::sample;
 use super::subject::Subject;
 use super::table::{Ids, Keeping, Seen, Table};
-use super::tally::{Place, Tally};
-use super::worker::{Field, Level, Worker};
+use super::tally::{Position, Tally};
+use super::worker::{Level, Worker, WorkerContext};
 use super::{clock, report::Ended};
 use crate::guard::panic_message;
 use crate::threads::{ThreadBudget, Work, at_once};
@@ -22,24 +22,25 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Mutex, RwLock};
 
-/// A level must have this many chunks for each thread to make a second thread worth starting.
-const WORTHWHILE: usize = 4;
+/// The number of chunks in a level that justifies one thread.
+const CHUNKS_PER_THREAD: usize = 4;
 
-/// The point at which a claim was decided. If there are several, the least one is kept.
+/// The point at which a claim was decided. If there are several, the earliest one is kept.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) struct Decision {
     /// The level, from 1.
     pub(super) level: u32,
     /// The state at which it was decided, or the step from that state.
-    pub(super) at: Place,
+    pub(super) at: Position,
 }
 
 /// The progress of a search between two levels, or halted within one: everything needed to continue.
-pub(super) struct Standing<T> {
+pub(super) struct Progress<T> {
     pub(super) table: RwLock<Table>,
     /// The level that is being examined.
     pub(super) frontier: Frontier<T>,
-    /// The part of the next level that a halted search had already produced, and its rule for links.
+    /// The part of the next level that a halted search had already produced, and its rule for choosing parent
+    /// links.
     pub(super) begun: Option<(Vec<Chunk<T>>, Keeping)>,
     pub(super) total: Tally,
     pub(super) decisions: Vec<Option<Decision>>,
@@ -50,8 +51,8 @@ pub(super) struct Standing<T> {
     pub(super) initial: Initial,
 }
 
-impl<T: Queue> Standing<T> {
-    /// The end of a search that `limit` cuts here.
+impl<T: Queue> Progress<T> {
+    /// The result of a search that `limit` stops here.
     fn cut<M: Model>(&self, limit: String) -> Ended<M> {
         let produced = self.begun.as_ref().map_or(0, |(chunks, _)| chunks.iter().map(Chunk::len).sum());
         Ended::Bounded { limit, frontier: (self.frontier.len() + produced) as u64 }
@@ -80,7 +81,7 @@ where
     ///
     /// # Errors
     /// The message, if the model panics while its initial states are listed or fingerprinted.
-    pub(super) fn begin(&self) -> Result<Standing<K::Queue>, String> {
+    pub(super) fn begin(&self) -> Result<Progress<K::Queue>, String> {
         let mut total = Tally::new(self.claims.len(), &self.subject.kinds(self.model));
         let mut table = Table::new();
         let mut chunks = vec![Chunk::new()];
@@ -97,7 +98,7 @@ where
                     self.keep.arrive(self.model, fingerprint, &state);
                 }
                 while !table.reserve(&mut ids, 1) {
-                    assert!(!table.is_exhausted(), "more initial states than a table can number");
+                    assert!(!table.is_exhausted(), "more initial states than the table has ids");
                     table.grow();
                 }
                 let link = link(ROOT, number as u32);
@@ -105,7 +106,7 @@ where
                     if chunks.last().is_none_or(|chunk| chunk.len() == CHUNK) {
                         chunks.push(Chunk::new());
                     }
-                    let chunk = chunks.last_mut().expect("a chunk was just put there");
+                    let chunk = chunks.last_mut().expect("a chunk was just pushed");
                     chunk.push(self.keep.keep(state), id);
                     total.found += 1;
                 }
@@ -118,16 +119,16 @@ where
         let about_ends = self.claims.iter().any(|claim| matches!(claim.shape(), Shape::AtEnd(_)));
         let reach = about_ends.then(Reach::default);
         let table = RwLock::new(table);
-        Ok(Standing { table, frontier, begun: None, total, decisions, levels, reach, initial })
+        Ok(Progress { table, frontier, begun: None, total, decisions, levels, reach, initial })
     }
 
     /// Examines level after level until none is left or a limit stops the search. Returns how the search ended, and the
-    /// processor seconds of the threads that it started. `after_level` is called between two levels.
+    /// CPU seconds of the threads that it started. `after_level` is called between two levels.
     pub(super) fn run(
         &self,
-        standing: &mut Standing<K::Queue>,
+        progress: &mut Progress<K::Queue>,
         control: &Control<'_>,
-        after_level: &mut dyn FnMut(&Standing<K::Queue>),
+        after_level: &mut dyn FnMut(&Progress<K::Queue>),
     ) -> (Ended<M>, f64) {
         let threads = self.options.threads.max(1);
         let tally = Tally::new(self.claims.len(), &self.subject.kinds(self.model));
@@ -135,111 +136,113 @@ where
             (0..threads).map(|number| Worker::new(number, tally.clone())).collect();
         let mut seconds = 0.0;
         loop {
-            if standing.frontier.len() == 0 && standing.begun.is_none() {
+            if progress.frontier.len() == 0 && progress.begun.is_none() {
                 return (Ended::Complete, seconds);
             }
-            let depth = standing.levels.len() as u32;
-            let expand = self.options.limits.depth.is_none_or(|most| depth <= most);
-            seconds += self.level(standing, control, &mut workers, expand);
-            if let Some(ended) = self.end_level(standing, control, expand) {
+            let depth = progress.levels.len() as u32;
+            let expand = self.options.limits.depth.is_none_or(|max| depth <= max);
+            seconds += self.level(progress, control, &mut workers, expand);
+            if let Some(ended) = self.end_level(progress, control, expand) {
                 return (ended, seconds);
             }
-            after_level(standing);
+            after_level(progress);
         }
     }
 
     /// Examines a level, and generates the next one.
     fn level(
         &self,
-        standing: &mut Standing<K::Queue>,
+        progress: &mut Progress<K::Queue>,
         control: &Control<'_>,
         workers: &mut [Worker<M, K::Queue>],
         expand: bool,
     ) -> f64 {
-        let size = standing.frontier.len();
-        control.level.store(standing.levels.len() as u32, Relaxed);
+        let size = progress.frontier.len();
+        control.level.store(progress.levels.len() as u32, Relaxed);
         control.open.store(size as u64, Relaxed);
-        let useful = workers.len().min(size.div_ceil(CHUNK * WORTHWHILE)).max(1);
+        let useful = workers.len().min(size.div_ceil(CHUNK * CHUNKS_PER_THREAD)).max(1);
         let others = ThreadBudget::lend(self.options.crew.as_deref(), useful - 1);
         let mut team = 1 + others.threads;
-        let begun = standing.begun.take();
-        let (mut produced, keeping) = begun.unwrap_or_else(|| (Vec::new(), self.keeping(standing, team)));
+        let begun = progress.begun.take();
+        let (mut produced, keeping) = begun.unwrap_or_else(|| (Vec::new(), self.keeping(progress, team)));
         if keeping == Keeping::First {
             team = 1;
         } else {
-            // Discards leftover identities: a new state with one of them would look like a state of an earlier level.
+            // Discards leftover ids: a new state with one of them would look like a state of an earlier
+            // level.
             workers.iter_mut().for_each(|worker| worker.ids.discard());
         }
-        let chunks = std::mem::take(&mut standing.frontier.chunks);
+        let chunks = std::mem::take(&mut progress.frontier.chunks);
         let level = Level::new(chunks, team, keeping, expand);
-        let seconds = self.work(standing, control, &mut workers[..team], &level);
-        let table = standing.table.get_mut().expect("no model code runs while the table grows");
+        let seconds = self.work(progress, control, &mut workers[..team], &level);
+        let table = progress.table.get_mut().expect("no model code runs while the table grows");
         let mut replaced = Vec::new();
         for worker in &mut workers[..team] {
-            worker.hand_over(&mut standing.total);
-            if let Some(reach) = &mut standing.reach {
+            worker.hand_over(&mut progress.total);
+            if let Some(reach) = &mut progress.reach {
                 reach.absorb(&mut worker.notes.steps, table);
             }
             produced.append(&mut worker.produced);
             replaced.append(&mut worker.replaced);
-            standing.frontier.chunks.append(&mut worker.left);
+            progress.frontier.chunks.append(&mut worker.left);
         }
-        standing.frontier.chunks.extend(level.rest());
+        progress.frontier.chunks.extend(level.rest());
         self.replace(&mut produced, replaced, table);
-        standing.begun = Some((produced, keeping));
+        progress.begun = Some((produced, keeping));
         seconds
     }
 
-    /// The rule for links. A single thread processes a level in order, so the first link that it finds is the least.
-    /// Several threads must compare links.
-    fn keeping(&self, standing: &mut Standing<K::Queue>, team: usize) -> Keeping {
+    /// The rule for choosing parent links. A single thread processes a level in order, so the first link that
+    /// it finds is the smallest. Several threads must compare links.
+    fn keeping(&self, progress: &mut Progress<K::Queue>, team: usize) -> Keeping {
         if team == 1 {
             let empty = Frontier { chunks: Vec::new(), order: Vec::new(), in_order: true };
-            let frontier = std::mem::replace(&mut standing.frontier, empty);
-            standing.frontier = frontier.sorted();
+            let frontier = std::mem::replace(&mut progress.frontier, empty);
+            progress.frontier = frontier.sorted();
             return Keeping::First;
         }
-        Keeping::Least { fresh: standing.table.get_mut().expect("no thread holds it").next_id() }
+        Keeping::Least { fresh: progress.table.get_mut().expect("no thread holds it").next_id() }
     }
 
     fn work(
         &self,
-        standing: &Standing<K::Queue>,
+        progress: &Progress<K::Queue>,
         control: &Control<'_>,
         team: &mut [Worker<M, K::Queue>],
         level: &Level<K::Queue>,
     ) -> f64 {
         let growing = Mutex::new(());
-        let field = Field {
+        let context = WorkerContext {
             model: self.model,
             keep: self.keep,
             subject: self.subject,
             claims: &self.claims,
             steps: self.claims.iter().any(|claim| matches!(claim.shape(), Shape::AlwaysStep(_))),
-            reach: standing.reach.as_ref().is_some_and(Reach::is_open),
+            reach: progress.reach.as_ref().is_some_and(Reach::is_open),
             purity: &self.purity,
             stop: self.options.stop,
-            table: &standing.table,
+            table: &progress.table,
             growing: &growing,
             control,
         };
-        let field = &field;
+        let context = &context;
         let [first, others @ ..] = team else { return 0.0 };
         let nanoseconds = AtomicU64::new(0);
         let spent = &nanoseconds;
         let others = others.iter_mut().map(|worker| -> Work<'_> {
             Box::new(move || {
-                worker.work(field, level);
+                worker.work(context, level);
                 spent.fetch_add(clock::thread_nanoseconds().unwrap_or(0), Relaxed);
             })
         });
-        // This thread is part of the team, so that in every level the same system threads do the same part of the work.
-        at_once(Some(Box::new(|| first.work(field, level))), others.collect());
+        // The calling thread is a worker too, so that in every level the same OS threads do the same part of
+        // the work.
+        at_once(Some(Box::new(|| first.work(context, level))), others.collect());
         nanoseconds.into_inner() as f64 / 1e9
     }
 
-    /// For searches of symmetry classes: if the least link leads to another state of the class, that state is expanded
-    /// instead.
+    /// For symmetry reduction: if the smallest link leads to another member of the class, that member is
+    /// expanded instead.
     fn replace(&self, produced: &mut [Chunk<K::Queue>], replaced: Vec<(u32, u64, M::State)>, table: &Table) {
         if replaced.is_empty() {
             return;
@@ -248,72 +251,74 @@ where
         let mut last: hashbrown::HashMap<u32, M::State> = last.map(|(id, _, state)| (id, state)).collect();
         for chunk in produced {
             for id in &chunk.ids {
-                let kept = chunk.kept.pop().expect("a state for each identity");
+                let kept = chunk.kept.pop().expect("a state for each id");
                 chunk.kept.push(last.remove(id).map_or(kept, |state| self.keep.keep(state)));
             }
         }
     }
 
-    /// After a level: records decisions, and says why the search ends here, if it does. Otherwise prepares the next
-    /// level.
+    /// Records the decisions of a finished level. Returns how the search ends, if it ends here; otherwise
+    /// prepares the next level.
     fn end_level(
         &self,
-        standing: &mut Standing<K::Queue>,
+        progress: &mut Progress<K::Queue>,
         control: &Control<'_>,
         expand: bool,
     ) -> Option<Ended<M>> {
-        let table = standing.table.get_mut().expect("no model code runs while the table grows");
+        let table = progress.table.get_mut().expect("no model code runs while the table grows");
         if let Some(caught) = control.take_panic() {
-            settle(&mut standing.frontier, &mut standing.begun, table);
+            settle(&mut progress.frontier, &mut progress.begun, table);
             let message = caught.message;
             let retracer = Retracer { model: self.model, keep: self.keep, table };
-            let Retraced { run, odd, .. } = retracer.run(caught.id, None);
-            odd.into_iter().for_each(|odd| self.purity.note(odd));
-            // The run to the panic cannot be replayed if the model's answers change.
-            let Some(run) = run else { return Some(standing.cut(format!("{PANIC}: {message}"))) };
+            let Retraced { run, difference, .. } = retracer.run(caught.id, None);
+            difference.into_iter().for_each(|difference| self.purity.note(difference));
+            // The run to the panic cannot be replayed if the model is nondeterministic.
+            let Some(run) = run else { return Some(progress.cut(format!("{PANIC}: {message}"))) };
             let at = |number| path::action(self.model, run.last(), number);
             // Listing the actions may be what panicked.
             let during =
                 caught.action.and_then(|number| catch_unwind(AssertUnwindSafe(|| at(number))).ok()?);
             return Some(Ended::Panicked { message, run, during });
         }
-        let level = standing.levels.len() as u32;
-        let violated = self.decide(level, &mut standing.total, &mut standing.decisions);
+        let level = progress.levels.len() as u32;
+        let violated = self.decide(level, &mut progress.total, &mut progress.decisions);
         if let Some(reason) = control.reason() {
-            return Some(standing.cut(reason));
+            return Some(progress.cut(reason));
         }
         if !expand {
             // At the depth limit, states are examined and removed from the frontier without being expanded.
-            let frontier = standing.levels.last().copied().unwrap_or(0);
+            let frontier = progress.levels.last().copied().unwrap_or(0);
             return Some(Ended::Bounded { limit: format!("depth {}", level - 1), frontier });
         }
-        settle(&mut standing.frontier, &mut standing.begun, table);
-        if standing.frontier.len() > 0 {
-            standing.levels.push(standing.frontier.len() as u64);
+        settle(&mut progress.frontier, &mut progress.begun, table);
+        if progress.frontier.len() > 0 {
+            progress.levels.push(progress.frontier.len() as u64);
         }
-        let decided = || standing.decisions.iter().all(Option::is_some);
+        let decided = || progress.decisions.iter().all(Option::is_some);
         let stop = match self.options.stop {
             Stop::Exhausted => false,
             Stop::FirstViolation => violated,
             Stop::AllDecided => decided(),
         };
-        // After a violation the rest of a level is examined and not expanded, so what it leads to is not in the frontier.
+        // After a violation the rest of the level is examined but not expanded, so its successors are not in
+        // the frontier.
         let is_partial = control.only_examine.load(Relaxed);
-        (stop && (is_partial || standing.frontier.len() > 0)).then_some(Ended::Stopped)
+        (stop && (is_partial || progress.frontier.len() > 0)).then_some(Ended::Stopped)
     }
 
-    /// Turns the places of a level into decisions. Returns whether any claim has been violated so far.
+    /// Turns the positions recorded in a level into decisions. Returns whether any claim has been violated so
+    /// far.
     fn decide(&self, level: u32, total: &mut Tally, decisions: &mut [Option<Decision>]) -> bool {
-        let places: Vec<Option<Place>> = total.places.iter_mut().map(Option::take).collect();
+        let positions: Vec<Option<Position>> = total.positions.iter_mut().map(Option::take).collect();
         // A search that stops at the first violation must report a shortest one. A violation at a state comes before
         // one over a step from the same level, because the rest of that level was not expanded.
-        let at_state = |(claim, place): (&Claim<M>, &Option<Place>)| {
-            place.is_some() && matches!(claim.shape(), Shape::Always(_))
+        let at_state = |(claim, position): (&Claim<M>, &Option<Position>)| {
+            position.is_some() && matches!(claim.shape(), Shape::Always(_))
         };
         let first_only =
-            self.options.stop == Stop::FirstViolation && self.claims.iter().zip(&places).any(at_state);
-        for ((claim, place), decision) in self.claims.iter().zip(places).zip(&mut *decisions) {
-            let Some(at) = place else { continue };
+            self.options.stop == Stop::FirstViolation && self.claims.iter().zip(&positions).any(at_state);
+        for ((claim, position), decision) in self.claims.iter().zip(positions).zip(&mut *decisions) {
+            let Some(at) = position else { continue };
             let over_step = matches!(claim.shape(), Shape::AlwaysStep(_) | Shape::AtEnd(_));
             let found = Decision { level, at };
             if !(first_only && over_step) && decision.is_none_or(|known| found < known) {

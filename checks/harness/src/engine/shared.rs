@@ -1,4 +1,4 @@
-//! The search that all models share: it is compiled once, for the model without its types.
+//! The search that all models share. It is compiled once, for the type-erased model.
 
 use super::audit::Audit;
 use super::boxed::{AnyState, State, States};
@@ -12,7 +12,7 @@ use super::report::Report;
 use super::subject::Subject;
 use super::table::Seen;
 
-/// The search by hash.
+/// Searches the type-erased model, identifying states by hash.
 pub(super) fn search_erased<'m>(model: &Erased<'m>, options: &Options) -> Report<Erased<'m>> {
     let keep = ByModel(Plain::new(options.store == Store::Audit, State::print));
     let mut report = conclude(model, &keep, ByObject, options);
@@ -20,7 +20,8 @@ pub(super) fn search_erased<'m>(model: &Erased<'m>, options: &Options) -> Report
     report
 }
 
-/// Keeps states as [`Plain`] does, and leaves the inner loops to the model, which has their types.
+/// Stores states as [`Plain`] does, and delegates the inner loops to the model, which knows the concrete
+/// types.
 struct ByModel<'m>(Plain<Erased<'m>>);
 
 impl<'m> Keep<Erased<'m>> for ByModel<'m> {

@@ -1,11 +1,11 @@
-//! The file format of a checkpoint: little-endian words, lengths before lists, a checksum at the end.
+//! The file format of a checkpoint: little-endian words, length-prefixed lists, and a checksum at the end.
 
 use super::coverage::Coverage;
 use super::frontier::{Chunk, Frontier};
 use super::purity::Initial;
-use super::search::{Decision, Standing};
+use super::search::{Decision, Progress};
 use super::table::{Keeping, Table};
-use super::tally::{Place, Tally};
+use super::tally::{Position, Tally};
 use quorate_spec::Kind;
 use std::collections::VecDeque;
 use std::fs::File;
@@ -29,25 +29,25 @@ pub enum CheckpointError {
     File {
         /// The file.
         path: PathBuf,
-        /// The system's error.
+        /// The I/O error.
         source: io::Error,
     },
     /// The file belongs to another model, another configuration, or another version.
-    #[error("{path} is a checkpoint of another search\n  it is of: {found}\n  this is:  {expected}")]
+    #[error("{path} is a checkpoint of another search\n  found:    {found}\n  expected: {expected}")]
     Foreign {
         /// The file.
         path: PathBuf,
-        /// The search that it belongs to.
+        /// The search that wrote the file.
         found: String,
         /// The search that tried to resume.
         expected: String,
     },
     /// The file is not a checkpoint, or is damaged.
-    #[error("{path} is not a whole checkpoint: {what}")]
+    #[error("{path} is not a valid checkpoint: {what}")]
     Damaged {
         /// The file.
         path: PathBuf,
-        /// The damage.
+        /// What is wrong with the file.
         what: String,
     },
 }
@@ -56,13 +56,13 @@ pub enum CheckpointError {
 pub(super) fn write(
     path: &Path,
     (identity, flaws): (&str, &[String]),
-    standing: &Standing<Bytes>,
+    progress: &Progress<Bytes>,
 ) -> Result<(), CheckpointError> {
     let file = |source| CheckpointError::File { path: path.to_owned(), source };
     let beside = path.with_extension("writing");
     let mut out =
         Out { to: BufWriter::new(File::create(&beside).map_err(file)?), sum: crc32fast::Hasher::new() };
-    put(&mut out, (identity, flaws), standing).map_err(file)?;
+    put(&mut out, (identity, flaws), progress).map_err(file)?;
     let sum = out.sum.finalize();
     out.to.write_all(&sum.to_le_bytes()).map_err(file)?;
     let whole = out.to.into_inner().map_err(|error| file(error.into_error()))?;
@@ -75,10 +75,10 @@ pub(super) fn read(
     path: &Path,
     identity: &str,
     kinds: &[Kind],
-) -> Result<(Standing<Bytes>, Vec<String>), CheckpointError> {
+) -> Result<(Progress<Bytes>, Vec<String>), CheckpointError> {
     let damaged = |what: String| CheckpointError::Damaged { path: path.to_owned(), what };
     let failed = |source: io::Error| match source.kind() {
-        io::ErrorKind::UnexpectedEof => damaged("it ends too soon".to_owned()),
+        io::ErrorKind::UnexpectedEof => damaged("the file is truncated".to_owned()),
         io::ErrorKind::InvalidData => damaged(source.to_string()),
         _ => CheckpointError::File { path: path.to_owned(), source },
     };
@@ -87,7 +87,7 @@ pub(super) fn read(
     let mut magic = [0; MAGIC.len()];
     from.fill(&mut magic).map_err(failed)?;
     if magic != *MAGIC {
-        return Err(damaged("it does not begin like one".to_owned()));
+        return Err(damaged("the file header is wrong".to_owned()));
     }
     let found = String::from_utf8_lossy(&from.bytes().map_err(failed)?).into_owned();
     if found != identity {
@@ -96,14 +96,14 @@ pub(super) fn read(
     }
     let flaw = |from: &mut In<_>| Ok(String::from_utf8_lossy(&from.bytes()?).into_owned());
     let flaws = from.list(flaw).map_err(failed)?;
-    let standing = get(&mut from, kinds).map_err(failed)?;
+    let progress = get(&mut from, kinds).map_err(failed)?;
     let sum = from.sum.clone().finalize();
     let mut stored = [0; 4];
     from.from.read_exact(&mut stored).map_err(failed)?;
     if sum != u32::from_le_bytes(stored) {
         return Err(damaged("its checksum is wrong".to_owned()));
     }
-    Ok((standing, flaws))
+    Ok((progress, flaws))
 }
 
 struct Out<W: Write> {
@@ -178,14 +178,14 @@ fn invalid(what: &str) -> io::Error {
 fn put<W: Write>(
     out: &mut Out<W>,
     (identity, flaws): (&str, &[String]),
-    standing: &Standing<Bytes>,
+    progress: &Progress<Bytes>,
 ) -> io::Result<()> {
     out.raw(MAGIC)?;
     out.bytes(identity.as_bytes())?;
     out.word(flaws.len() as u64)?;
     flaws.iter().try_for_each(|flaw| out.bytes(flaw.as_bytes()))?;
-    out.words(standing.levels.iter().copied())?;
-    let total = &standing.total;
+    out.words(progress.levels.iter().copied())?;
+    let total = &progress.total;
     out.words(total.triggers.iter().copied())?;
     out.words([total.transitions, total.outside, total.found, total.examined].into_iter())?;
     out.word(total.coverage.counts().len() as u64)?;
@@ -193,19 +193,19 @@ fn put<W: Write>(
         out.bytes(kind.0.as_bytes())?;
         out.word(*count)?;
     }
-    out.word(standing.decisions.len() as u64)?;
-    for decision in &standing.decisions {
-        let action = |at: &Place| at.action.map_or(NONE, u64::from);
+    out.word(progress.decisions.len() as u64)?;
+    for decision in &progress.decisions {
+        let action = |at: &Position| at.action.map_or(NONE, u64::from);
         let words =
             decision.as_ref().map(|d| [d.level.into(), d.at.rank.into(), action(&d.at), d.at.id.into()]);
         out.words(words.unwrap_or([NONE; 4]).into_iter())?;
     }
-    put_table(out, &standing.table.read().expect("no model code runs while the table grows"))?;
-    let frontier = &standing.frontier;
+    put_table(out, &progress.table.read().expect("no model code runs while the table grows"))?;
+    let frontier = &progress.frontier;
     out.word(frontier.in_order.into())?;
     out.words(frontier.order.iter().map(|id| u64::from(*id)))?;
     put_chunks(out, &frontier.chunks)?;
-    let Some((produced, keeping)) = &standing.begun else { return out.word(0) };
+    let Some((produced, keeping)) = &progress.begun else { return out.word(0) };
     out.word(1)?;
     out.word(match keeping {
         Keeping::First => NONE,
@@ -235,7 +235,7 @@ fn put_chunks<W: Write>(out: &mut Out<W>, chunks: &[Chunk<Bytes>]) -> io::Result
     Ok(())
 }
 
-fn get<R: Read>(from: &mut In<R>, kinds: &[Kind]) -> io::Result<Standing<Bytes>> {
+fn get<R: Read>(from: &mut In<R>, kinds: &[Kind]) -> io::Result<Progress<Bytes>> {
     let levels = from.list(In::word)?;
     let triggers = from.list(In::word)?;
     let [transitions, outside, found, examined] = from.list(In::word)?[..] else {
@@ -243,7 +243,8 @@ fn get<R: Read>(from: &mut In<R>, kinds: &[Kind]) -> io::Result<Standing<Bytes>>
     };
     let mut coverage = Coverage::new(kinds);
     from.list(|from| {
-        let name = String::from_utf8(from.bytes()?).map_err(|_| invalid("a kind is no text"))?;
+        let name =
+            String::from_utf8(from.bytes()?).map_err(|_| invalid("the name of a kind is not UTF-8"))?;
         // The name of an undeclared kind is leaked, because `Kind` needs a static one. There are few of them, if any.
         let known = kinds.iter().find(|kind| kind.0 == name).copied();
         coverage.put(known.unwrap_or_else(|| Kind(name.leak())), from.word()?);
@@ -262,11 +263,11 @@ fn get<R: Read>(from: &mut In<R>, kinds: &[Kind]) -> io::Result<Standing<Bytes>>
             Some((from.list(get_chunk)?, keeping))
         }
     };
-    let places = vec![None; triggers.len()];
-    let total = Tally { triggers, places, coverage, transitions, outside, found, examined };
-    // Steps and initial states are not stored, so a resumed search does not check either.
+    let positions = vec![None; triggers.len()];
+    let total = Tally { triggers, positions, coverage, transitions, outside, found, examined };
+    // Steps and initial states are not stored, so a resumed search skips the checks that need them.
     let (reach, initial) = (None, Initial::default());
-    Ok(Standing { table: RwLock::new(table), frontier, begun, total, decisions, levels, reach, initial })
+    Ok(Progress { table: RwLock::new(table), frontier, begun, total, decisions, levels, reach, initial })
 }
 
 fn get_decision<R: Read>(from: &mut In<R>) -> io::Result<Option<Decision>> {
@@ -274,23 +275,23 @@ fn get_decision<R: Read>(from: &mut In<R>) -> io::Result<Option<Decision>> {
         return Err(invalid("a decision is incomplete"));
     };
     let action = (action != NONE).then_some(action as u32);
-    let at = Place { rank: rank as u32, action, id: id as u32 };
+    let at = Position { rank: rank as u32, action, id: id as u32 };
     Ok((level != NONE).then_some(Decision { level: level as u32, at }))
 }
 
 fn get_table<R: Read>(from: &mut In<R>) -> io::Result<Table> {
     let links = from.list(In::word)?;
-    let mut table = Table::with_room(u32::try_from(links.len()).map_err(|_| invalid("too many states"))?);
+    let mut table = Table::with_capacity(u32::try_from(links.len()).map_err(|_| invalid("too many states"))?);
     for (id, link) in links.iter().enumerate() {
         table.set_link(id as u32, *link);
     }
     let entries = from.word()?;
     if entries > links.len() as u64 {
-        return Err(invalid("more states than identities"));
+        return Err(invalid("more states than ids"));
     }
     for _ in 0..entries {
         let (low, high, mark) = (from.word()?, from.word()?, from.number()?);
-        table.place(low, high, mark);
+        table.insert_absent(low, high, mark);
     }
     Ok(table)
 }

@@ -11,7 +11,7 @@ pub(super) trait Subject<M: Model>: Copy + Sync {
     fn kinds(self, model: &M) -> Vec<Kind>;
     /// The kind of one action.
     fn kind(self, model: &M, action: &M::Action) -> Kind;
-    /// The name of the type of the states, for messages.
+    /// The name of the state type, for messages.
     fn state_name(self, _model: &M) -> &'static str {
         std::any::type_name::<M::State>()
     }
@@ -21,11 +21,11 @@ pub(super) trait Subject<M: Model>: Copy + Sync {
     fn after(self, _model: &M, _complete: bool) -> Remarks {
         Remarks::default()
     }
-    /// Whether the running search is void.
+    /// Whether the model has declared the running search void, because its reduction was unsound.
     fn is_void(self, _model: &M) -> bool {
         false
     }
-    /// Whether the action may never happen.
+    /// Whether the action is a fault, which a run need not take.
     fn is_fault(self, _model: &M, _action: &M::Action) -> bool {
         false
     }
@@ -78,8 +78,8 @@ impl<M: Spec> Subject<M> for BySpec {
     }
 }
 
-/// Like [`BySpec`], for a search that may have begun in another process. The model's own counts then cover only a part
-/// of the search, and its failures say so.
+/// Like [`BySpec`], for a search that may have been resumed from a checkpoint. The model's own counts then
+/// cover only the resumed part, and its failure messages say so.
 #[derive(Clone, Copy)]
 pub(super) struct ByPart {
     pub(super) resumed: bool,
@@ -102,7 +102,8 @@ impl<M: Spec> Subject<M> for ByPart {
     fn after(self, model: &M, complete: bool) -> Remarks {
         let mut remarks = model.after_search(complete);
         if self.resumed {
-            // Better a failure that the first part would have prevented than none where the first part had no reason to.
+            // The part before the checkpoint might have prevented a failure. A false alarm is better than a
+            // missed failure.
             let failures = remarks.failures.iter_mut();
             failures.for_each(|failure| failure.push_str(" (since the search was resumed)"));
         }
@@ -124,7 +125,7 @@ impl<M: Spec> Subject<M> for ByPart {
     }
 }
 
-/// The only kind of a model that does not sort its actions.
+/// The only kind of action in a model that declares no kinds.
 const STEP: Kind = Kind("step");
 
 /// Claims from a plain stateright model's `properties()`.
@@ -139,7 +140,7 @@ impl<M: Model> Subject<M> for ByProperties {
                 Expectation::Always => claims.always(property.name, property.name, property.condition),
                 Expectation::Sometimes => claims.sometimes(property.name, property.name, property.condition),
                 Expectation::Eventually => panic!(
-                    "{}: `eventually` is about whole runs, cycles among them; a search over states cannot decide it",
+                    "{}: `eventually` is about whole runs, including cycles, so a state search cannot check it",
                     property.name
                 ),
             };

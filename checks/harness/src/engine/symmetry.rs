@@ -4,14 +4,15 @@
 //! identifies states by the fingerprint of a canonical form, but stores the original states, so every run in a report
 //! is a run of the model with its own ids.
 //!
-//! This is sound only if permuted states have permuted successors, and if claims have the same value in both. Each new
-//! state is compared with its images to check this. A difference becomes a line in
-//! [`Report::asymmetries`](super::Report::asymmetries), and the report is not green. The image of an action is not known, so a
-//! claim about steps must have the same values on the steps to each class of successors.
+//! This is sound only if permuted states have permuted successors, and if claims have the same value in both.
+//! To check this, each new state is compared with its images (its permuted copies). A difference becomes a
+//! line in [`Report::asymmetries`](super::Report::asymmetries), and the report fails. Actions cannot be
+//! permuted, so step claims are compared per class of successors.
 //!
-//! A canonical form may also merge too much. Images cannot reveal that, because they only use the stated permutations.
-//! So a sample of the states that fall into a known class is compared with the first state of that class: the value of
-//! every claim, and the set of successor classes with the values of the step claims on the way there.
+//! A canonical form may also merge too much. Images cannot reveal that, because they use only the declared
+//! permutations. So a sample of the states in an already known class is compared with the first state of that
+//! class. The comparison covers the value of every claim, and the set of successor classes with the values of
+//! the step claims on the way there.
 
 use super::fingerprint::fingerprint;
 use super::keep::{Flaws, Keep};
@@ -24,10 +25,10 @@ use std::collections::VecDeque;
 use std::hash::Hash;
 use std::sync::Mutex;
 
-/// The most members of an orbit that are compared with each other, unless a state has more images of its own.
-const MEMBERS: usize = 24;
-/// The most differences that are recorded.
-const LINES: usize = 20;
+/// The maximum number of orbit members that are compared, unless a state has more direct images.
+const MAX_MEMBERS: usize = 24;
+/// The maximum number of differences recorded.
+const MAX_LINES: usize = 20;
 
 /// The interchangeable parts of a model.
 pub struct Symmetry<M: Model, C> {
@@ -35,8 +36,9 @@ pub struct Symmetry<M: Model, C> {
     /// the other. If it is equal for *all* such states, orbits are merged completely; otherwise the search is still
     /// sound, but larger. Sort the interchangeable parts; do not try all permutations.
     pub canonical: fn(&M, &M::State) -> C,
-    /// Images of a state under permutations that generate all others. List every exchange of two parts: a state is compared with these
-    /// images, but with their images only up to 24 states in all. With swaps of neighbours alone, a claim about a distant part could escape.
+    /// Images of a state under permutations that generate the symmetry group. List every swap of two parts. A
+    /// state is compared with all of these images, but with images of images only up to 24 states in total.
+    /// With swaps of neighbours alone, an asymmetric claim about a distant part could be missed.
     pub images: fn(&M, &M::State) -> Vec<M::State>,
 }
 
@@ -125,9 +127,9 @@ where
     fn compare(&self, state: &M::State) {
         let mut members = vec![state.clone()];
         let mut next = 0;
-        while next < members.len() && members.len() < MEMBERS {
+        while next < members.len() && members.len() < MAX_MEMBERS {
             for image in (self.symmetry.images)(self.model, &members[next]) {
-                if (next == 0 || members.len() < MEMBERS) && !members.contains(&image) {
+                if (next == 0 || members.len() < MAX_MEMBERS) && !members.contains(&image) {
                     members.push(image);
                 }
             }
@@ -147,13 +149,13 @@ where
             let other = other.filter(|other| !leads_elsewhere(other));
             for (at, claim) in self.claims.iter().enumerate() {
                 if differs(self.model, claim, state, member) {
-                    self.note(format!("{}: symmetric states are told apart", claim.id()));
+                    self.note(format!("{}: symmetric states give different results", claim.id()));
                 }
                 if other
                     .as_ref()
                     .is_some_and(|other| successors(other, Some(at)) != successors(&moves, Some(at)))
                 {
-                    self.note(format!("{}: symmetric steps are told apart", claim.id()));
+                    self.note(format!("{}: symmetric steps give different results", claim.id()));
                 }
             }
         }
@@ -177,16 +179,16 @@ where
     }
 
     /// Compares a state with the first state of its class.
-    fn compare_with_founder(&self, print: u128, state: &M::State) {
+    fn compare_with_first(&self, print: u128, state: &M::State) {
         let mut classes = lock(&self.classes);
-        let Some((facts, founder)) = classes.get(print) else {
+        let Some((facts, first)) = classes.get(print) else {
             if classes.has_room() {
                 let facts = self.facts(state);
                 classes.put(print, (facts, state.clone()));
             }
             return;
         };
-        if founder == state {
+        if first == state {
             return;
         }
         let own = self.facts(state);
@@ -195,18 +197,21 @@ where
         }
         for (claim, (one, other)) in self.claims.iter().zip(facts.truths.iter().zip(&own.truths)) {
             if one != other {
-                self.note(format!("{}: the canonical form merges states in which it differs", claim.id()));
+                self.note(format!(
+                    "{}: the canonical form merges states in which the claim differs",
+                    claim.id()
+                ));
             }
         }
         if own.successors != facts.successors {
             self.note("the canonical form merges states that have different successors".to_owned());
         }
-        lock(&self.pair).get_or_insert_with(|| (founder.clone(), state.clone()));
+        lock(&self.pair).get_or_insert_with(|| (first.clone(), state.clone()));
     }
 
     fn note(&self, line: String) {
         let mut lines = lock(&self.asymmetries);
-        if lines.len() < LINES {
+        if lines.len() < MAX_LINES {
             lines.insert(line);
         }
     }
@@ -253,7 +258,7 @@ where
     }
 
     fn arrive(&self, _: &M, print: u128, state: &M::State) {
-        self.compare_with_founder(print, state);
+        self.compare_with_first(print, state);
     }
 
     fn flaws(&self) -> Flaws<M> {

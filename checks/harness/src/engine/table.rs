@@ -1,5 +1,5 @@
-//! The set of fingerprints seen, and the links from states to their parents: everything that a search remembers of an
-//! expanded state.
+//! The set of visited fingerprints, and the links from states to their parents. This is all that a search
+//! stores for an expanded state.
 //!
 //! Open addressing over buckets of one cache line with three fingerprints each, so that most lookups touch memory once.
 //! Threads insert concurrently: a thread claims a slot by compare-and-swap, fills it, then publishes it. Only growing
@@ -13,25 +13,25 @@ use std::hint::{select_unpredictable, spin_loop};
 use std::ops::Range;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering::*};
 
-/// Slots in a bucket: 3 × (8 + 8 + 4) bytes are the most that fit into 64.
+/// Slots per bucket: three slots of 8 + 8 + 4 bytes fit into a 64-byte cache line.
 const SLOTS: usize = 3;
-/// Buckets in a piece: the unit in which a table gets and returns memory (256 KiB).
+/// Buckets per piece. A piece (256 KiB) is the unit in which the table allocates and frees memory.
 const PIECE: usize = 4096;
-/// Links in a piece of their list (64 KiB).
+/// Links per piece of the link list (64 KiB).
 const LOG_PIECE: usize = 8192;
-/// The table grows when this share of its slots is full. Beyond it, many lookups overflow into further buckets.
+/// The load factor at which the table grows. Above it, many lookups overflow into further buckets.
 const FULL: (u64, u64) = (11, 16);
 /// A table of up to this many pieces (48 MiB) grows when it is half full: that costs little memory, and saves lookups and moves.
 const SMALL: usize = 192;
-/// A thread takes this many identities at a time from the common counter, to reduce contention.
+/// The number of ids that a thread reserves at a time from the shared counter, to reduce contention.
 const BLOCK: u32 = 256;
 
 const EMPTY: u32 = 0;
 const BUSY: u32 = 1;
-/// Added to an identity, so that a mark differs from `EMPTY` and `BUSY`.
+/// A slot's mark is its state's id plus `BASE`, so that it differs from `EMPTY` and `BUSY`.
 const BASE: u32 = 2;
-/// The most states that 32-bit identities can name.
-pub(super) const MOST_STATES: u32 = u32::MAX - 1024 * BLOCK;
+/// The maximum number of states, given 32-bit ids.
+pub(super) const MAX_STATES: u32 = u32::MAX - 1024 * BLOCK;
 
 #[derive(Default)]
 #[repr(align(64))]
@@ -42,8 +42,8 @@ struct Bucket {
 }
 
 impl Bucket {
-    /// The mark of a fingerprint, or [`EMPTY`], and the number of slots from the first on that are published. No branch depends
-    /// on the slots, because a processor cannot predict which one matches.
+    /// Returns the mark of a fingerprint (or [`EMPTY`]), and the number of leading slots that are published.
+    /// The scan is branch-free, because the matching slot is unpredictable.
     #[inline(always)]
     fn scan(&self, low: u64, high: u64) -> (u32, usize) {
         let (mut found, mut filled, mut is_published) = (EMPTY, 0, true);
@@ -67,9 +67,9 @@ fn piece() -> Box<[Bucket]> {
 pub(super) enum Keeping {
     /// The first one found. For a single thread that processes a level in order.
     First,
-    /// The least one. For several threads, whose order varies.
+    /// The smallest one. For several threads, whose order varies.
     Least {
-        /// The first identity of the level being generated; links of older states no longer change.
+        /// The first id of the level being generated; links of older states no longer change.
         fresh: u32,
     },
 }
@@ -77,7 +77,7 @@ pub(super) enum Keeping {
 /// The result of an insertion.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Seen {
-    /// The state was not seen before, and now has this identity.
+    /// The state was not seen before, and now has this id.
     New(u32),
     /// A state seen before.
     Known,
@@ -85,22 +85,22 @@ pub(super) enum Seen {
     Lowered(u32),
 }
 
-/// Identities reserved for one thread.
+/// State ids reserved for one thread.
 #[derive(Default)]
 pub(super) struct Ids(Range<u32>);
 
 impl Ids {
     fn take(&mut self) -> u32 {
-        self.0.next().expect("identities are reserved before states are inserted")
+        self.0.next().expect("ids are reserved before states are inserted")
     }
 
-    /// Drops the remaining identities, so that the next one is reserved anew.
+    /// Drops the remaining ids, so that the next one comes from a new reservation.
     pub(super) fn discard(&mut self) {
         self.0 = 0..0;
     }
 }
 
-/// The set and the links.
+/// The fingerprint set and the parent links.
 pub(super) struct Table {
     pieces: Vec<Box<[Bucket]>>,
     /// While the table grows: emptied pieces that can be reused.
@@ -126,7 +126,7 @@ impl Table {
         table
     }
 
-    /// The first identity of the next reservation; all existing states have lesser ones.
+    /// The first id of the next reservation; all existing states have lower ids.
     pub(super) fn next_id(&self) -> u32 {
         self.next.load(Relaxed)
     }
@@ -137,7 +137,7 @@ impl Table {
             as u64
     }
 
-    /// Ensures that `ids` holds at least `count` identities. `false` if the table must grow first.
+    /// Ensures that `ids` holds at least `count` ids. Returns `false` if the table must grow first.
     #[inline]
     pub(super) fn reserve(&self, ids: &mut Ids, count: usize) -> bool {
         ids.0.len() >= count || self.reserve_block(ids, count)
@@ -168,8 +168,8 @@ impl Table {
         &self.pieces[index / PIECE][index % PIECE]
     }
 
-    /// Starts loading the home bucket of a fingerprint, and the next. Calling this for a batch before inserting it overlaps the
-    /// memory accesses.
+    /// Prefetches the home bucket of a fingerprint, and the next bucket. Calling this for a batch before
+    /// inserting it overlaps the memory accesses.
     #[inline]
     pub(super) fn touch(&self, fingerprint: u128) -> u32 {
         let home = self.home(fingerprint);
@@ -177,7 +177,7 @@ impl Table {
         piece[home % PIECE].mark[0].load(Relaxed) ^ piece[(home + 1) % PIECE].mark[0].load(Relaxed)
     }
 
-    /// Inserts a fingerprint. A new one gets an identity from `ids` and the given link.
+    /// Inserts a fingerprint. A new one gets an id from `ids` and the given link.
     #[inline(always)]
     pub(super) fn insert(&self, fingerprint: u128, link: u64, ids: &mut Ids, keeping: Keeping) -> Seen {
         let (low, high) = (fingerprint as u64, (fingerprint >> 64) as u64);
@@ -186,7 +186,7 @@ impl Table {
             let bucket = self.bucket(index);
             let (found, filled) = bucket.scan(low, high);
             if found != EMPTY {
-                return self.met_again(found - BASE, link, keeping);
+                return self.seen_again(found - BASE, link, keeping);
             }
             // A single thread need not claim the slot.
             if keeping == Keeping::First && filled < SLOTS {
@@ -205,14 +205,14 @@ impl Table {
                     mark = bucket.mark[slot].load(Acquire);
                 }
                 if bucket.low[slot].load(Relaxed) == low && bucket.high[slot].load(Relaxed) == high {
-                    return self.met_again(mark - BASE, link, keeping);
+                    return self.seen_again(mark - BASE, link, keeping);
                 }
             }
             index = if index + 1 == self.buckets as usize { 0 } else { index + 1 };
         }
     }
 
-    /// The identity of the state with this fingerprint, if it was inserted.
+    /// The id of the state with this fingerprint, if it was inserted.
     pub(super) fn find(&self, fingerprint: u128) -> Option<u32> {
         let (low, high) = (fingerprint as u64, (fingerprint >> 64) as u64);
         let mut index = self.home(fingerprint);
@@ -234,7 +234,7 @@ impl Table {
         }
     }
 
-    /// The fingerprint of an identity. This scans the whole table.
+    /// The fingerprint of the state `id`. This scans the whole table.
     pub(super) fn print_of(&self, id: u32) -> Option<u128> {
         let mut entries = self.entries();
         let (low, high, _) = entries.find(|(_, _, mark)| *mark == id + BASE)?;
@@ -252,7 +252,7 @@ impl Table {
     }
 
     #[inline]
-    fn met_again(&self, id: u32, link: u64, keeping: Keeping) -> Seen {
+    fn seen_again(&self, id: u32, link: u64, keeping: Keeping) -> Seen {
         let Keeping::Least { fresh } = keeping else { return Seen::Known };
         if id < fresh || self.link(id) <= link {
             return Seen::Known;
@@ -273,9 +273,9 @@ impl Table {
         self.links[id as usize / LOG_PIECE][id as usize % LOG_PIECE].store(link, Relaxed);
     }
 
-    /// Whether the table cannot grow further because it is out of identities.
+    /// Whether the table cannot grow further because it has run out of ids.
     pub(super) fn is_exhausted(&self) -> bool {
-        self.capacity == MOST_STATES
+        self.capacity == MAX_STATES
     }
 
     /// Grows by half. Emptied pieces of the old table are reused in the new one.
@@ -288,7 +288,7 @@ impl Table {
                 for ((low, high), mark) in low.into_iter().zip(high).zip(mark) {
                     let mark = mark.into_inner();
                     if mark != EMPTY {
-                        self.place(low.into_inner(), high.into_inner(), mark);
+                        self.insert_absent(low.into_inner(), high.into_inner(), mark);
                     }
                 }
             }
@@ -299,7 +299,7 @@ impl Table {
     }
 
     /// Inserts an entry that is known to be absent. Needs exclusive access.
-    pub(super) fn place(&mut self, low: u64, high: u64, mark: u32) {
+    pub(super) fn insert_absent(&mut self, low: u64, high: u64, mark: u32) {
         let mut index = self.home(u128::from(high) << 64 | u128::from(low));
         loop {
             let piece_of = &mut self.pieces[index / PIECE];
@@ -329,8 +329,8 @@ impl Table {
         })
     }
 
-    /// An empty table with room for all identities below `next`, to be filled with [`Table::place`].
-    pub(super) fn with_room(next: u32) -> Self {
+    /// An empty table with capacity for all ids below `next`, to be filled with [`Table::insert_absent`].
+    pub(super) fn with_capacity(next: u32) -> Self {
         let mut table = Table::new();
         let mut pieces = 1_usize;
         while table.capacity < next {
@@ -347,7 +347,7 @@ impl Table {
         self.buckets = (pieces * PIECE) as u64;
         let full = if pieces <= SMALL { (1, 2) } else { FULL };
         let room = self.buckets * SLOTS as u64 * full.0 / full.1;
-        self.capacity = room.min(u64::from(MOST_STATES)) as u32;
+        self.capacity = room.min(u64::from(MAX_STATES)) as u32;
         let log_pieces = (self.capacity as usize).div_ceil(LOG_PIECE);
         self.links.resize_with(log_pieces, || {
             std::iter::repeat_with(|| AtomicU64::new(0)).take(LOG_PIECE).collect()

@@ -1,20 +1,21 @@
-//! Evaluates the claims, and keeps the counts of one thread. This is where a search notices that a claim is broken.
+//! Evaluates the claims, and keeps the counts of one thread. This is where a search detects a violation.
 //!
-//! A claim is *decided* where it is broken or, for a `sometimes` claim, where it holds. Only that [`Place`] is noted here;
-//! `path.rs` rebuilds the run after the search.
+//! A claim is *decided* where it is violated or, for a `sometimes` claim, where it holds. Only that
+//! [`Position`] is recorded here; `path.rs` rebuilds the run after the search.
 
 use super::coverage::Coverage;
 use quorate_spec::{Claim, Kind, Shape, Truth};
 use stateright::Model;
 
-/// The place within one level at which a claim was decided. Places are ordered as a single thread would meet them.
+/// The position within one level at which a claim was decided. Positions are ordered as a single thread would
+/// visit them.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(super) struct Place {
+pub(super) struct Position {
     /// The state's rank in its level.
     pub(super) rank: u32,
     /// The index of the action taken there, if the claim is about a step.
     pub(super) action: Option<u32>,
-    /// The state's identity: its number in the table of states.
+    /// The state's id in the table of states.
     pub(super) id: u32,
 }
 
@@ -23,8 +24,8 @@ pub(super) struct Place {
 pub(super) struct Tally {
     /// For every claim: how often it was triggered (`sometimes`: how often it held).
     pub(super) triggers: Vec<u64>,
-    /// For every claim: the first place of this level that decides it.
-    pub(super) places: Vec<Option<Place>>,
+    /// For every claim: the first position in this level that decides it.
+    pub(super) positions: Vec<Option<Position>>,
     /// How often each kind of action was taken.
     pub(super) coverage: Coverage,
     /// Steps that led to a state, whether it was new or not.
@@ -41,7 +42,7 @@ impl Tally {
     pub(super) fn new(claims: usize, kinds: &[Kind]) -> Self {
         Tally {
             triggers: vec![0; claims],
-            places: vec![None; claims],
+            positions: vec![None; claims],
             coverage: Coverage::new(kinds),
             transitions: 0,
             outside: 0,
@@ -55,9 +56,9 @@ impl Tally {
         for (mine, theirs) in self.triggers.iter_mut().zip(&mut other.triggers) {
             *mine += std::mem::take(theirs);
         }
-        for (mine, theirs) in self.places.iter_mut().zip(&mut other.places) {
-            if let Some(place) = theirs.take() {
-                note(mine, place);
+        for (mine, theirs) in self.positions.iter_mut().zip(&mut other.positions) {
+            if let Some(position) = theirs.take() {
+                note(mine, position);
             }
         }
         self.coverage.add(&other.coverage);
@@ -75,7 +76,7 @@ impl Tally {
         model: &M,
         claims: &[Claim<M>],
         state: &M::State,
-        at: Place,
+        at: Position,
     ) -> bool {
         let mut violated = false;
         for (number, claim) in claims.iter().enumerate() {
@@ -85,7 +86,7 @@ impl Tally {
             }
             self.triggers[number] += 1;
             if truth == Truth::Broken || matches!(claim.shape(), Shape::Sometimes(_)) {
-                note(&mut self.places[number], at);
+                note(&mut self.positions[number], at);
             }
             violated |= truth == Truth::Broken;
         }
@@ -98,31 +99,31 @@ impl Tally {
         model: &M,
         claims: &[Claim<M>],
         (before, action, after): (&M::State, &M::Action, &M::State),
-        at: Place,
+        at: Position,
     ) {
         for (number, claim) in claims.iter().enumerate() {
             self.count(number, claim.over_step(model, before, action, after), at);
         }
     }
 
-    /// Evaluates the claims about ends, in a state that only a fault can change.
-    pub(super) fn end<M: Model>(&mut self, model: &M, claims: &[Claim<M>], state: &M::State, at: Place) {
+    /// Evaluates the `at_end` claims in a terminal state, which only a fault can change.
+    pub(super) fn end<M: Model>(&mut self, model: &M, claims: &[Claim<M>], state: &M::State, at: Position) {
         for (number, claim) in claims.iter().enumerate() {
             self.count(number, claim.at_end(model, state), at);
         }
     }
 
     #[inline]
-    fn count(&mut self, claim: usize, truth: Truth, at: Place) {
+    fn count(&mut self, claim: usize, truth: Truth, at: Position) {
         self.triggers[claim] += u64::from(truth != Truth::Silent);
         if truth == Truth::Broken {
-            note(&mut self.places[claim], at);
+            note(&mut self.positions[claim], at);
         }
     }
 }
 
-fn note(slot: &mut Option<Place>, place: Place) {
-    if slot.is_none_or(|known| place < known) {
-        *slot = Some(place);
+fn note(slot: &mut Option<Position>, position: Position) {
+    if slot.is_none_or(|known| position < known) {
+        *slot = Some(position);
     }
 }

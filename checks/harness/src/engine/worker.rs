@@ -5,10 +5,10 @@ use super::expand::{Buffers, Notes, Rules, Visit};
 use super::frontier::{CHUNK, Chunk, Queue};
 use super::keep::Keep;
 use super::options::Stop;
-use super::purity::{self, Eye, Purity};
+use super::purity::{self, Examiner, Purity};
 use super::subject::Subject;
 use super::table::{Ids, Keeping, Seen, Table};
-use super::tally::{Place, Tally};
+use super::tally::{Position, Tally};
 use crate::guard::panic_message;
 use quorate_spec::Claim;
 use stateright::Model;
@@ -17,28 +17,28 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Mutex, RwLock, RwLockReadGuard};
 
-/// The data shared by all threads, fixed for the duration of a level.
-pub(super) struct Field<'a, M: Model, K, S> {
+/// The parts of the search that all worker threads share, fixed for the duration of a level.
+pub(super) struct WorkerContext<'a, M: Model, K, S> {
     pub(super) model: &'a M,
     pub(super) keep: &'a K,
     pub(super) subject: S,
     pub(super) claims: &'a [Claim<M>],
     /// Whether a claim is about steps, so that each action must be cloned for its evaluation.
     pub(super) steps: bool,
-    /// Whether steps and ends are recorded, to find the states that can reach an end.
+    /// Whether steps and terminal states are recorded, to find the states that can reach a terminal state.
     pub(super) reach: bool,
     /// The states that are examined twice.
     pub(super) purity: &'a Purity<M>,
     pub(super) stop: Stop,
     pub(super) table: &'a RwLock<Table>,
-    /// Held by the thread that grows the table. Other threads that need room wait for this lock instead of the table's
-    /// write lock. Otherwise each of them would also wait for all readers, which may keep the table until the end of
-    /// the level.
+    /// Held by the thread that grows the table. Other threads that need capacity wait for this lock instead
+    /// of the table's write lock. Otherwise each of them would also wait for all readers, which may hold the
+    /// table until the end of the level.
     pub(super) growing: &'a Mutex<()>,
     pub(super) control: &'a Control<'a>,
 }
 
-impl<M, K, S> Field<'_, M, K, S>
+impl<M, K, S> WorkerContext<'_, M, K, S>
 where
     M: Model,
     M::State: Clone,
@@ -46,13 +46,13 @@ where
     K: Keep<M>,
     S: Subject<M>,
 {
-    fn look(&self, state: &M::State) {
-        let Field { model, keep, subject, claims, .. } = *self;
-        self.purity.look(&Eye { model, keep, subject, claims }, state);
+    fn examine(&self, state: &M::State) {
+        let WorkerContext { model, keep, subject, claims, .. } = *self;
+        self.purity.examine(&Examiner { model, keep, subject, claims }, state);
     }
 }
 
-/// The data shared by all threads during one level.
+/// The work queues and settings of one level, shared by all threads.
 pub(super) struct Level<T> {
     /// For every thread, the chunks assigned to it that no thread has taken yet.
     pub(super) queues: Vec<Mutex<VecDeque<Chunk<T>>>>,
@@ -75,7 +75,8 @@ impl<T> Level<T> {
         Level { queues: queues.into_iter().map(Mutex::new).collect(), keeping, expand }
     }
 
-    /// The next chunk for a thread: the first of its own, or else the last of another thread.
+    /// The next chunk for a thread: the first of its own, or else one stolen from the back of another
+    /// thread's queue.
     fn take(&self, number: usize) -> Option<Chunk<T>> {
         let queue = |number: usize| self.queues[number].lock().expect("no model code runs under this lock");
         let own = queue(number).pop_front();
@@ -90,7 +91,7 @@ impl<T> Level<T> {
     }
 }
 
-/// One thread.
+/// The state of one worker thread.
 pub(super) struct Worker<M: Model, T> {
     number: usize,
     pub(super) notes: Notes,
@@ -104,7 +105,7 @@ pub(super) struct Worker<M: Model, T> {
     /// The number of states that are still examined twice before sampling begins.
     early: u32,
     buffers: Buffers<M>,
-    /// The table's answer for each state of the batch.
+    /// The result of inserting each state of the batch into the table.
     seen: Vec<Seen>,
     reported: (u64, u64),
 }
@@ -126,28 +127,28 @@ impl<M: Model, T: Queue> Worker<M, T> {
     }
 
     /// Processes chunks until none is left, or the search is halted.
-    pub(super) fn work<K, S>(&mut self, field: &Field<'_, M, K, S>, level: &Level<T>)
+    pub(super) fn work<K, S>(&mut self, context: &WorkerContext<'_, M, K, S>, level: &Level<T>)
     where
         M::State: Clone,
         M::Action: Clone,
         K: Keep<M, Queue = T>,
         S: Subject<M>,
     {
-        let mut table = Some(read(field.table));
-        self.notes.recent.prepare(field.control.found(), level.keeping != Keeping::First);
+        let mut table = Some(read(context.table));
+        self.notes.recent.prepare(context.control.found(), level.keeping != Keeping::First);
         loop {
             let Some(chunk) = level.take(self.number) else { break };
-            self.chunk(field, level, chunk, &mut table);
-            if field.control.is_halted() {
+            self.chunk(context, level, chunk, &mut table);
+            if context.control.is_halted() {
                 break;
             }
         }
-        self.report(field.control);
+        self.report(context.control);
     }
 
     fn chunk<'a, K, S>(
         &mut self,
-        field: &Field<'a, M, K, S>,
+        context: &WorkerContext<'a, M, K, S>,
         level: &Level<T>,
         mut chunk: Chunk<T>,
         table: &mut Option<RwLockReadGuard<'a, Table>>,
@@ -157,20 +158,20 @@ impl<M: Model, T: Queue> Worker<M, T> {
         K: Keep<M, Queue = T>,
         S: Subject<M>,
     {
-        let control = field.control;
+        let control = context.control;
         let mut until_poll = POLL;
-        let mut last = Place { rank: 0, action: None, id: chunk.ids.first().copied().unwrap_or(0) };
-        let mut places = chunk.ids.into_iter().zip(chunk.ranks);
+        let mut last = Position { rank: 0, action: None, id: chunk.ids.first().copied().unwrap_or(0) };
+        let mut positions = chunk.ids.into_iter().zip(chunk.ranks);
         while !control.is_halted() {
-            let Some((id, rank)) = places.next() else { break };
+            let Some((id, rank)) = positions.next() else { break };
             if rank > control.panicked_at.load(Relaxed) {
                 chunk.kept.pop();
                 continue;
             }
-            let at = Place { rank, action: None, id };
+            let at = Position { rank, action: None, id };
             last = at;
             let outcome =
-                catch_unwind(AssertUnwindSafe(|| self.visit(field, level, &mut chunk.kept, at, table)));
+                catch_unwind(AssertUnwindSafe(|| self.visit(context, level, &mut chunk.kept, at, table)));
             if let Err(panic) = outcome {
                 control.panicked(Caught {
                     rank,
@@ -186,7 +187,7 @@ impl<M: Model, T: Queue> Worker<M, T> {
             }
         }
         // Inserts the rest of the batch. This may encode or compare states, which runs code of the model.
-        if let Err(panic) = catch_unwind(AssertUnwindSafe(|| self.insert(field, level, table))) {
+        if let Err(panic) = catch_unwind(AssertUnwindSafe(|| self.insert(context, level, table))) {
             control.panicked(Caught {
                 rank: last.rank,
                 id: last.id,
@@ -194,7 +195,7 @@ impl<M: Model, T: Queue> Worker<M, T> {
                 message: panic_message(&*panic),
             });
         }
-        let (ids, ranks) = places.unzip();
+        let (ids, ranks) = positions.unzip();
         let rest = Chunk { kept: chunk.kept, ids, ranks, owner: self.number };
         if rest.len() > 0 {
             self.left.push(rest);
@@ -203,10 +204,10 @@ impl<M: Model, T: Queue> Worker<M, T> {
 
     fn visit<'a, K, S>(
         &mut self,
-        field: &Field<'a, M, K, S>,
+        context: &WorkerContext<'a, M, K, S>,
         level: &Level<T>,
         queue: &mut T,
-        at: Place,
+        at: Position,
         table: &mut Option<RwLockReadGuard<'a, Table>>,
     ) where
         M::State: Clone,
@@ -216,30 +217,30 @@ impl<M: Model, T: Queue> Worker<M, T> {
     {
         self.notes.doing = None;
         self.notes.tally.examined += 1;
-        let rules = Rules { model: field.model, subject: field.subject, claims: field.claims };
+        let rules = Rules { model: context.model, subject: context.subject, claims: context.claims };
         let visit = Visit {
             at,
             from: if level.keeping == Keeping::First { at.id } else { at.rank },
-            has_step_claims: field.steps,
-            records_steps: field.reach,
+            has_step_claims: context.steps,
+            records_steps: context.reach,
             expands: level.expand,
-            stops_at_violation: field.stop == Stop::FirstViolation,
-            only_examine: &field.control.only_examine,
+            stops_at_violation: context.stop == Stop::FirstViolation,
+            only_examine: &context.control.only_examine,
             is_repeated: self.early > 0 || at.id & 0xff == 0xff,
         };
-        if let Some(state) = field.keep.visit(&rules, (queue, &visit), &mut self.notes, &mut self.buffers) {
+        if let Some(state) = context.keep.visit(&rules, (queue, &visit), &mut self.notes, &mut self.buffers) {
             self.early = self.early.saturating_sub(1);
-            field.look(&state);
+            context.examine(&state);
         }
         if self.notes.batch.len() >= BATCH {
-            self.insert(field, level, table);
+            self.insert(context, level, table);
         }
     }
 
     /// Inserts the batch into the table, and adds the new states to the next level.
     fn insert<'a, K, S>(
         &mut self,
-        field: &Field<'a, M, K, S>,
+        context: &WorkerContext<'a, M, K, S>,
         level: &Level<T>,
         guard: &mut Option<RwLockReadGuard<'a, Table>>,
     ) where
@@ -247,8 +248,8 @@ impl<M: Model, T: Queue> Worker<M, T> {
         M::State: Clone,
     {
         self.seen.clear();
-        if self.reserve(field, guard) {
-            let table = guard.as_ref().expect("the table is held but while it grows");
+        if self.reserve(context, guard) {
+            let table = guard.as_ref().expect("the table is locked unless it is growing");
             let batch = &self.notes.batch;
             // Touches all home buckets first, so that the memory accesses overlap.
             std::hint::black_box(batch.iter().fold(0, |sum, (print, _)| sum ^ table.touch(*print)));
@@ -256,7 +257,7 @@ impl<M: Model, T: Queue> Worker<M, T> {
                 batch.iter().map(|(print, link)| table.insert(*print, *link, &mut self.ids, level.keeping)),
             );
         }
-        if field.keep.is_quotient() {
+        if context.keep.is_quotient() {
             for ((state, (_, link)), seen) in self.buffers.batch.iter().zip(&self.notes.batch).zip(&self.seen)
             {
                 if let Seen::Lowered(id) = seen {
@@ -270,35 +271,35 @@ impl<M: Model, T: Queue> Worker<M, T> {
         if self.produced.last().is_none_or(|chunk| chunk.len() + new > CHUNK) {
             self.produced.push(Chunk { owner: self.number, ..Chunk::new() });
         }
-        let chunk = self.produced.last_mut().expect("a chunk was just put there");
-        field.keep.store(field.model, &mut self.buffers, &self.seen, chunk);
+        let chunk = self.produced.last_mut().expect("a chunk was just pushed");
+        context.keep.store(context.model, &mut self.buffers, &self.seen, chunk);
     }
 
-    /// Reserves identities for the whole batch, growing the table if necessary. `false` if it cannot grow.
+    /// Reserves ids for the whole batch, growing the table if necessary. Returns `false` if it cannot grow.
     fn reserve<'a, K, S>(
         &mut self,
-        field: &Field<'a, M, K, S>,
+        context: &WorkerContext<'a, M, K, S>,
         guard: &mut Option<RwLockReadGuard<'a, Table>>,
     ) -> bool {
         loop {
-            let table = guard.get_or_insert_with(|| read(field.table));
+            let table = guard.get_or_insert_with(|| read(context.table));
             if table.reserve(&mut self.ids, self.notes.batch.len()) {
                 return true;
             }
             if table.is_exhausted() {
-                field.control.halt("the most states that the table can number".to_owned());
+                context.control.halt("the maximum size of the state table".to_owned());
                 return false;
             }
             *guard = None;
-            let growing = field.growing.lock().expect("no model code runs under this lock");
+            let growing = context.growing.lock().expect("no model code runs under this lock");
             // Another thread may have grown the table while this one waited.
-            let grown = read(field.table);
+            let grown = read(context.table);
             if grown.reserve(&mut self.ids, self.notes.batch.len()) {
                 *guard = Some(grown);
                 return true;
             }
             drop(grown);
-            field.table.write().expect("no model code runs under this lock").grow();
+            context.table.write().expect("no model code runs under this lock").grow();
             drop(growing);
         }
     }

@@ -3,13 +3,13 @@
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// The most systems that are cached while running. Beyond this limit, a state caches a copy, if the system can be
-/// copied.
-const RUNNING: usize = 4_096;
+/// The maximum number of running systems in the cache. Beyond this limit, a state caches a copy, if the
+/// system can be copied.
+const MAX_RUNNING: usize = 4_096;
 
-/// The most copies that are cached. Beyond this limit, a state caches nothing, and a fork is a replay: slower, but the
-/// memory of a search stays proportional to its states.
-const COPIES: usize = 200_000;
+/// The maximum number of copies in the cache. Beyond this limit, a state caches nothing and a fork replays.
+/// That is slower, but keeps the memory of a search proportional to its states.
+const MAX_COPIES: usize = 200_000;
 
 /// The number of systems cached over all states of one model.
 #[derive(Default, Debug)]
@@ -21,8 +21,8 @@ pub(super) struct Counts {
 impl Counts {
     fn of(&self, sort: Sort) -> (&AtomicUsize, usize) {
         match sort {
-            Sort::Running => (&self.running, RUNNING),
-            Sort::Copy => (&self.copies, COPIES),
+            Sort::Running => (&self.running, MAX_RUNNING),
+            Sort::Copy => (&self.copies, MAX_COPIES),
         }
     }
 }
@@ -36,24 +36,24 @@ enum Sort {
     Copy,
 }
 
-/// A reserved place in the cache, released on drop.
-struct Place {
+/// A reservation of one cache entry, released on drop.
+struct Reservation {
     counts: Count,
     sort: Sort,
 }
 
-impl Place {
-    /// Reserves a place, if one is free.
-    fn take(counts: &Count, sort: Sort) -> Option<Place> {
-        let (taken, most) = counts.of(sort);
-        // If there was no room, dropping the place releases it.
+impl Reservation {
+    /// Reserves an entry, unless the cache is full.
+    fn take(counts: &Count, sort: Sort) -> Option<Reservation> {
+        let (taken, max) = counts.of(sort);
+        // If the cache was full, dropping the reservation undoes the increment.
         let had = taken.fetch_add(1, Relaxed);
-        let place = Place { counts: Arc::clone(counts), sort };
-        (had < most).then_some(place)
+        let reservation = Reservation { counts: Arc::clone(counts), sort };
+        (had < max).then_some(reservation)
     }
 }
 
-impl Drop for Place {
+impl Drop for Reservation {
     fn drop(&mut self) {
         self.counts.of(self.sort).0.fetch_sub(1, Relaxed);
     }
@@ -63,9 +63,9 @@ enum Slot<L> {
     /// Nothing: a fork must replay.
     Empty,
     /// The system that was driven to this state. The first fork takes it.
-    Running(L, Place),
+    Running(L, Reservation),
     /// A copy, which every fork copies again.
-    Copied(L, Place),
+    Copied(L, Reservation),
 }
 
 /// The cached system of one state.
@@ -74,15 +74,15 @@ pub(super) struct Cached<L>(Mutex<Slot<L>>);
 impl<L> Cached<L> {
     /// Caches `live`, or a copy of it if too many are cached already, or nothing.
     pub(super) fn new(live: L, counts: &Count, copy: impl Fn(&L) -> Option<L>) -> Self {
-        Cached(Mutex::new(match Place::take(counts, Sort::Running) {
-            Some(place) => Slot::Running(live, place),
+        Cached(Mutex::new(match Reservation::take(counts, Sort::Running) {
+            Some(reservation) => Slot::Running(live, reservation),
             None => Self::copied(&live, counts, copy),
         }))
     }
 
     fn copied(live: &L, counts: &Count, copy: impl Fn(&L) -> Option<L>) -> Slot<L> {
-        let Some(place) = Place::take(counts, Sort::Copy) else { return Slot::Empty };
-        copy(live).map_or(Slot::Empty, |copy| Slot::Copied(copy, place))
+        let Some(reservation) = Reservation::take(counts, Sort::Copy) else { return Slot::Empty };
+        copy(live).map_or(Slot::Empty, |copy| Slot::Copied(copy, reservation))
     }
 
     /// A system in this state; `None` if it must be replayed.
@@ -90,13 +90,13 @@ impl<L> Cached<L> {
         let mut slot = self.open();
         match std::mem::replace(&mut *slot, Slot::Empty) {
             Slot::Empty => None,
-            Slot::Running(live, place) => {
-                *slot = Self::copied(&live, &place.counts, copy);
+            Slot::Running(live, reservation) => {
+                *slot = Self::copied(&live, &reservation.counts, copy);
                 Some(live)
             }
-            Slot::Copied(cached, place) => {
+            Slot::Copied(cached, reservation) => {
                 let live = copy(&cached);
-                *slot = Slot::Copied(cached, place);
+                *slot = Slot::Copied(cached, reservation);
                 live
             }
         }
@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn a_system_without_copies_is_forked_once() {
+    fn an_uncopyable_system_is_reused_only_once() {
         let count = Count::default();
         let cached = Cached::new(1, &count, |_| None);
         assert_eq!((cached.fork(|_| None), cached.fork(|_| None)), (Some(1), None));
@@ -139,25 +139,29 @@ mod tests {
     }
 
     #[test]
-    fn beyond_one_limit_a_copy_is_cached_and_beyond_the_next_nothing() {
+    fn a_full_cache_falls_back_to_copies_and_then_to_replay() {
         let count = Count::default();
         let new = |n: usize| Cached::new(n, &count, |n| Some(n + 1_000_000));
-        let mut many: Vec<_> = (0..RUNNING + COPIES + 1).map(new).collect();
-        assert_eq!(counts_of(&count), (RUNNING, COPIES));
-        assert_eq!(many[RUNNING].fork(|n| Some(*n)), Some(RUNNING + 1_000_000));
-        assert_eq!(many[RUNNING + COPIES].fork(|n| Some(*n)), None, "it is replayed");
-        many.swap_remove(RUNNING);
-        assert_eq!(new(7).fork(|n| Some(*n)), Some(1_000_007), "a place was free again");
+        let mut many: Vec<_> = (0..MAX_RUNNING + MAX_COPIES + 1).map(new).collect();
+        assert_eq!(counts_of(&count), (MAX_RUNNING, MAX_COPIES));
+        assert_eq!(many[MAX_RUNNING].fork(|n| Some(*n)), Some(MAX_RUNNING + 1_000_000));
+        assert_eq!(
+            many[MAX_RUNNING + MAX_COPIES].fork(|n| Some(*n)),
+            None,
+            "nothing is cached, so the fork must replay"
+        );
+        many.swap_remove(MAX_RUNNING);
+        assert_eq!(new(7).fork(|n| Some(*n)), Some(1_000_007), "an entry was released");
     }
 
     #[test]
-    fn a_panic_while_copying_releases_the_place() {
+    fn a_panic_while_copying_releases_the_reservation() {
         let count = Count::default();
         let cached = Cached::new(1, &count, |_| None);
         cached.fork(|_| Some(2));
         let panic = std::panic::AssertUnwindSafe(|| cached.fork(|_| panic!("no copy")));
         std::panic::catch_unwind(panic).expect_err("it panics");
         assert_eq!(counts_of(&count), (0, 0));
-        assert_eq!(cached.fork(|_| Some(3)), None, "it is replayed");
+        assert_eq!(cached.fork(|_| Some(3)), None, "nothing is cached, so the fork must replay");
     }
 }

@@ -6,24 +6,25 @@ use std::sync::Once;
 
 thread_local! {
     static CATCHING: Cell<bool> = const { Cell::new(false) };
-    static PLACE: RefCell<Option<String>> = const { RefCell::new(None) };
+    static LOCATION: RefCell<Option<String>> = const { RefCell::new(None) };
 }
 
-/// Runs foreign code. A panic is returned as its message and place, and is not printed.
+/// Runs foreign code. A panic is returned as its location and message, and is not printed.
 ///
 /// After a panic, the data that the code was changing may be inconsistent: do not use it any more.
 ///
 /// The first call wraps the process's panic hook. Panics outside of this function still reach the old hook.
 ///
 /// # Errors
-/// The panic: `raft-0.7.0/src/raft.rs:944: called `Option::unwrap()` on a `None` value`.
+/// If the code panics, for example ``raft-0.7.0/src/raft.rs:944: called `Option::unwrap()` on a `None`
+/// value``.
 pub fn caught<T>(run: impl FnOnce() -> T) -> Result<T, String> {
     static HOOK: Once = Once::new();
     HOOK.call_once(|| {
         let usual = take_hook();
         set_hook(Box::new(move |panic| {
             if CATCHING.get() {
-                PLACE.set(panic.location().map(place));
+                LOCATION.set(panic.location().map(origin));
             } else {
                 usual(panic);
             }
@@ -36,13 +37,13 @@ pub fn caught<T>(run: impl FnOnce() -> T) -> Result<T, String> {
         let text = panic.downcast_ref::<String>().map(String::as_str);
         let text =
             text.or_else(|| panic.downcast_ref::<&str>().copied()).unwrap_or("a panic without a message");
-        let place = PLACE.take().unwrap_or_else(|| "somewhere".to_owned());
-        format!("{place}: {text}")
+        let origin = LOCATION.take().unwrap_or_else(|| "unknown location".to_owned());
+        format!("{origin}: {text}")
     })
 }
 
-/// The place of a panic: the line, and the file relative to its package, which is the same on every machine.
-fn place(location: &Location<'_>) -> String {
+/// Formats a panic location as the line and the package-relative file, which is the same on every machine.
+fn origin(location: &Location<'_>) -> String {
     format!("{}:{}", inside(location.file()), location.line())
 }
 
@@ -61,17 +62,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_panic_returns_its_message_and_place() {
+    fn a_panic_returns_its_message_and_location() {
         assert_eq!(caught(|| 3), Ok(3));
-        let words = caught(|| panic!("index {} is not there", 7)).map(|()| 0).unwrap_err();
-        assert!(words.ends_with(": index 7 is not there"), "{words}");
-        assert!(words.contains("caught.rs:"), "{words}");
+        let message = caught(|| panic!("index {} is not there", 7)).map(|()| 0).unwrap_err();
+        assert!(message.ends_with(": index 7 is not there"), "{message}");
+        assert!(message.contains("caught.rs:"), "{message}");
     }
 
     #[test]
-    fn the_folder_of_a_package_is_left_out() {
-        for place in ["/cargo/registry/src/index-1/", "/cargo/git/checkouts/", "/", "c:\\patched\\"] {
-            let file = format!("{place}raft-0.7.0/src/log/unstable.rs");
+    fn paths_are_relative_to_the_package() {
+        for origin in ["/cargo/registry/src/index-1/", "/cargo/git/checkouts/", "/", "c:\\patched\\"] {
+            let file = format!("{origin}raft-0.7.0/src/log/unstable.rs");
             assert_eq!(inside(&file), "raft-0.7.0/src/log/unstable.rs", "{file}");
         }
         assert_eq!(inside("checks/foreign/src/raft/run.rs"), "checks/foreign/src/raft/run.rs");

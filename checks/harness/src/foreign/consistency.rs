@@ -1,20 +1,21 @@
-//! Detects a system that offers other events when it is asked again.
+//! Detects a system that lists different events for the same state.
 
 use quorate_spec::short;
 use std::fmt::Debug;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Mutex, PoisonError};
 
-/// The first states in which the system is asked twice; later, one state in [`SELDOM`] is.
+/// The events are listed twice in this many states at the start, and in one of every [`SAMPLE_INTERVAL`]
+/// states after that.
 const EARLY: u64 = 1_000;
-const SELDOM: u64 = 64;
+const SAMPLE_INTERVAL: u64 = 64;
 
 /// The first difference between two lists of events, if any.
 pub(super) fn differs<E: Debug + PartialEq>(one: &[E], other: &[E]) -> Option<String> {
     let at = (0..one.len().max(other.len())).find(|at| one.get(*at) != other.get(*at))?;
     let text = |list: &[E]| list.get(at).map_or_else(|| "missing".to_owned(), short);
     Some(format!(
-        "the events on offer in a state changed: event {at} was {}, and then {}",
+        "the enabled events of a state changed: event {at} was {}, and then {}",
         text(one),
         text(other)
     ))
@@ -31,10 +32,10 @@ impl Consistency {
     /// Whether to check the current state: the first thousand are checked, and one in 64 later.
     pub(super) fn is_sampled(&self) -> bool {
         let state = self.states.fetch_add(1, Relaxed);
-        state < EARLY || state.is_multiple_of(SELDOM)
+        state < EARLY || state.is_multiple_of(SAMPLE_INTERVAL)
     }
 
-    /// Compares two answers of a system in the same state.
+    /// Compares two event lists that the system returned for the same state.
     pub(super) fn compare<E: Debug + PartialEq>(&self, one: &[E], other: &[E]) {
         if let Some(difference) = differs(one, other) {
             self.found.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert(difference);

@@ -20,7 +20,7 @@
 //! use quorate::{foreign::{Foreign, Replayed}, prelude::*};
 //! use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 //!
-//! /// A channel of the standard library with room for two values. Its receiver can be neither cloned nor compared.
+//! /// A standard-library channel with a capacity of two. Its receiver can be neither cloned nor compared.
 //! struct Channel;
 //!
 //! struct Live { ends: (SyncSender<u8>, Receiver<u8>), sent: u8, received: Vec<u8> }
@@ -75,10 +75,10 @@ use std::{fmt, fmt::Debug, hash::Hash};
 
 /// A system that is driven by replay.
 ///
-/// It must be deterministic: the same events from the start must give the same projection. [`Replayed`] checks this on
-/// every replay, and panics if it fails. In one state, [`Foreign::events`] must always return the same events in the
-/// same order. [`Replayed`] checks this on every replay, in the first thousand states, and in one state in 64 later. If
-/// the answers differ, the search or the random runs are not green.
+/// It must be deterministic: the same events from the start must give the same projection. [`Replayed`]
+/// checks this on every replay, and panics if it fails. In one state, [`Foreign::events`] must always return
+/// the same events in the same order. [`Replayed`] checks this on every replay, in the first thousand states,
+/// and in one state in 64 after that. If the lists differ, the search or the random runs fail.
 pub trait Foreign: Sync + Sized {
     /// The running system.
     type Live: Send;
@@ -115,12 +115,12 @@ pub trait Foreign: Sync + Sized {
         None
     }
 
-    /// The lanes of a run's picture, in order.
+    /// The lanes of a run's diagram, in order.
     fn actors(&self) -> Vec<Actor> {
         Vec::new()
     }
 
-    /// The picture of the step from `before` over `event` to `after`.
+    /// The diagram of the step from `before` to `after` by `event`.
     fn picture(&self, _before: &Self::Projection, event: &Self::Event, _after: &Self::Projection) -> Diagram {
         Diagram { kind: self.kind(event).to_string(), label: short(event), ..Diagram::default() }
     }
@@ -142,7 +142,7 @@ impl fmt::Display for Cost {
         let Cost { replays, cached, events } = self;
         write!(
             f,
-            "{} applied in {} and to {}",
+            "{} applied in {} and on {}",
             plural(events, "event"),
             plural(replays, "replay"),
             plural(cached, "cached system")
@@ -162,7 +162,8 @@ pub struct Replayed<F: Foreign> {
     consistency: Consistency,
 }
 
-/// One fork in this many is made in both ways: from a cached system, and by replay.
+/// One in this many forks is audited: it is made both from a cached system and by replay, and the results are
+/// compared.
 pub const AUDITED: u64 = 64;
 
 impl<F: Foreign> Replayed<F> {
@@ -193,7 +194,7 @@ impl<F: Foreign> Replayed<F> {
         Cost { replays, cached, events }
     }
 
-    fn past(
+    fn state(
         &self,
         live: F::Live,
         history: Option<Arc<History<F::Event>>>,
@@ -208,14 +209,14 @@ impl<F: Foreign> Replayed<F> {
     }
 
     /// Replays a new system to the state `past`.
-    fn replayed(&self, past: &ReplayedState<F>) -> F::Live {
-        let events = past.events();
+    fn replayed(&self, state: &ReplayedState<F>) -> F::Live {
+        let events = state.events();
         let live = replay(&self.foreign, &events);
         self.replays.fetch_add(1, Relaxed);
         self.events.fetch_add(events.len() as u64, Relaxed);
         let again = self.foreign.project(&live);
-        assert_eq!(again, *past.projection, "replay of the same events led to another state");
-        self.consistency.compare(&past.next, &self.foreign.events(&live));
+        assert_eq!(again, *state.projection, "replaying the same events led to a different state");
+        self.consistency.compare(&state.next, &self.foreign.events(&live));
         live
     }
 
@@ -242,25 +243,25 @@ impl<F: Foreign> Model for Replayed<F> {
     fn init_states(&self) -> Vec<Self::State> {
         let live = self.foreign.start();
         let projection = self.foreign.project(&live);
-        vec![self.past(live, None, projection)]
+        vec![self.state(live, None, projection)]
     }
 
-    fn actions(&self, past: &Self::State, actions: &mut Vec<Self::Action>) {
-        actions.extend_from_slice(&past.next);
+    fn actions(&self, state: &Self::State, actions: &mut Vec<Self::Action>) {
+        actions.extend_from_slice(&state.next);
     }
 
     /// # Panics
     /// If replaying the same events leads to another projection, or if a cached system behaves differently from a
     /// replayed one. Then the system is not deterministic, or a copy shares data with its original.
-    fn next_state(&self, past: &Self::State, event: Self::Action) -> Option<Self::State> {
+    fn next_state(&self, state: &Self::State, event: Self::Action) -> Option<Self::State> {
         let is_audited = self.forks.fetch_add(1, Relaxed).is_multiple_of(AUDITED);
-        let cached = past.cached.fork(|live| self.foreign.snapshot(live));
+        let cached = state.cached.fork(|live| self.foreign.snapshot(live));
         let (live, projection) = match cached {
             Some(live) => {
                 self.cached.fetch_add(1, Relaxed);
                 let cached = self.after(live, &event);
                 if is_audited {
-                    let replayed = self.after(self.replayed(past), &event);
+                    let replayed = self.after(self.replayed(state), &event);
                     assert_eq!(
                         cached.1, replayed.1,
                         "a cached system behaves differently from a replayed one"
@@ -270,14 +271,15 @@ impl<F: Foreign> Model for Replayed<F> {
                 }
                 cached
             }
-            None => self.after(self.replayed(past), &event),
+            None => self.after(self.replayed(state), &event),
         };
-        // Claims about steps are also about those that change nothing that is seen.
-        if projection == *past.projection {
-            return Some(past.clone());
+        // A step that leaves the projection unchanged is returned as a stutter, so that step claims still see
+        // it.
+        if projection == *state.projection {
+            return Some(state.clone());
         }
-        let history = History::after(past.history.clone(), event);
-        Some(self.past(live, Some(history), projection))
+        let history = History::after(state.history.clone(), event);
+        Some(self.state(live, Some(history), projection))
     }
 }
 
@@ -298,8 +300,8 @@ impl<F: Foreign> Spec for Replayed<F> {
         Arc::ptr_eq(&before.projection, &after.projection)
     }
 
-    fn again(&self, past: &Self::State, event: &Self::Action) -> Counterpart<Self::Action> {
-        if past.next.contains(event) { Counterpart::Here(event.clone()) } else { Counterpart::Gone }
+    fn again(&self, state: &Self::State, event: &Self::Action) -> Counterpart<Self::Action> {
+        if state.next.contains(event) { Counterpart::Here(event.clone()) } else { Counterpart::Gone }
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {

@@ -16,7 +16,7 @@ pub struct Difference<E> {
     pub one: Vec<E>,
     /// The other list.
     pub other: Vec<E>,
-    /// The event after which the projections differ; `None` if the events on offer already differ.
+    /// The event after which the projections differ; `None` if the enabled events already differ.
     pub event: Option<E>,
 }
 
@@ -32,14 +32,15 @@ pub struct ProjectionSample<E> {
     pub successors: u64,
     /// The first pair that behaves differently.
     pub difference: Option<Difference<E>>,
-    /// The first event list after which the system offered other events when asked again, and the difference.
+    /// The first event list after which two calls of `events` disagreed, and the difference.
     pub inconsistent: Option<(Vec<E>, String)>,
     /// The first panic of the system: the events before it, and its message.
     pub panicked: Option<(Vec<E>, String)>,
 }
 
 impl<E> ProjectionSample<E> {
-    /// Whether pairs were compared, each behaved alike, the system offered events consistently, and it never panicked.
+    /// Whether the sample passes: some pairs were compared, all behaved alike, and the system was consistent
+    /// and never panicked.
     pub fn is_green(&self) -> bool {
         !self.is_over() && self.successors > 0
     }
@@ -55,7 +56,7 @@ impl<E> fmt::Display for ProjectionSample<E> {
         let (states, pairs, successors) = (self.states, self.pairs, self.successors);
         write!(
             f,
-            "{}, {} of ways to one of them, {} compared",
+            "{}, {} of paths to the same projection, {} compared",
             plural(states, "projection"),
             plural(pairs, "pair"),
             plural(successors, "successor")
@@ -63,9 +64,10 @@ impl<E> fmt::Display for ProjectionSample<E> {
     }
 }
 
-/// Makes `walks` random walks of up to `steps` events. Whenever a projection is reached by a new list of events,
-/// compares the events on offer and the resulting projections with those of the first list. If no two lists to the same
-/// projection ever differed, then by induction no run could distinguish them. A sample is evidence for this, not proof.
+/// Makes `walks` random walks of up to `steps` events. Whenever a new event list reaches a known projection,
+/// its enabled events and their resulting projections are compared with those of the first list. If no two
+/// lists to the same projection ever differed, then by induction no run could distinguish them. A sample is
+/// evidence for this, not proof.
 pub fn sample_projection<F: Foreign>(
     foreign: &F,
     seed: u64,
@@ -73,7 +75,7 @@ pub fn sample_projection<F: Foreign>(
     steps: usize,
 ) -> ProjectionSample<F::Event> {
     let mut random = Random::new(seed);
-    let mut ways: Ways<F> = HashMap::with_hasher(FixedState::default());
+    let mut paths: Paths<F> = HashMap::with_hasher(FixedState::default());
     let mut sample = ProjectionSample {
         states: 0,
         pairs: 0,
@@ -83,52 +85,52 @@ pub fn sample_projection<F: Foreign>(
         panicked: None,
     };
     for _ in 0..walks {
-        let mut way = Vec::new();
-        let walked = caught(|| walk(foreign, &mut way, steps, &mut random, &mut ways, &mut sample));
+        let mut path = Vec::new();
+        let walked = caught(|| walk(foreign, &mut path, steps, &mut random, &mut paths, &mut sample));
         if let Err(message) = walked {
-            sample.panicked = Some((way, message));
+            sample.panicked = Some((path, message));
         }
         if sample.is_over() {
             break;
         }
     }
-    sample.states = ways.len() as u64;
+    sample.states = paths.len() as u64;
     sample
 }
 
 /// The known event lists to each projection.
-type Ways<F> = HashMap<<F as Foreign>::Projection, Vec<Vec<<F as Foreign>::Event>>, FixedState>;
+type Paths<F> = HashMap<<F as Foreign>::Projection, Vec<Vec<<F as Foreign>::Event>>, FixedState>;
 
-/// One walk. `way` holds its events so far, including the one being applied.
+/// Makes one random walk. `path` holds its events so far, including the one being applied.
 fn walk<F: Foreign>(
     foreign: &F,
-    way: &mut Vec<F::Event>,
+    path: &mut Vec<F::Event>,
     steps: usize,
     random: &mut Random,
-    ways: &mut Ways<F>,
+    paths: &mut Paths<F>,
     sample: &mut ProjectionSample<F::Event>,
 ) {
     let mut live = foreign.start();
     for _ in 0..steps {
-        let known = ways.entry(foreign.project(&live)).or_default();
-        if !known.contains(way) {
+        let known = paths.entry(foreign.project(&live)).or_default();
+        if !known.contains(path) {
             if let Some(first) = known.first() {
                 sample.pairs += 1;
-                compare(foreign, first, way, sample);
+                compare(foreign, first, path, sample);
             }
-            known.push(way.clone());
+            known.push(path.clone());
         }
         if sample.is_over() {
             return;
         }
         let events = foreign.events(&live);
         let again = foreign.events(&live);
-        sample.inconsistent = differs(&events, &again).map(|difference| (way.clone(), difference));
+        sample.inconsistent = differs(&events, &again).map(|difference| (path.clone(), difference));
         if events.is_empty() || sample.is_over() {
             return;
         }
         let event = &events[random.below(events.len())];
-        way.push(event.clone());
+        path.push(event.clone());
         foreign.apply(&mut live, event);
     }
 }
@@ -140,20 +142,20 @@ fn compare<F: Foreign>(
     sample: &mut ProjectionSample<F::Event>,
 ) {
     let differ = |event| Some(Difference { one: one.to_vec(), other: other.to_vec(), event });
-    let offered = |way: &[F::Event]| foreign.events(&replay(foreign, way));
+    let offered = |path: &[F::Event]| foreign.events(&replay(foreign, path));
     let (events, others) = (offered(one), offered(other));
     if events != others {
         // The projection is only at fault if each list gives the same events when replayed again.
         let inconsistent = [(one, &events), (other, &others)]
             .into_iter()
-            .find_map(|(way, before)| Some((way.to_vec(), differs(before, &offered(way))?)));
+            .find_map(|(path, before)| Some((path.to_vec(), differs(before, &offered(path))?)));
         sample.difference = if inconsistent.is_some() { None } else { differ(None) };
         sample.inconsistent = inconsistent;
         return;
     }
     for event in events {
-        let after = |way| {
-            let mut live = replay(foreign, way);
+        let after = |path| {
+            let mut live = replay(foreign, path);
             foreign.apply(&mut live, &event);
             foreign.project(&live)
         };

@@ -5,7 +5,7 @@ use super::cache::Cached;
 use serde::Serialize;
 use std::{fmt, fmt::Debug, hash::Hash, hash::Hasher, sync::Arc};
 
-/// A list of events that shares its beginning with the lists from which it was forked.
+/// A persistent list of events, which shares its prefix with the lists from which it was forked.
 pub(super) struct History<E> {
     before: Option<Arc<History<E>>>,
     event: E,

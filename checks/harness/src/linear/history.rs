@@ -1,11 +1,11 @@
-//! Histories of clients: their operations, the responses, and the order of both.
+//! Client histories: operations, their responses, and the order of both.
 
 use serde::{Deserialize, Serialize};
 use std::ops::Index;
 
 mod read;
 
-/// An operation of one history, in the order of invocation.
+/// Identifies an operation within one history. Ids follow the order of invocation.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct OperationId(u32);
 
@@ -23,7 +23,7 @@ pub enum Outcome<R> {
     Pending,
     /// The client received a response.
     Completed {
-        /// The moment of the response: a count of the history's events.
+        /// The logical time of the response: its index among the history's events.
         at: u64,
         /// The response.
         response: R,
@@ -33,7 +33,7 @@ pub enum Outcome<R> {
     Unknown,
     /// The client learned that the operation did not take effect and never will.
     Failed {
-        /// The moment when it learned this: a count of the history's events.
+        /// The logical time of the failure: its index among the history's events.
         at: u64,
     },
 }
@@ -41,18 +41,18 @@ pub enum Outcome<R> {
 /// One operation.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Operation<O, R> {
-    /// The client. Only a label: a client may have several operations under way.
+    /// The client. Only a label: a client may have several operations in flight.
     pub client: u64,
     /// The operation itself.
     pub asked: O,
-    /// The moment of the invocation: a count of the history's events.
+    /// The logical time of the invocation: its index among the history's events.
     pub invoked: u64,
     /// The outcome.
     pub outcome: Outcome<R>,
 }
 
 impl<O, R> Operation<O, R> {
-    /// The moment of the response, and the response, if there is one.
+    /// The logical time of the response, and the response, if there is one.
     pub fn response(&self) -> Option<(u64, &R)> {
         match &self.outcome {
             Outcome::Completed { at, response } => Some((*at, response)),
@@ -60,7 +60,7 @@ impl<O, R> Operation<O, R> {
         }
     }
 
-    /// The moment when the client learned the outcome: that of the response, or of the failure.
+    /// The logical time at which the client learned the outcome, by a response or a failure.
     pub fn settled(&self) -> Option<u64> {
         match &self.outcome {
             Outcome::Completed { at, .. } | Outcome::Failed { at } => Some(*at),
@@ -76,25 +76,26 @@ pub enum HistoryError {
     #[error("operation {} was never invoked in this history", .0.index())]
     Stranger(OperationId),
     /// The operation was answered before, or is known to have failed.
-    #[error("operation {} was answered before", .0.index())]
+    #[error("operation {} already has a response or failure", .0.index())]
     Answered(OperationId),
 }
 
 /// The operations and responses of clients. Record events in the order in which they happen, because this order is the
 /// history's time.
 ///
-/// A history is plain data for serde: its operations, and the number of its events. Input is validated, because a
-/// checker could call an impossible history linearizable. A history is refused if an operation is answered before it is
-/// invoked, if two events have the same moment, or if a moment is not below the number of events. The error names the
-/// number of the operation and the reason; `serde_json` adds line and column. Operations may be listed in any order:
-/// they are sorted by invocation, and an [`OperationId`] is an index in that order.
+/// A history serializes as its operations and the number of its events. Deserialization validates the input,
+/// because a checker could call an impossible history linearizable. A history is rejected if an operation
+/// completes before it is invoked, if two events have the same time, or if a time is not below the number of
+/// events. The error gives the index of the operation and the reason; `serde_json` adds line and column.
+/// Operations may be listed in any order: they are sorted by invocation, and an [`OperationId`] is an index
+/// in that order.
 ///
 /// ```
 /// use quorate::linear::History;
 /// let text = r#"{"events": 2, "operations": [
 ///     {"client": 1, "asked": "write 7", "invoked": 1, "outcome": {"Completed": {"at": 0, "response": "done"}}}]}"#;
-/// let refused = serde_json::from_str::<History<String, String>>(text).expect_err("answered before it was asked");
-/// let reason = "operation 0 is answered at moment 0, which is not after its invocation at moment 1";
+/// let refused = serde_json::from_str::<History<String, String>>(text).expect_err("completed before it was invoked");
+/// let reason = "operation 0 completes at time 0, which is not after its invocation at time 1";
 /// assert!(refused.to_string().starts_with(reason));
 /// assert_eq!(refused.line(), 2);
 /// ```
@@ -116,7 +117,9 @@ impl<O, R> History<O, R> {
     /// # Panics
     /// After 2^32 operations.
     pub fn invoke(&mut self, client: u64, asked: O) -> OperationId {
-        let id = OperationId(u32::try_from(self.operations.len()).expect("a history of fewer operations"));
+        let id = OperationId(
+            u32::try_from(self.operations.len()).expect("a history has fewer than 2^32 operations"),
+        );
         let invoked = self.tick();
         self.operations.push(Operation { client, asked, invoked, outcome: Outcome::Pending });
         id
@@ -170,7 +173,7 @@ impl<O, R> History<O, R> {
         self.operations.is_empty()
     }
 
-    /// A history of these operations alone, at the same moments, with new ids.
+    /// A history of only these operations, with the same times and new ids.
     ///
     /// # Panics
     /// If an operation does not belong to this history.

@@ -1,4 +1,4 @@
-//! A replicated object for checks of logs: a ledger, on which a command that is executed twice changes the sum visibly.
+//! A replicated state machine for testing logs: a ledger, whose sum reveals a command that is executed twice.
 //!
 //! ```
 //! use quorate::linear::Ledger;
@@ -26,7 +26,7 @@ const CHUNK: usize = 12;
 
 impl Replicated for Ledger {
     type Command = u32;
-    /// The sum before.
+    /// The sum before the command.
     type Output = u64;
     type Query = ();
     /// The sum.

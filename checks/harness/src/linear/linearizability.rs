@@ -11,13 +11,13 @@ use std::fmt::{Debug, Write};
 pub enum Linearizability<Key> {
     /// It is linearizable: this order explains every response.
     Linearizable {
-        /// The operations in the order in which they took effect. Operations of unknown outcome are missing here if
-        /// they did not have to take effect.
+        /// The operations in the order in which they took effect. An operation of unknown outcome is listed
+        /// only if the order needs it.
         order: Vec<OperationId>,
     },
     /// It is not linearizable.
     NotLinearizable(Box<Refutation<Key>>),
-    /// Undecided: the search was cut, and nothing is known.
+    /// Undecided: the search ran out of budget.
     Unknown {
         /// The number of configurations examined.
         budget: u64,
@@ -40,7 +40,7 @@ pub struct Refutation<Key> {
     /// Operations whose responses contradict each other even if the outcomes of all others were unknown. A definite
     /// failure counts as a response.
     pub core: Vec<OperationId>,
-    /// The longest order that time and the specification allow.
+    /// The longest order that real time and the specification allow.
     pub longest: Vec<OperationId>,
     /// The answered operations that do not fit into `longest`.
     pub unplaced: Vec<OperationId>,
@@ -65,14 +65,14 @@ impl<Key: Debug> Linearizability<Key> {
         matches!(self, Linearizability::Linearizable { .. })
     }
 
-    /// The result as the answer of a claim: an error with the reason in one sentence, unless the history is linearizable or
-    /// nothing was answered yet. A search that was cut is an error too.
+    /// Converts the result for use in a claim. It is `Ok` if the history is linearizable or has no response
+    /// yet. Otherwise it is an error with the reason in one sentence.
     ///
     /// # Errors
     /// If no order explains the responses, or none was found within the budget.
     ///
     /// # Panics
-    /// If the conclusion belongs to another history, with more operations.
+    /// If the result belongs to another history, with more operations.
     pub fn explained<O: Debug, R: Debug>(&self, history: &History<O, R>) -> Result<(), String> {
         match self {
             Linearizability::Linearizable { .. } | Linearizability::Vacuous => Ok(()),
@@ -84,7 +84,7 @@ impl<Key: Debug> Linearizability<Key> {
     /// The result as a readable text; several lines if the history is not linearizable.
     ///
     /// # Panics
-    /// If the conclusion belongs to another history, with more operations.
+    /// If the result belongs to another history, with more operations.
     pub fn sentence<O: Debug, R: Debug>(&self, history: &History<O, R>) -> String {
         match self {
             Linearizability::Linearizable { order } => {
@@ -100,14 +100,15 @@ impl<Key: Debug> Linearizability<Key> {
 }
 
 impl<Key: Debug> Refutation<Key> {
-    /// The contradiction in one sentence: `Read returned 0, although Add(5) was answered (with 5) before it was asked`.
+    /// The contradiction in one sentence:
+    /// `Read returned 0, although Add(5) completed (with 5) before it was invoked`.
     ///
     /// # Panics
     /// If the refutation belongs to another history, with more operations.
     pub fn in_one_sentence<O: Debug, R: Debug>(&self, history: &History<O, R>) -> String {
         let mut core = self.core.clone();
         core.sort_by_key(|id| history[*id].settled());
-        let tell = |id: &OperationId, words: fn(&str, &str) -> String| {
+        let describe = |id: &OperationId, words: fn(&str, &str) -> String| {
             let operation = &history[*id];
             let asked = show(&from_debug(&operation.asked));
             match operation.response() {
@@ -115,23 +116,24 @@ impl<Key: Debug> Refutation<Key> {
                 None => format!("{asked} failed"),
             }
         };
-        let said = |id: &OperationId| tell(id, |asked, response| format!("{asked} returned {response}"));
+        let returned =
+            |id: &OperationId| describe(id, |asked, response| format!("{asked} returned {response}"));
         let ended =
-            |id: &OperationId| tell(id, |asked, response| format!("{asked} was answered (with {response})"));
+            |id: &OperationId| describe(id, |asked, response| format!("{asked} completed (with {response})"));
         let join = |parts: Vec<String>| parts.join(" and ");
-        let all = |ids: &[OperationId]| join(ids.iter().map(said).collect());
+        let all = |ids: &[OperationId]| join(ids.iter().map(returned).collect());
         match core.as_slice() {
             [before @ .., last] if !before.is_empty() => {
                 let is_over = |id: &OperationId| history[*id].settled() < Some(history[*last].invoked);
                 match before.iter().all(is_over) {
                     true => {
                         let before = join(before.iter().map(ended).collect());
-                        format!("{}, although {before} before it was asked", said(last))
+                        format!("{}, although {before} before it was invoked", returned(last))
                     }
                     false => format!("no order explains that {}", all(&core)),
                 }
             }
-            _ => format!("nothing explains that {}", all(&core)),
+            _ => format!("no order explains that {}", all(&core)),
         }
     }
 
@@ -150,12 +152,12 @@ impl<Key: Debug> Refutation<Key> {
             };
             let at = operation.settled().unwrap_or(from);
             writeln!(text, "  client {client}: {asked:?} {answer}, from {from} to {at}")
-                .expect("a string takes any text");
+                .expect("writing to a string cannot fail");
         }
         let others = history.len() - self.core.len();
         if others > 0 {
-            write!(text, "whatever the {} did", plural(others, "other operation"))
-                .expect("a string takes any text");
+            write!(text, "regardless of the {}", plural(others, "other operation"))
+                .expect("writing to a string cannot fail");
         }
         text.trim_end().to_owned()
     }

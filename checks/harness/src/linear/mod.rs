@@ -1,12 +1,12 @@
 //! Checks whether a history of client operations is linearizable.
 //!
 //! A history is linearizable (Herlihy and Wing, *Linearizability: a correctness condition for concurrent objects*,
-//! TOPLAS 1990) if every operation can be given one moment between its invocation and its response, such that in the
-//! order of these moments the [`Sequential`] specification gives every observed response. An operation without a known
-//! response (it is pending, its client gave up, a reply was lost) may have taken effect at any moment after its
-//! invocation, or never. An operation that definitely failed ([`History::failed`]) took no effect: it has no place in
-//! the order, and a response that shows its effect is a contradiction. If such an operation were recorded as unknown,
-//! the contradiction would be missed.
+//! TOPLAS 1990) if every operation can be given a linearization point between its invocation and its
+//! response, such that the [`Sequential`] specification gives every observed response in that order. An
+//! operation without a known response (it is pending, its client gave up, a reply was lost) may have taken
+//! effect at any time after its invocation, or never. An operation that definitely failed
+//! ([`History::failed`]) took no effect: it is not in the order, and a response that shows its effect is a
+//! contradiction. If such an operation were recorded as unknown, the contradiction would be missed.
 //!
 //! The search is Wing and Gong's (*Testing and verifying concurrent objects*, JPDC 1993) with Lowe's cache of
 //! configurations (*Testing for linearizability*, CCPE 2017): a configuration, which is a set of operations together
@@ -79,8 +79,9 @@ pub trait Sequential {
     /// The possible states after `operation` takes effect in `state` and returns `response`: none if it cannot return
     /// that, one if the object is deterministic. Without a response: the possible states for any response.
     ///
-    /// It is also called for states that no history reaches, because a refutation is explained by a search that repeats operations
-    /// without a response. Keep the state small: a counter that such a search raises for ever takes time.
+    /// This is also called for unreachable states, because the search that explains a refutation repeats
+    /// operations of unknown outcome. Keep the state space small: an unbounded counter makes that search
+    /// slow.
     fn step(
         &self,
         state: &Self::State,
@@ -95,9 +96,12 @@ pub trait Sequential {
     }
 }
 
-/// Checks whether `history` is linearizable with respect to `object`. At most `budget` configurations are examined for
-/// each key. If they do not decide, up to `budget` more are examined in a faster search that can only refute, and that gives up
-/// after a thousand operations of unknown outcome in a row; a key that is still open yields [`Linearizability::Unknown`]. Reducing a refutation takes up to `budget` more.
+/// Checks whether `history` is linearizable with respect to `object`.
+///
+/// At most `budget` configurations are examined for each key. If that is inconclusive, a faster search
+/// examines up to `budget` more. It can only refute, and gives up after a thousand consecutive operations of
+/// unknown outcome. A key that is still undecided yields [`Linearizability::Unknown`]. Minimizing a
+/// refutation takes up to `budget` more.
 pub fn check<S: Sequential>(
     object: &S,
     history: &History<S::Operation, S::Response>,
@@ -148,8 +152,8 @@ fn keys<S: Sequential>(
     by_key.into_iter().map(|(key, ids)| (Some(key), ids)).collect()
 }
 
-/// Merges the orders of all keys into one. Each operation takes effect as early as its own order and its invocation
-/// allow. That is before its response, because its own order respects time.
+/// Merges the orders of all keys into one. Each operation takes effect as early as its key's order and its
+/// invocation allow. That is before its response, because its key's order respects real time.
 fn merge<O, R>(history: &History<O, R>, orders: Vec<Vec<OperationId>>) -> Vec<OperationId> {
     let mut points = Vec::new();
     for order in orders {

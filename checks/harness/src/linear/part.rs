@@ -24,7 +24,7 @@ pub(super) struct Maybe<'h, O> {
     pub(super) twin: Option<usize>,
 }
 
-/// Some operations of a history, each of the two lists in the order of invocation.
+/// A subset of a history's operations. Both lists are in the order of invocation.
 pub(super) struct Part<'h, O, R> {
     pub(super) answered: Vec<Answered<'h, O, R>>,
     pub(super) maybe: Vec<Maybe<'h, O>>,
@@ -36,9 +36,10 @@ impl<'h, O: Eq + Hash, R> Part<'h, O, R> {
         Part::weakened(history, ids, u64::MAX, |_| true)
     }
 
-    /// The operations `ids` as known at the moment `until`, if only the outcomes of `believed` operations are used and
-    /// all others count as unknown. Less knowledge excludes fewer orders, so if this part is not linearizable, neither
-    /// is the whole. An operation that is known to have failed took no effect, and is left out.
+    /// The operations `ids` as known at the time `until`, using only the outcomes of the `believed`
+    /// operations. All other outcomes count as unknown. Less knowledge excludes fewer orders, so if this part
+    /// is not linearizable, neither is the whole history. An operation that is known to have failed took no
+    /// effect, and is left out.
     pub(super) fn weakened(
         history: &'h History<O, R>,
         ids: &[OperationId],

@@ -1,4 +1,4 @@
-//! Reduces a refutation to the responses that contradict each other.
+//! Minimizes a refutation to the responses that contradict each other.
 
 use super::Sequential;
 use super::history::{History, OperationId};
@@ -8,8 +8,8 @@ use super::search::{Found, Unknowns, search, search_fast};
 use crate::trace::minimise;
 use quorate_flat::Set;
 
-/// The greatest budget of an attempt with the faster search.
-const TRY: u64 = 2_000;
+/// The maximum budget of an attempt with the faster search.
+const MAX_ATTEMPT: u64 = 2_000;
 /// One attempt may use at most this fraction of the budget.
 const SHARE: u64 = 16;
 
@@ -17,10 +17,10 @@ const SHARE: u64 = 16;
 /// with each step. So a short history gets a small budget: the exact search is quick there.
 fn attempt<O, R>(part: &Part<'_, O, R>) -> u64 {
     let operations = (part.answered.len() + part.maybe.len()) as u64;
-    TRY.min(operations.saturating_pow(2).saturating_mul(2))
+    MAX_ATTEMPT.min(operations.saturating_pow(2).saturating_mul(2))
 }
 
-/// Explains why `ids` have no order, in at most `budget` configurations.
+/// Explains why the operations `ids` have no linearization, examining at most `budget` configurations.
 pub(super) fn refute<S: Sequential>(
     object: &S,
     history: &History<S::Operation, S::Response>,

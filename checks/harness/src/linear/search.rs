@@ -9,8 +9,9 @@ use hashbrown::HashMap;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-/// The most operations of unknown outcome that the faster search takes in a row, unless the history has more.
-const ROW: usize = 1_000;
+/// The maximum number of consecutive operations of unknown outcome in the faster search, unless the history
+/// has more.
+const MAX_UNKNOWN_IN_A_ROW: usize = 1_000;
 
 /// The result of a search.
 pub(super) enum Found {
@@ -18,7 +19,7 @@ pub(super) enum Found {
     Order(Vec<OperationId>),
     /// There is no order.
     Nothing {
-        /// The longest order found that time and the specification allow.
+        /// The longest order found that real time and the specification allow.
         longest: Vec<OperationId>,
     },
     /// The budget ran out.
@@ -120,15 +121,17 @@ struct Search<'a, 'h, S: Sequential> {
     open: BTreeMap<Priority, Vec<Configuration<S::State>>>,
 }
 
-/// The search that lets operations of unknown outcome take effect any number of times. It is faster, and what it refutes has no
-/// order. It reaches states that no history has: a specification that panics there is not to blame, and the search counts as cut. It
-/// is cut as well after [`ROW`] such operations in a row, because a queue would grow without end.
+/// The faster search, which lets operations of unknown outcome take effect any number of times. Its
+/// refutations are sound. It visits unreachable states, so a panic of the specification is not an error here
+/// and yields [`Found::Cut`]. It also gives up after [`MAX_UNKNOWN_IN_A_ROW`] such operations in a row,
+/// because a queue would grow without bound.
 pub(super) fn search_fast<S: Sequential>(
     object: &S,
     part: &Part<'_, S::Operation, S::Response>,
     budget: u64,
 ) -> (Found, u64) {
-    // How far it came is not known. The attempts are few, so they need no exact count.
+    // After a panic the number of configurations examined is unknown. There are few attempts, so 1 is close
+    // enough.
     let cut = |_| (Found::Cut { longest: Vec::new() }, 1);
     quietly(|| search(object, part, Unknowns::Often, budget)).unwrap_or_else(cut)
 }
@@ -167,7 +170,8 @@ impl<S: Sequential> Search<'_, '_, S> {
                 self.take_unknown(&configuration);
                 continue;
             }
-            if self.examined >= budget || configuration.row > ROW.max(self.part.maybe.len()) {
+            if self.examined >= budget || configuration.row > MAX_UNKNOWN_IN_A_ROW.max(self.part.maybe.len())
+            {
                 return Found::Cut { longest: self.order(self.longest.1) };
             }
             self.examined += 1;
@@ -179,16 +183,16 @@ impl<S: Sequential> Search<'_, '_, S> {
     }
 
     fn next(&mut self) -> Option<Configuration<S::State>> {
-        let mut most = self.open.last_entry()?;
-        let configuration = most.get_mut().pop();
-        if most.get().is_empty() {
-            most.remove();
+        let mut best = self.open.last_entry()?;
+        let configuration = best.get_mut().pop();
+        if best.get().is_empty() {
+            best.remove();
         }
         configuration
     }
 
-    /// The answered operations that may come next: those invoked before any other remaining one returned. Also returns
-    /// the moment of the first such return.
+    /// The answered operations that may come next: those invoked before any other remaining one returned.
+    /// Also returns the time of the first such return.
     fn minimal(&self, done: &Done) -> (Vec<usize>, u64) {
         let (mut next, mut first_return) = (Vec::new(), u64::MAX);
         for (index, operation) in self.part.answered.iter().enumerate().skip(done.first_missing()) {
@@ -236,7 +240,7 @@ impl<S: Sequential> Search<'_, '_, S> {
         }
     }
 
-    /// Adds a configuration, unless an earlier one makes it superfluous.
+    /// Adds a configuration, unless an earlier one subsumes it.
     fn meet(&mut self, configuration: Configuration<S::State>) {
         let key = (configuration.done.clone(), configuration.state.clone());
         let known = self.seen.entry(key).or_default();

@@ -1,4 +1,4 @@
-//! Lockstep led by proptest: a list of numbers selects the events, and a failing list is shrunk.
+//! Lockstep driven by proptest: a list of numbers selects the events, and a failing list is shrunk.
 
 use crate::escape::visible;
 use crate::guard::quietly;
@@ -20,8 +20,8 @@ pub struct Choices {
     pub seed: u64,
 }
 
-/// Runs `model` by `choices`: each number selects one of the possible steps, in proportion to its size. Returns the
-/// run, and the first claim that it broke.
+/// Runs `model` by `choices`: each number is scaled to an index into the possible steps. Returns the run, and
+/// the first claim that it violated.
 ///
 /// # Panics
 /// If the model has no initial state within its boundary.
@@ -40,7 +40,7 @@ where
     (run, broken)
 }
 
-/// The initial state of the run by these choices: each of them is the beginning of some.
+/// Picks the initial state from the sum of the choices, so that every initial state can be picked.
 fn begin<S: Clone>(initial: &[(usize, S)], choices: &[u16]) -> Option<S> {
     let sum: usize = choices.iter().map(|choice| usize::from(*choice)).sum();
     initial.get(sum.checked_rem(initial.len())?).map(|(_, state)| state.clone())
@@ -104,9 +104,9 @@ where
 /// once.
 ///
 /// # Errors
-/// For a broken claim or a panic of the model: the claim or message, the seed, the shrunk choices and the shrunk run,
-/// ready to print. If no list fails: the claims that were never triggered, and the failures that the model reports
-/// ([`Spec::after_runs`]).
+/// For a violated claim or a panic of the model: the claim or message, the seed, the shrunk choices and the
+/// shrunk run, ready to print. If no list fails: the claims that were never triggered, and the failures that
+/// the model reports ([`Spec::after_runs`]).
 pub fn choice_driven<M: Spec>(model: &M, choices: Choices) -> Result<(), String>
 where
     M::State: Clone,
@@ -130,11 +130,11 @@ where
     try_choices(model, choices, demanded).map(drop).map_err(|failure| failure.text)
 }
 
-/// The reason why lists of choices did not pass.
+/// The reason why a proptest check failed.
 pub(crate) struct Failure<M: Spec> {
     /// The reason, ready to print.
     pub(crate) text: String,
-    /// The broken claim and the shrunk run, if that is the reason.
+    /// The violated claim and the shrunk run, if that is the reason.
     pub(crate) broken: Option<(&'static str, Run<M>)>,
 }
 
@@ -214,10 +214,11 @@ fn nothing_missing(seed: u64, untested: &[&str], mut missing: Vec<String>) -> Re
     if missing.is_empty() { Ok(()) } else { Err(format!("seed {seed}: {}", missing.join("; "))) }
 }
 
-/// The claim that a list of choices breaks, if any; or the message of a panic.
+/// The claim that a list of choices violates, if any; or the message of a panic.
 type Walked = Result<Option<&'static str>, String>;
 
-/// Tries random lists, and shrinks one that fails. Without the type of the model, proptest's runner is compiled once.
+/// Tries random lists, and shrinks one that fails. Not generic over the model, so that proptest's runner is
+/// compiled once.
 fn try_lists(choices: Choices, walk: &dyn Fn(&[u16]) -> Walked) -> Result<(), TestError<Vec<u16>>> {
     let lists = proptest::collection::vec(0..=u16::MAX, 1..=choices.longest);
     runner(choices).run(&lists, |list| match walk(&list) {

@@ -13,9 +13,9 @@
 //!
 //! let scope = World::of::<Tickets>(1).ghost::<Issued>().requests(vec![Take; 5]);
 //! let refinement = || Refinement::new(scope.clone().world(), OnWorld(Mapped));
-//! // The specification leads.
+//! // The specification drives.
 //! quorate::test::check(LockstepTest::new("tickets", "server", refinement()).steps(5));
-//! // proptest leads.
+//! // proptest drives.
 //! quorate::test::check(ProptestCheck::new("tickets", "server", refinement(), Form::serde()));
 //! ```
 

@@ -1,4 +1,4 @@
-//! Lockstep led by the specification: the code must follow.
+//! Lockstep driven by the specification: the code must follow.
 
 use crate::{
     guard::caught,
@@ -18,13 +18,13 @@ type AbstractAction<R> = <<R as Mapping>::Abstract as Model>::Action;
 /// Limits on the search for events that make the code perform one action of the specification.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Reach {
-    /// The most concrete events for one action; all but the last are stutters.
+    /// The maximum number of concrete events for one action; all but the last are stutters.
     pub events: usize,
-    /// The most concrete states that are tried for one action.
+    /// The maximum number of concrete states that are tried for one action.
     pub states: usize,
 }
 
-/// The result of lockstep led by the specification.
+/// The result of lockstep driven by the specification.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 #[must_use = "the code may have disagreed, or never followed some kind of action"]
 pub struct Lockstep {
@@ -32,7 +32,7 @@ pub struct Lockstep {
     pub walks: u64,
     /// For each kind of action: how often the code followed, and how often it could not within the limits.
     pub followed: Map<Kind, (u64, u64)>,
-    /// The same for each action with its arguments, as `Debug` prints it.
+    /// The counts of `followed` for each action with its arguments, keyed by its `Debug` text.
     pub actions: Map<String, (u64, u64)>,
     /// The number of concrete events taken.
     pub events: u64,
@@ -40,18 +40,19 @@ pub struct Lockstep {
     pub broken: Option<(u64, String)>,
     /// The events that lead to that disagreement, each with the actions of the specification that it performs.
     pub steps: Vec<String>,
-    /// Whether that reason is a panic of the model or the mapping. It then says nothing about the code.
+    /// Whether `broken` is a panic of the model or the mapping, which says nothing about the code.
     pub panicked: bool,
     /// The kinds of action that the code never followed and that the mapping does not waive.
     pub never: Vec<Kind>,
-    /// The kinds of action that the code performed behind another action of the same step. Only the first one counts as followed.
+    /// The kinds of action that the code performed after another action in the same step. Only a step's first
+    /// action counts as followed.
     pub behind: Set<Kind>,
-    /// The faults of the scope, as in random runs: a timer without a budget, for example.
+    /// Errors in the scope, as random runs report them: for example, a timer without a budget.
     pub premises: Vec<String>,
 }
 
 impl Lockstep {
-    /// Every reason why this result is not green, one sentence each; empty if it is green.
+    /// Every reason why this result fails, one sentence each; empty if it passes.
     pub fn failures(&self) -> Vec<String> {
         match &self.broken {
             Some((seed, why)) => vec![format!("walk {seed}: {why}")],
@@ -139,7 +140,7 @@ where
 {
     let lines = events.into_iter().scan(init, |state, event| {
         let next = steps::take(refinement, state, event.clone())?;
-        // A picture that panics must not hide the disagreement.
+        // A panic while drawing the diagram must not hide the disagreement.
         let label = caught(|| refinement.picture(state, &event, &next).label)
             .unwrap_or_else(|_| format!("{event:?}"));
         let witness = refinement.witness(state, &event, &next);

@@ -24,7 +24,7 @@ pub struct Adequacy {
     pub hits: Vec<(Kind, u64)>,
     /// Concrete steps that perform no action of the specification.
     pub stutters: u64,
-    /// Concrete steps in all.
+    /// The total number of concrete steps.
     pub steps: u64,
     /// The number of different abstract states reached.
     pub image: u64,
@@ -33,7 +33,7 @@ pub struct Adequacy {
 }
 
 impl Adequacy {
-    /// The kinds that were neither performed nor waived. If there are any, the check is not green.
+    /// The kinds that were neither performed nor waived. If there are any, the check fails.
     pub fn missed(&self) -> Vec<Kind> {
         let waived = |kind: &Kind| self.waived.iter().any(|waiver| waiver.kind == *kind);
         let unhit = self.hits.iter().filter(|(kind, hits)| *hits == 0 && !waived(kind));
@@ -61,43 +61,44 @@ impl fmt::Display for Adequacy {
     }
 }
 
-/// Counters that many threads can raise without contention: each thread uses one of a few rows.
+/// Sharded counters that many threads can increment with little contention: each thread uses one of a few
+/// shards.
 pub(super) struct Tally {
-    rows: Vec<Row>,
+    shards: Vec<Shard>,
 }
 
 #[repr(align(128))]
-struct Row(Vec<AtomicU64>);
+struct Shard(Vec<AtomicU64>);
 
-const ROWS: usize = 16;
+const SHARDS: usize = 16;
 
 thread_local! {
-    static ROW: Cell<usize> = const { Cell::new(usize::MAX) };
+    static SHARD: Cell<usize> = const { Cell::new(usize::MAX) };
 }
 
-static NEXT_ROW: AtomicUsize = AtomicUsize::new(0);
+static NEXT_SHARD: AtomicUsize = AtomicUsize::new(0);
 
 impl Tally {
     pub(super) fn new(counters: usize) -> Self {
-        let row = |_| Row((0..counters).map(|_| AtomicU64::new(0)).collect());
-        Tally { rows: (0..ROWS).map(row).collect() }
+        let shard = |_| Shard((0..counters).map(|_| AtomicU64::new(0)).collect());
+        Tally { shards: (0..SHARDS).map(shard).collect() }
     }
 
     pub(super) fn raise(&self, counter: usize) {
-        let row = ROW.with(|row| {
-            if row.get() == usize::MAX {
-                row.set(NEXT_ROW.fetch_add(1, Ordering::Relaxed) % ROWS);
+        let shard = SHARD.with(|shard| {
+            if shard.get() == usize::MAX {
+                shard.set(NEXT_SHARD.fetch_add(1, Ordering::Relaxed) % SHARDS);
             }
-            row.get()
+            shard.get()
         });
-        self.rows[row].0[counter].fetch_add(1, Ordering::Relaxed);
+        self.shards[shard].0[counter].fetch_add(1, Ordering::Relaxed);
     }
 
     pub(super) fn reset(&self) {
-        self.rows.iter().flat_map(|row| &row.0).for_each(|counter| counter.store(0, Ordering::Relaxed));
+        self.shards.iter().flat_map(|shard| &shard.0).for_each(|counter| counter.store(0, Ordering::Relaxed));
     }
 
     pub(super) fn total(&self, counter: usize) -> u64 {
-        self.rows.iter().map(|row| row.0[counter].load(Ordering::Relaxed)).sum()
+        self.shards.iter().map(|shard| shard.0[counter].load(Ordering::Relaxed)).sum()
     }
 }

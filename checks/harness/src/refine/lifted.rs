@@ -76,8 +76,8 @@ pub(super) fn claims<R: Mapping>(m: &Refinement<R>, claims: &mut Claims<Refineme
         let shape = match claim.shape() {
             Shape::Always(_) => Shape::Always(OfState::at(at, lifted)),
             Shape::Sometimes(_) => Shape::Sometimes(OfState::at(at, is_reached)),
-            // Step claims are checked while the specification's actions are taken. Ends are those of the concrete
-            // model.
+            // Step claims are checked while the specification's actions are taken. Terminal states are those
+            // of the concrete model, so the specification's `at_end` claims do not apply.
             Shape::AlwaysStep(_) | Shape::AtEnd(_) => continue,
         };
         let trigger = Trigger::State(OfState::at(at, is_triggered));

@@ -40,7 +40,8 @@ pub trait Mapping: Sync {
         walk: &mut Walk<'_, Self::Abstract>,
     );
 
-    /// For lockstep led by the specification: whether the action `named` by the code counts as the action `wanted`.
+    /// For lockstep driven by the specification: whether the action `named` by the code counts as the action
+    /// `wanted`.
     fn same(
         &self,
         wanted: &<Self::Abstract as Model>::Action,

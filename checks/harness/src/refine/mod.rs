@@ -1,10 +1,10 @@
 //! Refinement: every step of the production code performs actions of the specification, or is a
 //! *stutter*: a step that changes nothing in the specification.
 //!
-//! A mapping has two parts. The *abstraction* reads a specification state from a concrete one: from disks and history,
-//! never from what a replica believes. The *witness* names the specification's actions that each concrete event
-//! performs. Both are needed: one measured defect kept every abstract state reachable, and was caught only because the
-//! event that caused it had to name its action.
+//! A mapping has two parts. The *abstraction* computes a specification state from a concrete one, using disks
+//! and history but never a replica's memory. The *witness* names the specification's actions that each
+//! concrete event performs. Both are needed: one planted defect produced only reachable abstract states, and
+//! was caught only because the faulty event had to name its action.
 //!
 //! Refinement does not notice missing behaviour: a core that does nothing refines every specification. So [`Adequacy`]
 //! counts how often each action of the specification was performed. An action that never was fails the check, unless
@@ -27,14 +27,14 @@
 //! ```
 
 mod adequacy;
+mod explain;
+mod index_set;
 mod lifted;
 mod mapping;
 mod model;
 mod on_world;
-mod places;
 mod spec;
 mod walk;
-mod words;
 
 pub use adequacy::{Adequacy, Waiver};
 pub use mapping::Mapping;

@@ -1,6 +1,6 @@
 //! The concrete model, with the claim that it refines the specification.
 
-use super::{Adequacy, Mapping, Walk, adequacy::Tally, places::Places};
+use super::{Adequacy, Mapping, Walk, adequacy::Tally, index_set::IndexSet};
 use crate::{engine::fingerprint, world::Memo};
 use quorate_spec::{Claim, Claims, Kind, Shape, Spec};
 use stateright::Model;
@@ -13,7 +13,8 @@ use std::{
     },
 };
 
-/// The steps without an action that are all tried; of later ones, one in 256 is.
+/// The view is checked against the abstraction in the first this many steps. After that, one view in 256 is
+/// checked.
 const TRIED: u64 = 10_000;
 
 type Abstract<R> = <R as Mapping>::Abstract;
@@ -30,9 +31,9 @@ pub enum Mismatch<A, S> {
         taken: Vec<A>,
         /// The action that was not allowed.
         action: A,
-        /// The reason.
+        /// Why the action was not allowed.
         why: String,
-        /// An action that is allowed there, and differs in one part.
+        /// An action that is allowed there and differs in one field.
         allowed: Option<A>,
     },
     /// The named actions lead to one abstract state, but the concrete state corresponds to another.
@@ -50,9 +51,9 @@ pub enum Mismatch<A, S> {
 pub(super) struct Image<S> {
     pub(super) state: S,
     /// The indices of the specification's state claims that do not hold here.
-    pub(super) broken: Places,
+    pub(super) broken: IndexSet,
     /// The indices of those that are triggered here.
-    pub(super) triggered: Places,
+    pub(super) triggered: IndexSet,
 }
 
 /// `R::Concrete`, with the claim that it refines `R::Abstract`.
@@ -75,12 +76,13 @@ pub struct Refinement<R: Mapping> {
     met: AtomicU64,
     /// One counter for each kind, then stutters, then steps.
     tally: Tally,
-    /// The steps without an action for which the view was compared with the abstraction.
+    /// The number of steps in which the view was checked against the abstraction.
     tried: AtomicU64,
     /// Whether a step was found that the specification does not allow. A run ends there, so later actions were not
     /// counted.
     refuted: AtomicBool,
-    /// The line that joins the code and the mapping. `refines` counts as stated there.
+    /// The source location of the call to `Refinement::new`, which is reported as the location of the claim
+    /// `refines`.
     pub(super) place: &'static std::panic::Location<'static>,
 }
 
@@ -91,7 +93,7 @@ impl<R: Mapping> fmt::Debug for Refinement<R> {
 }
 
 impl<R: Mapping> Refinement<R> {
-    /// The claim that `concrete` refines the mapping's specification.
+    /// Builds the model that checks whether `concrete` refines the mapping's specification.
     ///
     /// # Panics
     /// If an initial state of the concrete model corresponds to no initial state of the specification.
@@ -168,7 +170,7 @@ impl<R: Mapping> Refinement<R> {
         missed.into_iter().map(|kind| format!("the code never performs {kind}")).collect()
     }
 
-    /// The counts of the search or runs that began last.
+    /// The counts of the most recent search or random runs.
     pub fn adequacy(&self) -> Adequacy {
         let hits = self.kinds.iter().enumerate().map(|(at, kind)| (*kind, self.tally.total(at)));
         Adequacy {
@@ -202,8 +204,9 @@ impl<R: Mapping> Refinement<R> {
         (*walk.state() != found).then(|| Mismatch::Differs { taken, expected: walk.state().clone(), found })
     }
 
-    /// The step of the run since which the specification no longer allows what the last step does, with its states before that step,
-    /// after it, and before the last step. `None` if it never did, or if the last step is wrong in another way.
+    /// Finds the step of the run after which the specification stopped allowing the refused last action.
+    /// Returns its number and three abstract states: before that step, after it, and before the last step.
+    /// `None` if the action was never allowed, or if the last step fails for another reason.
     pub(super) fn allowed_until(
         &self,
         states: &[&State<R>],
@@ -264,21 +267,21 @@ impl<R: Mapping> Refinement<R> {
     }
 
     pub(super) fn image(&self, state: &State<R>) -> Arc<Image<AbstractState<R>>> {
-        self.remembered_image(self.mapping.view(&self.concrete, state), state).0
+        self.cached_image(self.mapping.view(&self.concrete, state), state).0
     }
 
-    /// The image of a state with this view, and whether it was made for another one.
-    fn remembered_image(&self, view: u128, state: &State<R>) -> (Arc<Image<AbstractState<R>>>, bool) {
-        self.images.get_or_say(view, || {
+    /// The image of a state with this view, and whether it came from the cache.
+    fn cached_image(&self, view: u128, state: &State<R>) -> (Arc<Image<AbstractState<R>>>, bool) {
+        self.images.get_or_with_hit(view, || {
             let model = self.mapping.specification();
             let state = self.mapping.abstraction(&self.concrete, state);
             self.different.get_or(fingerprint(&state), || ());
             let claims = self.claims.as_slice();
-            let broken = Places::of(claims, |claim| match claim.shape() {
+            let broken = IndexSet::of(claims, |claim| match claim.shape() {
                 Shape::Always(says) | Shape::Sometimes(says) => !says.holds(model, &state),
                 Shape::AlwaysStep(_) | Shape::AtEnd(_) => false,
             });
-            let triggered = Places::of(claims, |claim| {
+            let triggered = IndexSet::of(claims, |claim| {
                 let is_lifted = matches!(claim.shape(), Shape::Always(_) | Shape::Sometimes(_));
                 is_lifted && claim.triggered_at(model, &state)
             });
@@ -317,7 +320,7 @@ impl<R: Mapping> Refinement<R> {
             if self.mapping.view(&self.concrete, before) != view {
                 return self.looks_like(after, view, &image.state);
             }
-            return self.is_told(after, view, &image);
+            return self.view_is_complete(after, view, &image);
         }
         for action in walk.taken() {
             let kind = self.mapping.specification().kind(action);
@@ -331,13 +334,13 @@ impl<R: Mapping> Refinement<R> {
 
     /// Whether the state, with this view, corresponds to `wanted`.
     fn looks_like(&self, state: &State<R>, view: u128, wanted: &AbstractState<R>) -> bool {
-        let (image, is_remembered) = self.remembered_image(view, state);
-        image.state == *wanted && (!is_remembered || self.is_told(state, view, &image))
+        let (image, is_cached) = self.cached_image(view, state);
+        image.state == *wanted && (!is_cached || self.view_is_complete(state, view, &image))
     }
 
-    /// The view must tell all that the abstraction reads, since states with one view share an image. That is tried: at first always,
-    /// and later now and then.
-    fn is_told(&self, state: &State<R>, view: u128, image: &Image<AbstractState<R>>) -> bool {
+    /// Checks that the view covers everything that the abstraction reads, since states with the same view
+    /// share a cached image. The check runs on every early call, and on a sample after that.
+    fn view_is_complete(&self, state: &State<R>, view: u128, image: &Image<AbstractState<R>>) -> bool {
         let is_early = self.tried.load(Relaxed) < TRIED && self.tried.fetch_add(1, Relaxed) < TRIED;
         let is_tried = is_early || view.is_multiple_of(256);
         !is_tried || image.state == self.mapping.abstraction(&self.concrete, state)

@@ -9,7 +9,7 @@ use std::{fmt::Debug, hash::Hash};
 
 /// Defines how a replicated machine refines a specification.
 ///
-/// The types keep the mapping honest: it gets disks, history and observations, but never a machine.
+/// A mapping sees disks, history and observations, but never a machine's memory; the types enforce this.
 pub trait Refines: Sync {
     /// The production code.
     type Machine: Checkable;
@@ -41,7 +41,8 @@ pub trait Refines: Sync {
         walk: &mut Walk<'_, Self::Abstract>,
     );
 
-    /// For lockstep led by the specification: whether the action `named` by the code counts as the action `wanted`.
+    /// For lockstep driven by the specification: whether the action `named` by the code counts as the action
+    /// `wanted`.
     fn same(
         &self,
         wanted: &<Self::Abstract as Model>::Action,
@@ -87,7 +88,8 @@ impl<R: Refines> Mapping for OnWorld<R> {
         walk: &mut Walk<'_, R::Abstract>,
     ) {
         let Some(node) = event.node() else { return };
-        // The history before an observation has the earlier ones of the same step. Most steps have one observation.
+        // Each observation sees a history that includes the earlier observations of the same step. Most steps
+        // have only one, so the ghost is cloned lazily.
         let mut ghost: Option<R::Ghost> = None;
         concrete.with_observations(before, event, |all| {
             for (at, seen) in all.iter().enumerate() {

@@ -1,7 +1,7 @@
 //! The refinement as a [`Spec`]: its claims, and its remarks on searches and runs.
 
 use super::model::Refinement;
-use super::{Mapping, lifted, words::turned};
+use super::{Mapping, explain::disabling_changes, lifted};
 use crate::trace::from_debug;
 use quorate_spec::{Actor, Claims, Counterpart, Diagram, Kind, OfStep, Reason, Remarks, Shape, Spec};
 use stateright::Model;
@@ -42,7 +42,7 @@ impl<R: Mapping> Spec for Refinement<R> {
         claims
             .add(
                 REFINES,
-                "every step of the code is a step of the specification, or none",
+                "every step of the code is a step of the specification, or a stutter",
                 Shape::AlwaysStep(OfStep::explained(refines, why_not)),
             )
             .stated_at(self.place);
@@ -68,7 +68,7 @@ impl<R: Mapping> Spec for Refinement<R> {
         if remarks.again {
             return remarks;
         }
-        // The rest of a search that was cut or stopped might have performed the missing actions.
+        // An incomplete search might have performed the missing actions later.
         if complete {
             remarks.failures.extend(self.missed());
         }
@@ -115,7 +115,7 @@ impl<R: Mapping> Spec for Refinement<R> {
 
     fn hindsight(&self, claim: &str, states: &[&Self::State], action: &Self::Action) -> Option<String> {
         let (step, states) = self.allowed_until(states, action).filter(|_| claim == REFINES)?;
-        Some(turned(step, states.map(|state| from_debug(&state))))
+        Some(disabling_changes(step, states.map(|state| from_debug(&state))))
     }
 
     fn actors(&self, init: &Self::State) -> Vec<Actor> {

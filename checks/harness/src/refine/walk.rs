@@ -64,7 +64,8 @@ where
         self.taken.push(action);
     }
 
-    /// Is the action in the list of the specification? Actions are compared by their texts, since they need not be comparable.
+    /// Whether the specification lists the action as enabled. Actions are compared by `Debug` text, since
+    /// they need not be `PartialEq`.
     fn is_offered(&self, action: &S::Action) -> bool {
         let wanted = format!("{action:?}");
         steps::offers(self.model, &*self.state).iter().any(|offer| format!("{offer:?}") == wanted)
@@ -80,7 +81,8 @@ where
         self.refused.as_ref()
     }
 
-    /// An action that the specification allows now, of the kind and the actor of `refused`, and that differs from it in one part.
+    /// A currently allowed action that has the kind and the actor of `refused`, and differs from it in one
+    /// field.
     pub(super) fn nearest_to(&self, refused: &S::Action) -> Option<S::Action> {
         let mut offers = steps::offers(self.model, &*self.state);
         let is_allowed = |action: &S::Action| {
@@ -88,14 +90,14 @@ where
             walk.take(action.clone());
             walk.refused.is_none()
         };
-        // A picture of a step that was not taken may ask too much of the model.
+        // The model may panic when it draws a step that was never taken.
         let draw =
             |action: &S::Action| quietly(|| self.model.picture(&self.state, action, &self.state).actor).ok();
         let actor = draw(refused)?;
         let wanted = from_debug(refused);
         offers.retain(|offer| self.model.kind(offer) == self.model.kind(refused) && is_allowed(offer));
         offers.retain(|offer| draw(offer).as_ref() == Some(&actor));
-        // More than one difference is another action, and tells nothing.
+        // An action that differs in several fields is not a useful hint.
         offers.into_iter().find(|offer| changes(&wanted, &from_debug(offer)).len() == 1)
     }
 }

@@ -18,13 +18,13 @@
 //! quorate::test::check(Sampling::new("counting", "count", Count, Form::serde()).violated("small"));
 //! ```
 
-mod dice;
+mod chooser;
 mod random;
 mod sample;
 mod spread;
 pub mod steer;
 
-pub use dice::{ONE_IN, Pick};
+pub use chooser::{ONE_IN, Pick};
 pub use random::Random;
 pub(crate) use sample::Panicked;
 pub use sample::{Plan, Sample, Sampled, Steering, Tally, random_runs, steered_runs};

@@ -2,7 +2,7 @@
 
 use super::{
     Random,
-    dice::{Dice, Next, Pick},
+    chooser::{Chooser, Next, Pick},
 };
 use crate::guard::caught;
 use crate::plural::plural;
@@ -18,16 +18,16 @@ use std::ops::Range;
 pub struct Plan {
     /// One run for each seed.
     pub seeds: Range<u64>,
-    /// The most steps of a run. It ends sooner if no step is possible.
+    /// The maximum number of steps in a run. A run ends sooner if no step is possible.
     pub steps: usize,
 }
 
 /// Counts events of a run, by name, from its last state. Must always return the same names in the same order.
 pub type Tally<M> = fn(&M, &<M as Model>::State) -> Vec<(&'static str, u64)>;
 
-/// Settings that lead random runs, and define what is counted at their ends.
+/// Settings that steer random runs, and define what is counted at the end of each.
 pub struct Steering<M: Model> {
-    /// Proposes actions; if absent, they are picked at random among all on offer.
+    /// Proposes actions. If absent, actions are picked at random among all enabled ones.
     pub pick: Option<Pick<M>>,
     /// Kinds of rare actions, used where `pick` does not decide. One step in [`ONE_IN`](super::ONE_IN) is of a rare kind, and each
     /// rare kind is equally likely. If there are many possible faults with small budgets, this spreads them over the
@@ -35,7 +35,7 @@ pub struct Steering<M: Model> {
     pub rare: &'static [&'static str],
     /// Counts events at the end of each run.
     pub tally: Option<Tally<M>>,
-    /// Stops after the run that breaks this claim.
+    /// Stops after the first run that violates this claim.
     pub until: Option<&'static str>,
     /// Claims that the runs need not trigger, each with the reason.
     pub untested: &'static [(&'static str, &'static str)],
@@ -63,14 +63,14 @@ pub struct Sampled<M: Model> {
     /// The number of runs that triggered it; for a `sometimes` claim, that reached it.
     pub runs: u64,
     /// Whether the current run has triggered or reached it.
-    spoke: bool,
-    /// The run that broke the claim, or that reached it if it is a `sometimes` claim, with its seed.
+    is_triggered: bool,
+    /// The first run that violated the claim, or that reached it if it is a `sometimes` claim, with its seed.
     pub found: Option<(u64, Run<M>)>,
 }
 
 /// The result of random runs.
 pub struct Sample<M: Model> {
-    /// One for each claim of the model.
+    /// The result for each claim of the model.
     pub claims: Vec<Sampled<M>>,
     /// The number of runs.
     pub runs: u64,
@@ -105,7 +105,7 @@ impl<M: Model> Sample<M> {
         }
     }
 
-    /// The claims that were broken, each with the seed and the run.
+    /// The claims that were violated, each with the seed and the run.
     pub fn broken(&self) -> impl Iterator<Item = (&Claim<M>, u64, &Run<M>)> {
         let broken =
             self.claims.iter().filter(|sampled| !matches!(sampled.claim.shape(), Shape::Sometimes(_)));
@@ -123,11 +123,11 @@ impl<M: Model> Sample<M> {
 
     /// The claims that no run triggered, and the `sometimes` claims that no run reached.
     pub fn vacuous(&self) -> impl Iterator<Item = &Claim<M>> {
-        let unsaid = self.claims.iter().filter(|sampled| match sampled.claim.shape() {
+        let vacuous = self.claims.iter().filter(|sampled| match sampled.claim.shape() {
             Shape::Sometimes(_) => sampled.found.is_none(),
             Shape::Always(_) | Shape::AlwaysStep(_) | Shape::AtEnd(_) => sampled.triggers == 0,
         });
-        unsaid.map(|sampled| &sampled.claim)
+        vacuous.map(|sampled| &sampled.claim)
     }
 }
 
@@ -141,7 +141,7 @@ pub(crate) struct Panicked<M: Model> {
     pub(crate) message: String,
 }
 
-/// Runs `model` at random by `plan`. A run stops at the first claim that it breaks.
+/// Runs `model` at random by `plan`. A run stops at the first claim that it violates.
 ///
 /// # Panics
 /// If the model has no initial state within its boundary, or panics itself; the message names the seed.
@@ -154,7 +154,7 @@ where
     steered_runs(model, plan, &Steering::default())
 }
 
-/// As [`random_runs`], led by `steering`.
+/// Like [`random_runs`], with the settings in `steering`.
 ///
 /// # Panics
 /// If the model has no initial state within its boundary, or panics itself; the message names the seed.
@@ -201,7 +201,7 @@ where
         Err(message) => return (sample, Some(Panicked { seed: None, run: None, message })),
     };
     for claim in claims.as_slice() {
-        sample.claims.push(Sampled { claim: *claim, triggers: 0, runs: 0, spoke: false, found: None });
+        sample.claims.push(Sampled { claim: *claim, triggers: 0, runs: 0, is_triggered: false, found: None });
     }
     for seed in plan.seeds.clone() {
         sample.cut = stop();
@@ -210,13 +210,13 @@ where
         }
         let mut random = Random::new(seed);
         let start = init[random.below(init.len())].1.clone();
-        let mut dice = Dice { random, led: steering.pick, rare: steering.rare, claims: Vec::new() };
+        let mut chooser = Chooser { random, propose: steering.pick, rare: steering.rare, claims: Vec::new() };
         for claim in claims.as_slice() {
-            dice.claims.push((*claim, 0));
+            chooser.claims.push((*claim, 0));
         }
         let mut run = Run { init: start, steps: Vec::new() };
         let whole = caught(|| {
-            walk(model, &mut run, (seed, &mut dice), (plan.steps, stop), &mut sample);
+            walk(model, &mut run, (seed, &mut chooser), (plan.steps, stop), &mut sample);
             let last = run.steps.iter().rposition(|(action, _)| model.kind(action) == Kind("request"));
             sample.until_last_request += last.map_or(0, |at| at as u64 + 1);
             if let Some(tally) = steering.tally {
@@ -224,9 +224,9 @@ where
             }
         });
         sample.runs += 1;
-        for (sampled, (_, heard)) in sample.claims.iter_mut().zip(&dice.claims) {
-            sampled.triggers += heard;
-            sampled.runs += u64::from(std::mem::take(&mut sampled.spoke) || *heard > 0);
+        for (sampled, (_, triggers)) in sample.claims.iter_mut().zip(&chooser.claims) {
+            sampled.triggers += triggers;
+            sampled.runs += u64::from(std::mem::take(&mut sampled.is_triggered) || *triggers > 0);
         }
         if let Err(message) = whole {
             return (sample, Some(Panicked { seed: Some(seed), run: Some(run), message }));
@@ -241,13 +241,13 @@ where
 }
 
 /// A run calls `stop` once in this many steps.
-const ASK: usize = 256;
+const STOP_INTERVAL: usize = 256;
 
 /// Continues `run` at random.
 fn walk<M>(
     model: &M,
     run: &mut Run<M>,
-    (seed, dice): (u64, &mut Dice<M>),
+    (seed, chooser): (u64, &mut Chooser<M>),
     (steps, stop): (usize, &dyn Fn() -> Option<String>),
     sample: &mut Sample<M>,
 ) where
@@ -260,9 +260,10 @@ fn walk<M>(
     }
     let about_ends = sample.claims.iter().any(|own| matches!(own.claim.shape(), Shape::AtEnd(_)));
     for step in 1..=steps {
-        let (action, next) = match dice.next(model, run.last()) {
+        let (action, next) = match chooser.next(model, run.last()) {
             Next::Step(action, next) => {
-                // Without this fault the run might have ended here.
+                // A state that only faults can change is terminal, so check the `at_end` claims before the
+                // fault.
                 let is_end = about_ends && model.is_fault(&action) && steps::is_end(model, run.last());
                 if is_end && judge(&|claim| claim.at_end(model, run.last()), (seed, run), sample) {
                     return;
@@ -289,7 +290,7 @@ fn walk<M>(
         {
             return;
         }
-        if step.is_multiple_of(ASK) && step < steps {
+        if step.is_multiple_of(STOP_INTERVAL) && step < steps {
             sample.cut = stop();
             if sample.cut.is_some() {
                 return;
@@ -298,7 +299,7 @@ fn walk<M>(
     }
 }
 
-/// Records the values of the claims at one point of the run. Returns whether one of them is broken there.
+/// Records the values of the claims at one point of the run. Returns whether one of them is violated there.
 fn judge<M: Model>(
     says: &dyn Fn(&Claim<M>) -> Truth,
     (seed, run): (u64, &Run<M>),
@@ -313,7 +314,7 @@ where
         let truth = says(&sampled.claim);
         let reached = truth == Truth::Holds && matches!(sampled.claim.shape(), Shape::Sometimes(_));
         sampled.triggers += u64::from(truth != Truth::Silent);
-        sampled.spoke |= match sampled.claim.shape() {
+        sampled.is_triggered |= match sampled.claim.shape() {
             Shape::Sometimes(_) => reached,
             Shape::Always(_) | Shape::AlwaysStep(_) | Shape::AtEnd(_) => truth != Truth::Silent,
         };

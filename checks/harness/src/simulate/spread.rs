@@ -20,7 +20,7 @@ const BLOCK: u64 = 4;
 pub(crate) struct Spread<M: Spec> {
     pub(crate) sample: Sample<M>,
     pub(crate) panicked: Option<Panicked<M>>,
-    /// Processor seconds of all threads together, if the system reports them.
+    /// CPU seconds summed over all threads, if the system reports them.
     pub(crate) cpu_seconds: Option<f64>,
 }
 
@@ -47,10 +47,10 @@ where
             begun > 0 && plan.seeds.start.saturating_add(begun.saturating_mul(BLOCK)) >= plan.seeds.end;
         is_last || is_over.load(Relaxed)
     };
-    // The first thread has its place already.
+    // The first thread already holds a slot in the thread budget.
     let work = |is_first: bool| {
         loop {
-            let _place = if is_first { None } else { ThreadBudget::wait(crew, &is_done) };
+            let _slot = if is_first { None } else { ThreadBudget::wait(crew, &is_done) };
             let at = next.fetch_add(1, Relaxed);
             let start = plan.seeds.start.saturating_add(at.saturating_mul(BLOCK));
             // Even without seeds, the first block is run, to find out whether the model can start at all.
@@ -71,9 +71,7 @@ where
     at_once(None, (0..threads.max(1)).map(|at| -> Work<'_> { Box::new(move || work(at == 0)) }).collect());
     let nanoseconds = nanoseconds.into_inner().unwrap_or_else(PoisonError::into_inner);
     let whole = whole.into_inner().unwrap_or_else(PoisonError::into_inner);
-    let Some((sample, panicked)) = whole.so_far else {
-        unreachable!("the first block is taken, whatever it holds")
-    };
+    let Some((sample, panicked)) = whole.so_far else { unreachable!("the first block is always merged") };
     Spread { sample, panicked, cpu_seconds: nanoseconds.map(|nanoseconds| nanoseconds as f64 / 1e9) }
 }
 
@@ -84,7 +82,7 @@ type Part<M> = (Sample<M>, Option<Panicked<M>>);
 struct Whole<M: Model> {
     so_far: Option<Part<M>>,
     /// The next block to merge.
-    turn: u64,
+    next_block: u64,
     early: Map<u64, Part<M>>,
     /// Whether a merged block has ended the runs.
     is_over: bool,
@@ -92,7 +90,7 @@ struct Whole<M: Model> {
 
 impl<M: Model> Default for Whole<M> {
     fn default() -> Self {
-        Whole { so_far: None, turn: 0, early: Map::new(), is_over: false }
+        Whole { so_far: None, next_block: 0, early: Map::new(), is_over: false }
     }
 }
 
@@ -100,8 +98,8 @@ impl<M: Model> Whole<M> {
     /// Merges a block, if it is its turn, and the waiting ones that follow it.
     fn take(&mut self, at: u64, part: Part<M>, steering: &Steering<M>) {
         self.early.insert(at, part);
-        while let Some((sample, panicked)) = self.early.remove(&self.turn).filter(|_| !self.is_over) {
-            self.turn += 1;
+        while let Some((sample, panicked)) = self.early.remove(&self.next_block).filter(|_| !self.is_over) {
+            self.next_block += 1;
             self.is_over = panicked.is_some() || sample.cut.is_some() || sample.is_over(steering);
             match &mut self.so_far {
                 None => self.so_far = Some((sample, panicked)),
@@ -115,7 +113,7 @@ impl<M: Model> Whole<M> {
 }
 
 impl<M: Model> Sample<M> {
-    /// Whether a run has broken the claim that ends the runs.
+    /// Whether a run has violated the claim `steering.until`, which ends the runs.
     pub(super) fn is_over(&self, steering: &Steering<M>) -> bool {
         steering.until.is_some_and(|id| self.broken().any(|(claim, _, _)| claim.id() == id))
     }
@@ -147,7 +145,7 @@ mod tests {
     use super::*;
     use quorate_spec::{Claims, Kind};
 
-    /// Counts up by one or two. At a height that only some seeds reach, it panics or breaks its claim.
+    /// Counts up by one or two. At a height that only some seeds reach, it panics or violates its claim.
     #[derive(Debug)]
     struct Climb {
         panics_at: u32,
@@ -212,7 +210,7 @@ mod tests {
                 assert_eq!(
                     is_found,
                     panics_at.min(breaks_at) < never,
-                    "only some seeds come so high: {alone}"
+                    "only some seeds reach that height: {alone}"
                 );
                 for threads in [2, 5] {
                     assert_eq!(result(threads, &model, steering), alone, "{model:?}");
@@ -227,8 +225,9 @@ mod tests {
         let steering = Steering { until: Some("low"), ..Steering::default() };
         let part = |seeds| runs_until(&model, &Plan { seeds, steps: STEPS }, &steering, &|| None);
         let sound = |seeds| runs_until(&model, &Plan { seeds, steps: 3 }, &steering, &|| None);
-        let end =
-            (0..160).find(|seed| part(*seed..seed + 1).0.is_over(&steering)).expect("some seed breaks it");
+        let end = (0..160)
+            .find(|seed| part(*seed..seed + 1).0.is_over(&steering))
+            .expect("some seed violates the claim");
         let mut whole = Whole::default();
         whole.take(3, sound(12..16), &steering);
         whole.take(1, part(end..end + 1), &steering);
@@ -240,15 +239,15 @@ mod tests {
     }
 
     #[test]
-    #[should_panic(expected = "forgets badly")]
+    #[should_panic(expected = "stop panicked")]
     fn a_panic_outside_of_a_run_is_propagated() {
         let model = Climb { panics_at: 0, breaks_at: u32::MAX };
-        let stop = || -> Option<String> { panic!("forgets badly") };
+        let stop = || -> Option<String> { panic!("stop panicked") };
         drop(runs_on((2, None), &model, &Plan { seeds: 0..40, steps: 1 }, &Steering::default(), &stop));
     }
 
     #[test]
-    fn without_seeds_nothing_is_run_and_nothing_breaks() {
+    fn an_empty_seed_range_yields_no_runs() {
         let model = Climb { panics_at: u32::MAX, breaks_at: u32::MAX };
         let plan = Plan { seeds: 5..5, steps: STEPS };
         let spread = runs_on((2, None), &model, &plan, &Steering::default(), &|| None);

@@ -1,7 +1,7 @@
-//! Random events of a world, for a [`Pick`](super::Pick) that leads random runs: each function proposes one event of a
-//! kind, or none if nothing of that kind can happen now.
+//! Building blocks for a [`Pick`](super::Pick) that steers random runs of a world. Each function proposes one
+//! random event of a kind, or `None` if no such event is possible now.
 //!
-//! A protocol adds what its clients ask, and says how often each kind is proposed.
+//! A protocol's `Pick` adds its client requests, and chooses how often each kind is proposed.
 //!
 //! ```
 //! use quorate::prelude::*;
@@ -13,7 +13,7 @@
 //! let world = scope.claim(|claims| {
 //!     claims.always("unique", "no ticket is issued twice", |_, world| world.ghost().0.is_sorted_by(u8::lt));
 //! });
-//! // The disk syncs whenever it can. Where nothing is proposed, any possible event happens.
+//! // The disk syncs whenever it can. If no proposal is a step, any possible event is picked.
 //! let runs = Sampling::new("tickets", "server", world, Form::serde()).seeds(0..20);
 //! quorate::test::check(runs.pick(|_, world, random| steer::sync(world, random)));
 //! ```
@@ -34,7 +34,8 @@ pub fn up<M: Checkable, G: Ghost<M>>(world: &World<M, G>) -> impl Iterator<Item 
     nodes.filter(|(_, node)| node.driver().is_some()).map(|(id, _)| id)
 }
 
-/// A message is mostly delivered, and now and then lost or duplicated. One that cannot arrive is lost sooner or later.
+/// Usually delivers a random message, and occasionally drops or duplicates it. A message that is blocked by a
+/// partition or a failed link is eventually dropped.
 pub fn message<M: Checkable, G: Ghost<M>>(world: &World<M, G>, random: &mut Random) -> Option<Event<M>> {
     let messages = world.network().messages();
     let message = messages.get(random.below(messages.len().max(1)))?.clone();
@@ -48,7 +49,8 @@ pub fn message<M: Checkable, G: Ghost<M>>(world: &World<M, G>, random: &mut Rand
     }
 }
 
-/// An armed timer runs out. Timers of the kind `seldom`, such as an election's, do so a fifth as often.
+/// Fires a random armed timer. Timers of the kind `seldom`, such as the election timeout, fire a fifth as
+/// often.
 pub fn timer<M: Checkable, G: Ghost<M>>(
     world: &World<M, G>,
     seldom: M::TimerKind,
@@ -59,12 +61,12 @@ pub fn timer<M: Checkable, G: Ghost<M>>(
     (kind != seldom || random.below(5) == 0).then_some(Event::Timer { node, kind })
 }
 
-/// A disk completes its writes.
+/// Syncs the disk of a random node that is up.
 pub fn sync<M: Checkable, G: Ghost<M>>(world: &World<M, G>, random: &mut Random) -> Option<Event<M>> {
     any(up(world), random).map(|node| Event::Sync { node })
 }
 
-/// This node crashes, or any that is up. Some of its unsynced writes survive.
+/// Crashes `node`, or a random node that is up. A random prefix of its unsynced writes survives.
 pub fn crash<M: Checkable, G: Ghost<M>>(
     world: &World<M, G>,
     node: Option<NodeId>,
@@ -75,7 +77,7 @@ pub fn crash<M: Checkable, G: Ghost<M>>(
     Some(Event::Crash { node, keep })
 }
 
-/// The node that acts in `event` crashes between two of its outputs.
+/// Crashes the node that acts in `event` between two of its outputs.
 pub fn crash_during<M: Checkable, G: Ghost<M>>(
     model: &WorldModel<M, G>,
     world: &World<M, G>,
@@ -89,14 +91,14 @@ pub fn crash_during<M: Checkable, G: Ghost<M>>(
     Some(Event::CrashDuring { event: Box::new(event), outputs, keep })
 }
 
-/// A node that is down restarts.
+/// Restarts a random node that is down.
 pub fn restart<M: Checkable, G: Ghost<M>>(world: &World<M, G>, random: &mut Random) -> Option<Event<M>> {
     let nodes = (0..).map(NodeId).zip(world.nodes());
     let down = nodes.filter(|(_, node)| node.driver().is_none()).map(|(id, _)| id);
     any(down, random).map(|node| Event::Restart { node })
 }
 
-/// The network splits in two, a link fails, or all links work again.
+/// Partitions the network, fails a link, or heals the network.
 pub fn links<M: Checkable, G: Ghost<M>>(
     model: &WorldModel<M, G>,
     world: &World<M, G>,

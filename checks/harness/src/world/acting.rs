@@ -4,7 +4,8 @@ use super::node::{Cut, Step};
 use super::{Checkable, Envelope, Event, Scope, Shared, World};
 use quorate_machine::{Connection, NodeId};
 
-/// The node that acts, what it is asked to do, and where a crash cuts it off.
+/// The node that acts in `event`, the step that it performs, and the point where a crash interrupts that
+/// step.
 pub(super) fn step_of<M: Checkable, G>(
     scope: &Scope<M, G>,
     world: &World<M, G>,
@@ -39,7 +40,7 @@ pub(super) fn step_of<M: Checkable, G>(
     Some((id, step, cut))
 }
 
-/// The message that tells `end` that its connection is gone, as if its peer had sent it.
+/// The message that tells `end` that its connection is closed, as if its peer had sent it.
 fn closed<M: Checkable, G>(
     scope: &Scope<M, G>,
     world: &World<M, G>,

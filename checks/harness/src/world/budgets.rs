@@ -6,14 +6,15 @@ use quorate_flat::Map;
 use quorate_machine::{Machine, NodeId};
 
 impl<M: Machine, G> Scope<M, G> {
-    /// The index in [`RemainingBudgets::timers`] of the budget for this timer of node `id`: that of its role, or else the common one.
+    /// The index in [`RemainingBudgets::timers`] of the budget for this timer of node `id`: its role's
+    /// budget, or else the shared one.
     pub(super) fn timer_budget(&self, id: NodeId, kind: M::TimerKind) -> Option<usize> {
         for (at, (of, role)) in self.role_timers.keys().enumerate() {
             if *of == kind && *role == self.role_of(id).name {
                 return Some(self.timers.len() + at);
             }
         }
-        place_of(&self.timers, kind)
+        index_of(&self.timers, kind)
     }
 
     /// The budgets of timers, in the order of [`RemainingBudgets::timers`].
@@ -21,15 +22,16 @@ impl<M: Machine, G> Scope<M, G> {
         in_order(&self.timers, &self.role_timers)
     }
 
-    /// How often each kind of timer may fire at all nodes together. The local graph uses these sums: it may allow more steps
-    /// than the search takes, but never fewer.
+    /// How often each kind of timer may fire, summed over all nodes. The local graph uses these sums: it may
+    /// allow more steps than the search takes, but never fewer.
     pub(super) fn timer_totals(&self) -> Map<M::TimerKind, u32> {
         totals(&self.timers, &self.role_timers)
     }
 }
 
-// These three need only the kinds of timers, which many machines and all ghosts share.
-fn place_of<K: Copy + Ord>(timers: &Map<K, u8>, kind: K) -> Option<usize> {
+// These three functions are generic only over the timer kind, so many machines and all ghosts share their
+// code.
+fn index_of<K: Copy + Ord>(timers: &Map<K, u8>, kind: K) -> Option<usize> {
     timers.keys().position(|known| *known == kind)
 }
 
@@ -50,23 +52,25 @@ fn totals<K: Copy + Ord>(timers: &Map<K, u8>, of_roles: &Map<(K, &'static str), 
 }
 
 impl RemainingBudgets {
-    /// The full budgets of `scope`: one value, or one for each way to foretell its crashes.
+    /// The initial budgets of `scope`. With [`Scope::foretold`], there is one value for each distribution of
+    /// the crashes among the replicas; otherwise just one.
     ///
     /// # Panics
-    /// If the scope has more budgets of timers than [`MAX_TIMER_BUDGETS`], one for a role that no node has, more than 255 requests,
-    /// foretold crashes of more than [`MAX_PROPHECY_REPLICAS`] replicas, or failing links of more than [`Links::REPLICAS`].
+    /// If the scope has more than [`MAX_TIMER_BUDGETS`] timer budgets, a budget for a role that no node has,
+    /// more than 255 requests, `foretold` with more than [`MAX_PROPHECY_REPLICAS`] replicas, or link failures
+    /// with more than [`Links::REPLICAS`] replicas.
     pub fn of<M: Machine, G>(scope: &Scope<M, G>) -> Vec<RemainingBudgets> {
         let budgets = scope.timer_budgets();
         assert!(
             budgets.len() <= MAX_TIMER_BUDGETS,
-            "{}: over {MAX_TIMER_BUDGETS} budgets of timers",
+            "{}: more than {MAX_TIMER_BUDGETS} timer budgets",
             scope.name
         );
         for (_, role) in scope.role_timers.keys() {
             let exists = (0..scope.replicas).any(|id| scope.role_of(NodeId(id)).name == *role);
             assert!(exists, "{}: a timer has a budget for the role {role}, which no node has", scope.name);
         }
-        assert!(scope.requests.len() <= 255, "{}: over 255 requests", scope.name);
+        assert!(scope.requests.len() <= 255, "{}: more than 255 requests", scope.name);
         let mut timers = [0; MAX_TIMER_BUDGETS];
         timers[..budgets.len()].copy_from_slice(&budgets);
         let (drops, duplicates) = match scope.network {
@@ -74,7 +78,11 @@ impl RemainingBudgets {
             NetworkKind::Lossy { drops, duplicates } => (drops, duplicates),
         };
         let many = Links::REPLICAS;
-        assert!(scope.links == 0 || scope.replicas <= many, "{}: links of over {many} replicas", scope.name);
+        assert!(
+            scope.links == 0 || scope.replicas <= many,
+            "{}: link failures need at most {many} replicas",
+            scope.name
+        );
         let (partitions, links) = (scope.partitions, scope.links);
         let cuts = scope.cuts;
         let crashes = Crashes::Any(scope.crashes);
@@ -84,7 +92,7 @@ impl RemainingBudgets {
             return vec![left];
         }
         let is_few = usize::from(scope.replicas) <= MAX_PROPHECY_REPLICAS;
-        assert!(is_few, "{}: over {MAX_PROPHECY_REPLICAS} replicas with foretold crashes", scope.name);
+        assert!(is_few, "{}: `foretold` needs at most {MAX_PROPHECY_REPLICAS} replicas", scope.name);
         left.foretold(scope.crashes, scope.replicas, &|id| scope.may_crash(id))
     }
 

@@ -1,4 +1,4 @@
-//! A history for worlds: what clients asked, and what they were told.
+//! A ready-made ghost history: the clients' requests and the replies that they received.
 
 use super::{Ghost, Observation};
 use crate::linear::{History, OperationId};
@@ -7,15 +7,17 @@ use quorate_machine::{Machine, NodeId, RequestId};
 use serde::Serialize;
 use std::{fmt::Debug, hash::Hash};
 
-/// The requests of a run with their replies, as clients see them: the history of a world whose replies must be
-/// [`linearizable`](super::Linearizable). `O` is the machine's request, and `R` its response.
+/// The requests of a run with their replies, as clients see them. Use it as the ghost of a world whose
+/// replies must be [`linearizable`](super::Linearizable). `O` is the machine's request type, and `R` its
+/// response type.
 ///
-/// Each request has a client of its own, which keeps the first reply. That reply may be lost, so a later one that differs
-/// makes one of the [`alternatives`](Calls::alternatives). Two histories are equal if the same requests got the
-/// same replies before the same later requests were asked. The order of replies in between makes no difference to clients,
-/// so it makes no further states.
+/// Each request has its own client, which keeps the first reply. That reply may be lost, so each later reply
+/// that differs yields one of the [`alternatives`](Calls::alternatives). Two histories are equal if the same
+/// requests got the same replies before the same later requests were sent. Clients cannot observe the order
+/// of replies between two requests, so that order adds no states.
 ///
-/// A history of your own may have this one as a field. It passes on what it observes, and implements `AsRef<Calls<O, R>>`.
+/// A custom ghost may contain a `Calls` field. It must forward its observations to it, and implement
+/// `AsRef<Calls<O, R>>`.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct Calls<O, R>(Map<RequestId, Call<O, R>>);
 
@@ -23,9 +25,9 @@ pub struct Calls<O, R>(Map<RequestId, Call<O, R>>);
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 struct Call<O, R> {
     request: O,
-    /// The first reply, and how many requests had been asked by then.
+    /// The number of requests sent before the first reply, and that reply.
     reply: Option<(usize, R)>,
-    /// The later replies that differ, each once.
+    /// The later replies that differ from the first, without duplicates.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     later: Vec<(usize, R)>,
 }
@@ -63,14 +65,15 @@ impl<M: Machine> Ghost<M> for Calls<M::Request, M::Response> {
 }
 
 impl<O, R> Calls<O, R> {
-    /// The requests in the order in which they were asked, each with its reply.
+    /// The requests in the order in which they were sent, each with its first reply.
     pub fn iter(&self) -> impl Iterator<Item = (&O, Option<&R>)> {
         self.0.values().map(|call| (&call.request, call.reply.as_ref().map(|(_, response)| response)))
     }
 }
 
 impl<O: Clone, R: Clone> Calls<O, R> {
-    /// For each later reply that differs from the first: these calls, had its client got that reply instead.
+    /// For each later reply that differs from the first: a copy of this history in which the client got that
+    /// reply instead.
     pub fn alternatives(&self) -> impl Iterator<Item = Calls<O, R>> {
         self.0.iter().flat_map(move |(id, call)| {
             call.later.iter().map(move |reply| {
@@ -84,8 +87,9 @@ impl<O: Clone, R: Clone> Calls<O, R> {
         })
     }
 
-    /// The history of first replies, for [`check`](crate::linear::check()). `is_open` says which replies leave it open whether the request
-    /// takes effect, such as "timed out": it may do so at any later moment, or never.
+    /// The history of first replies, for [`check`](crate::linear::check()). `is_open` identifies
+    /// indeterminate replies, such as "timed out". Such a request may take effect at any later time, or
+    /// never.
     pub fn history(&self, is_open: impl Fn(&R) -> bool) -> History<O, R> {
         let mut history = History::default();
         let mut waiting = Vec::new();
@@ -111,6 +115,6 @@ fn settle<O, R: Clone>(
     response: &R,
     is_open: impl Fn(&R) -> bool,
 ) {
-    // The operation was invoked in this history, and a call has one reply at most.
+    // Cannot fail: the operation was invoked in this history, and gets at most one reply.
     let _ = if is_open(response) { history.unknown(id) } else { history.complete(id, response.clone()) };
 }

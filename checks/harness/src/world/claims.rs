@@ -1,15 +1,15 @@
-//! Claims that every world can make, whatever its machines do.
+//! Ready-made claims that apply to any machine.
 
 use super::{Calls, Checkable, Event, Ghost, Observation, Step, World, WorldModel};
 use crate::linear::{Sequential, check};
 use quorate_machine::Machine;
 use quorate_spec::Claims;
 
-/// Adds the claim `suffix-lost`: a crash takes away exactly the writes that were not synced. It is triggered by crashes
-/// that do, so a scope in which no crash ever loses a write does not pass.
+/// Adds the claim `suffix-lost`: a crash loses exactly a suffix of the unsynced writes. Only a crash that
+/// loses a write triggers the claim, so a scope without such a crash does not pass.
 pub fn suffix_lost<M: Checkable, G: Ghost<M>>(claims: &mut Claims<WorldModel<M, G>>) {
     claims
-        .every_step("suffix-lost", "a crash takes away just what was not synced", loses_the_suffix)
+        .every_step("suffix-lost", "a crash loses only unsynced writes", loses_the_suffix)
         .on(some_suffix_is_lost);
 }
 
@@ -22,7 +22,7 @@ fn loses_the_suffix<M: Checkable, G: Ghost<M>>(step: &Step<M, G>) -> bool {
     let persist = step.model.scope().persist;
     let mut expected = <M as Machine>::Durable::clone(step.before.node(*node).durable());
     step.before.node(*node).unsynced().iter().take(*keep).for_each(|write| persist(&mut expected, write));
-    // The disk may also have what the replica wrote when it started again.
+    // The disk may also hold what the replica wrote when it restarted.
     let seen = step.seen();
     for seen in seen.iter().skip_while(|seen| !matches!(seen, Observation::Restarted)) {
         if let Observation::Durable(write) = seen {
@@ -32,12 +32,13 @@ fn loses_the_suffix<M: Checkable, G: Ghost<M>>(step: &Step<M, G>) -> bool {
     **step.after.node(*node).durable() == expected
 }
 
-/// Configurations after which the search for an order of a history is given up, which breaks the claim.
+/// The maximum number of configurations in one linearizability check. Exceeding it violates the claim.
 const BUDGET: u64 = 100_000;
 
 /// The claim that replies are linearizable, for worlds with [`Calls`] in their history.
 ///
-/// Two replicas have copies of a value. The planted defect: a write is answered before the other replica has it.
+/// In this example two replicas hold copies of a value. The planted defect: a write is acknowledged before
+/// the other replica has it.
 ///
 /// ```
 /// use quorate::{engine::{Options, search}, linear::Sequential, prelude::*};
@@ -104,18 +105,19 @@ const BUDGET: u64 = 100_000;
 ///     .claim(|claims| { claims.linearizable::<Register>(); });
 /// let report = search(&world, &Options::single());
 /// let finding = report.finding("linearizable").expect("it is a claim of this world");
-/// let run = finding.verdict.run().expect("the other replica is asked too early");
+/// let run = finding.verdict.run().expect("the other replica serves a stale read");
 /// let why = finding.claim.why(&world, run.last()).expect("a reason");
-/// assert_eq!(why.text, "Read returned 0, although Write(7) was answered (with 7) before it was asked");
+/// assert_eq!(why.text, "Read returned 0, although Write(7) completed (with 7) before it was invoked");
 /// ```
 pub trait Linearizable<M: Machine> {
-    /// Adds the claim `linearizable`: some order of the requests explains every reply, as if `S` had handled them one at a
-    /// time. It is triggered by the first reply. If a request gets different replies, each must have an explanation. A later reply is
-    /// examined with the first replies to all other requests, and not with their later ones.
+    /// Adds the claim `linearizable`: some order of the requests explains every reply, as if `S` had handled
+    /// them one at a time. The first reply triggers the claim. If a request gets several different replies,
+    /// each must be linearizable. A later reply is checked against only the first replies to the other
+    /// requests.
     ///
-    /// A request that is turned down has no effect: then [`Sequential::step`] returns the state as it was. If some replies
-    /// leave it open whether the request takes effect, such as "timed out", write the claim with [`Calls::history`], [`Calls::alternatives`] and
-    /// [`Linearizability::explained`](crate::linear::Linearizability::explained).
+    /// For a rejected request, which has no effect, [`Sequential::step`] should return the state unchanged.
+    /// If some replies are indeterminate, such as "timed out", write the claim with [`Calls::history`],
+    /// [`Calls::alternatives`] and [`Linearizability::explained`](crate::linear::Linearizability::explained).
     fn linearizable<S>(&mut self) -> &mut Self
     where
         S: Sequential<Operation = M::Request, Response = M::Response> + Default;

@@ -1,4 +1,4 @@
-//! The one thing that worlds know of time: which timers run out before which.
+//! The only notion of time in a world: which timers must fire before which.
 
 use super::Renaming;
 use quorate_flat::Set;
@@ -8,7 +8,7 @@ use serde::Serialize;
 /// A timer of one node.
 type Timer<K> = (NodeId, K);
 
-/// Timers that were set while a shorter one ran, each with the shorter one. That one fires first.
+/// Pairs of a timer and a shorter timer that was running when it was set. The shorter timer fires first.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 #[serde(transparent)]
 pub(crate) struct Clocks<K: Ord>(Set<(Timer<K>, Timer<K>)>);
@@ -20,7 +20,7 @@ impl<K: Ord> Default for Clocks<K> {
 }
 
 impl<K: Copy + Ord> Clocks<K> {
-    /// Does this timer wait for a shorter one?
+    /// Whether this timer must wait for a shorter one.
     pub(super) fn holds(&self, node: NodeId, kind: K) -> bool {
         self.0.iter().any(|(longer, _)| *longer == (node, kind))
     }
@@ -36,8 +36,9 @@ impl<K: Copy + Ord> Clocks<K> {
         Clocks(self.0.iter().map(|(longer, shorter)| (timer(*longer), timer(*shorter))).collect())
     }
 
-    /// The clocks after a step of node `id` that set the timers in `set`, in this order. `runs` says which timers run then. The timers
-    /// of `nodes` can hold back new ones, and `outlasts` says which kinds take longer than which.
+    /// The ordering after a step in which node `id` set the timers in `set`, in that order. `runs` says which
+    /// timers are running after the step. Only timers of `nodes` can delay the new ones. `outlasts` lists the
+    /// pairs of (longer, shorter) kinds.
     pub(super) fn after(
         &self,
         (id, set): (NodeId, &[K]),
@@ -55,7 +56,7 @@ impl<K: Copy + Ord> Clocks<K> {
         }
         for (longer, shorter) in outlasts {
             let Some(begun) = begins(*longer).filter(|_| runs(id, *longer)) else { continue };
-            // A timer waits for those that the same step sets before it. So none waits for itself, or in a circle.
+            // Among timers set in the same step, a timer waits only for earlier ones. This rules out cycles.
             let is_before = |node| node != id || begins(*shorter).is_none_or(|at| at < begun);
             for node in nodes.clone() {
                 let (own, other) = ((id, *longer), (NodeId(node), *shorter));

@@ -1,26 +1,27 @@
-//! Codecs and storage recovery inside the checked circle.
+//! Codecs, which bring serialization and log recovery into the checked code.
 //!
-//! A world with a codec sends every message through bytes, and keeps every disk as the bytes of its log. A crash
-//! then cuts bytes, not records, and recovery is the real recovery.
+//! A world with a codec encodes and decodes every message, and stores each disk as the bytes of its log. A
+//! crash then truncates bytes instead of records, and the production recovery code runs.
 
 use quorate_machine::Machine;
 use quorate_wire::Records;
 
 /// Turns messages and log records into bytes and back.
 ///
-/// The decoders must take any bytes: they return `None` and never panic.
+/// The decoders must accept arbitrary bytes without panicking.
 pub trait Codec<M: Machine>: Send + Sync {
-    /// The bytes of a message.
+    /// Encodes a message.
     fn encode_message(&self, message: &M::Message) -> Vec<u8>;
-    /// The message that `bytes` hold, if they hold exactly one.
+    /// Decodes a message; `None` unless `bytes` hold exactly one.
     fn decode_message(&self, bytes: &[u8]) -> Option<M::Message>;
     /// Appends the record of one write to a log.
     fn append(&self, log: &mut Vec<u8>, write: &M::Write);
-    /// The writes of every whole record, and how many bytes they take; what follows is a torn tail.
+    /// Returns the writes of all complete records, and their length in bytes. The rest of `log` is a torn
+    /// tail.
     fn recover(&self, log: &[u8]) -> (Vec<M::Write>, usize);
 }
 
-/// The bytes that a server of ours writes: see [`quorate_wire`].
+/// The production encoding: see [`quorate_wire`].
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Postcard;
 

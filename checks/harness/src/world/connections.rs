@@ -1,10 +1,11 @@
-//! The connections between clients and servers: what is under way on them, and which ends still read.
+//! The connections between clients and servers: the messages in flight on them, and which ends are still
+//! reading.
 //!
 //! ```text
 //!            to the server: 1st, 2nd, 3rd
-//!   client ───────────────────────────────► server      A cut stops what is sent from then on. Each end
-//!     ▲                                       │         reads any prefix of what was under way, and then
-//!     └───────────────────────────────────────┘         hears that the connection is gone.
+//!   client ───────────────────────────────► server      A cut drops everything sent from then on. Each end
+//!     ▲                                       │         reads any prefix of the messages in flight, and
+//!     └───────────────────────────────────────┘         then learns that the connection is closed.
 //!            to the client: 1st, 2nd
 //! ```
 
@@ -32,7 +33,7 @@ pub struct Streams<M: Machine> {
 }
 
 impl<M: Connected> Streams<M> {
-    /// The connection of each message, as `M` defines it.
+    /// Assigns messages to connections by the [`Connected`] implementation of `M`.
     pub fn of() -> Self {
         Streams { connection: M::connection, closed: M::closed }
     }
@@ -45,39 +46,39 @@ impl<M: Machine> Clone for Streams<M> {
 }
 impl<M: Machine> Copy for Streams<M> {}
 
-/// Messages that are under way in one direction, oldest first.
+/// The messages in flight in one direction, oldest first.
 type Queue<M> = VecDeque<Shared<Envelope<<M as Machine>::Message>>>;
 
-/// One connection, for as long as one of its ends reads.
+/// One connection. It exists as long as at least one end is reading.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 #[serde(bound = "")]
 pub struct Stream<M: Machine> {
     connection: Connection,
     server: NodeId,
     is_cut: bool,
-    /// The messages that the server has yet to read; `None` if it reads no more.
+    /// The messages that the server has yet to read; `None` if it has stopped reading.
     to_server: Option<Queue<M>>,
-    /// The messages that the client has yet to read; `None` if it reads no more.
+    /// The messages that the client has yet to read; `None` if it has stopped reading.
     to_client: Option<Queue<M>>,
 }
 
 impl<M: Machine> Stream<M> {
-    /// Its name.
+    /// The id of this connection.
     pub fn connection(&self) -> Connection {
         self.connection
     }
 
-    /// The server that it leads to.
+    /// The server end of this connection.
     pub fn server(&self) -> NodeId {
         self.server
     }
 
-    /// Is everything lost that is sent from now on?
+    /// Whether the connection is cut, so that everything sent from now on is lost.
     pub fn is_cut(&self) -> bool {
         self.is_cut
     }
 
-    /// The messages that one end has yet to read, oldest first; `None` if it reads no more.
+    /// The messages that `end` has yet to read, oldest first; `None` if it has stopped reading.
     pub fn under_way_to(&self, end: NodeId) -> Option<&VecDeque<Shared<Envelope<M::Message>>>> {
         if end == self.connection.client { self.to_client.as_ref() } else { self.to_server.as_ref() }
     }
@@ -96,8 +97,8 @@ impl<M: Machine> Stream<M> {
         if end == self.connection.client { &mut self.to_client } else { &mut self.to_server }
     }
 
-    /// Nothing that is sent from now on arrives. Whether an end is told by its peer or by the network is the same to it,
-    /// so only one of the two is kept.
+    /// Cuts the connection: nothing sent from now on arrives. Queued close messages are removed, because an
+    /// end cannot distinguish a close by its peer from the cut.
     fn cut(&mut self, closed: &M::Message) {
         self.is_cut = true;
         for end in self.ends() {
@@ -111,31 +112,31 @@ impl<M: Machine> Stream<M> {
         self.under_way_to(end)?.front()
     }
 
-    /// May `end` learn now that the connection was cut?
+    /// Whether `end` can now learn that the connection was cut.
     pub(super) fn may_close(&self, end: NodeId) -> bool {
         self.is_cut && self.ends().contains(&end) && self.under_way_to(end).is_some()
     }
 
-    /// Is it whole, and is there something that a cut could take away?
+    /// Whether the connection is intact and a cut would have an effect.
     pub(super) fn may_be_cut(&self) -> bool {
         match (&self.to_server, &self.to_client) {
             _ if self.is_cut => false,
             (Some(_), Some(_)) => true,
-            // The last message says that the peer has closed the connection, as a cut would.
+            // The last message is the peer's close, which has the same effect as a cut.
             (Some(queue), None) | (None, Some(queue)) => queue.len() > 1,
             (None, None) => false,
         }
     }
 }
 
-/// Every connection of which an end still reads.
+/// All connections on which at least one end is still reading.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 #[serde(bound = "")]
 pub struct Connections<M: Machine> {
     streams: Vec<Stream<M>>,
-    /// The number that each client used last.
+    /// The latest connection number of each client.
     latest: Map<NodeId, u32>,
-    /// The same, of clients that have crashed since.
+    /// For each client that has crashed: its latest connection number before the crash.
     over: Map<NodeId, u32>,
 }
 
@@ -151,12 +152,12 @@ impl<M: Machine> Connections<M> {
         &self.streams
     }
 
-    /// The connection with this name, if an end still reads from it.
+    /// The connection with this id, if an end is still reading from it.
     pub fn stream(&self, connection: Connection) -> Option<&Stream<M>> {
         self.streams.iter().find(|stream| stream.connection == connection)
     }
 
-    /// Every message that is under way.
+    /// Every message in flight.
     pub(super) fn messages(&self) -> Vec<&Shared<Envelope<M::Message>>> {
         let mut messages = Vec::new();
         for stream in &self.streams {
@@ -177,7 +178,7 @@ impl<M: Machine> Connections<M> {
 }
 
 impl<M: Checkable> Connections<M> {
-    /// The connections once this message was read; `None` if it is not the oldest of a queue.
+    /// The connections after `sent` is read; `None` if it is not at the head of its queue.
     pub(super) fn read(
         &self,
         sent: &Shared<Envelope<M::Message>>,
@@ -194,7 +195,7 @@ impl<M: Checkable> Connections<M> {
         Some(next)
     }
 
-    /// The connections once `end` was told that this one was cut; `None` if it cannot be told so.
+    /// The connections after `end` learns that `connection` was cut; `None` if it cannot learn that now.
     pub(super) fn close(&self, end: NodeId, connection: Connection) -> Option<Connections<M>> {
         self.stream(connection)?.may_close(end).then_some(())?;
         let mut next = self.clone();
@@ -203,7 +204,7 @@ impl<M: Checkable> Connections<M> {
         Some(next)
     }
 
-    /// The connections once this one was cut; `None` if it cannot be.
+    /// The connections after `connection` is cut; `None` if it cannot be cut.
     pub(super) fn cut(&self, connection: Connection, streams: Streams<M>) -> Option<Connections<M>> {
         self.stream(connection)?.may_be_cut().then_some(())?;
         let mut next = self.clone();
@@ -211,7 +212,7 @@ impl<M: Checkable> Connections<M> {
         Some(next)
     }
 
-    /// A node crashed: it reads nothing more, and its peers read a part of what it had sent.
+    /// Handles a crash of `node`: it stops reading, and its peers read a prefix of what it had sent.
     pub(super) fn crashed(&mut self, node: NodeId, streams: Streams<M>) {
         if let Some(number) = self.latest.get(&node) {
             self.over.insert(node, *number);
@@ -223,29 +224,32 @@ impl<M: Checkable> Connections<M> {
         self.tidy();
     }
 
-    /// A message is sent. A connection to a node that is down is refused: it is cut from the start.
+    /// Sends a message. A new connection to a node that is down is refused: it is cut from the start.
     ///
     /// # Panics
-    /// If the sender is at no end of the connection that the message names, or a client uses one for two servers, or opens
-    /// one under a number that it has used before.
+    /// If the sender is not an end of the message's connection, if a client uses one connection for two
+    /// servers, or if a client reuses a connection number from before its crash.
     pub(super) fn send(&mut self, sent: &Shared<Envelope<M::Message>>, is_up: bool, streams: Streams<M>) {
         let Some(connection) = (streams.connection)(&sent.message) else { return };
         let Envelope { from, to, .. } = **sent;
         let is_client = from == connection.client;
-        assert!(is_client || to == connection.client, "node {from} sends to node {to} on {connection}");
+        assert!(
+            is_client || to == connection.client,
+            "node {from} sends to node {to} on {connection}, but neither is its client"
+        );
         if is_client && self.latest.get(&from).is_none_or(|latest| *latest < connection.number) {
             self.open(connection, to, is_up, streams);
         }
         let is_over = is_client && self.over.get(&from).is_some_and(|over| connection.number <= *over);
         assert!(
             !is_over,
-            "node {from} crashed, and uses {connection} again: a client must count on, or stay away"
+            "node {from} crashed, and uses {connection} again: a restarted client must use a higher connection number"
         );
         let Some(stream) = self.stream_mut(connection) else { return };
-        assert!(stream.ends().contains(&from), "node {from} is at no end of {connection}");
+        assert!(stream.ends().contains(&from), "node {from} is not an end of {connection}");
         assert!(
             stream.peer(from) == to,
-            "node {from} sends to node {to} on {connection}, which leads elsewhere"
+            "node {from} sends to node {to} on {connection}, which leads to another node"
         );
         if stream.queue(from).is_none() {
             return;
@@ -261,7 +265,8 @@ impl<M: Checkable> Connections<M> {
         }
     }
 
-    /// A client opens a connection and gives up the one before, whose server reads on until it is told.
+    /// Opens a connection and abandons the client's previous one, whose server keeps reading until it gets
+    /// the close message.
     fn open(&mut self, connection: Connection, server: NodeId, is_up: bool, streams: Streams<M>) {
         let client = connection.client;
         let is_given_up = |stream: &&mut Stream<M>| stream.connection.client == client;
@@ -288,7 +293,7 @@ impl<M: Checkable> Connections<M> {
         self.streams.iter_mut().find(|stream| stream.connection == connection)
     }
 
-    /// Forgets connections from which nobody reads.
+    /// Removes connections on which both ends have stopped reading.
     fn tidy(&mut self) {
         self.streams.retain(|stream| stream.to_server.is_some() || stream.to_client.is_some());
     }

@@ -1,4 +1,4 @@
-//! How an event of a world looks on the board.
+//! How the explorer draws the events of a world.
 
 use super::{
     Checkable, Event, Ghost, Observation, Partition, Role, Shared, World, WorldModel, network::Envelope,
@@ -11,34 +11,34 @@ use std::fmt::Debug;
 /// `r1` for replica 1, `client0` for client 0.
 fn actor_id<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, node: NodeId) -> String {
     let (role, number) = (model.scope().role_of(node).name, model.scope().number_of(node));
-    let word = if role == Role::REPLICA.name { "r" } else { role };
-    format!("{word}{number}")
+    let prefix = if role == Role::REPLICA.name { "r" } else { role };
+    format!("{prefix}{number}")
 }
 
 /// The first word of a Debug text: the variant's name.
-fn word(value: &dyn Debug) -> String {
+fn variant_name(value: &dyn Debug) -> String {
     let text = format!("{value:?}");
     text.split(|c: char| !c.is_alphanumeric() && c != '_').next().unwrap_or_default().to_owned()
 }
 
-/// `submit 1` for `Submit(1)`; a request with named parts stays as it is.
-fn plain(request: &dyn Debug) -> String {
+/// Formats `Submit(1)` as `submit 1`. A request with named fields is left unchanged.
+fn request_label(request: &dyn Debug) -> String {
     let text = short(&request);
     if text.contains('{') { text } else { text.to_lowercase().replace(['(', ')'], " ").trim().to_owned() }
 }
 
-fn called<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, message: &M::Message) -> String {
+fn message_label<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, message: &M::Message) -> String {
     model.scope().call.map_or_else(|| short(message), |call| call(message))
 }
 
-fn said<M: Checkable, G: Ghost<M>>(
+fn diagram_message<M: Checkable, G: Ghost<M>>(
     model: &WorldModel<M, G>,
     envelope: &Envelope<M::Message>,
 ) -> DiagramMessage {
     DiagramMessage {
         key: format!("{}>{} {:?}", envelope.from, envelope.to, envelope.message),
-        kind: word(&envelope.message),
-        label: called(model, &envelope.message),
+        kind: variant_name(&envelope.message),
+        label: message_label(model, &envelope.message),
         from: actor_id(model, envelope.from),
         to: actor_id(model, envelope.to),
     }
@@ -54,37 +54,37 @@ pub(super) fn actors<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>) -> Vec
     lanes
 }
 
-/// The step `event` from `before`.
-pub(super) fn picture<M: Checkable, G: Ghost<M>>(
+/// The diagram of the step from `before` to `after` by `event`.
+pub(super) fn diagram<M: Checkable, G: Ghost<M>>(
     model: &WorldModel<M, G>,
     before: &World<M, G>,
     event: &Event<M>,
     after: &World<M, G>,
 ) -> Diagram {
-    let mut picture = Diagram { kind: model.kind(event).0.to_owned(), ..Diagram::default() };
+    let mut diagram = Diagram { kind: model.kind(event).0.to_owned(), ..Diagram::default() };
     let whole = if let Event::CrashDuring { event, .. } = event { event } else { event };
     if let Event::Deliver(envelope) | Event::Duplicate(envelope) = whole {
-        picture.receives = Some(said(model, envelope));
+        diagram.receives = Some(diagram_message(model, envelope));
     }
     if let Event::Drop(envelope) = event {
-        picture.drops.push(said(model, envelope));
+        diagram.drops.push(diagram_message(model, envelope));
     }
     if let Some(node) = event.node() {
-        picture.actor = Some(actor_id(model, node));
+        diagram.actor = Some(actor_id(model, node));
         for seen in model.observations(before, event) {
             if let Observation::Sent { to, message } = seen {
-                picture.sends.push(said(model, &Envelope { to, from: node, message }));
+                diagram.sends.push(diagram_message(model, &Envelope { to, from: node, message }));
             }
         }
         let (closing, lost) = on_connections(model, before, event, after);
-        for (list, envelopes) in [(&mut picture.sends, &closing), (&mut picture.drops, &lost)] {
+        for (list, envelopes) in [(&mut diagram.sends, &closing), (&mut diagram.drops, &lost)] {
             for envelope in envelopes {
-                list.push(said(model, envelope));
+                list.push(diagram_message(model, envelope));
             }
         }
     }
     let is_back = |node| after.node(node).driver().is_some();
-    picture.fault = match event {
+    diagram.fault = match event {
         Event::Crash { node, .. } if is_back(*node) => Some("crash and restart".to_owned()),
         Event::CrashDuring { .. } if event.node().is_some_and(is_back) => {
             Some("crash and restart".to_owned())
@@ -98,14 +98,15 @@ pub(super) fn picture<M: Checkable, G: Ghost<M>>(
         Event::Cut { .. } => Some("cut".to_owned()),
         _ => None,
     };
-    picture.label = label(model, event);
-    picture
+    diagram.label = label(model, event);
+    diagram
 }
 
 type Envelopes<M> = Vec<Shared<Envelope<<M as Machine>::Message>>>;
 
-/// The fate of messages on connections that no event decides: those that tell a server that its client has moved on, and those
-/// that are lost, because they were sent after a cut or the receiver reads no more.
+/// The connection messages that a step creates or drops implicitly. Returns the close messages for
+/// connections that a client abandoned, and the messages lost because they were sent after a cut or their
+/// receiver stopped reading.
 fn on_connections<M: Checkable, G: Ghost<M>>(
     model: &WorldModel<M, G>,
     before: &World<M, G>,
@@ -141,23 +142,23 @@ fn on_connections<M: Checkable, G: Ghost<M>>(
 }
 
 fn label<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, event: &Event<M>) -> String {
-    let called = |envelope: &Envelope<M::Message>| called(model, &envelope.message);
+    let message_label = |envelope: &Envelope<M::Message>| message_label(model, &envelope.message);
     let name = |node: &NodeId| model.scope().name_of(*node);
     match event {
-        Event::Deliver(envelope) => format!("{} receives {}", name(&envelope.to), called(envelope)),
+        Event::Deliver(envelope) => format!("{} receives {}", name(&envelope.to), message_label(envelope)),
         Event::Duplicate(envelope) => {
-            format!("{} receives a copy of {}", name(&envelope.to), called(envelope))
+            format!("{} receives a copy of {}", name(&envelope.to), message_label(envelope))
         }
-        Event::Drop(envelope) => format!("the network loses {}", called(envelope)),
-        Event::Partition(split) => falls_apart(*split, model.scope().replicas, &|id| actor_id(model, id)),
-        Event::LinkDown { from, to } => format!("{} cannot hear {} any more", name(to), name(from)),
-        Event::Heal => "the network is whole again".to_owned(),
-        Event::Timer { node, kind } => format!("{}: {kind:?} timer runs out", name(node)),
+        Event::Drop(envelope) => format!("the network loses {}", message_label(envelope)),
+        Event::Partition(split) => partition_label(*split, model.scope().replicas, &|id| actor_id(model, id)),
+        Event::LinkDown { from, to } => format!("{} no longer receives from {}", name(to), name(from)),
+        Event::Heal => "the network heals".to_owned(),
+        Event::Timer { node, kind } => format!("{}: {kind:?} timer fires", name(node)),
         Event::Request { node, request, .. } => {
-            let asked = model.scope().ask.map_or_else(|| plain(request), |ask| ask(request));
+            let asked = model.scope().ask.map_or_else(|| request_label(request), |ask| ask(request));
             format!("{} is asked to {asked}", name(node))
         }
-        Event::Sync { node } => format!("{}: the disk has its writes", name(node)),
+        Event::Sync { node } => format!("{}: the disk syncs", name(node)),
         Event::Crash { node, keep: 0 } => format!("{} crashes", name(node)),
         Event::Crash { node, keep } => {
             format!("{} crashes; its disk keeps {}", name(node), plural(keep, "unsynced write"))
@@ -175,17 +176,17 @@ fn label<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, event: &Event<M>) 
             format!("connection {} of {} breaks", connection.number, name(&connection.client))
         }
         Event::Close { node, connection: Connection { client, number } } if node == client => {
-            format!("{} learns that its connection {number} is gone", name(node))
+            format!("{} learns that its connection {number} is closed", name(node))
         }
         Event::Close { node, connection: Connection { client, number } } => {
-            format!("{} learns that connection {number} of {} is gone", name(node), name(client))
+            format!("{} learns that connection {number} of {} is closed", name(node), name(client))
         }
         Event::Restart { node } => format!("{} restarts", name(node)),
     }
 }
 
-fn falls_apart(split: Partition, replicas: u16, name: &dyn Fn(NodeId) -> String) -> String {
+fn partition_label(split: Partition, replicas: u16, name: &dyn Fn(NodeId) -> String) -> String {
     let apart: Vec<_> =
         (0..replicas).map(NodeId).filter(|id| split.parts(*id, NodeId(0))).map(name).collect();
-    format!("the network falls apart: {} cannot reach the others", apart.join(" and "))
+    format!("the network partitions: {} cannot reach the others", apart.join(" and "))
 }

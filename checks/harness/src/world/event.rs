@@ -8,52 +8,55 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub enum Event<M: Machine> {
-    /// The network hands a message to its receiver. Of a connection it is the oldest one under way in that direction.
+    /// The network delivers a message. On a connection, this is the oldest message in flight in that
+    /// direction.
     Deliver(Shared<Envelope<M::Message>>),
-    /// The network hands over a message and keeps a copy of it. Only on a lossy network.
+    /// The network delivers a message and keeps a copy of it. Only on a lossy network.
     Duplicate(Shared<Envelope<M::Message>>),
-    /// The network loses a message for ever. Only on a lossy network.
+    /// The network loses a message permanently. Only on a lossy network.
     Drop(Shared<Envelope<M::Message>>),
-    /// The network falls apart. Only on a lossy network.
+    /// The network partitions. Only on a lossy network.
     Partition(Partition),
-    /// A link fails, in one direction. On a monotone network for ever: there a link that fails for a while only delays.
+    /// A link fails in one direction. On a monotone network the failure is permanent, because a temporary one
+    /// is just a delay.
     LinkDown {
         /// The sender whose messages no longer arrive.
         from: NodeId,
-        /// Where.
+        /// The receiver that no longer gets them.
         to: NodeId,
     },
-    /// The network is whole again, all links included. Only on a lossy network.
+    /// The partition and all failed links heal. Only on a lossy network.
     Heal,
-    /// An armed timer of a replica runs out.
+    /// An armed timer of a replica fires.
     Timer {
         /// The owner of the timer.
         node: NodeId,
-        /// Which one.
+        /// The kind of timer.
         kind: M::TimerKind,
     },
-    /// A client hands the next request of the scope's script to a replica.
+    /// A client sends the next request to a replica.
     Request {
-        /// The replica that is asked.
+        /// The replica that receives the request.
         node: NodeId,
-        /// Its place in the script; also names the reply.
+        /// The index of the request in the run, which also identifies its reply.
         id: RequestId,
         /// The request.
         request: M::Request,
     },
-    /// A replica's disk completes the writes that something waits for.
+    /// A replica's disk syncs the writes that the next held effect waits for, or all writes if no effect is
+    /// waiting.
     Sync {
         /// The owner of the disk.
         node: NodeId,
     },
-    /// A replica loses its memory. Of its unsynced writes the oldest `keep` happen to be on disk.
+    /// A replica crashes and loses its memory. The oldest `keep` of its unsynced writes survive.
     Crash {
         /// The replica that crashes.
         node: NodeId,
         /// How many unsynced writes survive.
         keep: usize,
     },
-    /// A replica loses its memory and its disk, and goes on with an empty one.
+    /// A replica crashes, loses its memory and its disk, and continues with an empty disk.
     Wipe {
         /// The replica that loses its disk.
         node: NodeId,
@@ -72,18 +75,18 @@ pub enum Event<M: Machine> {
         /// The replica that restarts.
         node: NodeId,
     },
-    /// A connection breaks. Nothing that is sent on it from now on arrives. Each end may still read what was under way,
-    /// and learns of the cut by an event of its own.
+    /// A connection breaks. Nothing sent on it from now on arrives. Each end may still read the messages in
+    /// flight, and learns of the cut in a separate event.
     Cut {
         /// The connection that breaks.
         connection: Connection,
     },
-    /// A node learns that its connection was cut, or that the node at the other end crashed. What it has not read by now
-    /// is lost.
+    /// A node learns that its connection was cut, or that its peer crashed. Messages that it has not read yet
+    /// are lost.
     Close {
-        /// The node that learns of it.
+        /// The node that is notified.
         node: NodeId,
-        /// The connection that is gone.
+        /// The connection that is closed.
         connection: Connection,
     },
 }
@@ -110,19 +113,19 @@ impl<M: Machine> Event<M> {
     }
 }
 
-/// One externally visible effect of an event. Ghosts and mappings may build on these alone.
+/// One externally visible effect of an event. Ghosts and refinement mappings may use only these.
 ///
-/// A replica's opinion of itself is not among them.
+/// A replica's in-memory state is deliberately not observable.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Observation<M: Machine> {
     /// A client's request reached the replica.
     Requested {
-        /// Names the reply.
+        /// The request id, which its reply repeats.
         id: RequestId,
         /// The request.
         request: M::Request,
     },
-    /// A message entered the network. What a replica says to itself stays inside its driver.
+    /// A message entered the network. Messages from a replica to itself stay inside its driver.
     Sent {
         /// The receiver.
         to: NodeId,
@@ -131,18 +134,18 @@ pub enum Observation<M: Machine> {
     },
     /// A write became durable.
     Durable(M::Write),
-    /// A client was answered.
+    /// The replica replied to a client.
     Replied {
         /// The request that was answered.
         id: RequestId,
-        /// The answer.
+        /// The response.
         response: M::Response,
     },
-    /// The replica announced something to its process.
+    /// The replica published a notice to its host process.
     Published(M::Notice),
     /// The replica lost its memory.
     Crashed,
-    /// The replica lost its disk, and with it this.
+    /// The replica lost its disk, which had these contents.
     DiskLost(M::Durable),
     /// The replica recovered and started.
     Restarted,

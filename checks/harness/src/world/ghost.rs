@@ -5,14 +5,15 @@ use quorate_machine::{Machine, NodeId};
 use serde::Serialize;
 use std::{fmt::Debug, hash::Hash};
 
-/// History kept beside the replicas, so that claims and mappings can speak of what was, not only of what is.
+/// History kept beside the replicas, so that claims and mappings can refer to the past as well as the current
+/// state.
 ///
-/// It sees observations only, never a machine.
+/// A ghost sees only observations, never a machine's state.
 pub trait Ghost<M: Machine>: Clone + Eq + Hash + Debug + Default + Serialize + Send + Sync + 'static {
-    /// Replica `at` showed `seen`.
+    /// Records the observation `seen` of replica `at`.
     fn observe(&mut self, at: NodeId, seen: &Observation<M>);
 
-    /// Renames the nodes that the history names. Only a [symmetric](super::Symmetric) search needs it.
+    /// Renames the node ids in the history. Only a [symmetric](super::Symmetric) search needs this.
     fn rename(&mut self, _ids: &Renaming) {}
 }
 

@@ -1,18 +1,19 @@
-//! The usual reason why the search of a world has no end: on a monotone network, a message has a new effect each time it arrives.
+//! Diagnoses the usual cause of an unbounded state space: on a monotone network, a message has a new effect
+//! on every delivery.
 
 use super::{Checkable, Event, Ghost, NetworkKind, World, WorldModel, digest};
 use quorate_spec::short;
 use stateright::Model;
 use std::collections::{HashSet, VecDeque};
 
-/// The states in which messages are tried, nearest first.
+/// The number of states, in breadth-first order, in which messages are tested.
 const STATES: usize = 5_000;
 
-/// The deliveries in a row that must each lead to a new state.
+/// The number of consecutive deliveries that must each lead to a new state.
 const REPEATS: usize = 16;
 
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
-    /// Names a message that has a new effect on every delivery, and the remedy.
+    /// Looks for a message that has a new effect on every delivery. Returns a diagnosis with the remedy.
     pub(super) fn repeated_message(&self) -> Option<String> {
         if self.scope().network != NetworkKind::Monotone {
             return None;
@@ -24,12 +25,12 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             for event in events.drain(..) {
                 if let Event::Deliver(sent) = &event
                     && !self.scope().is_on_stream(&sent.message)
-                    && self.never_settles(&world, &event)
+                    && self.always_has_effect(&world, &event)
                 {
                     let (to, message) = (self.scope().name_of(sent.to), short(&sent.message));
                     return Some(format!(
-                        "the states may have no end: {message} has a new effect each time that {to} gets it. Let the machine ignore \
-                         a repeated message, or bound the copies with `.lossy(lost, repeated)`"
+                        "the state space may be infinite: {message} has a new effect each time {to} receives it. \
+                         Let the machine ignore a repeated message, or bound the copies with `.lossy(lost, repeated)`"
                     ));
                 }
                 if let Some(next) = self.after(&world, &event, None)
@@ -43,7 +44,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         None
     }
 
-    fn never_settles(&self, world: &World<M, G>, delivery: &Event<M>) -> bool {
+    fn always_has_effect(&self, world: &World<M, G>, delivery: &Event<M>) -> bool {
         let mut seen = HashSet::from([digest(world)]);
         let again = |world: World<M, G>, _| {
             self.after(&world, delivery, None).filter(|next| seen.insert(digest(next)))

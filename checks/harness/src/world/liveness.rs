@@ -1,4 +1,4 @@
-//! A world runs on without faults: for claims that say what comes about in the end.
+//! Bounded liveness: continues a world without further faults, for claims about what eventually happens.
 
 use super::{
     Checkable, Envelope, Event, Ghost, Links, Network, NetworkKind, Partition, RemainingBudgets, Shared,
@@ -7,21 +7,22 @@ use super::{
 use quorate_machine::{Connection, NodeId};
 use std::collections::VecDeque;
 
-/// Deliveries between two rounds of timers, at most. More are a storm, which does not settle.
-const DELIVERIES: usize = 20_000;
+/// The maximum number of deliveries between two rounds of timers. More count as a message storm, which never
+/// settles.
+const MAX_DELIVERIES: usize = 20_000;
 
-/// How timers run while nothing fails.
+/// The timer schedule and the goal of a liveness check; see [`WorldModel::settles`].
 pub struct LivenessTimers<M: Checkable, G: Ghost<M>> {
-    /// Rounds, at most. In each, every timer that is armed fires once, but for those of the kind `seldom`, and
-    /// for those that wait for a shorter one ([`Scope::outlasts`](super::Scope#method.outlasts)).
+    /// The maximum number of rounds. In each round every armed timer fires once, except those of the kind
+    /// `seldom`, and those that wait for a shorter one ([`Scope::outlasts`](super::Scope#method.outlasts)).
     pub rounds: usize,
-    /// Of this kind one fires in a round, that of one replica after the other: timers that run out because nothing was
-    /// heard for long, such as an election's.
+    /// A kind of timer that fires on only one replica per round, in round-robin order. Use it for long
+    /// timeouts, such as the election timeout.
     pub seldom: M::TimerKind,
-    /// Do the links that have failed stay down? Then what was sent over them waits on, and the rest of the network must
-    /// do without.
+    /// Whether failed links stay down. Messages sent over them then stay in flight, and the goal must be
+    /// reached without them.
     pub links_stay_down: bool,
-    /// Is everything as it should be in the end?
+    /// The goal: whether the world has reached the state that it should eventually reach.
     pub is_settled: fn(&WorldModel<M, G>, &World<M, G>) -> bool,
 }
 
@@ -33,17 +34,18 @@ impl<M: Checkable, G: Ghost<M>> Clone for LivenessTimers<M, G> {
 impl<M: Checkable, G: Ghost<M>> Copy for LivenessTimers<M, G> {}
 
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
-    /// Does `world` settle once nothing fails any more? The network is whole, or only its links stay down, as `calm` says;
-    /// whoever is down restarts, every message arrives, once, every disk writes, and timers run. The budgets and the bound of
-    /// the scope do not bound that, and its clients ask nothing new.
+    /// Whether `world` reaches the goal `timers.is_settled` once faults stop. The partition heals, and so do
+    /// failed links unless `timers.links_stay_down` is set. Crashed replicas restart, every message is
+    /// delivered once, every disk syncs, and timers fire. The scope's budgets and bound do not apply, and
+    /// clients send no new requests.
     ///
-    /// The same world always settles in the same way, so a claim may ask this, and a run that breaks it replays like any
-    /// other.
+    /// The schedule is deterministic, so a claim may call this method, and its counterexample replays like
+    /// any other.
     ///
     /// ```
     /// use quorate::world::{LivenessTimers, Checkable, Ghost, World, WorldModel};
     ///
-    /// /// Wherever a run has come to, all replicas are up in the end.
+    /// /// From any reachable state, all replicas are eventually up.
     /// fn recovers<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, world: &World<M, G>, seldom: M::TimerKind) -> bool {
     ///     let is_settled = |_: &WorldModel<M, G>, world: &World<M, G>| {
     ///         world.nodes().iter().all(|node| node.driver().is_some())
@@ -51,47 +53,47 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     ///     model.settles(world, &LivenessTimers { rounds: 10, seldom, links_stay_down: false, is_settled })
     /// }
     /// ```
-    pub fn settles(&self, world: &World<M, G>, calm: &LivenessTimers<M, G>) -> bool {
-        self.settled(world, calm).is_some()
+    pub fn settles(&self, world: &World<M, G>, timers: &LivenessTimers<M, G>) -> bool {
+        self.settled(world, timers).is_some()
     }
 
-    /// The world that `world` becomes once nothing fails any more, when it has settled; `None` if it does not. See
+    /// The world in which `world` reaches the goal once faults stop; `None` if it does not reach it. See
     /// [`WorldModel::settles`].
-    pub fn settled(&self, world: &World<M, G>, calm: &LivenessTimers<M, G>) -> Option<World<M, G>> {
+    pub fn settled(&self, world: &World<M, G>, timers: &LivenessTimers<M, G>) -> Option<World<M, G>> {
         let mut world = world.clone();
         world.split = Partition::NONE;
-        if !calm.links_stay_down {
+        if !timers.links_stay_down {
             world.down = Links::NONE;
         }
         for id in self.ids() {
-            self.happens(&mut world, Event::Restart { node: id });
+            self.try_step(&mut world, Event::Restart { node: id });
         }
-        for round in 0..calm.rounds {
+        for round in 0..timers.rounds {
             if !self.delivers_all(&mut world) {
                 return None;
             }
-            if (calm.is_settled)(self, &world) {
+            if (timers.is_settled)(self, &world) {
                 return Some(world);
             }
             let turn = NodeId(u16::try_from(round).unwrap_or_default() % self.scope().replicas.max(1));
-            for (id, kind) in self.armed(&world, calm.seldom, turn) {
-                self.happens(&mut world, Event::Timer { node: id, kind });
+            for (id, kind) in self.armed(&world, timers.seldom, turn) {
+                self.try_step(&mut world, Event::Timer { node: id, kind });
             }
         }
-        (self.delivers_all(&mut world) && (calm.is_settled)(self, &world)).then_some(world)
+        (self.delivers_all(&mut world) && (timers.is_settled)(self, &world)).then_some(world)
     }
 
-    /// The timers of a round.
+    /// The timers that fire in a round. `turn` is the replica whose `seldom` timer may fire.
     fn armed(&self, world: &World<M, G>, seldom: M::TimerKind, turn: NodeId) -> Vec<(NodeId, M::TimerKind)> {
         let up = self.ids().filter_map(|id| Some((id, world.node(id).driver()?)));
         let armed = up.flat_map(|(id, driver)| driver.armed().iter().map(move |kind| (id, *kind)));
         armed.filter(|(id, kind)| *kind != seldom || *id == turn).collect()
     }
 
-    /// Everything arrives, once, every end learns of a cut once it has read what was under way, and everything is written;
-    /// false if there is no end to it.
+    /// Delivers every message once and syncs every disk. An end of a cut connection learns of the cut after
+    /// it has read the messages in flight. Returns `false` if this does not terminate.
     fn delivers_all(&self, world: &mut World<M, G>) -> bool {
-        for _ in 0..DELIVERIES {
+        for _ in 0..MAX_DELIVERIES {
             let mut events: Vec<_> = self.ids().map(|id| Event::Sync { node: id }).collect();
             self.push_deliveries(world, &mut events);
             self.push_streams(world, &mut events);
@@ -100,9 +102,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 Event::Close { node, connection } => self.has_read_all(world, *node, *connection),
                 _ => false,
             });
-            if !events.into_iter().any(|event| self.happens(world, event)) {
-                // Nothing comes of the others.
-                self.passes(world, |world, sent| world.is_cut(sent.from, sent.to));
+            if !events.into_iter().any(|event| self.try_step(world, event)) {
+                // The remaining messages have no effect. Keep only those that wait behind a failed link.
+                self.retain_messages(world, |world, sent| world.is_cut(sent.from, sent.to));
                 return true;
             }
         }
@@ -114,15 +116,20 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         stream.and_then(|stream| stream.under_way_to(end)).is_some_and(VecDeque::is_empty)
     }
 
-    /// Of the messages on their way only those stay that `waits` says.
-    fn passes(&self, world: &mut World<M, G>, waits: impl Fn(&World<M, G>, &Envelope<M::Message>) -> bool) {
+    /// Keeps only the in-flight messages for which `waits` holds.
+    fn retain_messages(
+        &self,
+        world: &mut World<M, G>,
+        waits: impl Fn(&World<M, G>, &Envelope<M::Message>) -> bool,
+    ) {
         let mut network = Network::clone(&world.network);
         network.retain(|sent| waits(world, sent));
         world.network = Shared::new(network);
     }
 
-    /// Takes the step, if it is one, whatever is left of the budgets. A message that arrives is not there any more.
-    fn happens(&self, world: &mut World<M, G>, event: Event<M>) -> bool {
+    /// Takes the step if it is possible, ignoring the timer budgets. A delivered message is removed from the
+    /// network.
+    fn try_step(&self, world: &mut World<M, G>, event: Event<M>) -> bool {
         world.left = RemainingBudgets { timers: [u8::MAX; MAX_TIMER_BUDGETS], ..world.left };
         let outcome = self.outcome(world, &event, None);
         let has_next = outcome.is_some();
@@ -131,7 +138,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             if let Event::Deliver(envelope) = &event
                 && self.scope().network == NetworkKind::Monotone
             {
-                self.passes(world, |_, sent| *sent != **envelope);
+                self.retain_messages(world, |_, sent| *sent != **envelope);
             }
         }
         has_next

@@ -4,10 +4,10 @@ use super::{Renaming, Role, Symmetric};
 use quorate_machine::{Connected, Connection, Effect, Effects, Input, Machine, NodeId};
 use serde::{Deserialize, Serialize};
 
-/// A server or a client, or what belongs to one: its requests, its timers.
+/// Either a server or a client. Also wraps their requests, timers and other associated types.
 ///
-/// Both speak the same messages. Nodes `0..servers` of the world are servers, the others clients. Timer budgets count
-/// for each of the two.
+/// Both machines use the same message type. Nodes `0..servers` of the world are servers, and the others are
+/// clients. Servers and clients have separate timer budgets.
 ///
 /// ```
 /// use quorate::world::{Checkable, Member, Members, Scope, Streams};
@@ -28,9 +28,9 @@ use serde::{Deserialize, Serialize};
 /// ```
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Member<S, C> {
-    /// Of a server.
+    /// A server, or a server's value.
     Server(S),
-    /// Of a client.
+    /// A client, or a client's value.
     Client(C),
 }
 
@@ -53,7 +53,7 @@ impl<S, C> Members<S, C> {
 }
 
 impl<S, C> Member<S, C> {
-    /// The part of a server.
+    /// The server's value; `None` for a client.
     pub fn server(self) -> Option<S> {
         match self {
             Member::Server(server) => Some(server),
@@ -61,7 +61,7 @@ impl<S, C> Member<S, C> {
         }
     }
 
-    /// The part of a client.
+    /// The client's value; `None` for a server.
     pub fn client(self) -> Option<C> {
         match self {
             Member::Client(client) => Some(client),
@@ -157,7 +157,7 @@ impl<S: Symmetric, C: Symmetric<Message = S::Message>> Symmetric for Member<S, C
         self.rename_by(ids, S::rename, C::rename);
     }
 
-    /// The server's function renames the messages of both.
+    /// Servers and clients share the message type, so the server's function renames all messages.
     fn rename_message(message: &mut Self::Message, ids: &Renaming) {
         S::rename_message(message, ids);
     }
@@ -180,7 +180,7 @@ impl<S: Symmetric, C: Symmetric<Message = S::Message>> Symmetric for Member<S, C
     }
 }
 
-/// The input as the machine inside takes it; `None` if it is meant for the other role.
+/// Converts an input for the inner machine; `None` if it is meant for the other role.
 fn input_of<A: Machine<Message = M::Message>, M: Machine>(
     input: Input<M>,
     timer: fn(M::TimerKind) -> Option<A::TimerKind>,
@@ -194,7 +194,7 @@ fn input_of<A: Machine<Message = M::Message>, M: Machine>(
     })
 }
 
-/// How the effects of a machine `A` are called in the machine `M` around it.
+/// Converts the effects of an inner machine `A` to those of the wrapping machine `M`.
 struct Wrap<A: Machine, M: Machine> {
     write: fn(A::Write) -> M::Write,
     response: fn(A::Response) -> M::Response,

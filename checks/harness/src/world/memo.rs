@@ -1,7 +1,8 @@
-//! Remembers what a step does to a replica.
+//! A cache for the results of replica steps.
 //!
-//! A machine is a pure value, so a step is a function of the replica's state and the input. A search meets the same
-//! pair in very many global states: each is computed once. Keys are 128-bit digests; see the report's collision odds.
+//! A machine is deterministic, so a step is a function of the replica's state and the input. A search meets
+//! the same pair in many global states, and computes it once. Keys are 128-bit digests; see the report's
+//! collision odds.
 
 use foldhash::fast::FixedState;
 use std::{
@@ -11,7 +12,7 @@ use std::{
     sync::{Arc, PoisonError, RwLock},
 };
 
-/// Shards, so that threads rarely meet.
+/// The number of shards, to reduce contention.
 const SHARDS: usize = 64;
 
 /// A concurrent table from digests to shared values.
@@ -30,29 +31,29 @@ impl<V: Any + Send + Sync> Memo<V> {
     /// The value at `key`, computed by `make` the first time.
     ///
     /// # Panics
-    /// If `make` does; nothing is then remembered.
+    /// If `make` panics. Nothing is cached then.
     pub(crate) fn get_or(&self, key: u128, make: impl FnOnce() -> V) -> Arc<V> {
-        self.get_or_say(key, make).0
+        self.get_or_with_hit(key, make).0
     }
 
-    /// Like [`Memo::get_or`]; says too whether the value was remembered.
-    pub(crate) fn get_or_say(&self, key: u128, make: impl FnOnce() -> V) -> (Arc<V>, bool) {
-        let (value, is_remembered) = match self.table.get(key) {
+    /// Like [`Memo::get_or`], and also returns whether the value was already cached.
+    pub(crate) fn get_or_with_hit(&self, key: u128, make: impl FnOnce() -> V) -> (Arc<V>, bool) {
+        let (value, is_cached) = match self.table.get(key) {
             Some(found) => (found, true),
             None => (self.table.keep(key, Arc::new(make())), false),
         };
-        let Ok(value) = value.downcast() else { unreachable!("a memo keeps values of one type") };
-        (value, is_remembered)
+        let Ok(value) = value.downcast() else { unreachable!("a cache holds values of one type") };
+        (value, is_cached)
     }
 }
 
 impl<V> Memo<V> {
-    /// Forgets everything.
+    /// Empties the cache.
     pub(crate) fn clear(&self) {
         self.table.clear();
     }
 
-    /// How many values are remembered.
+    /// The number of cached values.
     pub(crate) fn len(&self) -> usize {
         self.table.len()
     }
@@ -62,7 +63,7 @@ type Value = Arc<dyn Any + Send + Sync>;
 
 type Shard = RwLock<HashMap<u128, Value, FixedState>>;
 
-/// The values without their type, so that the table is compiled once.
+/// The type-erased table, which is compiled once.
 struct Table(Vec<Shard>);
 
 impl Table {
@@ -78,7 +79,7 @@ impl Table {
         self.shard(key).read().unwrap_or_else(PoisonError::into_inner).get(&key).cloned()
     }
 
-    /// Returns `value`, or the one that another thread has kept in the meantime.
+    /// Inserts and returns `value`, or returns the value that another thread inserted in the meantime.
     fn keep(&self, key: u128, value: Value) -> Value {
         Arc::clone(
             self.shard(key).write().unwrap_or_else(PoisonError::into_inner).entry(key).or_insert(value),

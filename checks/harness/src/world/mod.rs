@@ -1,11 +1,12 @@
 //! A world: machines under their drivers, a network, disks, and budgets for every fault.
 //!
 //! [`WorldModel`] is a [`stateright::Model`] and a [`quorate_spec::Spec`], so the engine searches it like any
-//! model. Nothing in it is a re-implementation: the driver, the machine, the fold of the log and, in codec mode, the
-//! bytes are those that production runs.
+//! model. It re-implements nothing: the driver, the machine, the application of writes to the disk and, with
+//! a codec, the encoding are the production code.
 //!
-//! [`Scope`] bounds it, in one expression: who is asked what, which timers fire, and what fails how often. Claims read the
-//! replicas, and a history that you keep beside them ([`Ghost`]); [`Calls`] is a ready-made one.
+//! A [`Scope`] bounds the world: which requests clients send, which timers fire, and which faults occur how
+//! often. Claims read the replicas, and a history that you keep beside them ([`Ghost`]); [`Calls`] is a
+//! ready-made history.
 //!
 //! A world may hold servers and their clients ([`Member`]), each with a [`Role`]. Between them run ordered connections that
 //! can be cut ([`Streams`]); all other messages are datagrams ([`NetworkKind`]). The nodes of a role may be interchangeable
@@ -23,7 +24,6 @@
 //! ```
 
 mod acting;
-mod asked;
 mod bounds;
 mod budgets;
 mod calls;
@@ -33,9 +33,9 @@ mod codec;
 mod connections;
 mod diagram;
 mod event;
+mod excluded;
 mod ghost;
 mod growth;
-mod kept_out;
 mod liveness;
 mod local;
 mod member;
@@ -54,6 +54,7 @@ mod remaining;
 mod renaming;
 mod role;
 mod scope;
+mod sent_requests;
 pub mod sequencer;
 mod shared;
 mod spec;

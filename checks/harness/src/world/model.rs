@@ -4,16 +4,16 @@ use super::{
     Checkable, Clocks, Connections, Event, Ghost, Links, Memo, Network, NetworkKind, Observation, Partition,
     Persistence, RemainingBudgets, Scope, Shared, World,
     acting::step_of,
-    asked::Asked,
     digest,
-    kept_out::KeptOut,
-    local::{Fate, MOST_STEPS},
+    excluded::ExcludedKinds,
+    local::{MAX_STEPS, MessageStatus},
     network::Envelope,
     node::{self, Cut, Node, Step, Transition, Writes},
     orbits::Orbits,
     out_of_scope::OutOfScope,
     reducing::{Reducer, Reducing},
     remaining::Spent,
+    sent_requests::SentRequests,
 };
 use quorate_machine::{Driver, NodeId};
 use quorate_spec::{Claim, Claims, Spec};
@@ -26,20 +26,20 @@ use std::{
 /// An odd constant that spreads one of two digests before they are combined.
 const MIX: u128 = 0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835;
 
-/// Machines of one kind in a [`Scope`], with history `G` kept beside them.
+/// The model of a world: machines of type `M` in a [`Scope`], with the ghost history `G`.
 #[must_use = "nothing is checked until the world is searched, as by `quorate::test::complete`"]
 pub struct WorldModel<M: Checkable, G: Ghost<M> = ()> {
     scope: Scope<M, G>,
     pub(super) claims: Vec<fn(&mut Claims<Self>)>,
-    /// The cached result of each step of a replica; `None` where no state comes twice.
+    /// The cache of replica steps; `None` for random runs, which rarely repeat a step.
     pub(super) steps: Option<Memo<Transition<M>>>,
     pub(super) reducing: Reducing<M>,
     pub(super) orbits: Orbits,
-    pub(super) asked: Asked,
-    pub(super) kept_out: KeptOut,
+    pub(super) sent_requests: SentRequests,
+    pub(super) excluded: ExcludedKinds,
     pub(super) out_of_scope: OutOfScope<M>,
-    /// Local steps after which the local graph is cut.
-    pub(super) most_local: usize,
+    /// The number of local steps after which the local graph is truncated.
+    pub(super) max_local_steps: usize,
     pub(super) own_claims: OnceLock<Vec<Claim<Self>>>,
 }
 
@@ -50,7 +50,7 @@ impl<M: Checkable, G: Ghost<M>> fmt::Debug for WorldModel<M, G> {
 }
 
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
-    /// A world in `scope` that claims nothing yet.
+    /// A world for `scope`, without claims.
     pub fn new(scope: Scope<M, G>) -> Self {
         WorldModel {
             scope,
@@ -58,16 +58,16 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             steps: Some(Memo::default()),
             reducing: Reducing::default(),
             orbits: Orbits::default(),
-            asked: Asked::default(),
-            kept_out: KeptOut::default(),
+            sent_requests: SentRequests::default(),
+            excluded: ExcludedKinds::default(),
             out_of_scope: OutOfScope::default(),
-            most_local: MOST_STEPS,
+            max_local_steps: MAX_STEPS,
             own_claims: OnceLock::new(),
         }
     }
 
-    /// Computes every step anew. For random runs: they hardly ever meet a pair of state and input twice, and what a
-    /// search gains by remembering would fill the memory.
+    /// Disables the step cache. Use this for random runs: they rarely repeat a pair of state and input, so
+    /// the cache would only fill the memory.
     pub fn forgetting(mut self) -> Self {
         self.steps = None;
         self
@@ -84,7 +84,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         &self.scope
     }
 
-    /// Gives back the memory in which steps are remembered. They are computed again when they are needed.
+    /// Frees the step cache. Steps are recomputed when they are needed.
     pub fn forget(&self) {
         self.steps.iter().for_each(Memo::clear);
         self.orbits.digests.clear();
@@ -98,7 +98,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
     }
 
-    /// Calls `with` with what `event` shows when it happens in `world`, in order; not at all if it is not possible.
+    /// Calls `with` with the observations of `event` in `world`, in order. Does not call it if the event is
+    /// not possible.
     pub(crate) fn with_observations(
         &self,
         world: &World<M, G>,
@@ -115,7 +116,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         (0..self.scope.replicas).map(NodeId)
     }
 
-    /// Does the delivery of `envelope` leave its receiver as it is, and show nothing at all?
+    /// Whether delivering `envelope` leaves its receiver unchanged and produces no observation.
     pub fn idle_delivery(&self, world: &World<M, G>, envelope: &Shared<Envelope<M::Message>>) -> bool {
         let event = Event::Deliver(envelope.clone());
         self.transition(world, &event).is_none_or(|transition| transition.idle)
@@ -155,15 +156,15 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             _ => digest(&(id, node, step, writes, cut)),
         };
         let again = || node::perform(&self.scope, id, node, step, writes, cut, true);
-        let (transition, is_remembered) = steps.get_or_say(key, again);
-        if is_remembered && self.reducing.is_sampled(key) {
+        let (transition, is_cached) = steps.get_or_with_hit(key, again);
+        if is_cached && self.reducing.is_sampled(key) {
             self.reducing.compare(&transition, &again(), step);
         }
         transition
     }
 
-    /// The world after `event`, if that is within the scope's bound. With a reduction, messages that are dead are dropped,
-    /// and what that rests on is tried.
+    /// The world after `event`, if it is within the scope's bound. With a reduction, dead messages are
+    /// dropped, and the assumptions of the reduction are checked.
     pub(super) fn after(
         &self,
         world: &World<M, G>,
@@ -173,30 +174,32 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let Outcome { mut next, transition, mut dropped } =
             self.outcome(world, event, reduction.as_deref())?;
         if self.scope.bound.is_some_and(|(_, within)| !within(&next)) {
-            self.kept_out.note(self.kind(event));
+            self.excluded.note(self.kind(event));
             return None;
         }
         if next.left.next_request != world.left.next_request {
-            self.asked.note(next.left.next_request);
+            self.sent_requests.note(next.left.next_request);
         }
         if let Some((id, step)) = &transition {
             self.out_of_scope.note(&self.scope, *id, step, next.left.next_request);
         }
         if let Some(reduction) = &reduction {
-            self.note_looks(world);
+            self.note_network_reads(world);
             if let Some((id, step)) = &transition {
-                self.foresee(reduction, world, event, &next, (*id, step));
+                self.check_step(reduction, world, event, &next, (*id, step));
             }
-            self.bury(reduction, world, &mut next, &mut dropped);
-            self.try_without(world, event, &next, &dropped);
+            self.drop_dead(reduction, world, &mut next, &mut dropped);
+            self.check_drops(world, event, &next, &dropped);
         }
         Some(next)
     }
 
-    /// Notes that a claim, a bound or a client has read the network, from which the reduction leaves messages out.
-    fn note_looks(&self, world: &World<M, G>) {
-        if world.network.was_looked_at() {
-            let looks = "a claim, a bound or a client looks at the network, from which messages are dropped";
+    /// Records a failure if a claim, a bound or a client has read the network, because the reduction drops
+    /// messages from it.
+    fn note_network_reads(&self, world: &World<M, G>) {
+        if world.network.was_read() {
+            let looks =
+                "a claim, a bound or a client reads the network, from which dead messages are dropped";
             self.reducing.fail(format!("{looks}: search the scope with `reduced: false`"));
         }
     }
@@ -227,10 +230,11 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             if step.idle && network.is_none() && connections.is_none() && left == world.left {
                 return None;
             }
-            // An equal node stays the very same one, so that a step that changes nothing is seen to.
+            // Keep the same allocation for an equal node, so that a stutter can be detected by pointer
+            // comparison.
             let node = &mut next.nodes[usize::from(id.0)];
             let is_equal = match &self.steps {
-                // Their digests tell most of them apart at once.
+                // Digests distinguish most nodes without a full comparison.
                 Some(_) => node.digest() == step.node.digest() && *node == step.node,
                 None => node.same(&step.node),
             };
@@ -241,8 +245,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 if self.scope.is_on_stream(&sent.message) || (!is_lossy && world.network.contains(sent)) {
                     continue;
                 }
-                let fate = reduction.map(|reduction| self.fate(reduction, &next, sent));
-                if fate == Some(Fate::Dead) {
+                let status = reduction.map(|reduction| self.status(reduction, &next, sent));
+                if status == Some(MessageStatus::Dead) {
                     dropped.push(sent.clone());
                     continue;
                 }
@@ -269,7 +273,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         Some(Outcome { next, transition, dropped })
     }
 
-    /// Puts what node `id` sends on its connections, and cuts those of a node that crashes.
+    /// Enqueues the messages that node `id` sends on connections, and cuts its connections if it crashes.
     fn carry(
         &self,
         world: &World<M, G>,
@@ -296,7 +300,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
     }
 
-    /// The history once replica `id` showed what `step` shows; the very same one if nothing in it changed.
+    /// The ghost after the observations of replica `id` in `step`. Returns the same allocation if the ghost
+    /// did not change.
     fn remember(&self, ghost: &Shared<G>, id: NodeId, step: &Transition<M>) -> Shared<G> {
         if step.seen.is_empty() || size_of::<G>() == 0 {
             return ghost.clone();
@@ -312,9 +317,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 /// The result of an event.
 pub(super) struct Outcome<M: Checkable, G: Ghost<M>> {
     pub(super) next: World<M, G>,
-    /// Which replica acted, and how.
+    /// The replica that acted, and its transition.
     transition: Option<(NodeId, Arc<Transition<M>>)>,
-    /// The messages that it sent and that no receiver will react to.
+    /// The messages that the replica sent and that were dead on arrival.
     dropped: Vec<Shared<Envelope<M::Message>>>,
 }
 
@@ -375,7 +380,7 @@ impl<M: Checkable, G: Ghost<M>> Model for WorldModel<M, G> {
         }
         self.push_events(world, events);
         if self.reducing.current().is_some() {
-            self.note_looks(world);
+            self.note_network_reads(world);
         }
     }
 

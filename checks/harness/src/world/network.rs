@@ -1,4 +1,4 @@
-//! The network: what was sent and may yet arrive.
+//! The network: messages in flight, partitions and failed links.
 
 use super::{Renaming, Shared, Symmetric};
 use quorate_machine::{Machine, NodeId};
@@ -7,7 +7,7 @@ use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
-/// A message on its way.
+/// A message in flight.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Envelope<T> {
     /// The receiver. First, so that a sorted network is sorted by receiver.
@@ -30,53 +30,53 @@ impl<T: Clone> Envelope<T> {
 /// How messages travel. Both kinds reorder freely.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum NetworkKind {
-    /// A sent message stays for ever and may be delivered at any time, any number of times, or never. This covers
-    /// reordering, duplication and delay without bounds, and loss as "never delivered"; it cannot say "lost for
-    /// ever", which liveness needs.
+    /// A sent message stays in the network forever, and may be delivered at any time, any number of times, or
+    /// never. This covers unbounded reordering, duplication and delay, and covers loss as "never delivered".
+    /// It cannot express permanent loss, which liveness needs.
     Monotone,
     /// A message is delivered once, unless it is lost or duplicated, each within a budget.
     Lossy {
-        /// Messages that may be lost.
+        /// The number of messages that may be lost.
         drops: u8,
-        /// Messages that may be delivered while a copy stays.
+        /// The number of deliveries that may leave a copy in the network.
         duplicates: u8,
     },
 }
 
-/// How a network has fallen apart: into some replicas and the others. No message gets from one side to the other until
-/// it is whole again; one that is on its way there waits, or is lost. Replicas from 64 on stand with replica 0.
+/// A partition of the network into two sides. No message crosses it until it heals; a message in flight
+/// across it waits or is lost. Replicas with an id of 64 or more are on the side of replica 0.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Partition(u64);
 
 impl Partition {
-    /// The network is whole.
+    /// No partition.
     pub const NONE: Partition = Partition(0);
 
     /// Every way to split a network of `replicas` nodes in two.
     pub fn all(replicas: u16) -> impl Iterator<Item = Partition> {
-        // Replica 0 stands with the others, so that no split has two names.
+        // The bit of replica 0 is always clear, so that each partition has one representation.
         let others = u32::from(replicas.clamp(1, 64)) - 1;
         (1..1u64 << others).map(|side| Partition(side << 1))
     }
 
-    /// Whether it splits a network of `replicas` nodes.
+    /// Whether this is a valid partition of a network of `replicas` nodes.
     pub(crate) fn is_of(self, replicas: u16) -> bool {
         !self.is_none() && self.0 & 1 == 0 && self.0.checked_shr(replicas.into()).unwrap_or(0) == 0
     }
 
-    /// Is the network whole?
+    /// Whether the network is not partitioned.
     pub fn is_none(&self) -> bool {
         *self == Partition::NONE
     }
 
-    /// Do the two stand on different sides?
+    /// Whether the two nodes are on different sides.
     pub fn parts(self, one: NodeId, other: NodeId) -> bool {
         let side = |id: NodeId| self.0.checked_shr(id.0.into()).unwrap_or(0) & 1;
         side(one) != side(other)
     }
 
-    /// This split with its nodes renamed.
+    /// This partition with its nodes renamed.
     pub(super) fn renamed(self, ids: &Renaming) -> Partition {
         let first = ids.pairs().find(|(_, new)| new.0 == 0).map_or(NodeId(0), |(old, _)| old);
         let apart = ids.pairs().filter(|(old, _)| self.parts(first, *old));
@@ -84,9 +84,9 @@ impl Partition {
     }
 }
 
-/// The one-way links that have failed: what is sent from one replica to another does not arrive, and the other way it
-/// may. So connectivity can be partial: one replica hears another and is not heard, or two hear a third and not each
-/// other. Among replicas `0..`[`Links::REPLICAS`].
+/// The set of failed one-way links. A failed link blocks messages from one replica to another, but not the
+/// reverse direction. So connectivity can be partial: a replica may receive but not send, or two replicas may
+/// reach a third but not each other. Covers the replicas `0..`[`Links::REPLICAS`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Links(u64);
@@ -95,7 +95,7 @@ impl Links {
     /// Every link works.
     pub const NONE: Links = Links(0);
 
-    /// Replicas whose links can fail.
+    /// The maximum number of replicas in a scope with link failures.
     pub const REPLICAS: u16 = 8;
 
     /// Every link of a network of `replicas` nodes.
@@ -104,17 +104,17 @@ impl Links {
         ids().flat_map(move |from| ids().map(move |to| (from, to))).filter(|(from, to)| from != to)
     }
 
-    /// Does every link work?
+    /// Whether every link works.
     pub fn is_none(&self) -> bool {
         *self == Links::NONE
     }
 
-    /// Has the link from one replica to another failed?
+    /// Whether the link from `from` to `to` has failed.
     pub fn is_down(self, from: NodeId, to: NodeId) -> bool {
         self.0 & Links::bit(from, to) != 0
     }
 
-    /// These, and this one.
+    /// Returns this set with the link from `from` to `to` added.
     #[must_use]
     pub fn with(self, from: NodeId, to: NodeId) -> Links {
         Links(self.0 | Links::bit(from, to))
@@ -132,34 +132,34 @@ impl Links {
     }
 }
 
-/// The messages on their way, sorted: a set on a monotone network, a multiset on a lossy one.
+/// The messages in flight, sorted: a set on a monotone network, a multiset on a lossy one.
 #[derive(Clone, PartialEq, Eq, Hash, Serialize)]
 #[serde(bound = "", transparent)]
 pub struct Network<M: Machine> {
     messages: Vec<Shared<Envelope<M::Message>>>,
     #[serde(skip)]
-    looks: Looks,
+    read: ReadFlag,
 }
 
-/// Whether a claim, a bound or a client has looked at the messages. It is no part of the value.
+/// Whether a claim, a bound or a client has read the messages. Ignored by `Eq` and `Hash`.
 #[derive(Default)]
-struct Looks(AtomicBool);
+struct ReadFlag(AtomicBool);
 
-impl Clone for Looks {
+impl Clone for ReadFlag {
     fn clone(&self) -> Self {
-        Looks::default()
+        ReadFlag::default()
     }
 }
 
-impl PartialEq for Looks {
+impl PartialEq for ReadFlag {
     fn eq(&self, _: &Self) -> bool {
         true
     }
 }
 
-impl Eq for Looks {}
+impl Eq for ReadFlag {}
 
-impl Hash for Looks {
+impl Hash for ReadFlag {
     fn hash<H: Hasher>(&self, _: &mut H) {}
 }
 
@@ -171,20 +171,20 @@ impl<M: Machine> fmt::Debug for Network<M> {
 
 impl<M: Machine> Default for Network<M> {
     fn default() -> Self {
-        Network { messages: Vec::new(), looks: Looks::default() }
+        Network { messages: Vec::new(), read: ReadFlag::default() }
     }
 }
 
 impl<M: Machine> Network<M> {
-    /// Code of the user looks at it.
-    pub(crate) fn looked_at(&self) -> &Self {
-        self.looks.0.store(true, Relaxed);
+    /// Records that user code reads the network.
+    pub(crate) fn mark_read(&self) -> &Self {
+        self.read.0.store(true, Relaxed);
         self
     }
 
-    /// Whether code of the user has looked at it.
-    pub(crate) fn was_looked_at(&self) -> bool {
-        self.looks.0.load(Relaxed)
+    /// Whether user code has read the network.
+    pub(crate) fn was_read(&self) -> bool {
+        self.read.0.load(Relaxed)
     }
 
     /// The messages, in canonical order.
@@ -192,22 +192,22 @@ impl<M: Machine> Network<M> {
         &self.messages
     }
 
-    /// How many messages are on their way.
+    /// The number of messages in flight.
     pub fn len(&self) -> usize {
         self.messages.len()
     }
 
-    /// Is nothing on its way?
+    /// Whether no message is in flight.
     pub fn is_empty(&self) -> bool {
         self.messages.is_empty()
     }
 
-    /// Is this message on its way?
+    /// Whether this message is in flight.
     pub fn contains(&self, envelope: &Shared<Envelope<M::Message>>) -> bool {
         self.messages.binary_search(envelope).is_ok()
     }
 
-    /// Adds a message. On a monotone network one that is there already changes nothing.
+    /// Adds a message. On a monotone network, adding a duplicate has no effect.
     pub(crate) fn add(&mut self, envelope: Shared<Envelope<M::Message>>, kind: NetworkKind) {
         match self.messages.binary_search(&envelope) {
             Ok(_) if kind == NetworkKind::Monotone => {}
@@ -215,12 +215,12 @@ impl<M: Machine> Network<M> {
         }
     }
 
-    /// The network with one copy of a message less; `None` if it is not there.
+    /// The network without one copy of a message; `None` if the message is not in flight.
     pub(crate) fn without(&self, envelope: &Shared<Envelope<M::Message>>) -> Option<Network<M>> {
         let at = self.messages.binary_search(envelope).ok()?;
         let mut messages = self.messages.clone();
         messages.remove(at);
-        Some(Network { messages, looks: Looks::default() })
+        Some(Network { messages, read: ReadFlag::default() })
     }
 
     /// Keeps the messages for which `keep` holds.

@@ -1,6 +1,6 @@
 //! One replica in a world: its driver, its disk, and what one event does to both.
 
-mod shown;
+mod display;
 
 use super::{
     Codec, Observation, Persistence, Renaming, Scope, Shared, Symmetric, network::Envelope,
@@ -16,7 +16,7 @@ impl<M: Machine + Clone + Eq + Hash + Debug + Send + Sync + 'static> Checkable f
 /// One replica.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Node<M: Machine> {
-    /// `None` while it is down.
+    /// `None` while the replica is down.
     driver: Option<Driver<M>>,
     /// The contents of its disk.
     durable: Shared<M::Durable>,
@@ -34,7 +34,8 @@ impl<M: Machine> Node<M> {
         self.driver.as_ref()
     }
 
-    /// The contents of its disk. A mapping may read nothing else of a replica.
+    /// The contents of the replica's disk. This is the only part of a replica that a refinement mapping may
+    /// read.
     pub fn durable(&self) -> &Shared<M::Durable> {
         &self.durable
     }
@@ -49,8 +50,8 @@ impl<M: Machine> Node<M> {
         &self.unsynced
     }
 
-    /// How many writes the disk completes next: those for which an effect waits, or else all that there are. `None` if there are
-    /// none.
+    /// The number of writes that the next sync completes: those that the next held effect waits for, or else
+    /// all. `None` if there is nothing to sync.
     pub(crate) fn next_sync(&self) -> Option<usize> {
         let waited = self.driver.as_ref()?.writes_to_next_release();
         waited.or_else(|| (!self.unsynced.is_empty()).then_some(self.unsynced.len()))
@@ -107,7 +108,8 @@ pub(crate) struct Writes {
     pub(crate) after_crash: Persistence,
 }
 
-/// The point where a crash cuts a step: the number of outputs performed, and of unsynced writes that survive.
+/// The point where a crash interrupts a step: the number of outputs performed, and of unsynced writes that
+/// survive.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) struct Cut {
     pub(crate) outputs: usize,
@@ -120,21 +122,24 @@ pub(crate) struct Transition<M: Machine> {
     pub(crate) node: Shared<Node<M>>,
     pub(crate) seen: Vec<Observation<M>>,
     pub(crate) sends: Vec<Shared<Envelope<M::Message>>>,
-    /// Neither the replica changed nor was anything observed, a reply included.
+    /// Whether the replica is unchanged and there is no observation, not even a reply.
     pub(crate) idle: bool,
-    /// Does the local graph of the search that is running have this step?
+    /// Whether the local graph of the running search contains this step.
     pub(crate) known: AtomicBool,
-    /// Is there a message to a node that the scope lacks, or a timer that it never fires, and nobody has noted that yet?
+    /// Whether the step has an out-of-scope effect that is not recorded yet, such as a message to a missing
+    /// node or a timer without a budget.
     pub(crate) out_of_scope: AtomicBool,
-    /// Does it show something before a write is synced, in a scope whose crashes never lose a write?
+    /// Whether the step sends or replies before a write is synced, in a scope whose crashes never lose a
+    /// write.
     pub(crate) is_early: bool,
-    /// For each cut after 0, 1, … outputs: how many writes are then unsynced.
+    /// The number of unsynced writes after 0, 1, … outputs.
     pub(crate) unsynced_at: Vec<usize>,
-    /// The timers that it set, again or for the first time, if the scope compares clocks.
+    /// The timers that the step set or reset. Recorded only if the scope orders timers (`outlasts`).
     pub(crate) set: Vec<M::TimerKind>,
 }
 
-/// The replica at its very first start. Its first writes are synced: a scope begins with replicas that are up.
+/// Starts a replica for the first time. Its first writes are synced, because a scope begins with all replicas
+/// up.
 pub(crate) fn boot<M: Checkable, G>(scope: &Scope<M, G>, id: NodeId) -> Transition<M> {
     let down = Node {
         driver: None,
@@ -149,7 +154,7 @@ pub(crate) fn boot<M: Checkable, G>(scope: &Scope<M, G>, id: NodeId) -> Transiti
     stage.finish(&Shared::new(down))
 }
 
-/// Performs `step` on `node`. A crash interrupts it if `cut` says so.
+/// Performs `step` on `node`. If `cut` is given, a crash interrupts the step at that point.
 pub(crate) fn perform<M: Checkable, G>(
     scope: &Scope<M, G>,
     id: NodeId,
@@ -180,7 +185,7 @@ pub(crate) fn perform<M: Checkable, G>(
     stage.finish(node)
 }
 
-/// A replica while a step is performed on it.
+/// The working state of a replica during one step.
 struct Stage<'s, M: Machine, G> {
     scope: &'s Scope<M, G>,
     id: NodeId,
@@ -190,9 +195,9 @@ struct Stage<'s, M: Machine, G> {
     unsynced_at: Vec<usize>,
     /// Outputs that may still be performed before the crash.
     outputs_left: Option<usize>,
-    /// Do the values after the step know their digests?
+    /// Whether the digests of the resulting values are computed eagerly.
     is_digested: bool,
-    /// Is there an output for which the scope has no place?
+    /// Whether an output falls outside the scope.
     out_of_scope: bool,
     is_early: bool,
     set: Vec<M::TimerKind>,
@@ -227,7 +232,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
         }
     }
 
-    /// The disk completes what the next held effect waits for.
+    /// Syncs the writes that the next held effect waits for.
     fn sync(&mut self) {
         if let Some(writes) = self.node.next_sync() {
             self.sync_writes(writes);
@@ -275,7 +280,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
                 Output::Write(write) => self.node.unsynced.push_back(write),
                 Output::Reply { id, response } => self.seen.push(Observation::Replied { id, response }),
                 Output::Publish(notice) => self.seen.push(Observation::Published(notice)),
-                // The driver keeps the table of armed timers; in a world no clock runs.
+                // The driver tracks the armed timers; a world has no real clock.
                 Output::SetTimer(kind) => {
                     self.out_of_scope |= self.scope.timer_budget(self.id, kind).is_none();
                     if !self.scope.outlasts.is_empty() {
@@ -307,7 +312,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
             self.recover_from_torn_log(&*codec);
         }
         self.go_down();
-        self.come_back();
+        self.restart_if_immediate();
     }
 
     fn wipe(&mut self) {
@@ -317,7 +322,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
         self.node.lost += 1;
         self.node.durable = Shared::new((self.scope.disk)(self.id, self.node.lost));
         self.node.log.clear();
-        self.come_back();
+        self.restart_if_immediate();
     }
 
     fn go_down(&mut self) {
@@ -328,14 +333,14 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
         self.seen.push(Observation::Crashed);
     }
 
-    fn come_back(&mut self) {
+    fn restart_if_immediate(&mut self) {
         if self.scope.comeback == RestartPolicy::AtOnce && self.scope.role_of(self.id).comes_back {
             self.outputs_left = None;
             self.restart();
         }
     }
 
-    /// Appends half of the first lost record and sees recovery cut exactly that off again.
+    /// Appends half of the first lost record, and checks that recovery truncates exactly that half.
     fn recover_from_torn_log(&mut self, codec: &dyn Codec<M>) {
         let synced = self.node.log.len();
         if let Some(lost) = self.node.unsynced.front() {
@@ -344,12 +349,20 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
             self.node.log.extend_from_slice(&torn[..torn.len() / 2]);
         }
         let (writes, whole) = codec.recover(&self.node.log);
-        assert_eq!(whole, synced, "replica {}: recovery kept {whole} bytes of {synced} synced ones", self.id);
+        assert_eq!(
+            whole, synced,
+            "replica {}: recovery kept {whole} bytes, expected the {synced} synced bytes",
+            self.id
+        );
         let mut durable = (self.scope.disk)(self.id, self.node.lost);
         for write in &writes {
             (self.scope.persist)(&mut durable, write);
         }
-        assert_eq!(durable, *self.node.durable, "replica {}: recovery rebuilt another state", self.id);
+        assert_eq!(
+            durable, *self.node.durable,
+            "replica {}: the recovered state differs from the synced one",
+            self.id
+        );
         self.node.log.truncate(whole);
     }
 
@@ -366,7 +379,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
 
     fn finish(self, before: &Shared<Node<M>>) -> Transition<M> {
         let node = Shared::wrap(self.node, self.is_digested);
-        // Without digests the comparison takes long, and only matters if nothing was seen.
+        // Without digests the comparison is slow, and it matters only if there was no observation.
         let may_be_idle = self.is_digested || self.seen.is_empty();
         let node = if may_be_idle && node == *before { before.clone() } else { node };
         let idle = node.same(before) && self.seen.is_empty() && self.set.is_empty();

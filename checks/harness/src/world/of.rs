@@ -4,10 +4,10 @@ use super::{Checkable, Ghost, Scope, World, WorldModel};
 use quorate_machine::{Effects, Input, Machine, NodeId};
 use quorate_spec::Claims;
 
-/// The name of a scope that was given none.
+/// The default name of a scope.
 pub(crate) const UNNAMED: &str = "world";
 
-/// Stands for the machine in `World::of`, which names the real one itself.
+/// A placeholder for the machine type in `World::of`, which takes the real one as its own parameter.
 pub struct Unnamed;
 
 impl Machine for Unnamed {
@@ -30,18 +30,19 @@ impl Machine for Unnamed {
 }
 
 impl World<Unnamed> {
-    /// The bounds of a world of `replicas` machines in their default configuration, without requests, timers and faults. The methods
-    /// of [`Scope`] add them; [the module](super) has an example. For a configuration without a default see [`Scope::new`].
+    /// A scope of `replicas` machines in their default configuration, without requests, timers or faults. The
+    /// methods of [`Scope`] add them; [the module](super) has an example. For a configuration without a
+    /// default see [`Scope::new`].
     pub fn of<M: Machine<Config: Default>>(replicas: u16) -> Scope<M> {
         Scope::new(UNNAMED, replicas, M::Config::default())
     }
 }
 
 impl<M: Machine> Scope<M> {
-    /// The world keeps a history of this type, which claims and mappings read.
+    /// Sets the type of the ghost history, which claims and mappings read.
     ///
     /// # Panics
-    /// If the scope has a `bound` or `clients` already: they read the history, so they come after this call.
+    /// If the scope already has a `bound` or `clients`. They read the history, so set them after this call.
     #[track_caller]
     pub fn ghost<G: Default>(self) -> Scope<M, G> {
         assert!(
@@ -85,12 +86,12 @@ impl<M: Machine> Scope<M> {
 }
 
 impl<M: Machine, G> Scope<M, G> {
-    /// The machines have this configuration.
+    /// Sets the machines' configuration.
     pub fn config(self, config: M::Config) -> Self {
         Scope { config, ..self }
     }
 
-    /// The world within these bounds, with these claims: short for `.world().claim(claims)`.
+    /// Builds the world model with these claims: short for `.world().claim(claims)`.
     pub fn claim(self, claims: fn(&mut Claims<WorldModel<M, G>>)) -> WorldModel<M, G>
     where
         M: Checkable,

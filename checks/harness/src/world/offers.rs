@@ -1,4 +1,4 @@
-//! The events on offer in a world, and the counterpart of an event of another run.
+//! Lists the enabled events of a world, and finds the counterpart of an event from another run.
 
 use super::{
     Checkable, Event, Ghost, Links, NetworkKind, Partition, Shared, World, WorldModel,
@@ -9,8 +9,8 @@ use quorate_machine::{NodeId, RequestId};
 use quorate_spec::Counterpart;
 
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
-    /// The possible next request: that of the script, or any that [`super::Scope::clients`] offers. Also returns the id
-    /// of that request.
+    /// The id of the next request, and its candidates: the next request of the script, or else those that
+    /// [`super::Scope::clients`] offers.
     pub fn asks(&self, world: &World<M, G>) -> (RequestId, Vec<M::Request>) {
         let (scope, next) = (self.scope(), world.left.next_request);
         let mut requests = Vec::new();
@@ -38,11 +38,12 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         id == next && requests.contains(request)
     }
 
-    /// Is the event left out because nothing comes of it: the replica stays as it is, and nothing at all is observed? A
-    /// request always is: whoever asks is at least turned down, and the next request waits for this one.
+    /// Whether the event is omitted because it has no effect: the replica is unchanged and there is no
+    /// observation. A request is never omitted: it is observed even if it is rejected, and the next request
+    /// waits for it.
     ///
-    /// To know it of a copy, the delivery is tried. A search remembers what came of it; random runs take one event of very many, so
-    /// there a copy may be offered of which nothing comes.
+    /// For a duplicate, finding this out requires performing the delivery. A search caches the result. Random
+    /// runs take only one of many events, so they skip the test and may offer a duplicate without effect.
     fn is_hidden(&self, world: &World<M, G>, event: &Event<M>) -> bool {
         match event {
             Event::Deliver(envelope) => {
@@ -57,7 +58,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
 
     /// The counterpart in `world` of an event of another run. The id of a request is the number of requests before it.
     pub(super) fn event_again(&self, world: &World<M, G>, event: &Event<M>) -> Counterpart<Event<M>> {
-        // Where deliveries that change nothing are not on offer, it takes a look.
+        // A monotone network omits deliveries without effect, so the caller must search the enabled events.
         if self.scope().network == NetworkKind::Monotone {
             return Counterpart::Look;
         }
@@ -86,7 +87,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         if is_on_offer { Counterpart::Here(event) } else { Counterpart::Gone }
     }
 
-    /// Every event that is on offer.
+    /// Lists every enabled event.
     pub(super) fn push_events(&self, world: &World<M, G>, events: &mut Vec<Event<M>>) {
         self.push_deliveries(world, events);
         self.push_streams(world, events);

@@ -4,14 +4,15 @@ use super::{Memo, Renaming, Role};
 use quorate_machine::NodeId;
 use std::sync::OnceLock;
 
-/// The most permutations: those of seven nodes.
-const MOST: usize = 5_040;
+/// The maximum number of permutations: 7!, for seven nodes.
+const MAX_PERMUTATIONS: usize = 5_040;
 
-/// The permutations that keep every role.
+/// The group of node permutations that preserve every node's role.
 pub(super) struct Group {
-    /// All of them.
+    /// Every permutation in the group.
     pub(super) members: Vec<Renaming>,
-    /// Every exchange of two nodes. A large class is compared only in part, and these put each node into each place.
+    /// Every swap of two nodes. A large class is compared only in part, and the swaps put each node in each
+    /// position.
     pub(super) swaps: Vec<Renaming>,
 }
 
@@ -19,7 +20,7 @@ impl Group {
     /// The group of nodes with these roles, by id.
     ///
     /// # Panics
-    /// If no two nodes are interchangeable, or if there are more than [`MOST`] permutations.
+    /// If no two nodes are interchangeable, or if there are more than [`MAX_PERMUTATIONS`] permutations.
     pub(super) fn of(scope: &str, roles: &[Role]) -> Group {
         let identity = Renaming::identity(roles.len() as u16);
         let mut group = Group { members: vec![identity.clone()], swaps: Vec::new() };
@@ -29,8 +30,8 @@ impl Group {
             let equals: Vec<NodeId> = equals.map(|(other, _)| other).collect();
             let count = group.members.len() * (equals.len() + 1);
             assert!(
-                count <= MOST,
-                "{scope}: the symmetric nodes have over {MOST} permutations; mark fewer of them"
+                count <= MAX_PERMUTATIONS,
+                "{scope}: the symmetric nodes have more than {MAX_PERMUTATIONS} permutations; mark fewer nodes as symmetric"
             );
             let placed =
                 equals.iter().flat_map(|other| group.members.iter().map(|ids| ids.swapped(*other, id)));

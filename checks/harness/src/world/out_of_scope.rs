@@ -1,6 +1,11 @@
-//! Effects of machines that fall outside their scope: messages to nodes that it lacks, replies to requests that nobody
-//! asked, and timers that it never fires. Nothing comes of any of it, so a search alone would not show it. The same holds for a message
-//! that leaves before a write is synced, if writes are atomic, and for a timer that waits for one whose budget is used up.
+//! Detects effects that fall outside the scope. They have no consequences in the model, so a search alone
+//! would not reveal them:
+//!
+//! * a message to a node that the scope does not have;
+//! * a reply to a request that was never sent;
+//! * a timer without a budget;
+//! * a message sent before a write is synced, if writes are atomic;
+//! * a timer that waits for a shorter one whose budget is used up.
 
 use super::{
     Checkable, MAX_TIMER_BUDGETS, RemainingBudgets, Scope, clocks::Clocks, event::Observation,
@@ -14,14 +19,14 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 const _: () = assert!(MAX_TIMER_BUDGETS * MAX_TIMER_BUDGETS <= 64, "each pair of budgets needs a bit");
 
-/// Everything of this kind that a step of the world has shown. It is the same for any number of threads.
+/// The out-of-scope effects seen in any step so far. They do not depend on the number of threads.
 pub(super) struct OutOfScope<M: Machine> {
     found: Mutex<Found>,
-    /// By the receiver that the scope lacks: the least sender and message.
+    /// For each missing receiver: the smallest (sender, message) pair.
     messages: Mutex<Map<NodeId, (NodeId, M::Message)>>,
-    /// Timers that are set, and that the scope does not name.
+    /// Timers that were set but have no budget.
     timers: Mutex<Set<Timer<M>>>,
-    /// Kinds of timers that may still fire, each with a shorter kind that it waits for and that may not.
+    /// Pairs of a timer kind with budget left and a shorter kind that it waits for, whose budget is used up.
     stuck: Mutex<Set<(M::TimerKind, M::TimerKind)>>,
     /// One bit for each pair of budgets in `stuck`, so that a pair takes the lock once.
     stuck_budgets: AtomicU64,
@@ -30,12 +35,12 @@ pub(super) struct OutOfScope<M: Machine> {
 /// A kind of timer, with the role of its node if the same kind has a budget for another role.
 type Timer<M> = (<M as Machine>::TimerKind, Option<&'static str>);
 
-/// The findings that need no type of the machine, so that their code is compiled once.
+/// The findings that do not depend on the machine's type, so that their code is compiled once.
 #[derive(Default)]
 struct Found {
-    /// By replica: the least request that it replied to before anybody asked it.
+    /// For each replica: the lowest request id that it replied to before that request was sent.
     replies: Map<NodeId, RequestId>,
-    /// The least node that sends or replies before a write is synced, although no crash can lose one.
+    /// The lowest node that sends or replies before a write is synced, although no crash can lose a write.
     early: Option<NodeId>,
 }
 
@@ -52,16 +57,16 @@ impl<M: Machine> Default for OutOfScope<M> {
 }
 
 impl<M: Checkable> OutOfScope<M> {
-    /// Examines a step of node `id`. `asked` is the number of requests after it.
-    pub(super) fn note<G>(&self, scope: &Scope<M, G>, id: NodeId, step: &Transition<M>, asked: u16) {
+    /// Examines a step of node `id`. `sent_requests` is the number of requests sent, including this step.
+    pub(super) fn note<G>(&self, scope: &Scope<M, G>, id: NodeId, step: &Transition<M>, sent_requests: u16) {
         for seen in &step.seen {
             if let Observation::Replied { id: request, .. } = seen
-                && request.0 >= u64::from(asked)
+                && request.0 >= u64::from(sent_requests)
             {
                 keep_least(&mut lock(&self.found).replies, id, *request);
             }
         }
-        // A step that is remembered is taken again and again, and noted once.
+        // A cached step is taken many times, but recorded only once.
         if !step.out_of_scope.load(Relaxed) || !step.out_of_scope.swap(false, Relaxed) {
             return;
         }
@@ -104,18 +109,18 @@ impl<M: Checkable> OutOfScope<M> {
         }
     }
 
-    /// Messages that cannot arrive, replies that nobody waits for, and timers without a budget: one sentence each.
+    /// Messages to missing nodes, replies to unsent requests, and timers without a budget: one sentence each.
     pub(super) fn failures<G>(&self, scope: &Scope<M, G>) -> Vec<String> {
         let (mut failures, last) = (Vec::new(), scope.replicas.saturating_sub(1));
         for (to, (from, message)) in &*lock(&self.messages) {
             let (from, message) = (scope.name_of(*from), short(message));
             failures.push(format!(
-                "{from} sends {message} to node {to}, and the scope has only nodes 0 to {last}"
+                "{from} sends {message} to node {to}, but the scope has only nodes 0 to {last}"
             ));
         }
         for (id, request) in &lock(&self.found).replies {
             failures.push(format!(
-                "{} replies to request {}, which nobody has asked",
+                "{} replies to request {}, which no client has sent",
                 scope.name_of(*id),
                 request.0
             ));
@@ -126,7 +131,7 @@ impl<M: Checkable> OutOfScope<M> {
             }
         }
         if let (Some(line), false) = (self.timers(), scope.omits_timers) {
-            failures.push(line + "; add `.timer(kind, times)`, with 0 if that is meant");
+            failures.push(line + "; add `.timer(kind, times)`, with 0 times to exclude the timer on purpose");
         }
         failures
     }
@@ -136,7 +141,7 @@ impl<M: Checkable> OutOfScope<M> {
         let mut lines = Vec::from_iter(self.timers());
         for (longer, shorter) in &*lock(&self.stuck) {
             lines.push(format!(
-                "a bound: once the budget of {shorter:?} is used up, a {longer:?} cannot fire while it waits for a {shorter:?}"
+                "scope limit: once the budget of {shorter:?} is used up, a {longer:?} cannot fire while it waits for a {shorter:?}"
             ));
         }
         if let Some(id) = lock(&self.found).early {
@@ -146,7 +151,7 @@ impl<M: Checkable> OutOfScope<M> {
         lines
     }
 
-    /// The timers that are set and never fire, in one line.
+    /// One line that lists the timers that were set but have no budget.
     fn timers(&self) -> Option<String> {
         let mut names = Vec::new();
         for (kind, role) in &*lock(&self.timers) {
@@ -155,11 +160,13 @@ impl<M: Checkable> OutOfScope<M> {
                 None => short(kind),
             });
         }
-        (!names.is_empty()).then(|| format!("set, and never fired in this scope: {}", names.join(", ")))
+        (!names.is_empty())
+            .then(|| format!("timers that are set but have no budget in this scope: {}", names.join(", ")))
     }
 }
 
-/// The problem if a kind of timer that `outlasts` names cannot fire, at all or in one role: the longer one might wait for ever.
+/// An error message if a timer kind named by `outlasts` cannot fire, at all or in one role. The longer timer
+/// could then wait forever.
 fn stopped<M: Machine, G>(scope: &Scope<M, G>, kind: M::TimerKind) -> Option<String> {
     let mut has_budget = scope.timers.get(&kind).is_some_and(|times| *times > 0);
     for ((of, role), times) in &scope.role_timers {

@@ -6,7 +6,7 @@ use super::{
 };
 
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
-    /// Takes what `event` uses up; `None` if it is not there.
+    /// Consumes the budget and the message that `event` needs; `None` if they are not available.
     pub(super) fn spend(&self, world: &World<M, G>, event: &Event<M>) -> Option<Spent<M>> {
         let mut spent = Spent { left: world.left, network: None, connections: None };
         let left = &mut spent.left;
@@ -17,7 +17,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 left.duplicates = left.duplicates.checked_sub(1)?;
             }
             Event::Drop(envelope) => {
-                // Where nothing is delivered it is no further fault that a message is lost.
+                // Losing a message across a partition or a failed link is not an extra fault, so it costs no
+                // budget.
                 if !world.is_cut(envelope.from, envelope.to) {
                     left.drops = left.drops.checked_sub(1)?;
                 }
@@ -52,7 +53,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         Some(spent)
     }
 
-    /// A message is delivered: the oldest of a connection, or any datagram, which a monotone network keeps.
+    /// Consumes a delivered message: the oldest of a connection, or any datagram. A monotone network keeps
+    /// its datagrams.
     fn take_message(
         &self,
         world: &World<M, G>,
@@ -69,7 +71,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         Some(())
     }
 
-    /// Is the node that acts in the state that `event` needs?
+    /// Whether the preconditions of `event` hold, apart from its budget and message.
     pub(super) fn possible(&self, world: &World<M, G>, event: &Event<M>) -> bool {
         let (scope, lossy) = (self.scope(), self.scope().network != NetworkKind::Monotone);
         let Some(id) = event.node() else {
@@ -117,7 +119,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
     }
 
-    /// Every event of a connection that is on offer: the oldest message of each queue arrives, an end learns of a cut.
+    /// Lists the enabled connection events: delivery of the head of each queue, and an end learning of a cut.
     pub(super) fn push_streams(&self, world: &World<M, G>, events: &mut Vec<Event<M>>) {
         let Some(connections) = world.connections() else { return };
         for stream in connections.streams() {

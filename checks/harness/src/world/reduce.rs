@@ -1,7 +1,7 @@
-//! A world that drops dead messages while it is searched, and looks over its own shoulder.
+//! Applies the dead-message reduction during a search, and checks its assumptions.
 
 use super::acting::step_of;
-use super::local::{Budgets, Builder, Checked, Fate, Reduction, Surprise};
+use super::local::{Budgets, Builder, Checked, MessageStatus, MissingStep, Reduction};
 use super::node::{Step, Transition};
 use super::reducing::Reducer;
 use super::{Checkable, Envelope, Event, Ghost, Network, NetworkKind, Shared, World, WorldModel};
@@ -14,16 +14,16 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::PoisonError;
 use std::sync::atomic::Ordering::Relaxed;
 
-/// Drops that are all tried against claims and bounds; of later ones one in 256 is.
+/// The first this many drops are all checked against claims and bounds. After that, one in 256 is checked.
 const ALL_DROPS: u64 = 2_000;
 
 thread_local! {
-    /// Are claims being tried with a message put back?
+    /// Whether this thread is evaluating claims with a dropped message restored.
     static TRYING: Cell<bool> = const { Cell::new(false) };
 }
 
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
-    /// Closes the local graph for the search that begins.
+    /// Sets up the reduction for a new search, which usually means building the local graph.
     pub(super) fn begin_reduction(&self) {
         self.forget();
         self.reducing.set(None);
@@ -46,40 +46,44 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         });
     }
 
-    /// From here on nothing is dropped any more.
+    /// Turns the reduction off, and reports what it did.
     pub(super) fn end_reduction(&self) -> Remarks {
         let mut remarks = Remarks::default();
         let (dropped, tried) = (self.reducing.dropped.load(Relaxed), self.reducing.tried.load(Relaxed));
-        let told = |by: String| {
+        let describe = |by: String| {
             format!(
-                "dead messages dropped {}, {by}; {} tried against claims and bounds",
+                "dead messages dropped {}, {by}; {} checked against claims and bounds",
                 plural(dropped, "time"),
                 plural(tried, "drop")
             )
         };
         match self.reducing.current().as_deref() {
             Some(Reducer::Graph(graph)) => {
-                let mut surprises = graph.surprises();
-                remarks.again = !surprises.is_empty();
-                remarks.reductions.push(told(graph.told()));
-                self.reducing.learned.lock().unwrap_or_else(PoisonError::into_inner).append(&mut surprises);
+                let mut missing_steps = graph.missing_steps();
+                remarks.again = !missing_steps.is_empty();
+                remarks.reductions.push(describe(graph.describe()));
+                self.reducing
+                    .learned
+                    .lock()
+                    .unwrap_or_else(PoisonError::into_inner)
+                    .append(&mut missing_steps);
             }
             Some(Reducer::Stated(checked)) => {
-                let (places, pairs) = checked.tried();
+                let (states, pairs) = checked.tried();
                 remarks.again = checked.is_refuted();
                 let mut refuted = self.reducing.refuted.lock().unwrap_or_else(PoisonError::into_inner);
                 for (_, shown) in &*refuted {
-                    remarks
-                        .lines
-                        .push(format!("stated to be dead, and acts, so that its kind is kept: {shown}"));
+                    remarks.lines.push(format!(
+                        "declared dead but has an effect, so messages of this variant are kept: {shown}"
+                    ));
                 }
                 refuted.append(&mut checked.refuted());
                 let by = format!(
-                    "by a statement, each tried in all that follows ({}, {})",
+                    "by the `dead` predicate, each verified in all later local states ({}, {})",
                     plural(pairs, "pair"),
-                    plural(places, "local state")
+                    plural(states, "local state")
                 );
-                remarks.reductions.push(told(by));
+                remarks.reductions.push(describe(by));
             }
             None => {}
         }
@@ -113,7 +117,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         builder.crash_within = scope.crash_within;
         builder.crash_takes = scope.crash_takes;
         builder.shares_crashes = !scope.foretold;
-        builder.most = self.most_local;
+        builder.max_steps = self.max_local_steps;
         for world in &worlds {
             for (id, node) in self.ids().zip(world.nodes()) {
                 builder.root(id, node, world.left());
@@ -124,23 +128,23 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 }
             }
         }
-        // The step is no surprise again, however many crashes are left then.
-        for surprise in &learned {
+        // Add each missing step for every number of remaining crashes, so that it cannot be missing again.
+        for missing in &learned {
             for crashes in 0..=scope.crashes {
-                builder.force(&Surprise { crashes, ..surprise.clone() });
+                builder.force(&MissingStep { crashes, ..missing.clone() });
             }
         }
         Some(builder.close())
     }
 
     /// The possible requests: the script, and those that clients sent in an earlier search.
-    fn requests(&self, learned: &[Surprise<M>]) -> Vec<(RequestId, M::Request)> {
+    fn requests(&self, learned: &[MissingStep<M>]) -> Vec<(RequestId, M::Request)> {
         let mut requests = Vec::new();
         for request in &self.scope().requests {
             requests.push((RequestId(requests.len() as u64), request.clone()));
         }
-        for surprise in learned {
-            if let Step::Request { id, request } = &surprise.step
+        for missing in learned {
+            if let Step::Request { id, request } = &missing.step
                 && !requests.contains(&(*id, request.clone()))
             {
                 requests.push((*id, request.clone()));
@@ -149,9 +153,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         requests
     }
 
-    /// Does the scope's bound allow this step, were it the first and only one? A bound that looks for what must not
-    /// have happened says here already that it must not. That only keeps the graph small: a search that takes the step
-    /// all the same says so.
+    /// Whether the scope's bound allows this step as the first and only step of a run. That is enough for a
+    /// bound that forbids certain events. The test only keeps the graph small: a search that takes a pruned
+    /// step anyway reports it as missing.
     fn is_within_alone(&self, first: &World<M, G>, id: NodeId, step: &Transition<M>) -> bool {
         let Some((_, within)) = self.scope().bound else { return true };
         let judge = || {
@@ -172,8 +176,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         catch_unwind(AssertUnwindSafe(judge)).unwrap_or(true)
     }
 
-    /// A step that the local graph does not have makes the search void.
-    pub(super) fn foresee(
+    /// Checks a step of the search against the reduction. A step that is missing from the local graph makes
+    /// the search void.
+    pub(super) fn check_step(
         &self,
         reducer: &Reducer<M>,
         world: &World<M, G>,
@@ -199,29 +204,29 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             return;
         }
         if let Some((id, step, cut)) = step_of(self.scope(), world, event) {
-            reduction.surprise(Surprise { id, node: node.clone(), crashes, step, cut });
+            reduction.note_missing(MissingStep { id, node: node.clone(), crashes, step, cut });
         }
     }
 
-    /// The fate of the message in this world.
-    pub(super) fn fate(
+    /// Whether the message is dead or alive in this world.
+    pub(super) fn status(
         &self,
         reducer: &Reducer<M>,
         world: &World<M, G>,
         envelope: &Shared<Envelope<M::Message>>,
-    ) -> Fate {
-        let Some(node) = world.nodes.get(usize::from(envelope.to.0)) else { return Fate::Alive };
+    ) -> MessageStatus {
+        let Some(node) = world.nodes.get(usize::from(envelope.to.0)) else { return MessageStatus::Alive };
         let crashes = world.left.crashes.of(envelope.to);
         match reducer {
-            Reducer::Graph(reduction) => reduction.fate(node, crashes, envelope),
-            Reducer::Stated(checked) if checked.is_dead(node, crashes, envelope) => Fate::Dead,
-            Reducer::Stated(_) => Fate::Alive,
+            Reducer::Graph(reduction) => reduction.status(node, crashes, envelope),
+            Reducer::Stated(checked) if checked.is_dead(node, crashes, envelope) => MessageStatus::Dead,
+            Reducer::Stated(_) => MessageStatus::Alive,
         }
     }
 
-    /// Drops the messages that are dead now and were not in `world`. A message that the local graph does not know makes
-    /// the search void.
-    pub(super) fn bury(
+    /// Drops from `next` the messages that have become dead since `world`. A message that the local graph did
+    /// not predict makes the search void.
+    pub(super) fn drop_dead(
         &self,
         reducer: &Reducer<M>,
         world: &World<M, G>,
@@ -238,14 +243,14 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             if !changed(sent.to) && world.network.contains(sent) {
                 continue;
             }
-            match self.fate(reducer, next, sent) {
-                Fate::Dead => dead.push(sent.clone()),
-                Fate::Alive => {}
-                Fate::Unforeseen => {
+            match self.status(reducer, next, sent) {
+                MessageStatus::Dead => dead.push(sent.clone()),
+                MessageStatus::Alive => {}
+                MessageStatus::Unforeseen => {
                     let (id, step) = (sent.to, Step::Message(sent.clone()));
                     let (node, crashes) = (next.node(id).clone(), next.left.crashes.of(id));
                     if let Reducer::Graph(graph) = reducer {
-                        graph.surprise(Surprise { id, node, crashes, step, cut: None });
+                        graph.note_missing(MissingStep { id, node, crashes, step, cut: None });
                     }
                 }
             }
@@ -259,15 +264,16 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         dropped.append(&mut dead);
     }
 
-    /// Claims, bounds and clients must not depend on what was dropped: tried on a sample, with a message put back.
-    pub(super) fn try_without(
+    /// Checks that claims, bounds and clients do not depend on dropped messages, by restoring a sample of
+    /// them.
+    pub(super) fn check_drops(
         &self,
         world: &World<M, G>,
         event: &Event<M>,
         next: &World<M, G>,
         dropped: &[Shared<Envelope<M::Message>>],
     ) {
-        // A claim may itself look at what can happen next: that is no step of the search.
+        // A claim may compute successors itself. Those are not steps of the search.
         if TRYING.get() {
             return;
         }
@@ -287,14 +293,15 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             // A claim that panics does so in the search too, which reports it.
             if let Ok(Some(reads)) = differs {
                 self.reducing.fail(format!(
-                    "{reads} depends on a message that nobody will react to any more, {envelope:?}: search the scope \
+                    "{reads} depends on a dead message, {envelope:?}: search the scope \
                      with `reduced: false`"
                 ));
             }
         }
     }
 
-    /// Names what has another value in `whole` than in `next`.
+    /// Names the bound, clients or claim whose result differs between `next` and `whole`, which has the
+    /// dropped message.
     fn differs(
         &self,
         world: &World<M, G>,
@@ -308,7 +315,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             return Some(format!("the bound `{words}`"));
         }
         if self.scope().clients.is_some() && self.asks(next) != self.asks(whole) {
-            return Some("what clients ask".to_owned());
+            return Some("the choice of client requests".to_owned());
         }
         let differs = |claim: &&Claim<Self>| {
             claim.at_state(self, next) != claim.at_state(self, whole)

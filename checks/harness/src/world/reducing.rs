@@ -1,26 +1,26 @@
-//! The state of the reduction during a search: its method, its counts, and the premises that failed.
+//! The state of the reduction during a search: its method, its counts, and the assumptions that failed.
 
 use super::Checkable;
-use super::local::{Checked, Reduction, Refuted, Surprise};
+use super::local::{Checked, MissingStep, Reduction, Refuted};
 use super::node::{Step, Transition};
 use quorate_machine::Machine;
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
-/// Occasions of a kind that are all checked; of later ones a sample is.
+/// The first this many cache hits are all recomputed. After that, a sample is.
 const ALL_OF: u64 = 10_000;
 
 /// How messages are dropped in the search that is running.
 pub(crate) enum Reducer<M: Machine> {
     /// By the local graph of the machine.
     Graph(Reduction<M>),
-    /// By the scope's own statement.
+    /// By the scope's `dead` predicate.
     Stated(Checked<M>),
 }
 
 impl<M: Checkable> Reducer<M> {
-    /// Is the result of the search void?
+    /// Whether the reduction was refuted, so that the search must restart.
     pub(super) fn is_void(&self) -> bool {
         match self {
             Reducer::Graph(graph) => graph.is_void(),
@@ -28,7 +28,7 @@ impl<M: Checkable> Reducer<M> {
         }
     }
 
-    /// Is there nothing more to be learned from the search?
+    /// Whether the search is void and has used up its extra steps.
     pub(super) fn is_over(&self) -> bool {
         match self {
             Reducer::Graph(graph) => graph.is_over(),
@@ -40,10 +40,10 @@ impl<M: Checkable> Reducer<M> {
 /// The state of the reduction in the running search.
 pub(crate) struct Reducing<M: Machine> {
     now: RwLock<Option<Arc<Reducer<M>>>>,
-    /// For which variants of messages earlier searches refuted the scope's own statement.
+    /// The message variants for which earlier searches refuted the scope's `dead` predicate.
     pub(super) refuted: Mutex<Vec<Refuted<M>>>,
-    /// Steps that earlier searches took and their graphs did not have.
-    pub(super) learned: Mutex<Vec<Surprise<M>>>,
+    /// Steps that earlier searches found missing from their local graphs.
+    pub(super) learned: Mutex<Vec<MissingStep<M>>>,
     pub(super) remembered: AtomicU64,
     pub(super) dropped: AtomicU64,
     pub(super) tried: AtomicU64,
@@ -65,7 +65,7 @@ impl<M: Machine> Default for Reducing<M> {
 }
 
 impl<M: Checkable> Reducing<M> {
-    /// The local graph by which messages are dropped now, if any are.
+    /// The reducer of the running search, if it drops messages.
     pub(super) fn current(&self) -> Option<Arc<Reducer<M>>> {
         self.now.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
@@ -78,13 +78,14 @@ impl<M: Checkable> Reducing<M> {
         self.failures.lock().unwrap_or_else(PoisonError::into_inner).insert(failure);
     }
 
-    /// Is this remembered step one of those that are computed again: the first 10,000, and one in 1,000 after?
+    /// Whether to recompute this cached step as a check. True for the first 10,000 cache hits, and one in
+    /// 1,000 after that.
     pub(super) fn is_sampled(&self, key: u128) -> bool {
         (self.remembered.load(Relaxed) < ALL_OF && self.remembered.fetch_add(1, Relaxed) < ALL_OF)
             || ((key >> 64) as u64).is_multiple_of(1_000)
     }
 
-    /// A step that was remembered must be what it is when it is computed again.
+    /// Records a failure if a cached step differs from its recomputation.
     pub(super) fn compare(&self, one: &Transition<M>, other: &Transition<M>, step: &Step<M>) {
         if one.node != other.node || one.seen != other.seen || one.unsynced_at != other.unsynced_at {
             self.fail(format!(

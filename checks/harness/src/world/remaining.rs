@@ -1,12 +1,14 @@
-//! The budgets of a scope, as they are left in a state.
+//! The budgets of a scope that remain in a state.
 
 use super::{Connections, Network};
 use quorate_machine::{Machine, NodeId};
 
-/// The most budgets of timers in one scope: one for each kind, and one more for each role that has its own.
+/// The maximum number of timer budgets in a scope: one for each kind, and one more for each role that has its
+/// own.
 pub const MAX_TIMER_BUDGETS: usize = 8;
 
-/// Replicas that a scope with foretold crashes may have.
+/// The maximum number of replicas in a scope that chooses its crashes in advance
+/// ([`Scope::foretold`](super::Scope::foretold)).
 pub const MAX_PROPHECY_REPLICAS: usize = 8;
 
 /// The crashes that may still happen.
@@ -27,7 +29,7 @@ impl Crashes {
         }
     }
 
-    /// One crash of replica `id` fewer; `None` if it may not crash.
+    /// The budget after one crash of replica `id`; `None` if it may not crash.
     pub(crate) fn without_one(mut self, id: NodeId) -> Option<Crashes> {
         let left = match &mut self {
             Crashes::Any(left) => left,
@@ -41,15 +43,15 @@ impl Crashes {
 /// The remaining budgets of a scope.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, serde::Serialize)]
 pub struct RemainingBudgets {
-    /// For each entry of the scope's `timers`, then of its `role_timers`, in order.
+    /// Timer firings, for each entry of the scope's `timers`, then of its `role_timers`, in order.
     pub timers: [u8; MAX_TIMER_BUDGETS],
-    /// Crashes.
+    /// Crashes that may still happen.
     pub crashes: Crashes,
     /// Messages that may be lost.
     pub drops: u8,
     /// Messages that may be duplicated.
     pub duplicates: u8,
-    /// Partitions of the network.
+    /// Partitions that may still happen.
     #[serde(skip_serializing_if = "is_zero")]
     pub partitions: u8,
     /// One-way links that may fail.
@@ -58,14 +60,14 @@ pub struct RemainingBudgets {
     /// Connections that may be cut.
     #[serde(skip_serializing_if = "is_zero")]
     pub cuts: u8,
-    /// The next request of the script, and after it how many requests there were.
+    /// The number of requests sent so far, which is also the index of the next request.
     pub next_request: u16,
 }
 
 /// The budgets that are left after an event.
 pub(super) struct Spent<M: Machine> {
     pub(super) left: RemainingBudgets,
-    /// The datagrams, if some were taken.
+    /// The network, if the event consumed a datagram.
     pub(super) network: Option<Network<M>>,
     /// The connections, if one changed.
     pub(super) connections: Option<Connections<M>>,

@@ -1,4 +1,4 @@
-//! An exchange of node ids, and the machines that can follow one.
+//! Permutations of node ids, and the trait for machines that support them.
 
 use quorate_machine::{Machine, NodeId};
 
@@ -12,7 +12,7 @@ impl Renaming {
         self.0.get(usize::from(id.0)).copied().unwrap_or(id)
     }
 
-    /// The renaming that changes none of `nodes` ids.
+    /// The identity permutation of `nodes` nodes.
     pub(super) fn identity(nodes: u16) -> Renaming {
         Renaming((0..nodes).map(NodeId).collect())
     }
@@ -43,7 +43,7 @@ impl Renaming {
 ///
 /// const SERVER: NodeId = NodeId(0);
 ///
-/// /// A client asks for a prize, and the server gives it to the first one.
+/// /// Each client requests a prize, and the server gives it to the first one.
 /// #[derive(Clone, PartialEq, Eq, Hash, Debug, serde::Serialize)]
 /// enum Party { Server { winner: Option<NodeId> }, Client { has_won: bool } }
 ///
@@ -86,7 +86,7 @@ impl Renaming {
 ///
 /// let roles = |(): &(), id| if id == SERVER { Role::SERVER } else { Role::CLIENT.symmetric() };
 /// let world = World::of::<Party>(6).roles(roles).lossy(0, 0).claim(|claims| {
-///     claims.always("one", "one client wins at most", |_, world| {
+///     claims.always("one", "at most one client wins", |_, world| {
 ///         (1..6).filter(|id| world.machine(NodeId(*id)) == Some(&Party::Client { has_won: true })).count() <= 1
 ///     });
 /// });

@@ -3,31 +3,32 @@
 /// The role of a node, and the faults that may happen to it.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Role {
-    /// Its name in pictures, where nodes of one role are numbered from 0: "client 0".
+    /// The name of the role in diagrams. Nodes of one role are numbered from 0: "client 0".
     pub name: &'static str,
-    /// May the script, or [`Scope::clients`](super::Scope::clients), ask it for something?
+    /// Whether the node receives requests, from the script or from [`Scope::clients`](super::Scope::clients).
     pub is_asked: bool,
-    /// May it crash?
+    /// Whether the node may crash.
     pub crashes: bool,
-    /// Does it come back after a crash?
+    /// Whether the node restarts after a crash.
     pub comes_back: bool,
-    /// Is it interchangeable with the other nodes of this role? Only a search with
+    /// Whether the node is interchangeable with the other nodes of this role. Only a search with
     /// [`Symmetry::of_roles`](crate::engine::Symmetry::of_roles) relies on that.
     pub is_symmetric: bool,
 }
 
 impl Role {
-    /// One of several equals.
+    /// The default role: a peer that receives requests, may crash, and restarts.
     pub const REPLICA: Role =
         Role { name: "replica", is_asked: true, crashes: true, comes_back: true, is_symmetric: false };
 
-    /// A server of clients that are nodes of the world, too.
+    /// A server whose clients are also nodes of the world.
     pub const SERVER: Role = Role { name: "server", ..Role::REPLICA };
 
-    /// A client that acts of its own accord. Its process does not come back: a new process is another client.
+    /// A client that acts on its own and receives no requests. It does not restart, because a new process is
+    /// a new client.
     pub const CLIENT: Role = Role { name: "client", is_asked: false, comes_back: false, ..Role::REPLICA };
 
-    /// This role for nodes that are interchangeable: see [`Symmetric`](super::Symmetric).
+    /// Marks the nodes of this role as interchangeable: see [`Symmetric`](super::Symmetric).
     #[must_use]
     pub const fn symmetric(self) -> Role {
         Role { is_symmetric: true, ..self }

@@ -11,27 +11,28 @@ use std::{fmt, sync::Arc};
 pub enum Persistence {
     /// Every write is durable before anything else happens.
     Atomic,
-    /// Writes wait for a sync, which is an event of its own; a crash loses any suffix of the unsynced ones.
+    /// Writes become durable at a sync, which is a separate event. A crash loses any suffix of the unsynced
+    /// writes.
     Asynchronous,
 }
 
-/// When a crashed replica comes back.
+/// When a crashed replica restarts.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum RestartPolicy {
-    /// In the same event. Sound for safety: a replica that is down does nothing, so any run in which it restarts
-    /// later is also a run in which it idles until then, crashes and restarts at once; one that never restarts
-    /// is one that idles for ever.
+    /// In the same event as the crash. This is sound for safety properties, because a replica that is down
+    /// does nothing. A later restart is equivalent to idling until then, crashing, and restarting
+    /// immediately. Never restarting is equivalent to idling forever.
     AtOnce,
-    /// By an event of its own.
+    /// In a separate, later event.
     Later,
 }
 
 /// The data that a crash destroys.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum CrashLoss {
-    /// A replica's memory, and what was not synced.
+    /// The replica's memory and its unsynced writes.
     Memory,
-    /// Its memory and its disk: it goes on, under its name, with an empty one.
+    /// The replica's memory and its disk. It continues under the same id with an empty disk.
     Disk,
     /// Either of these.
     Either,
@@ -40,15 +41,15 @@ pub enum CrashLoss {
 /// The initial contents of a disk, given its replica and the number of disks that the replica has lost.
 pub type Disk<M> = fn(NodeId, u8) -> <M as Machine>::Durable;
 
-/// Adds what clients may ask now, by what the history says that they were told: a new command, one again, a read. Each
-/// may go to any replica that is up.
+/// Lists the requests that clients may send now, given the replies in the history: for example a new command,
+/// a retry or a read. Each may go to any replica that is up.
 pub type RequestsFn<M, G> = fn(&World<M, G>, &mut Vec<<M as Machine>::Request>);
 
-/// A bound that a scope sets by looking: does this world lie within it? Events that lead outside do not happen.
+/// A custom bound: whether a world is within the scope. Events that lead outside it are not taken.
 pub type BoundFn<M, G> = fn(&World<M, G>) -> bool;
 
-/// The bounds of a world. [`Scope::new`] has no requests, no timers and no faults; each method adds some, and [`Scope::world`]
-/// makes the model.
+/// The bounds of a world. [`Scope::new`] has no requests, timers or faults. The builder methods add them, and
+/// [`Scope::world`] builds the model.
 ///
 /// ```
 /// use quorate::prelude::*;
@@ -100,10 +101,10 @@ pub type BoundFn<M, G> = fn(&World<M, G>) -> bool;
 ///
 /// The second type is the history ([`Ghost`](super::Ghost)) that claims, bounds and clients may read: `Scope::<Lender, Past>::new(…)`.
 ///
-/// The fields can be set as well, for what has no method here, and for a scope that differs from another one in some of them:
-/// `Scope { crashes: 2, ..scope }`.
+/// The fields are public too. Use them for options without a builder method, and to derive one scope from
+/// another: `Scope { crashes: 2, ..scope }`.
 pub struct Scope<M: Machine, G = ()> {
-    /// Its name in reports.
+    /// The name of the scope in reports.
     pub name: &'static str,
     /// The number of replicas.
     pub replicas: u16,
@@ -112,74 +113,84 @@ pub struct Scope<M: Machine, G = ()> {
     /// The script: each request is sent once, in this order, to any replica. A request that is never sent, because of the bound
     /// for example, fails a complete search and random runs.
     pub requests: Vec<M::Request>,
-    /// How often timers of a kind may fire, over all replicas together. A kind that is absent never fires, and the check
-    /// fails if a replica sets it.
+    /// How often timers of each kind may fire, summed over all replicas. A kind that is absent never fires,
+    /// and the check fails if a replica sets it.
     pub timers: Map<M::TimerKind, u8>,
-    /// Kinds are absent on purpose, so the result only names them: see [`Scope::no_other_timers`].
+    /// Whether kinds are absent from `timers` on purpose. The result then lists them instead of failing: see
+    /// [`Scope::no_other_timers`].
     pub omits_timers: bool,
-    /// The same for the nodes of one role, by its name: see [`Scope::timer_of`].
+    /// Timer budgets for the nodes of one role, keyed by kind and role name: see [`Scope::timer_of`].
     pub role_timers: Map<(M::TimerKind, &'static str), u8>,
-    /// Kinds of timers, each with one that takes no longer: see [`Scope::outlasts`](Scope#method.outlasts), which also sets
-    /// [`RestartPolicy::Later`].
+    /// Pairs of (longer, shorter) timer kinds: see [`Scope::outlasts`](Scope#method.outlasts), which also
+    /// sets [`RestartPolicy::Later`].
     pub outlasts: Vec<(M::TimerKind, M::TimerKind)>,
     /// How many crashes may happen.
     pub crashes: u8,
-    /// Is it settled at the start which replicas crash, and how often? Every way to settle it is an initial state. Then
-    /// a disk whose replica crashes no more is atomic: a delayed write differs from one at once by what a crash takes
-    /// away, and by the order in which a replica's own vote and those of others are counted. The second is explored
-    /// only for replicas that may yet crash, so this is a bound, not an equivalence. Where both were searched, on
-    /// the Paxos core, no abstract state at rest was missed: `foretold_crashes_reach_every_state_that_is_at_rest`.
+    /// Whether the initial state fixes which replicas crash, and how often (a prophecy variable). Each choice
+    /// is a separate initial state. A replica with no crashes left then writes atomically.
+    ///
+    /// This is a bound, not an equivalence. A delayed write differs from an atomic one in two ways: a crash
+    /// can lose it, and it changes the order in which a replica counts its own vote and the others'. The
+    /// second effect is explored only for replicas that may still crash. On the Paxos core, a comparison of
+    /// both searches found no missed quiescent abstract state (`checks/tests/paxos/dead.rs`).
     pub foretold: bool,
-    /// May a crash also fall between two outputs of one input?
+    /// Whether a crash may also occur between two outputs of one input.
     pub crash_within: bool,
-    /// The data that a crash destroys. A crash between two outputs takes only the memory.
+    /// The data that a crash destroys. A crash between two outputs destroys only the memory.
     pub crash_takes: CrashLoss,
-    /// The initial contents of a disk. A replica gets a new disk at its first start, and whenever it
-    /// comes back from a crash that took its disk.
+    /// The initial contents of a disk. A replica gets a new disk at its first start, and after each crash
+    /// that destroys its disk.
     pub disk: Disk<M>,
-    /// The effect of a write on a disk: [`Machine::persist`], unless a defect of the disk is planted.
+    /// Applies a write to a disk: [`Machine::persist`], unless a disk defect is planted.
     pub persist: fn(&mut M::Durable, &M::Write),
-    /// The history at the start. A scope may keep more of it than another of the same machine.
+    /// Creates the initial ghost history. Scopes of the same machine can use it to record different amounts
+    /// of history.
     pub past: fn() -> G,
-    /// When a crashed replica comes back.
+    /// When a crashed replica restarts.
     pub comeback: RestartPolicy,
     /// When a write reaches the disk.
     pub persistence: Persistence,
     /// How messages travel.
     pub network: NetworkKind,
-    /// How often the network may fall apart, if it is a lossy one: on a monotone one, where any message may never
-    /// arrive, that is nothing new.
+    /// How often a lossy network may partition. A monotone network needs no partitions, because any message
+    /// may already go undelivered.
     pub partitions: u8,
-    /// How many one-way links may fail, of at most [`Links::REPLICAS`](super::Links::REPLICAS) replicas.
+    /// How many one-way links may fail. Requires at most [`Links::REPLICAS`](super::Links::REPLICAS)
+    /// replicas.
     pub links: u8,
-    /// Which messages travel over connections between clients and servers: ordered, and reliable until the connection is
-    /// cut. `None`: every message is a datagram. A client that finds a server down is refused at once; let it wait for a
-    /// timer before it tries again, or it tries for ever.
+    /// Which messages travel over connections between clients and servers: ordered, and reliable until the
+    /// connection is cut. `None`: every message is a datagram. A connection to a server that is down is
+    /// refused immediately, so a client should wait for a timer before it retries, or it retries forever.
     pub streams: Option<Streams<M>>,
-    /// How many connections may be cut. A crash cuts those of its node, whatever the budget.
+    /// How many connections may be cut. A crash also cuts its node's connections, without using this budget.
     pub cuts: u8,
-    /// The role of each node: who may be asked, who may crash and come back. [`Role::REPLICA`] unless said otherwise.
+    /// The role of each node: whether it receives requests, crashes and restarts. Defaults to
+    /// [`Role::REPLICA`].
     pub role: fn(&M::Config, NodeId) -> Role,
     /// The number of requests after the script, and the function that offers them.
     pub clients: Option<(u16, RequestsFn<M, G>)>,
-    /// Passes every message and every log record through bytes.
+    /// If set, every message and every log record is encoded and decoded with this codec.
     pub codec: Option<Arc<dyn Codec<M>>>,
-    /// How a message is called: its kind and the one field that varies. Its shortened Debug text if absent.
+    /// The label of a message in diagrams, usually its kind and its most relevant field. Defaults to its
+    /// shortened `Debug` text.
     pub call: Option<fn(&M::Message) -> String>,
-    /// How a request is called, after `is asked to`. Its shortened Debug text if absent.
+    /// The label of a request in diagrams, which follows `is asked to`. Defaults to its shortened `Debug`
+    /// text.
     pub ask: Option<fn(&M::Request) -> String>,
-    /// A further bound: in words, and as a predicate.
+    /// A custom bound: its description and its predicate.
     pub bound: Option<(&'static str, BoundFn<M, G>)>,
-    /// Drops messages on a monotone network from the state once nothing can come of their delivery any more. Which
-    /// messages these are is derived from the machine that is searched, see the module `local`. On unless switched off:
-    /// it leaves out stutters alone. Claims, bounds and [`Scope::clients`] may then not depend on messages that are dead;
-    /// a search tries that on a sample and says so. Off where there are [`Scope::streams`]: a message that is dead there
-    /// still keeps those behind it waiting. Off with [`Scope::outlasts`](Scope#method.outlasts): a message may do nothing but set a
-    /// timer again.
+    /// Whether to drop dead messages from a monotone network: those whose delivery can never have an effect
+    /// again. They are derived from the machine under test; see the module `local`. On by default, since it
+    /// removes only stutters. Claims, bounds and [`Scope::clients`] must then not depend on dead messages; a
+    /// search checks that on a sample and reports it.
+    ///
+    /// The reduction is off with [`Scope::streams`], because a dead message on a connection still blocks
+    /// those behind it. It is also off with [`Scope::outlasts`](Scope#method.outlasts), because a message's
+    /// only effect may be to reset a timer.
     pub reduced: bool,
-    /// States which messages are dead, for a scope whose local graph is too large to be closed. Nothing rests on the
-    /// statement: each drop is tried in the local state at hand and in all that the search reaches from there, and a
-    /// statement that is refuted is not used.
+    /// A predicate for dead messages, for a scope whose local graph is too large to build. The predicate is
+    /// not trusted. Each dropped message is test-delivered in the current local state and in all that the
+    /// search reaches from there. If that refutes the predicate, messages of that variant are kept.
     pub dead: Option<Dead<M>>,
 }
 
@@ -236,13 +247,13 @@ impl<M: Machine, G: Default> Scope<M, G> {
 }
 
 impl<M: Machine, G> Scope<M, G> {
-    /// Does a search drop messages that are dead?
+    /// Whether a search drops dead messages.
     pub(super) fn is_reduced(&self) -> bool {
         let is_simple = self.streams.is_none() && self.outlasts.is_empty();
         self.reduced && self.network == NetworkKind::Monotone && is_simple
     }
 
-    /// Do replicas crash, although no crash can lose a write? A missing barrier then has no effect.
+    /// Whether replicas crash but no crash can lose a write. A missing barrier then has no effect.
     pub(super) fn loses_no_write(&self) -> bool {
         self.crashes > 0 && self.persistence == Persistence::Atomic && !self.crash_within
     }
@@ -252,22 +263,22 @@ impl<M: Machine, G> Scope<M, G> {
         (self.role)(&self.config, id)
     }
 
-    /// May this node crash?
+    /// Whether this node may crash.
     pub(super) fn may_crash(&self, id: NodeId) -> bool {
         self.role_of(id).crashes
     }
 
-    /// The place of a node among those of its role.
+    /// The index of a node among the nodes of its role.
     pub(super) fn number_of(&self, id: NodeId) -> usize {
         number_of(id, &|id| self.role_of(id))
     }
 
-    /// "client 0".
+    /// The display name of a node, such as "client 0".
     pub(super) fn name_of(&self, id: NodeId) -> String {
         format!("{} {}", self.role_of(id).name, self.number_of(id))
     }
 
-    /// Does this message travel over a connection?
+    /// Whether this message travels over a connection.
     pub(super) fn is_on_stream(&self, message: &M::Message) -> bool {
         self.streams.is_some_and(|streams| (streams.connection)(message).is_some())
     }
@@ -295,11 +306,11 @@ impl<M: Machine, G> fmt::Display for Scope<M, G> {
         }
         let comeback = if self.comeback == RestartPolicy::AtOnce { "" } else { " (restart later)" };
         let within = if self.crash_within { " (also between outputs)" } else { "" };
-        let foretold = if self.foretold { " foretold (a bound)" } else { "" };
+        let foretold = if self.foretold { " chosen in advance (a bound)" } else { "" };
         let takes = match self.crash_takes {
             CrashLoss::Memory => "",
-            CrashLoss::Disk => " that take the disk",
-            CrashLoss::Either => " that may take the disk",
+            CrashLoss::Disk => " with disk loss",
+            CrashLoss::Either => " with possible disk loss",
         };
         let crashes = count(self.crashes.into(), "crash");
         write!(f, ", {crashes}{takes}{foretold}{within}{comeback}")?;
@@ -324,13 +335,13 @@ impl<M: Machine, G> fmt::Display for Scope<M, G> {
             write!(f, ", ordered connections, {} cut", self.cuts)?;
         }
         if let Some((asks, _)) = self.clients {
-            write!(f, ", clients ask {} by what they know", times(asks))?;
+            write!(f, ", {} based on earlier replies", plural(asks, "client request"))?;
         }
         let modes = [
-            (self.codec.is_some(), "through bytes"),
+            (self.codec.is_some(), "with codec"),
             (self.is_reduced(), "dead messages dropped"),
-            (self.reduced && self.streams.is_some(), "dead messages kept, as there are connections"),
-            (self.reduced && !self.outlasts.is_empty(), "dead messages kept, as clocks are compared"),
+            (self.reduced && self.streams.is_some(), "dead messages kept because of connections"),
+            (self.reduced && !self.outlasts.is_empty(), "dead messages kept because of ordered timers"),
         ];
         list(f, &modes)
     }
@@ -345,7 +356,7 @@ fn number_of(id: NodeId, role_of: &dyn Fn(NodeId) -> Role) -> usize {
     (0..id.0).filter(|before| role_of(NodeId(*before)).name == role_of(id).name).count()
 }
 
-/// A number of things in words.
+/// Formats a count with its noun, using "no" for 0.
 fn count(number: usize, noun: &str) -> String {
     if number == 0 { plural("no", noun) } else { plural(number, noun) }
 }

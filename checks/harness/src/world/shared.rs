@@ -58,15 +58,16 @@ pub(crate) fn mix(one: u128, other: u128) -> u128 {
     product ^ (product >> 67)
 }
 
-/// A value behind an `Arc` that knows its digest.
+/// An immutable value behind an `Arc`, with a cached digest.
 ///
-/// States of a world differ in one replica and a few messages from their predecessors; what did not change is
-/// shared, and hashing a state reads a few cached digests instead of walking logs. `Hash` writes the digest, and
-/// `Eq` compares the values themselves, so an audit that compares states by `Eq` still sees a broken `Hash` inside.
+/// A state of a world differs from its predecessor in one replica and a few messages. The unchanged parts are
+/// shared, and hashing a state reads a few cached digests instead of walking logs. `Hash` writes the digest,
+/// and `Eq` compares the values themselves, so an audit that compares states by `Eq` still detects a broken
+/// inner `Hash`.
 pub struct Shared<T>(Arc<Inner<T>>);
 
 struct Inner<T> {
-    /// `None`: computed whenever somebody asks for it.
+    /// `None` if the digest is computed on demand.
     digest: Option<u128>,
     value: T,
 }
@@ -77,7 +78,7 @@ impl<T: Hash> Shared<T> {
         Shared::wrap(value, true)
     }
 
-    /// Wraps `value`. Random runs hardly ever need a digest, so they do not have it computed in advance.
+    /// Wraps `value`, and computes its digest only if `is_digested`. Random runs rarely need digests.
     pub(crate) fn wrap(value: T, is_digested: bool) -> Self {
         Shared(Arc::new(Inner { digest: is_digested.then(|| digest(&value)), value }))
     }
@@ -89,7 +90,7 @@ impl<T: Hash> Shared<T> {
 }
 
 impl<T> Shared<T> {
-    /// Are both the same allocation? Then they are equal; if not, they may still be.
+    /// Whether both point to the same allocation. If they do not, they may still be equal.
     pub fn same(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.0, &other.0)
     }

@@ -1,9 +1,10 @@
-//! The world as a specification: kinds of events, claims, and pictures.
+//! The world as a specification: kinds of events, claims, and diagrams.
 
 use super::{
     Checkable, Event, Ghost, NetworkKind, Persistence, WorldModel, diagram,
     scope::{CrashLoss, RestartPolicy},
 };
+use crate::plural::plural;
 use quorate_spec::{Actor, Claims, Counterpart, Diagram, Kind, Remarks, Spec, short};
 
 impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
@@ -17,15 +18,15 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
             NetworkKind::Monotone => false,
             NetworkKind::Lossy { drops, duplicates } => pick(drops, duplicates) > 0,
         };
-        // A message that waits at a cut may be lost.
-        let falls_apart = scope.partitions.max(scope.links) > 0 && scope.network != NetworkKind::Monotone;
+        // A message that waits at a partition or a failed link may be lost.
+        let can_disconnect = scope.partitions.max(scope.links) > 0 && scope.network != NetworkKind::Monotone;
         let possible = [
             (scope.replicas > 1, "deliver"),
             (lossy(|_, duplicates| duplicates), "duplicate"),
-            (lossy(|drops, _| drops) || falls_apart, "drop"),
+            (lossy(|drops, _| drops) || can_disconnect, "drop"),
             (scope.partitions > 0 && scope.network != NetworkKind::Monotone, "partition"),
             (scope.links > 0, "link-down"),
-            (falls_apart, "heal"),
+            (can_disconnect, "heal"),
             (scope.timer_budgets().into_iter().max() > Some(0), "timer"),
             (!scope.requests.is_empty() || scope.clients.is_some(), "request"),
             (scope.persistence == Persistence::Asynchronous, "sync"),
@@ -78,19 +79,19 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
     }
 
     fn before_search(&self) {
-        self.asked.reset();
-        self.kept_out.reset();
+        self.sent_requests.reset();
+        self.excluded.reset();
         self.begin_reduction();
     }
 
     fn after_search(&self, complete: bool) -> Remarks {
         let mut remarks = self.end_reduction();
         remarks.lines.extend(self.out_of_scope.blind_spots(self.scope()));
-        remarks.lines.extend(self.scope().bound.and_then(|(words, _)| self.kept_out.line(words)));
+        remarks.lines.extend(self.scope().bound.and_then(|(words, _)| self.excluded.line(words)));
         remarks.failures.extend(self.out_of_scope.failures(self.scope()));
-        // Of a search that was cut or stopped nobody knows what the rest would have asked.
+        // An incomplete search might have sent the remaining requests later.
         if complete && !remarks.again {
-            remarks.failures.extend(self.unasked());
+            remarks.failures.extend(self.unsent_request());
         }
         remarks
     }
@@ -100,16 +101,16 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
     }
 
     fn before_runs(&self) {
-        self.asked.reset();
-        self.kept_out.reset();
+        self.sent_requests.reset();
+        self.excluded.reset();
     }
 
     fn after_runs(&self) -> Remarks {
         let mut remarks =
             Remarks { failures: self.out_of_scope.failures(self.scope()), ..Remarks::default() };
         remarks.lines.extend(self.out_of_scope.blind_spots(self.scope()));
-        remarks.lines.extend(self.scope().bound.and_then(|(words, _)| self.kept_out.line(words)));
-        remarks.failures.extend(self.unasked());
+        remarks.lines.extend(self.scope().bound.and_then(|(words, _)| self.excluded.line(words)));
+        remarks.failures.extend(self.unsent_request());
         remarks
     }
 
@@ -156,23 +157,23 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
     }
 
     fn picture(&self, before: &Self::State, event: &Self::Action, after: &Self::State) -> Diagram {
-        diagram::picture(self, before, event, after)
+        diagram::diagram(self, before, event, after)
     }
 }
 
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
-    /// The first request of the script that no step has asked since the search or the runs began, and how many are left
-    /// after it, in one sentence.
-    fn unasked(&self) -> Option<String> {
-        let (scope, at) = (self.scope(), self.asked.count());
+    /// A sentence that names the first scripted request that was never sent since the search or the runs
+    /// began, and counts the requests after it.
+    fn unsent_request(&self) -> Option<String> {
+        let (scope, at) = (self.scope(), self.sent_requests.count());
         let request = short(scope.requests.get(at)?);
         let within =
             scope.bound.map_or_else(String::new, |(words, _)| format!(" within the bound `{words}`"));
         let others = match scope.requests.len() - at - 1 {
             0 => String::new(),
-            others => format!(", nor is any of the {others} after it"),
+            others => format!(", nor the {} after it", plural(others, "request")),
         };
-        Some(format!("request {at} of the script, {request}, is never asked{within}{others}"))
+        Some(format!("request {at} of the script, {request}, is never sent{within}{others}"))
     }
 }
 

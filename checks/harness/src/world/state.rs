@@ -4,7 +4,7 @@ use super::{Clocks, Connections, Links, Network, Node, Partition, RemainingBudge
 use quorate_machine::{Driver, Machine, NodeId};
 use serde::Serialize;
 
-/// Replicas, messages on their way, what is left of the budgets, and ghost history.
+/// The state of a world: replicas, messages in flight, remaining budgets, and the ghost history.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 #[serde(bound = "M: Serialize, G: Serialize")]
 pub struct World<M: Machine, G = ()> {
@@ -17,7 +17,7 @@ pub struct World<M: Machine, G = ()> {
     /// `None` in a scope without streams.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) connections: Option<Shared<Connections<M>>>,
-    /// `None` in a scope that compares no clocks.
+    /// `None` in a scope that does not order timers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) clocks: Option<Shared<Clocks<M::TimerKind>>>,
     pub(crate) left: RemainingBudgets,
@@ -39,7 +39,7 @@ impl<M: Machine, G> World<M, G> {
         node.unwrap_or_else(|| panic!("the scope has no node {}: ids are below {}", id.0, self.nodes.len()))
     }
 
-    /// The machine of one replica, to look at; `None` while it is down.
+    /// The machine of one replica; `None` while it is down.
     ///
     /// # Panics
     /// If the world has no such replica.
@@ -47,10 +47,11 @@ impl<M: Machine, G> World<M, G> {
         self.node(id).driver().map(Driver::machine)
     }
 
-    /// The messages on their way. A search that drops messages to which nobody will react any more fails if a claim, a bound or a
-    /// client looks here: search the scope with `reduced: false` ([`Scope::reduced`](super::Scope::reduced)).
+    /// The messages in flight. A search that drops dead messages fails if a claim, a bound or a client calls
+    /// this. To avoid that, search the scope with `reduced: false`
+    /// ([`Scope::reduced`](super::Scope::reduced)).
     pub fn network(&self) -> &Network<M> {
-        self.network.looked_at()
+        self.network.mark_read()
     }
 
     /// The connections between clients and servers; `None` in a scope without streams.
@@ -58,7 +59,7 @@ impl<M: Machine, G> World<M, G> {
         self.connections.as_deref()
     }
 
-    /// How the network has fallen apart.
+    /// The current partition of the network.
     pub fn split(&self) -> Partition {
         self.split
     }
@@ -68,12 +69,12 @@ impl<M: Machine, G> World<M, G> {
         self.down
     }
 
-    /// Does nothing that is sent from one replica to another arrive, for now?
+    /// Whether a partition or a failed link currently blocks messages from `from` to `to`.
     pub fn is_cut(&self, from: NodeId, to: NodeId) -> bool {
         self.split.parts(from, to) || self.down.is_down(from, to)
     }
 
-    /// Does this timer run out only after a shorter one, which was set before it?
+    /// Whether this timer must wait for a shorter one that was set before it.
     pub(super) fn waits(&self, id: NodeId, kind: M::TimerKind) -> bool {
         self.clocks.as_ref().is_some_and(|clocks| clocks.holds(id, kind))
     }
@@ -83,7 +84,7 @@ impl<M: Machine, G> World<M, G> {
         &self.left
     }
 
-    /// The history.
+    /// The ghost history.
     pub fn ghost(&self) -> &Shared<G> {
         &self.ghost
     }

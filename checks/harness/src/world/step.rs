@@ -9,7 +9,7 @@ use quorate_spec::Observable;
 /// ```
 /// use quorate::{engine::{Options, search}, prelude::*};
 ///
-/// /// Hands out tickets. The planted defect: it counts them in memory alone.
+/// /// Issues tickets. The planted defect: its counter is not persisted.
 /// #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 /// struct Dispenser { next: u64 }
 ///

@@ -1,4 +1,5 @@
-//! A world with its nodes renamed, and the class of worlds that differ only in this way.
+//! Symmetry reduction for worlds: renames nodes, and computes the class of worlds that differ only by a
+//! renaming.
 
 use super::{
     Checkable, Crashes, Ghost, Network, RemainingBudgets, Renaming, Shared, Symmetric, World, WorldModel,
@@ -10,7 +11,8 @@ impl<M: Checkable + Symmetric, G: Ghost<M>> Symmetry<WorldModel<M, G>, u128> {
     /// The symmetry of a world in which nodes with the same [symmetric role](super::Role::symmetric) are interchangeable. [`Symmetric`]
     /// has an example.
     ///
-    /// A search with it fails if the scope has no two such nodes, or if they have more permutations than seven nodes have.
+    /// A search with it panics if the scope has no two such nodes, or if they have more than 5,040 (7!)
+    /// permutations.
     pub fn of_roles() -> Self {
         let images = |model: &WorldModel<M, G>, world: &World<M, G>| {
             model.group().swaps.iter().map(|ids| model.renamed(world, ids)).collect()
@@ -35,8 +37,9 @@ impl<M: Checkable + Symmetric, G: Ghost<M>> WorldModel<M, G> {
         self.orbits.group.get_or_init(|| Group::of(self.scope().name, &roles()))
     }
 
-    /// The least digest of the world under any permutation. The digest of a world is here the sum of those of its parts, so that each
-    /// part is renamed once in a search, and the order of the messages does not matter.
+    /// The smallest digest of the world under any permutation. Here the digest of a world is the sum of the
+    /// digests of its parts, so that each part is renamed once per search, and the order of the messages does
+    /// not matter.
     fn class(&self, world: &World<M, G>) -> u128 {
         let members = &self.group().members;
         let mut sums = vec![0_u128; members.len()];

@@ -13,7 +13,7 @@ fn equal_values_have_equal_fingerprints_in_every_run() {
 }
 
 #[test]
-fn small_and_wide_words_do_not_run_into_each_other() {
+fn small_and_wide_integers_do_not_collide() {
     let mut seen = HashSet::new();
     let values: Vec<Vec<usize>> = vec![
         vec![],
@@ -118,12 +118,12 @@ fn wide_integers_bytes_and_words_of_the_same_bits_differ() {
 }
 
 #[test]
-fn the_exceptions_do_not_affect_derived_hashes() {
+fn signedness_and_undelimited_bytes_do_not_affect_derived_hashes() {
     assert_eq!(print(&[Write::Isize(-1)]), print(&[Write::Usize(usize::MAX)]));
     let [one, other] = [(1, 2), (2, 1)]
         .map(|(first, second)| print(&[Write::Bytes(vec![7; first]), Write::Bytes(vec![7; second])]));
     assert_eq!(one, other);
-    // Slices and texts with the same bytes, divided at different places.
+    // Slices and strings with the same bytes, split at different positions.
     for text in ["", "a", "seven b", "eight by", "nine byte", "seventeen bytes.."] {
         let divided: Vec<(&str, &str)> = (0..=text.len()).map(|at| text.split_at(at)).collect();
         let slices = divided.iter().map(|(one, other)| fingerprint(&(one.as_bytes(), other.as_bytes())));
@@ -134,13 +134,13 @@ fn the_exceptions_do_not_affect_derived_hashes() {
 }
 
 #[test]
-fn the_number_of_values_in_a_word_counts() {
+fn the_number_of_packed_values_affects_the_fingerprint() {
     let seven = [vec![Write::U8(1); 7], vec![Write::U16(5)]].concat();
     let eight = [vec![Write::U8(1); 7], vec![Write::U8(0), Write::U16(5)]].concat();
     assert_ne!(print(&seven), print(&eight));
     let before_a_word = |zeros: usize| [vec![Write::U8(0); zeros], vec![Write::U64(9)]].concat();
     let prints: BTreeSet<u128> = (0..=8).map(|zeros| print(&before_a_word(zeros))).collect();
-    assert_eq!(prints.len(), 9, "zeros before a word of 64 bits");
+    assert_eq!(prints.len(), 9, "the number of zeros before a 64-bit word must matter");
 }
 
 /// Small values, mostly zeros, so that different lists often consist of the same bytes.
@@ -161,11 +161,11 @@ fn write() -> impl Strategy<Value = Write> {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 20_000, failure_persistence: None, ..ProptestConfig::default() })]
 
-    /// A failure prints both lists, shortened, and the seed.
+    /// A failure prints both shrunk lists and the seed.
     #[test]
     fn lists_of_writes_that_differ_have_different_fingerprints(
         (one, other) in (vec(write(), 0..14), vec(write(), 0..14), 0..14_usize).prop_map(|(one, other, common)| {
-            // In about half of the cases both lists have a common beginning.
+            // In about half of the cases the lists share a prefix.
             let common = common.min(one.len());
             (one.clone(), [&one[..common], &other[..]].concat())
         })
@@ -177,9 +177,9 @@ proptest! {
         }
     }
 
-    /// One more element, one less, or one with another width.
+    /// A neighbour is the list with one write inserted, removed, or replaced by one of another width.
     #[test]
-    fn a_list_differs_from_each_of_its_neighbours(list in vec(write(), 1..14)) {
+    fn a_single_edit_changes_the_fingerprint(list in vec(write(), 1..14)) {
         let mut seen = HashMap::from([(print(&list), list.clone())]);
         let neighbours = (0..list.len()).flat_map(|at| {
             let (before, after) = (&list[..at], &list[at + 1..]);
@@ -213,5 +213,5 @@ fn scattering_is_one_to_one() {
     let inputs = (0u128..1 << 17).chain((0u128..1 << 17).map(|n| n << 100));
     let mut seen = HashSet::new();
     let count = inputs.filter(|n| seen.insert(scatter(*n))).count();
-    assert_eq!(count, (1 << 18) - 1, "0 is in both ranges, and nothing else is");
+    assert_eq!(count, (1 << 18) - 1, "only 0 is in both ranges");
 }

@@ -1,4 +1,4 @@
-//! Reads a history, and refuses an impossible one.
+//! Deserializes a history, and rejects an impossible one.
 
 use super::{History, Operation};
 use crate::plural::plural;
@@ -22,7 +22,7 @@ struct Operations<O, R> {
     moments: Moments,
 }
 
-/// The moments of all events, each with the index of its operation.
+/// The logical times of all events, each with the index of its operation.
 #[derive(Default)]
 struct Moments(BTreeMap<u64, usize>);
 
@@ -32,13 +32,13 @@ impl Moments {
         let invoked = operation.invoked;
         if let Some(at) = operation.settled().filter(|at| *at <= invoked) {
             return Err(format!(
-                "operation {index} is answered at moment {at}, which is not after its invocation at moment {invoked}"
+                "operation {index} completes at time {at}, which is not after its invocation at time {invoked}"
             ));
         }
         for moment in [Some(invoked), operation.settled()].into_iter().flatten() {
             if let Some(other) = self.0.insert(moment, index) {
                 return Err(format!(
-                    "operation {index} has an event at moment {moment}, which is the moment of an event of operation {other}"
+                    "operation {index} has an event at time {moment}, the same time as an event of operation {other}"
                 ));
             }
         }
@@ -77,7 +77,7 @@ impl<O, R> Written<O, R> {
         let Written { operations: Operations { list: mut operations, moments }, events } = self;
         if let Some((moment, index)) = moments.0.last_key_value().filter(|(moment, _)| **moment >= events) {
             return Err(format!(
-                "the history counts {}, yet operation {index} has one at moment {moment}",
+                "the history declares {}, but operation {index} has an event at time {moment}",
                 plural(events, "event")
             ));
         }

@@ -1,13 +1,14 @@
-//! In which local states is a message alive? Where its delivery does something, and wherever such a state can follow.
+//! Computes where messages are alive: in each local state that can reach a state where their delivery has an
+//! effect.
 
-/// The local graph of one replica: for each local state the messages whose delivery does something there, as bits,
-/// and the local states that may follow.
+/// The input of the computation. For each local state: a bit set of the messages whose delivery has an effect
+/// there, and the successor states.
 pub(super) struct Acting {
     pub(super) acts: Vec<Box<[u64]>>,
     pub(super) successors: Vec<Vec<u32>>,
 }
 
-/// The bits of [`Acting::acts`], and of every local state that may follow.
+/// For each local state, the union of [`Acting::acts`] over that state and all states reachable from it.
 pub(super) fn alive(acting: Acting) -> Vec<Box<[u64]>> {
     let Acting { acts: mut alive, successors } = acting;
     let mut predecessors: Vec<Vec<u32>> = vec![Vec::new(); alive.len()];
@@ -16,7 +17,8 @@ pub(super) fn alive(acting: Acting) -> Vec<Box<[u64]>> {
             predecessors[*to as usize].push(from as u32);
         }
     }
-    // Successors come later than what they follow, mostly: going backwards, one pass does nearly all.
+    // Successors mostly have higher indices than their predecessors, so one backward pass does nearly all the
+    // work.
     let mut queue: Vec<u32> = (0..alive.len() as u32).collect();
     let mut queued = vec![true; alive.len()];
     while let Some(at) = queue.pop() {
@@ -31,7 +33,7 @@ pub(super) fn alive(acting: Acting) -> Vec<Box<[u64]>> {
     alive
 }
 
-/// Adds the bits of `from` to those of `into`; were any new?
+/// Adds the bits of `from` to those of `into`. Returns whether any were new.
 fn absorb(bits: &mut [Box<[u64]>], into: usize, from: usize) -> bool {
     let from = bits[from].clone();
     let mut grew = false;

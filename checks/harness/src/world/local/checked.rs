@@ -1,15 +1,15 @@
-//! A predicate that says which messages are dead, checked at every use.
+//! A user-supplied predicate for dead messages, verified at every use.
 //!
-//! A scope whose local graph is too large to close may state which messages are dead ([`Scope::dead`]). Nothing rests on
-//! the statement: a message that was dropped in a local state is tried there, and in every local state that the search
-//! reaches from it, over steps found before or after. If its delivery does anything in one of them, the result is void:
-//! the search is made again and keeps all messages of that variant.
+//! A scope whose local graph is too large to compute may declare which messages are dead ([`Scope::dead`]).
+//! The predicate is not trusted. A message dropped in a local state is test-delivered there, and in every
+//! local state that the search reaches from it, whether by earlier or later steps. If any such delivery has
+//! an effect, the result is void: the search restarts and keeps all messages of that variant.
 //!
 //! [`Scope::dead`]: super::super::Scope::dead
 
 use super::super::{Checkable, Envelope, Node, Shared};
 use super::parts::is_idle;
-use super::{Dead, Place};
+use super::{Dead, StateKey};
 use foldhash::fast::FixedState;
 use quorate_machine::Machine;
 use std::collections::{HashMap, HashSet};
@@ -17,10 +17,11 @@ use std::mem::{Discriminant, discriminant};
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Mutex, PoisonError, RwLock};
 
-/// Steps that a search may still take once its result is void, so that it refutes more than one message.
+/// The number of steps that a void search may still take, so that it can refute the predicate for several
+/// messages.
 const AFTER_REFUTATION: u64 = 20_000;
 
-/// Shards of the sets that every step looks into, so that threads rarely meet.
+/// The number of shards of the set that every step consults, to reduce contention.
 const SHARDS: usize = 64;
 
 /// An odd constant that spreads one of two digests before they are combined.
@@ -28,29 +29,29 @@ const MIX: u128 = 0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835;
 
 type Set = RwLock<HashSet<u128, FixedState>>;
 
-/// The predicate, and all that was dropped by it.
+/// The predicate, and a record of every message that it dropped.
 pub(crate) struct Checked<M: Machine> {
     predicate: Dead<M>,
     /// Variants of messages for which the predicate was refuted by earlier searches.
     kept: Vec<Discriminant<M::Message>>,
-    /// Pairs of local state and message that were dropped, and pairs of local states that are steps.
+    /// Keys of the (local state, dropped message) pairs and of the local steps that are already recorded.
     seen: Vec<Set>,
     record: Mutex<Record<M>>,
-    /// Steps since the first refutation, itself among them.
+    /// The number of steps since the first refutation, including that step.
     since: AtomicU64,
     pairs: AtomicU64,
 }
 
 /// The messages dropped in each local state, and the successors of that state.
 struct Record<M: Machine> {
-    index: HashMap<Place, u32, FixedState>,
-    places: Vec<Dropped<M>>,
+    index: HashMap<StateKey, u32, FixedState>,
+    states: Vec<Dropped<M>>,
     numbers: HashMap<u128, u32, FixedState>,
     envelopes: Vec<Shared<Envelope<M::Message>>>,
     refuted: Vec<Refuted<M>>,
 }
 
-/// A variant of messages for which the predicate was refuted, and a message that shows it.
+/// A message variant for which the predicate was refuted, with an example message.
 pub(crate) type Refuted<M> = (Discriminant<<M as Machine>::Message>, String);
 
 struct Dropped<M: Machine> {
@@ -63,7 +64,7 @@ impl<M: Checkable> Checked<M> {
     pub(in super::super) fn new(predicate: Dead<M>, kept: Vec<Discriminant<M::Message>>) -> Self {
         let record = Record {
             index: HashMap::default(),
-            places: Vec::new(),
+            states: Vec::new(),
             numbers: HashMap::default(),
             envelopes: Vec::new(),
             refuted: Vec::new(),
@@ -78,7 +79,8 @@ impl<M: Checkable> Checked<M> {
         }
     }
 
-    /// Is the message dead in the local state `node`, with its remaining crashes, as far as the predicate knows?
+    /// Whether the predicate declares the message dead in the local state `node` with `crashes` remaining
+    /// crashes.
     pub(crate) fn is_dead(
         &self,
         node: &Shared<Node<M>>,
@@ -91,25 +93,25 @@ impl<M: Checkable> Checked<M> {
         }
         if self.is_new(key(node, crashes) ^ envelope.digest().wrapping_mul(MIX)) {
             let mut record = self.record.lock().unwrap_or_else(PoisonError::into_inner);
-            let place = record.place(envelope.to.0, node, crashes);
+            let state = record.state(envelope.to.0, node, crashes);
             let number = record.number(envelope);
-            let tried = record.spread(vec![(place, number)]);
+            let tried = record.spread(vec![(state, number)]);
             self.account(&record, tried);
         }
         true
     }
 
-    /// The search takes a step from one local state of replica `id` to another.
+    /// Records a step of the search from one local state of replica `id` to another.
     pub(crate) fn step(&self, id: u16, from: (&Shared<Node<M>>, u8), to: (&Shared<Node<M>>, u8)) {
         let (before, after) = (key(from.0, from.1), key(to.0, to.1));
         if before == after || !self.is_new(before.rotate_left(1) ^ after.wrapping_mul(MIX)) {
             return;
         }
         let mut record = self.record.lock().unwrap_or_else(PoisonError::into_inner);
-        let (from, to) = (record.place(id, from.0, from.1), record.place(id, to.0, to.1));
-        if from != to && !record.places[from as usize].next.contains(&to) {
-            record.places[from as usize].next.push(to);
-            let dropped = record.places[from as usize].messages.clone();
+        let (from, to) = (record.state(id, from.0, from.1), record.state(id, to.0, to.1));
+        if from != to && !record.states[from as usize].next.contains(&to) {
+            record.states[from as usize].next.push(to);
+            let dropped = record.states[from as usize].messages.clone();
             let pairs = bits(&dropped).map(|number| (to, number)).collect();
             let tried = record.spread(pairs);
             self.account(&record, tried);
@@ -131,25 +133,25 @@ impl<M: Checkable> Checked<M> {
         shard.write().unwrap_or_else(PoisonError::into_inner).insert(key)
     }
 
-    /// Did a message that was dropped turn out to be alive?
+    /// Whether a dropped message turned out to be alive.
     pub(crate) fn is_refuted(&self) -> bool {
         self.since.load(Relaxed) > 0
     }
 
-    /// Is there nothing more to be learned from this search?
+    /// Whether the search is void and has used up its extra steps.
     pub(crate) fn is_over(&self) -> bool {
         self.is_refuted() && self.since.fetch_add(1, Relaxed) > AFTER_REFUTATION
     }
 
-    /// The variants of messages that were dropped and are alive, each with a message that shows it.
+    /// The message variants that were dropped although they are alive, each with an example.
     pub(crate) fn refuted(&self) -> Vec<Refuted<M>> {
         self.record.lock().unwrap_or_else(PoisonError::into_inner).refuted.clone()
     }
 
-    /// How many pairs of local state and dropped message were tried.
+    /// The number of local states, and the number of (local state, dropped message) pairs that were tested.
     pub(crate) fn tried(&self) -> (usize, u64) {
-        let places = self.record.lock().unwrap_or_else(PoisonError::into_inner).places.len();
-        (places, self.pairs.load(Relaxed))
+        let states = self.record.lock().unwrap_or_else(PoisonError::into_inner).states.len();
+        (states, self.pairs.load(Relaxed))
     }
 }
 
@@ -166,13 +168,13 @@ fn bits(words: &[u64]) -> impl Iterator<Item = u32> {
 }
 
 impl<M: Checkable> Record<M> {
-    fn place(&mut self, id: u16, node: &Shared<Node<M>>, crashes: u8) -> u32 {
-        let number = self.places.len() as u32;
-        let place = *self.index.entry((id, node.digest(), crashes)).or_insert(number);
-        if place == number {
-            self.places.push(Dropped { node: node.clone(), messages: Vec::new(), next: Vec::new() });
+    fn state(&mut self, id: u16, node: &Shared<Node<M>>, crashes: u8) -> u32 {
+        let number = self.states.len() as u32;
+        let state = *self.index.entry((id, node.digest(), crashes)).or_insert(number);
+        if state == number {
+            self.states.push(Dropped { node: node.clone(), messages: Vec::new(), next: Vec::new() });
         }
-        place
+        state
     }
 
     fn number(&mut self, envelope: &Shared<Envelope<M::Message>>) -> u32 {
@@ -184,12 +186,12 @@ impl<M: Checkable> Record<M> {
         number
     }
 
-    /// Tries these pairs of local state and message, and carries each to the local states that follow. Returns how many
-    /// pairs were new.
+    /// Tests these (local state, message) pairs, and propagates each message to the successor states. Returns
+    /// how many pairs were new.
     fn spread(&mut self, mut pairs: Vec<(u32, u32)>) -> u64 {
         let mut tried = 0;
-        while let Some((place, number)) = pairs.pop() {
-            let dropped = &mut self.places[place as usize];
+        while let Some((state, number)) = pairs.pop() {
+            let dropped = &mut self.states[state as usize];
             let word = number as usize / 64;
             if dropped.messages.len() <= word {
                 dropped.messages.resize(word + 1, 0);

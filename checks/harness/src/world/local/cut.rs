@@ -1,21 +1,21 @@
-//! A local graph that is cut at its limit: where it is open nothing is dropped, and a search that goes by it finds what a
-//! search without any reduction finds.
+//! Tests of a local graph that is truncated at its step limit. No message is dropped in its open (unexplored)
+//! states, and a search that uses it finds the same as an unreduced search.
 
 use super::super::{Scope, World, WorldModel};
-use super::Fate;
+use super::MessageStatus;
 use crate::engine::{Options, Report, graph, search};
 use quorate_machine::{Effects, Input, Machine, NodeId};
 use quorate_spec::Claims;
 use serde::{Deserialize, Serialize};
 
-/// Counts news that is newer than what it heard, and forgets by a crash what it heard.
+/// Counts each message that is higher than the last one it received. A crash makes it forget that message.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-struct Hearer {
+struct Receiver {
     id: NodeId,
     heard: u8,
 }
 
-impl Machine for Hearer {
+impl Machine for Receiver {
     type Config = ();
     type Message = u8;
     type Write = ();
@@ -26,7 +26,7 @@ impl Machine for Hearer {
     type TimerKind = ();
 
     fn recover((): &(), id: NodeId, _: &u8) -> Self {
-        Hearer { id, heard: 0 }
+        Receiver { id, heard: 0 }
     }
 
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
@@ -45,63 +45,63 @@ impl Machine for Hearer {
     }
 }
 
-type Hearers = WorldModel<Hearer, ()>;
+type Receivers = WorldModel<Receiver, ()>;
 
-/// News in number, of which a hearer that crashes once counts the first twice.
-fn hearers(reduced: bool, most: usize) -> Hearers {
+/// Three numbered messages and one crash, after which the receiver counts a message twice.
+fn receivers(reduced: bool, max_steps: usize) -> Receivers {
     let mut scope = Scope::new("hearers", 2, ());
     scope.requests = vec![1, 2, 3];
     (scope.crashes, scope.reduced) = (1, reduced);
-    let mut model = WorldModel::new(scope).claim(|claims: &mut Claims<Hearers>| {
-        claims.always("once", "no news is counted twice", |_, world: &World<Hearer, ()>| {
+    let mut model = WorldModel::new(scope).claim(|claims: &mut Claims<Receivers>| {
+        claims.always("once", "no message is counted twice", |_, world: &World<Receiver, ()>| {
             **world.node(NodeId(1)).durable() <= 3
         });
     });
-    model.most_local = most;
+    model.max_local_steps = max_steps;
     model
 }
 
-fn steps(report: &Report<Hearers>) -> Option<usize> {
+fn steps(report: &Report<Receivers>) -> Option<usize> {
     assert!(report.ended.is_complete() && report.remarks.failures.is_empty(), "{:?}", report.remarks);
     report.findings[0].verdict.run().map(|run| run.len())
 }
 
 #[test]
-fn in_the_open_part_of_a_graph_nothing_is_dropped() {
-    let whole = hearers(false, 0);
+fn a_truncated_local_graph_drops_no_message() {
+    let whole = receivers(false, 0);
     let all = graph(&whole, 100_000);
     assert_eq!(all.open, 0);
-    let uncut = hearers(true, usize::MAX).local_graph().expect("it has a graph");
+    let uncut = receivers(true, usize::MAX).local_graph().expect("the scope has a local graph");
     let (mut dead, mut cuts) = (0, 0);
-    for most in (0..uncut.steps).step_by(3).chain([usize::MAX]) {
-        let cut = hearers(true, most).local_graph().expect("it has a graph");
-        let is_open = cut.told().contains("of them open, where nothing is dropped");
-        assert!(is_open || cut.steps == uncut.steps, "{most} steps: {}", cut.told());
+    for max_steps in (0..uncut.steps).step_by(3).chain([usize::MAX]) {
+        let cut = receivers(true, max_steps).local_graph().expect("the scope has a local graph");
+        let is_open = cut.describe().contains("of them open, where no message is dropped");
+        assert!(is_open || cut.steps == uncut.steps, "{max_steps} steps: {}", cut.describe());
         cuts += usize::from(is_open);
         dead = 0;
         for world in &all.states {
             for sent in world.network().messages() {
                 let (node, crashes) = (world.node(sent.to), world.left().crashes.of(sent.to));
-                let fate = cut.fate(node, crashes, sent);
+                let status = cut.status(node, crashes, sent);
                 if !cut.is_closed(sent.to, node, crashes) {
-                    assert_eq!(fate, Fate::Alive, "{most} steps: {sent:?} in {node:?}");
+                    assert_eq!(status, MessageStatus::Alive, "{max_steps} steps: {sent:?} in {node:?}");
                 }
-                dead += usize::from(fate == Fate::Dead);
+                dead += usize::from(status == MessageStatus::Dead);
             }
         }
-        assert!(!is_open || dead == 0, "{most} steps: a graph that was cut drops nothing");
+        assert!(!is_open || dead == 0, "{max_steps} steps: a truncated graph must drop nothing");
     }
-    assert!(cuts > 5, "{cuts} of these graphs are cut");
-    assert!(dead > 0, "of the whole graph much is known");
+    assert!(cuts > 5, "expected more than 5 truncated graphs, got {cuts}");
+    assert!(dead > 0, "the complete graph must find dead messages");
 }
 
 #[test]
-fn a_search_by_a_graph_that_was_cut_finds_what_any_finds() {
-    let whole = search(&hearers(false, 0), &Options::single());
-    assert_eq!(steps(&whole), Some(7), "two news heard, a crash, and both again");
-    let uncut = hearers(true, usize::MAX).local_graph().expect("it has a graph").steps;
-    for most in (0..uncut + 9).step_by(5) {
-        let report = search(&hearers(true, most), &Options::single());
-        assert_eq!(steps(&report), steps(&whole), "{most} of {uncut} steps");
+fn a_search_with_a_truncated_graph_matches_the_unreduced_search() {
+    let whole = search(&receivers(false, 0), &Options::single());
+    assert_eq!(steps(&whole), Some(7), "expected a 7-step run that counts messages again after a crash");
+    let uncut = receivers(true, usize::MAX).local_graph().expect("the scope has a local graph").steps;
+    for max_steps in (0..uncut + 9).step_by(5) {
+        let report = search(&receivers(true, max_steps), &Options::single());
+        assert_eq!(steps(&report), steps(&whole), "{max_steps} of {uncut} steps");
     }
 }

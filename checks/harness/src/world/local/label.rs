@@ -1,23 +1,25 @@
 //! The events that must have happened before a local state or a message can exist.
 //!
-//! A label counts, for each replica, the timers that fired and the crashes that were suffered in the causal past, and
-//! says who was asked what. Two pasts that meet are joined; a past that spends more than the scope's budgets
-//! is impossible. Labels only prune: a smaller label allows more.
+//! A label summarizes a causal past. It counts the timer firings and crashes of each replica, and records
+//! which replica received which request. A delivery joins the labels of the receiver and of the message. A
+//! label that exceeds the scope's budgets is impossible. Labels only prune: a smaller label allows more
+//! steps.
 
 use super::super::{MAX_TIMER_BUDGETS, RemainingBudgets, Scope};
 use quorate_machine::{Machine, NodeId};
 
-/// Fields of a label; a scope that needs more is not reduced.
+/// The number of fields in a label. A scope that needs more is not reduced.
 const FIELDS: usize = 64;
 
-/// Labels that one local state or message keeps; beyond that they are merged into what they have in common.
-const KEPT: usize = 24;
+/// The maximum number of labels per local state or message. Beyond it, labels are merged into their common
+/// part.
+const MAX_LABELS: usize = 24;
 
 /// A causal past.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Label([u8; FIELDS]);
 
-/// A scope's budgets, and where a label counts each.
+/// A scope's budgets, and the layout of the label fields that count them.
 #[derive(Debug)]
 pub(in super::super) struct Budgets {
     replicas: usize,
@@ -29,7 +31,8 @@ pub(in super::super) struct Budgets {
 }
 
 impl Budgets {
-    /// The budgets of `scope`, in which clients ask `requests` times in all; `None` if no label can count them.
+    /// The budgets of `scope`, in which clients send `requests` requests in total; `None` if they do not fit
+    /// into a label.
     pub(in super::super) fn of<M: Machine, G>(scope: &Scope<M, G>, requests: usize) -> Option<Budgets> {
         let timers: Vec<u32> = scope.timer_totals().values().copied().collect();
         let replicas = usize::from(scope.replicas);
@@ -39,12 +42,14 @@ impl Budgets {
         (budgets.fields <= FIELDS && replicas < 255).then_some(budgets)
     }
 
-    /// Where the fields begin that are equal in all pasts or not set: foretold crashes, and who was asked what.
+    /// The index of the first field that is a fixed value instead of a counter. Such fields hold the crashes
+    /// chosen in advance and the receiver of each request. Two labels are compatible only if each such field
+    /// is equal or unset.
     fn fixed(&self) -> usize {
         self.replicas * (self.timers.len() + 1)
     }
 
-    /// The past of replica `id` at its start; `left` says which crashes are foretold.
+    /// The initial label of replica `id`. `left` holds the crashes chosen in advance, if any.
     pub(super) fn start(&self, id: NodeId, left: &RemainingBudgets) -> Label {
         let mut label = Label([0; FIELDS]);
         if self.foretold {
@@ -53,7 +58,7 @@ impl Budgets {
         label
     }
 
-    /// The past that allows everything.
+    /// The empty label, which allows every step.
     pub(super) fn nothing(&self) -> Label {
         Label([0; FIELDS])
     }
@@ -74,7 +79,7 @@ impl Budgets {
         self.fits(&both, crashes_left).then_some(both)
     }
 
-    /// After replica `id` spent what `used` says.
+    /// The label after replica `id` uses the budgets in `used`; `None` if that exceeds them.
     pub(super) fn spend(&self, label: &Label, id: NodeId, used: &Used, crashes_left: u8) -> Option<Label> {
         let (mut label, id, kinds) = (*label, usize::from(id.0), self.timers.len());
         if let Some(kind) = used.timer {
@@ -117,23 +122,23 @@ impl Budgets {
         common
     }
 
-    /// Adds a past to the least ones of a place; `false` if one of them allows as much.
+    /// Adds `new` to a set of minimal labels. Returns `false` if one of them already allows as much.
     pub(super) fn add(&self, labels: &mut Vec<Label>, new: Label) -> bool {
         if labels.iter().any(|label| self.allows(label, &new)) {
             return false;
         }
         labels.retain(|label| !self.allows(&new, label));
-        if labels.len() < KEPT {
+        if labels.len() < MAX_LABELS {
             labels.push(new);
             return true;
         }
-        // The two that have most in common become one.
+        // The set is full: merge the new label with the most similar one.
         let weight = |label: &Label| label.0.iter().filter(|field| **field != 0).count();
         let common = labels.iter().map(|label| self.common(label, &new)).max_by_key(weight).unwrap_or(new);
         self.add(labels, common)
     }
 
-    /// Does `one` allow all that `other` allows?
+    /// Whether `one` allows every step that `other` allows.
     fn allows(&self, one: &Label, other: &Label) -> bool {
         let fixed = self.fixed();
         let fewer = one.0[..fixed].iter().zip(&other.0[..fixed]).all(|(one, other)| one <= other);

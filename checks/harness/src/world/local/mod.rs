@@ -1,22 +1,26 @@
-//! Messages that no longer matter, found by asking the code that is searched.
+//! The dead-message reduction: finds the messages that can no longer have an effect, by running the code
+//! under test.
 //!
-//! On a monotone network every message ever sent is part of the state, and most soon stop mattering: their receiver
-//! will never react to them again. Dropping those merges states that behave alike, ten to fifteen times fewer in the
-//! scopes of the Paxos core. Whether a message still matters is not stated by hand, because a statement describes the
-//! correct code and hides the defects of wrong code. It is derived in three steps:
+//! On a monotone network every message ever sent is part of the state, but most soon become irrelevant: their
+//! receiver will never react to them again. Dropping them merges equivalent states, which shrinks the Paxos
+//! core's scopes ten to fifteen times. Dead messages are derived instead of declared by hand, because a
+//! declaration describes the correct code and would hide defects. There are three steps:
 //!
-//! 1. Before a search, [`graph`] closes the *local graph*: every local state of every replica, under every message
-//!    that any replica may send, every timer, request, sync, crash and restart. [`web`] holds it, and [`label`] prunes
-//!    what the budgets of the scope exclude. The graph reaches at least what the search will reach.
-//! 2. [`alive`] marks a message as alive in every local state from which its receiver can get to a state where the
-//!    delivery does anything at all: changes the replica, sends, replies, writes or publishes. A message is dead in the
-//!    other local states. Delivering it there is a stutter, now and for ever.
-//! 3. The search drops dead messages, and checks at each step that the step is one of the graph. A step that is not
-//!    makes the result void: the step joins the graph, and the search is made again ([`Reduction::surprise`]).
+//! 1. Before a search, [`graph`] builds the *local graph*: every local state of every replica, under every
+//!    message that any replica may send, and every timer, request, sync, crash and restart. [`transitions`]
+//!    stores it, and [`label`] prunes what the scope's budgets exclude. The graph over-approximates the
+//!    search.
+//! 2. [`alive`] marks a message as alive in every local state from which its receiver can reach a state where
+//!    the delivery has any effect: a state change, send, reply, write or notice. The message is dead in all
+//!    other local states. Delivering it there, or in any later state, is a stutter.
+//! 3. The search drops dead messages, and checks that each of its steps is in the graph. A missing step makes
+//!    the result void: the step is added to the graph, and the search restarts ([`Reduction::note_missing`]).
 //!
-//! A scope whose local graph is too large may state which messages are dead; [`checked`] then tries every drop.
+//! A scope whose local graph is too large may declare which messages are dead; [`checked`] then verifies
+//! every drop.
 //!
-//! So every run of the whole world has a run of the reduced one with the same replicas, history and observations.
+//! So for every run of the unreduced world, the reduced world has a run with the same replica states, history
+//! and observations.
 
 mod alive;
 mod checked;
@@ -28,9 +32,9 @@ mod parts;
 mod transitions;
 
 pub(super) use checked::{Checked, Refuted};
-pub(super) use graph::{Builder, MOST_STEPS};
+pub(super) use graph::{Builder, MAX_STEPS};
 pub(super) use label::Budgets;
-pub(super) use parts::Surprise;
+pub(super) use parts::MissingStep;
 
 use super::{Checkable, Envelope, Node, Shared};
 use crate::plural::plural;
@@ -43,40 +47,40 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 /// Says whether delivering a message to this node can never have an effect again. The number counts the node's remaining crashes.
 pub type Dead<M> = fn(&Node<M>, u8, &Envelope<<M as Machine>::Message>) -> bool;
 
-/// A local state: replica, digest of its node, crashes that it may still suffer.
-type Place = (u16, u128, u8);
+/// Identifies a local state: the replica, the digest of its node, and its remaining crashes.
+type StateKey = (u16, u128, u8);
 
-/// Steps that a search may still take once its result is void, so that it collects more than one surprise.
-const AFTER_SURPRISE: u64 = 5_000;
+/// The number of steps that a void search may still take, so that it can collect several missing steps.
+const STEPS_AFTER_MISSING: u64 = 5_000;
 
 /// The local graph of one search, and the steps of the search that it lacks.
 pub(crate) struct Reduction<M: Machine> {
     graph: Closed,
     steps: usize,
-    surprises: Mutex<Vec<Surprise<M>>>,
-    since_surprise: AtomicU64,
+    missing_steps: Mutex<Vec<MissingStep<M>>>,
+    since_missing: AtomicU64,
 }
 
 /// A local graph that is ready for look-ups.
 struct Closed {
-    places: HashMap<Place, u32, FixedState>,
+    states: HashMap<StateKey, u32, FixedState>,
     messages: HashMap<u128, u32, FixedState>,
     /// For each local state, one bit for each message to its replica: is the message alive there?
     alive: Vec<Box<[u64]>>,
-    /// Local states whose successors are not all known, because the graph was cut.
+    /// For each local state: whether some successors are unknown, because the graph was truncated.
     open: Vec<bool>,
-    /// Was each message tried in each local state where the budgets allow it?
+    /// For each local state, one bit for each message: whether the message was test-delivered there.
     tried: Vec<Box<[u64]>>,
 }
 
 /// The status of a message in a local state, according to the graph.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Fate {
-    /// Nothing will ever come of its delivery.
+pub(crate) enum MessageStatus {
+    /// Its delivery will never have an effect.
     Dead,
-    /// Something may come of it, or nothing is known.
+    /// Its delivery may have an effect, or the graph does not know.
     Alive,
-    /// The graph does not know that the message can meet this local state: the graph is not complete.
+    /// The graph did not predict that the message can reach this local state, so the graph is incomplete.
     Unforeseen,
 }
 
@@ -85,80 +89,82 @@ fn bit(bits: &[u64], at: u32) -> bool {
 }
 
 impl<M: Checkable> Reduction<M> {
-    /// The fate of `envelope` while its receiver is in the local state `node` and may crash `crashes` more times.
-    pub(crate) fn fate(
+    /// The status of `envelope` while its receiver is in the local state `node` and may crash `crashes` more
+    /// times.
+    pub(crate) fn status(
         &self,
         node: &Shared<Node<M>>,
         crashes: u8,
         envelope: &Shared<Envelope<M::Message>>,
-    ) -> Fate {
-        self.graph.fate((envelope.to.0, node.digest(), crashes), envelope.digest(), node.driver().is_none())
+    ) -> MessageStatus {
+        self.graph.status((envelope.to.0, node.digest(), crashes), envelope.digest(), node.driver().is_none())
     }
 
-    /// Are the successors of this local state all known?
+    /// Whether all successors of this local state are known.
     pub(crate) fn is_closed(&self, id: NodeId, node: &Shared<Node<M>>, crashes: u8) -> bool {
         self.graph.closed((id.0, node.digest(), crashes)).is_some()
     }
 
-    /// Notes a step that the graph does not have. The result of this search is void from here on.
-    pub(crate) fn surprise(&self, surprise: Surprise<M>) {
-        self.since_surprise.fetch_max(1, Relaxed);
-        let mut known = self.surprises.lock().unwrap_or_else(|broken| broken.into_inner());
-        if !known.contains(&surprise) {
-            known.push(surprise);
+    /// Records a step that is missing from the graph. This makes the result of the search void.
+    pub(crate) fn note_missing(&self, missing: MissingStep<M>) {
+        self.since_missing.fetch_max(1, Relaxed);
+        let mut known = self.missing_steps.lock().unwrap_or_else(|broken| broken.into_inner());
+        if !known.contains(&missing) {
+            known.push(missing);
         }
     }
 
-    /// Is there nothing more to be learned from this search?
+    /// Whether the search is void and has used up its extra steps.
     pub(crate) fn is_over(&self) -> bool {
-        if self.since_surprise.load(Relaxed) == 0 {
+        if self.since_missing.load(Relaxed) == 0 {
             return false;
         }
-        self.since_surprise.fetch_add(1, Relaxed) > AFTER_SURPRISE
+        self.since_missing.fetch_add(1, Relaxed) > STEPS_AFTER_MISSING
     }
 
-    /// Did the search take a step that the graph does not have?
+    /// Whether the search took a step that is missing from the graph.
     pub(crate) fn is_void(&self) -> bool {
-        self.since_surprise.load(Relaxed) > 0
+        self.since_missing.load(Relaxed) > 0
     }
 
-    /// The steps that the graph did not have.
-    pub(crate) fn surprises(&self) -> Vec<Surprise<M>> {
-        self.surprises.lock().unwrap_or_else(|broken| broken.into_inner()).clone()
+    /// The steps that were missing from the graph.
+    pub(crate) fn missing_steps(&self) -> Vec<MissingStep<M>> {
+        self.missing_steps.lock().unwrap_or_else(|broken| broken.into_inner()).clone()
     }
 
-    /// The reduction as verdicts name it.
-    pub(crate) fn told(&self) -> String {
-        self.graph.told(self.steps)
+    /// Describes the reduction, for reports.
+    pub(crate) fn describe(&self) -> String {
+        self.graph.describe(self.steps)
     }
 }
 
 impl Closed {
-    /// The number of a local state, if its successors are all known.
-    fn closed(&self, place: Place) -> Option<usize> {
-        self.places.get(&place).map(|at| *at as usize).filter(|at| !self.open[*at])
+    /// The index of a local state, if all its successors are known.
+    fn closed(&self, state: StateKey) -> Option<usize> {
+        self.states.get(&state).map(|at| *at as usize).filter(|at| !self.open[*at])
     }
 
-    /// The fate of the message with this digest in a local state, in which the replica may be down.
-    fn fate(&self, place: Place, message: u128, is_down: bool) -> Fate {
-        let Some(at) = self.closed(place) else { return Fate::Alive };
+    /// The status of the message with this digest in a local state. `is_down` says whether the replica is
+    /// down there.
+    fn status(&self, state: StateKey, message: u128, is_down: bool) -> MessageStatus {
+        let Some(at) = self.closed(state) else { return MessageStatus::Alive };
         match self.messages.get(&message) {
-            Some(&message) if bit(&self.alive[at], message) => Fate::Alive,
-            Some(&message) if is_down || bit(&self.tried[at], message) => Fate::Dead,
-            _ => Fate::Unforeseen,
+            Some(&message) if bit(&self.alive[at], message) => MessageStatus::Alive,
+            Some(&message) if is_down || bit(&self.tried[at], message) => MessageStatus::Dead,
+            _ => MessageStatus::Unforeseen,
         }
     }
 
-    fn told(&self, steps: usize) -> String {
+    fn describe(&self, steps: usize) -> String {
         let open = self.open.iter().filter(|open| **open).count();
         let cut = if open > 0 {
-            format!(" ({open} of them open, where nothing is dropped)")
+            format!(" ({open} of them open, where no message is dropped)")
         } else {
             String::new()
         };
         format!(
             "by a local graph of {}{cut} and {}",
-            plural(self.places.len(), "state"),
+            plural(self.states.len(), "state"),
             plural(steps, "step")
         )
     }

@@ -1,4 +1,4 @@
-//! The steps that a local graph lacks, and the deliveries that it need not keep.
+//! Steps that are missing from a local graph, and the test for deliveries that have no effect.
 
 use super::super::{
     Checkable, Envelope, Node, Shared,
@@ -7,9 +7,9 @@ use super::super::{
 use quorate_machine::{Driver, Machine, NodeId, Output};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-/// A local step that a search took and the graph did not have.
+/// A local step that a search took but that is missing from the graph.
 #[derive(Clone, PartialEq)]
-pub(crate) struct Surprise<M: Machine> {
+pub(crate) struct MissingStep<M: Machine> {
     pub(crate) id: NodeId,
     pub(crate) node: Shared<Node<M>>,
     pub(crate) crashes: u8,
@@ -17,8 +17,8 @@ pub(crate) struct Surprise<M: Machine> {
     pub(crate) cut: Option<Cut>,
 }
 
-/// Does nothing at all come of this delivery? Most deliveries of a local graph are of this kind, and nothing is hashed
-/// and nothing kept for them. `scratch` is equal to the node's driver afterwards, or gone.
+/// Whether this delivery has no effect at all. Most deliveries in a local graph have none, so they are
+/// neither hashed nor stored. Afterwards `scratch` either equals the node's driver or is `None`.
 pub(super) fn is_idle<M: Checkable>(
     node: &Shared<Node<M>>,
     envelope: &Shared<Envelope<M::Message>>,
@@ -31,7 +31,8 @@ pub(super) fn is_idle<M: Checkable>(
         own.message(envelope.from, envelope.message.clone(), &mut out);
         own == *driver
     }));
-    // The driver keeps the table of armed timers, and no clock runs: an order to it shows only in the table.
+    // A world has no real clock, so setting or cancelling a timer matters only if it changes the driver's set
+    // of armed timers.
     let shows = |output: &Output<M>| !matches!(output, Output::SetTimer(_) | Output::CancelTimer(_));
     let is_idle = !out.iter().any(shows) && matches!(handled, Ok(true));
     *scratch = is_idle.then_some(own);

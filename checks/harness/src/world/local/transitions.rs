@@ -1,9 +1,9 @@
-//! A local graph without its contents: states and messages by number, the steps between them, and the pasts that lead to each.
-//! Nothing here has the type of a machine, so it is compiled once.
+//! The structure of a local graph: states and messages by index, the steps between them, and their labels
+//! (causal pasts). Nothing here depends on the machine's type, so it is compiled once.
 
 use super::alive::{Acting, alive};
 use super::label::{Budgets, Label, Used};
-use super::{Closed, Place, bit};
+use super::{Closed, StateKey, bit};
 use foldhash::fast::FixedState;
 use quorate_machine::NodeId;
 use std::collections::{HashMap, VecDeque};
@@ -15,19 +15,19 @@ pub(super) struct Local {
     labels: Vec<Label>,
     is_dirty: bool,
     pub(super) is_begun: bool,
-    /// Messages that were delivered here, one bit each, and those whose delivery did something.
+    /// Bit sets of the messages that were delivered here, and of those whose delivery had an effect.
     tried: Vec<u64>,
     acts: Vec<u64>,
     edges: Vec<Edge>,
 }
 
-/// A local step that does something.
+/// A local step that has an effect.
 pub(super) struct Edge {
     pub(super) message: Option<u32>,
     pub(super) used: Used,
     pub(super) to: u32,
     pub(super) sends: Box<[(NodeId, u32)]>,
-    /// A search took it: no label is asked.
+    /// Whether a search took this step. Labels then do not restrict it.
     pub(super) is_forced: bool,
 }
 
@@ -36,26 +36,26 @@ pub(super) struct Edge {
 struct Incoming {
     labels: Vec<Label>,
     is_dirty: bool,
-    /// Where its delivery does something: local states, and the edge in each.
+    /// Where its delivery has an effect, as (local state, edge index) pairs.
     acts_at: Vec<(u32, u32)>,
 }
 
-/// A local state, or a message to a replica, that has a new past.
+/// A work item: a local state, or a message to a replica, that got a new label.
 pub(super) enum Dirty {
-    Place(u32),
+    State(u32),
     Message(NodeId, u32),
 }
 
 /// The graph under construction.
-pub(super) struct Web {
+pub(super) struct LocalGraph {
     pub(super) budgets: Budgets,
-    pub(super) places: Vec<Local>,
+    pub(super) states: Vec<Local>,
     /// The local states of each replica.
     pub(super) of: Vec<Vec<u32>>,
-    index: HashMap<Place, u32, FixedState>,
+    index: HashMap<StateKey, u32, FixedState>,
     inboxes: Vec<Vec<Incoming>>,
     message_index: HashMap<u128, u32, FixedState>,
-    dirty_places: VecDeque<u32>,
+    dirty_states: VecDeque<u32>,
     dirty_messages: VecDeque<(NodeId, u32)>,
 }
 
@@ -67,27 +67,27 @@ fn set(bits: &mut Vec<u64>, at: u32) {
     bits[word] |= 1 << (at % 64);
 }
 
-impl Web {
+impl LocalGraph {
     pub(super) fn new(budgets: Budgets, replicas: usize) -> Self {
-        Web {
+        LocalGraph {
             budgets,
-            places: Vec::new(),
+            states: Vec::new(),
             of: vec![Vec::new(); replicas],
             index: HashMap::default(),
             inboxes: vec![Vec::new(); replicas],
             message_index: HashMap::default(),
-            dirty_places: VecDeque::new(),
+            dirty_states: VecDeque::new(),
             dirty_messages: VecDeque::new(),
         }
     }
 
-    /// The number of a local state. A new one gets the next number.
-    pub(super) fn place(&mut self, id: NodeId, digest: u128, crashes: u8) -> u32 {
-        let number = self.places.len() as u32;
-        let place = *self.index.entry((id.0, digest, crashes)).or_insert(number);
-        if place == number {
+    /// The index of a local state, which is added if it is new.
+    pub(super) fn state(&mut self, id: NodeId, digest: u128, crashes: u8) -> u32 {
+        let number = self.states.len() as u32;
+        let state = *self.index.entry((id.0, digest, crashes)).or_insert(number);
+        if state == number {
             self.of[usize::from(id.0)].push(number);
-            self.places.push(Local {
+            self.states.push(Local {
                 id,
                 crashes,
                 labels: Vec::new(),
@@ -98,11 +98,11 @@ impl Web {
                 edges: Vec::new(),
             });
         }
-        place
+        state
     }
 
-    /// The number of a message among those to its receiver. A new one gets the next number.
-    pub(super) fn letter(&mut self, to: NodeId, digest: u128) -> u32 {
+    /// The index of a message in its receiver's inbox. The message is added if it is new.
+    pub(super) fn intern_message(&mut self, to: NodeId, digest: u128) -> u32 {
         let inbox = &mut self.inboxes[usize::from(to.0)];
         let number = inbox.len() as u32;
         let known = *self.message_index.entry(digest).or_insert(number);
@@ -112,11 +112,11 @@ impl Web {
         known
     }
 
-    pub(super) fn reach(&mut self, place: u32, label: Label) {
-        let local = &mut self.places[place as usize];
+    pub(super) fn reach(&mut self, state: u32, label: Label) {
+        let local = &mut self.states[state as usize];
         if self.budgets.add(&mut local.labels, label) && !local.is_dirty {
             local.is_dirty = true;
-            self.dirty_places.push_back(place);
+            self.dirty_states.push_back(state);
         }
     }
 
@@ -130,65 +130,65 @@ impl Web {
 
     /// Takes the next piece of work, local states first.
     pub(super) fn next_dirty(&mut self) -> Option<Dirty> {
-        if let Some(place) = self.dirty_places.pop_front() {
-            self.places[place as usize].is_dirty = false;
-            return Some(Dirty::Place(place));
+        if let Some(state) = self.dirty_states.pop_front() {
+            self.states[state as usize].is_dirty = false;
+            return Some(Dirty::State(state));
         }
         let (to, number) = self.dirty_messages.pop_front()?;
         self.inboxes[usize::from(to.0)][number as usize].is_dirty = false;
         Some(Dirty::Message(to, number))
     }
 
-    /// Can the message meet the local state, and was it not tried there yet?
-    pub(super) fn is_due(&self, place: u32, number: u32) -> bool {
-        let Local { id, crashes, labels, tried, .. } = &self.places[place as usize];
+    /// Whether the labels allow the message in this local state, and it was not delivered there yet.
+    pub(super) fn is_due(&self, state: u32, number: u32) -> bool {
+        let Local { id, crashes, labels, tried, .. } = &self.states[state as usize];
         let sent = &self.inboxes[usize::from(id.0)][number as usize].labels;
         let meets = |here: &Label| sent.iter().any(|sent| self.budgets.join(here, sent, *crashes).is_some());
         !bit(tried, number) && labels.iter().any(meets)
     }
 
-    /// The message was delivered in this local state.
-    pub(super) fn tried(&mut self, place: u32, number: u32) {
-        set(&mut self.places[place as usize].tried, number);
+    /// Records that the message was delivered in this local state.
+    pub(super) fn tried(&mut self, state: u32, number: u32) {
+        set(&mut self.states[state as usize].tried, number);
     }
 
-    /// The delivery of the message does something in this local state.
-    pub(super) fn acts(&mut self, place: u32, number: u32) {
-        set(&mut self.places[place as usize].acts, number);
+    /// Records that the delivery of the message has an effect in this local state.
+    pub(super) fn acts(&mut self, state: u32, number: u32) {
+        set(&mut self.states[state as usize].acts, number);
     }
 
-    /// Adds a step of a local state, and returns its number there.
-    pub(super) fn add(&mut self, place: u32, edge: Edge) -> usize {
-        let local = &mut self.places[place as usize];
+    /// Adds an edge from a local state, and returns its index among that state's edges.
+    pub(super) fn add(&mut self, state: u32, edge: Edge) -> usize {
+        let local = &mut self.states[state as usize];
         let at = local.edges.len();
         if let Some(number) = edge.message {
-            self.inboxes[usize::from(local.id.0)][number as usize].acts_at.push((place, at as u32));
+            self.inboxes[usize::from(local.id.0)][number as usize].acts_at.push((state, at as u32));
         }
         local.edges.push(edge);
         at
     }
 
-    /// Carries the pasts of a local state over all its steps.
-    pub(super) fn follow_from(&mut self, place: u32) {
-        for edge in 0..self.places[place as usize].edges.len() {
-            self.follow(place, edge);
+    /// Propagates the labels of a local state along all its edges.
+    pub(super) fn follow_from(&mut self, state: u32) {
+        for edge in 0..self.states[state as usize].edges.len() {
+            self.follow(state, edge);
         }
     }
 
-    /// Carries the pasts of a message over all its deliveries.
+    /// Propagates the labels of a message along all edges that deliver it.
     pub(super) fn follow_message(&mut self, to: NodeId, number: u32) {
         for at in 0..self.inboxes[usize::from(to.0)][number as usize].acts_at.len() {
-            let (place, edge) = self.inboxes[usize::from(to.0)][number as usize].acts_at[at];
-            self.follow(place, edge as usize);
+            let (state, edge) = self.inboxes[usize::from(to.0)][number as usize].acts_at[at];
+            self.follow(state, edge as usize);
         }
     }
 
-    /// Carries the pasts of a local state over one of its steps.
-    pub(super) fn follow(&mut self, place: u32, edge: usize) {
-        let Local { id, crashes, labels, edges, .. } = &self.places[place as usize];
+    /// Propagates the labels of a local state along one of its edges.
+    pub(super) fn follow(&mut self, state: u32, edge: usize) {
+        let Local { id, crashes, labels, edges, .. } = &self.states[state as usize];
         let Edge { message, used, to, is_forced, .. } = &edges[edge];
         let (id, to, crashes) = (*id, *to, *crashes);
-        let after = self.places[to as usize].crashes;
+        let after = self.states[to as usize].crashes;
         let mut pasts = Vec::new();
         let mut add = |past: &Label| {
             pasts.extend(self.budgets.spend(past, id, used, after));
@@ -205,27 +205,28 @@ impl Web {
             }
         }
         for past in pasts {
-            if to != place {
+            if to != state {
                 self.reach(to, past);
             }
-            for at in 0..self.places[place as usize].edges[edge].sends.len() {
-                let (to, number) = self.places[place as usize].edges[edge].sends[at];
+            for at in 0..self.states[state as usize].edges[edge].sends.len() {
+                let (to, number) = self.states[state as usize].edges[edge].sends[at];
                 self.send(to, number, past);
             }
         }
     }
 
     pub(super) fn finish(self) -> Closed {
-        // States that were not followed may send messages that no place has been tried with, so a cut graph says nothing of any.
-        let is_cut = !self.dirty_places.is_empty() || !self.dirty_messages.is_empty();
-        let open = vec![is_cut; self.places.len()];
+        // Unexplored states may send messages that were tested nowhere, so in a truncated graph every state
+        // counts as open.
+        let is_cut = !self.dirty_states.is_empty() || !self.dirty_messages.is_empty();
+        let open = vec![is_cut; self.states.len()];
         let widths: Vec<usize> = self.inboxes.iter().map(|inbox| inbox.len().div_ceil(64)).collect();
         let wide = |mut bits: Vec<u64>, id: NodeId| -> Box<[u64]> {
             bits.resize(widths[usize::from(id.0)], 0);
             bits.into()
         };
         let (mut acts, mut successors, mut tried) = (Vec::new(), Vec::new(), Vec::new());
-        for (local, open) in self.places.into_iter().zip(&open) {
+        for (local, open) in self.states.into_iter().zip(&open) {
             let bits = if *open { vec![u64::MAX; widths[usize::from(local.id.0)]] } else { local.acts };
             acts.push(wide(bits, local.id));
             tried.push(wide(local.tried, local.id));
@@ -235,6 +236,6 @@ impl Web {
             successors.push(next);
         }
         let alive = alive(Acting { acts, successors });
-        Closed { places: self.index, messages: self.message_index, alive, open, tried }
+        Closed { states: self.index, messages: self.message_index, alive, open, tried }
     }
 }

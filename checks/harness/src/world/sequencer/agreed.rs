@@ -1,4 +1,4 @@
-//! The sequencer as the service above it sees it.
+//! The sequencer's implementation of `Agreed`, the interface that a service uses.
 
 use super::{CommandId, FIRST, Notice, Request, Response, Sequencer};
 use quorate_machine::{Agreed, LogEvent, Outcome, Replicated};
@@ -34,7 +34,7 @@ impl<A: Replicated> Agreed for Sequencer<A> {
         Sequencer::applied(self)
     }
 
-    /// Server 0 sends an entry to the others when it is on its disk, and applies it before.
+    /// Server 0 applies an entry before it is durable. The other servers receive it only once it is durable.
     fn is_safe_when_applied(&self) -> bool {
         self.id != FIRST
     }

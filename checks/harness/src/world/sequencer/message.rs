@@ -6,35 +6,35 @@ use serde::{Deserialize, Serialize};
 /// The configuration, the same for every server.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Config {
-    /// How many servers there are. Their ids are `0..servers`, and server 0 orders.
+    /// The number of servers. Their ids are `0..servers`, and server 0 orders the commands.
     pub servers: u16,
-    /// Whether a server answers reads at once from the state that it has, without an index. No reliable log does that:
-    /// switch it on to see that the checks of a service notice.
+    /// Whether a server answers reads immediately from its local state, without a read index. This is a
+    /// deliberate defect: turn it on to verify that the checks of a service detect stale reads.
     pub stale_reads: bool,
-    /// The most entries that arrive together. A server applies them in one step, so a service is told of the first when the state has
-    /// the last already.
+    /// The maximum number of entries in one message. A server applies them in one step, so a service is
+    /// notified of the first entry when the state already includes the last.
     pub batch: u8,
 }
 
 impl Config {
-    /// A log that keeps its promises, for this number of servers. Entries arrive one by one.
+    /// A correct log with this number of servers, without batching.
     pub fn new(servers: u16) -> Self {
         Config { servers, stale_reads: false, batch: 1 }
     }
 
-    /// The last of these entries, as many as may travel together with the next one.
+    /// The suffix of `entries` that may be batched with the next entry.
     pub(super) fn before<C: Clone>(&self, entries: &[Entry<C>]) -> Vec<Entry<C>> {
-        let most = usize::from(self.batch).saturating_sub(1);
-        entries[entries.len().saturating_sub(most)..].to_vec()
+        let max = usize::from(self.batch).saturating_sub(1);
+        entries[entries.len().saturating_sub(max)..].to_vec()
     }
 }
 
-/// Names one command of one client. The same in every attempt, and never the same for two commands.
+/// The request id of a command. It is the same in every attempt, and unique to the command.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct CommandId {
-    /// The client: a server that proposes for its own clients, or one of these.
+    /// The client: either a server that proposes on behalf of its own clients, or one of those clients.
     pub client: u64,
-    /// The client's number for the command.
+    /// The client's sequence number for the command.
     pub sequence: u64,
 }
 
@@ -43,12 +43,12 @@ pub struct CommandId {
 pub enum Entry<C> {
     /// A command takes effect.
     Command {
-        /// Its name.
+        /// The id of the command.
         stamp: CommandId,
         /// The command.
         command: C,
     },
-    /// A client leaves the client table.
+    /// A client is evicted from the client table.
     Evict {
         /// The client.
         client: u64,
@@ -58,41 +58,41 @@ pub enum Entry<C> {
 /// A message between servers. `C` is a command, `O` its output, `K` a chunk of a snapshot.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Message<C, O, K> {
-    /// To server 0: this command is to be ordered, unless it was.
+    /// To server 0: append this command, unless it is a duplicate.
     Propose {
-        /// Its name.
+        /// The id of the command.
         stamp: CommandId,
         /// The command.
         command: C,
     },
     /// From server 0: these are the entries from `first`.
     Entries {
-        /// The place of the first.
+        /// The index of the first entry.
         first: u64,
         /// The entries, in order.
         entries: Vec<Entry<C>>,
     },
     /// From server 0: this is the state after every entry before `index`.
     Snapshot {
-        /// The first place that is not in it.
+        /// The first index that the snapshot does not cover.
         index: u64,
         /// The state, in chunks.
         state: Vec<K>,
-        /// The client table: commands with their places and outputs.
+        /// The client table: command ids with their log indices and outputs.
         table: Vec<(CommandId, (u64, O))>,
         /// The clients that were evicted.
         evicted: Vec<u64>,
     },
-    /// To server 0: a read wants its index.
+    /// To server 0: requests a read index.
     AskIndex {
-        /// The read.
+        /// The id of the read.
         id: RequestId,
     },
     /// From server 0: a read must see every entry before `index`.
     Index {
-        /// The read.
+        /// The id of the read.
         id: RequestId,
-        /// The index.
+        /// The read index.
         index: u64,
     },
 }
@@ -100,48 +100,48 @@ pub enum Message<C, O, K> {
 /// A request to a server. `C` is a command.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Request<C> {
-    /// Execute a command once. After [`Response::Lost`] ask again, any server, under the same stamp.
+    /// Executes a command once. After [`Response::Lost`], retry on any server with the same `stamp`.
     Propose {
-        /// Its name.
+        /// The id of the command.
         stamp: CommandId,
         /// The command.
         command: C,
     },
-    /// Say when [`Sequencer::state`](super::Sequencer::state) has seen every command that any server answered before this
-    /// was asked.
+    /// A read barrier. The response comes once [`Sequencer::state`](super::Sequencer::state) includes every
+    /// command that any server acknowledged before this request.
     Read,
 }
 
-/// The answer to a request. `O` is the output of a command.
+/// The response to a request. `O` is the output of a command.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Response<O> {
     /// The command took effect, now or earlier.
     Done {
-        /// Its place.
+        /// The log index of the command.
         index: u64,
         /// The output that it had when it took effect.
         output: O,
     },
-    /// Now is the time to read: the state has seen enough.
+    /// The state is now fresh enough for the read.
     Read {
         /// Every entry before this one is applied.
         index: u64,
     },
-    /// The client was evicted. Nobody can tell it what became of its command.
+    /// The client was evicted, so the outcome of its command is unknown.
     Refused,
-    /// No answer will come. The command may have taken effect, and may yet.
+    /// No result will come. The command may have taken effect, or may still do so.
     Lost,
 }
 
-/// An announcement to the service above, in the order of the log. `C` is a command, `O` its output, `D` a change.
+/// A notice to the service above, in log order. `C` is a command, `O` its output, `D` a change.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Notice<C, O, D> {
     /// A command took effect on this server. The notice comes before the response to the client that waits for it, and
     /// [`Sequencer::state`](super::Sequencer::state) holds the changes by then.
     Applied {
-        /// Its place.
+        /// The log index of the command.
         index: u64,
-        /// Its name.
+        /// The id of the command.
         stamp: CommandId,
         /// The command.
         command: C,
@@ -150,9 +150,9 @@ pub enum Notice<C, O, D> {
         /// Its changes, in order.
         changes: Vec<D>,
     },
-    /// A client left the client table.
+    /// A client was evicted from the client table.
     Evicted {
-        /// The place of its eviction.
+        /// The log index of the eviction.
         index: u64,
         /// The client.
         client: u64,
@@ -165,21 +165,21 @@ pub enum Notice<C, O, D> {
     },
 }
 
-/// A timer, which stands for something that can happen to a log. The scope of a world says how often each may fire; one that
-/// it does not name never fires.
+/// A timer that injects an event which a real log can produce. The world's scope says how often each kind may
+/// fire; a kind without a budget never fires.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Timer {
-    /// A server loses the answers to everything that waits there, as by a change of leader.
+    /// A server fails all its pending requests with [`Response::Lost`], as in a leader change.
     Lose,
     /// Server 0 sends the others a snapshot.
     Snapshot,
-    /// Server 0 evicts this client, which has had a command ordered.
+    /// Server 0 evicts this client, which has a command in the log.
     Evict(u64),
 }
 
 /// A message between servers of `A`.
 pub type MessageOf<A> =
     Message<<A as Replicated>::Command, <A as Replicated>::Output, <A as Replicated>::Chunk>;
-/// An announcement of a server of `A`.
+/// A notice from a server of `A`.
 pub type NoticeOf<A> =
     Notice<<A as Replicated>::Command, <A as Replicated>::Output, <A as Replicated>::Change>;

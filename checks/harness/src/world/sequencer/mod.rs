@@ -1,26 +1,27 @@
-//! A log that is agreed on without a protocol: what a service is searched on instead of Paxos.
+//! A replicated log without a consensus protocol, which replaces Paxos when a service is model-checked.
 //!
-//! A service on three full Paxos replicas has too many states for any search, and nearly all of them are about Paxos. A
-//! [`Sequencer`] promises the same as a replicated log and does the least for it: server 0 gives each command its place,
-//! and every server applies the commands in that order, at its own pace.
+//! A service on three full Paxos replicas has too many states for any search, and nearly all of them concern
+//! Paxos. A [`Sequencer`] gives the guarantees of a replicated log with minimal state: server 0 assigns each
+//! command its index, and every server applies the commands in that order, at its own pace.
 //!
-//! | what a service on a replicated log meets | how it comes about here |
+//! | what a service on a replicated log must handle | how the sequencer produces it |
 //! |---|---|
-//! | its server is behind | its entries are still on their way |
+//! | its server lags | its entries are still in flight |
 //! | its server applies several entries at once | [`Config::batch`] |
-//! | its server is brought forward and never sees the entries in between | [`Timer::Snapshot`] |
-//! | an answer is lost, although the command may have taken effect | [`Timer::Lose`], or a crash |
-//! | a retry is answered as the first time | the client table |
+//! | its server is caught up by snapshot and never sees the entries in between | [`Timer::Snapshot`] |
+//! | a response is lost, although the command may have taken effect | [`Timer::Lose`], or a crash |
+//! | a retry gets the original response | the client table |
 //! | a client is no longer in the client table | [`Timer::Evict`] |
-//! | a read must see what was answered before | [`Request::Read`] |
-//! | its server comes back with an earlier state | a crash: server 0 alone has a disk |
+//! | a read must see every acknowledged command | [`Request::Read`] |
+//! | its server restarts with an earlier state | a crash: only server 0 has a disk |
 //!
-//! On a monotone network, where an entry that was sent can always arrive, a server takes its next entry and ignores all
-//! others. So what is under way to a server is one position, whatever was sent. On a lossy network a server that misses an
-//! entry waits for a snapshot.
+//! A server accepts only its next entry and ignores all others. On a monotone network a sent entry can always
+//! arrive, so the messages in flight to a server amount to a single log position. On a lossy network a server
+//! that misses an entry waits for a snapshot.
 //!
-//! Server 0 is always up to date and answers at once. So it is the others whose clients see a log at work: commands under
-//! way, answers lost, states that lag. A service with one server has two here, and no client asks server 0.
+//! Server 0 is always up to date and responds immediately. So only clients of the other servers see commands
+//! in flight, lost responses and lagging state. To check a single-server service, use two servers and send no
+//! requests to server 0.
 
 mod agreed;
 mod message;
@@ -31,13 +32,13 @@ use quorate_flat::{Map, Set};
 use quorate_machine::{Effects, Input, Machine, NodeId, Replicated, RequestId};
 use serde::{Deserialize, Serialize};
 
-/// The server that orders.
+/// The server that orders the commands.
 const FIRST: NodeId = NodeId(0);
 
-/// One server of an agreed log, with its own copy of `A`.
+/// One server of the log, with its own copy of the state machine `A`.
 ///
-/// It is a [`Machine`], and so a world can hold it as it is. A service contains one: it hands on what concerns the log and
-/// does what the log wants done, as it would with a server of Paxos.
+/// It is a [`Machine`], so a world can run it directly. A service embeds one, forwards the log's inputs to it
+/// and performs its effects, as it would with a Paxos server.
 ///
 /// ```
 /// use quorate::world::sequencer::{Config, Notice, Request, Response, Sequencer, CommandId};
@@ -84,12 +85,12 @@ const FIRST: NodeId = NodeId(0);
 /// let request = Request::Propose { stamp, command: () };
 /// log.handle(Input::Request { id: RequestId(0), request }, &mut effects);
 ///
-/// // A service answers its own clients where the log replies, and tells those who watch where the log publishes.
+/// // A service turns the log's replies into client replies, and its notices into watch events.
 /// for effect in effects.drain() {
 ///     match effect {
 ///         Effect::Publish(Notice::Applied { index, output, .. }) => assert_eq!((index, output), (0, 1)),
 ///         Effect::Reply { response, .. } => assert_eq!(response, Response::Done { index: 0, output: 1 }),
-///         // To be done as the log says; messages and timers in the service's own.
+///         // A service forwards these effects, wrapping messages and timers in its own types.
 ///         Effect::Persist(_) | Effect::Barrier | Effect::SetTimer(_) | Effect::CancelTimer(_) => {}
 ///         other => panic!("{other:?}"),
 ///     }
@@ -97,7 +98,7 @@ const FIRST: NodeId = NodeId(0);
 /// assert_eq!(log.state().query(&()), 1);
 /// ```
 ///
-/// A service that names its own requests to the log must not use the name of a read again, not even after a crash.
+/// A service that assigns its own request ids must never reuse the id of a read, not even after a crash.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct Sequencer<A: Replicated> {
@@ -106,27 +107,26 @@ pub struct Sequencer<A: Replicated> {
     /// Every entry before this one is applied.
     applied: u64,
     state: A,
-    /// The client table: the place and the output of each command, until its client is evicted.
+    /// The client table: the index and the output of each command, until its client is evicted.
     table: Map<CommandId, (u64, A::Output)>,
     evicted: Set<u64>,
-    /// On server 0: the entries that may travel together with the next one.
+    /// On server 0: the recent entries that may be batched with the next one.
     newest: Vec<Entry<A::Command>>,
     waiting: Map<RequestId, Waiting>,
-    /// On server 0: the reads of other servers that have their index. A read that asks again, because the network repeats
-    /// itself, gets no second one.
+    /// On server 0: the reads of other servers that already got a read index, to ignore duplicates.
     indexed: Set<(NodeId, RequestId)>,
 }
 
 /// The event that a request waits for.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 enum Waiting {
-    /// For this command to take effect.
+    /// Waits for this command to take effect.
     Command(CommandId),
-    /// For an index, and then until everything before it is applied.
+    /// Waits for a read index, and then until every entry before it is applied.
     Read(Option<u64>),
 }
 
-// To look at.
+// Accessors.
 impl<A: Replicated> Sequencer<A> {
     /// The state after every entry before [`Sequencer::applied`].
     pub fn state(&self) -> &A {
@@ -138,13 +138,13 @@ impl<A: Replicated> Sequencer<A> {
         self.applied
     }
 
-    /// How many requests wait for an answer.
+    /// The number of requests that are waiting for a response.
     pub fn waiting(&self) -> usize {
         self.waiting.len()
     }
 
-    /// Will this server never react to `message` of server `from` again, unless it crashes? For a service that states which
-    /// of its messages are dead ([`Scope::dead`](crate::world::Scope::dead)).
+    /// Whether this server will never again react to `message` from server `from`, unless it crashes. For a
+    /// service that declares its dead messages ([`Scope::dead`](crate::world::Scope::dead)).
     pub fn ignores(&self, from: NodeId, message: &MessageOf<A>) -> bool {
         match message {
             Message::Propose { stamp, .. } => self.id != FIRST || self.is_settled(stamp),
@@ -155,7 +155,7 @@ impl<A: Replicated> Sequencer<A> {
         }
     }
 
-    /// Has the command taken effect, or can it no longer?
+    /// Whether the command has taken effect, or never will because its client was evicted.
     fn is_settled(&self, stamp: &CommandId) -> bool {
         self.table.contains_key(stamp) || self.evicted.contains(&stamp.client)
     }
@@ -191,7 +191,7 @@ impl<A: Replicated> Machine for Sequencer<A> {
 
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
         if self.id == FIRST {
-            // Everything that is sent now shows earlier entries, so these must be on disk.
+            // Every output from now on may reveal earlier entries, so they must be durable first.
             effects.barrier();
         }
         match input {
@@ -236,7 +236,7 @@ impl<A: Replicated> Sequencer<A> {
         }
     }
 
-    /// Server 0 has applied everything that has a place, and so everything that was ever answered.
+    /// Starts a read. Server 0 responds immediately, because it has applied every acknowledged entry.
     fn read(&mut self, id: RequestId, effects: &mut Effects<Self>) {
         if self.id == FIRST || self.config.stale_reads {
             return effects.reply(id, Response::Read { index: self.applied });
@@ -282,7 +282,7 @@ impl<A: Replicated> Sequencer<A> {
         }
     }
 
-    /// Everybody who waits is told that no answer will come.
+    /// Fails every pending request with [`Response::Lost`].
     fn lose(&mut self, effects: &mut Effects<Self>) {
         for id in std::mem::take(&mut self.waiting).into_keys() {
             effects.reply(id, Response::Lost);
@@ -305,9 +305,9 @@ impl<A: Replicated> Sequencer<A> {
     }
 }
 
-// Their consequences.
+// Appending and applying entries.
 impl<A: Replicated> Sequencer<A> {
-    /// Server 0 gives an entry the next place.
+    /// On server 0: appends an entry at the next index, applies it and sends it to the others.
     fn order(&mut self, entry: Entry<A::Command>, effects: &mut Effects<Self>) {
         effects.persist(entry.clone());
         effects.barrier();
@@ -343,7 +343,7 @@ impl<A: Replicated> Sequencer<A> {
         }
     }
 
-    /// The answer to a command that is settled.
+    /// The response for a command that was applied, or whose client was evicted.
     fn outcome(&self, stamp: &CommandId) -> Response<A::Output> {
         match self.table.get(stamp) {
             Some((index, output)) => Response::Done { index: *index, output: output.clone() },
@@ -351,7 +351,7 @@ impl<A: Replicated> Sequencer<A> {
         }
     }
 
-    /// Answers every request that waits no longer.
+    /// Responds to every pending request that can now complete.
     fn answer(&mut self, effects: &mut Effects<Self>) {
         let mut waiting = std::mem::take(&mut self.waiting);
         waiting.retain(|id, waits| {
@@ -371,7 +371,7 @@ impl<A: Replicated> Sequencer<A> {
         }
     }
 
-    /// Arms what may happen to server 0 and its clients.
+    /// On server 0: arms the snapshot and eviction timers.
     fn arm(&mut self, effects: &mut Effects<Self>) {
         if self.id != FIRST || self.applied == 0 {
             return;

@@ -1,15 +1,16 @@
-//! The choice of the next step of a random run.
+//! Chooses the next step of a random run.
 
 use super::Random;
 use crate::steps::{self, Attempt};
 use quorate_spec::{Claim, Spec, Truth};
 use stateright::Model;
 
-/// Proposes a random action, if picking evenly among all actions on offer would be slow or pointless. The proposal must
-/// be on offer. If it is `None` or ignored by the model, the function is called again.
+/// Proposes a random action, for models in which a uniform choice among all enabled actions would be slow or
+/// unproductive. The proposal must be enabled. If it is `None` or the model ignores it, the function is
+/// called again.
 pub type Pick<M> = fn(&M, &<M as Model>::State, &mut Random) -> Option<<M as Model>::Action>;
 
-/// After this many failed proposals, every action on offer is considered instead.
+/// After this many failed proposals, the step is chosen among all enabled actions instead.
 const TRIES: usize = 200;
 
 /// One step in this many is of a rare kind, if one is possible.
@@ -17,42 +18,42 @@ pub const ONE_IN: usize = 8;
 
 /// The next step of a run.
 pub(super) enum Next<M: Model> {
-    /// This step.
+    /// The action to take, and the state after it.
     Step(M::Action, M::State),
-    /// None: the state has no successor.
+    /// The state has no successor.
     End,
-    /// None within the boundary.
+    /// Every successor is outside the boundary.
     Cornered,
 }
 
 /// Chooses the steps of a run.
-pub(super) struct Dice<M: Model> {
+pub(super) struct Chooser<M: Model> {
     pub(super) random: Random,
-    pub(super) led: Option<Pick<M>>,
+    pub(super) propose: Option<Pick<M>>,
     /// The rare kinds.
     pub(super) rare: &'static [&'static str],
     /// The claims, each with the number of discarded steps over which it held.
     pub(super) claims: Vec<(Claim<M>, u64)>,
 }
 
-impl<M: Spec> Dice<M>
+impl<M: Spec> Chooser<M>
 where
     M::Action: Clone,
 {
     pub(super) fn next(&mut self, model: &M, state: &M::State) -> Next<M> {
-        match self.be_led(model, state) {
+        match self.proposed_step(model, state) {
             Some((action, next)) => Next::Step(action, next),
             None => self.pick(model, state, steps::offers(model, state)),
         }
     }
 
     /// The first proposal that is a valid step; `None` if there are no proposals, or too many of them fail.
-    fn be_led(&mut self, model: &M, state: &M::State) -> Option<(M::Action, M::State)> {
-        let led = self.led?;
+    fn proposed_step(&mut self, model: &M, state: &M::State) -> Option<(M::Action, M::State)> {
+        let propose = self.propose?;
         (0..TRIES).find_map(|_| {
-            let action = led(model, state, &mut self.random)?;
+            let action = propose(model, state, &mut self.random)?;
             let next = steps::take(model, state, action.clone())?;
-            (!self.is_in_vain(model, state, (&action, &next))).then_some((action, next))
+            (!self.is_useless(model, state, (&action, &next))).then_some((action, next))
         })
     }
 
@@ -67,7 +68,7 @@ where
             }
             let action = pool.swap_remove(self.random.below(pool.len()));
             match steps::attempt(model, state, action.clone()) {
-                Attempt::To(next) if self.is_in_vain(model, state, (&action, &next)) => {}
+                Attempt::To(next) if self.is_useless(model, state, (&action, &next)) => {}
                 Attempt::To(next) => return Next::Step(action, next),
                 Attempt::Outside(_) => nothing = Next::Cornered,
                 Attempt::Ignored => {}
@@ -75,16 +76,17 @@ where
         }
     }
 
-    /// Whether a step changes nothing and breaks no claim about steps: the run would only be shorter for it.
-    fn is_in_vain(&mut self, model: &M, state: &M::State, (action, next): (&M::Action, &M::State)) -> bool {
+    /// Whether a step is a stutter that violates no step claim. Such a step is skipped, because it would
+    /// waste the run's length.
+    fn is_useless(&mut self, model: &M, state: &M::State, (action, next): (&M::Action, &M::State)) -> bool {
         if !model.is_stutter(state, next) {
             return false;
         }
         let mut is_broken = false;
-        for (claim, heard) in &mut self.claims {
+        for (claim, triggers) in &mut self.claims {
             match claim.over_step(model, state, action, next) {
                 Truth::Silent => {}
-                Truth::Holds => *heard += 1,
+                Truth::Holds => *triggers += 1,
                 Truth::Broken => is_broken = true,
             }
         }

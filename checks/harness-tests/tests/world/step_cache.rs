@@ -1,5 +1,5 @@
-//! Steps that are remembered are computed again now and then: a machine that answers by what lies outside its state is
-//! found, although each of its steps is performed once.
+//! A sample of cached steps is recomputed. This detects a machine that depends on something outside its
+//! state, although each step is normally performed only once.
 
 use quorate::engine::{Options, Report, search};
 use quorate::world::{Scope, World, WorldModel};
@@ -9,19 +9,20 @@ use serde::{Deserialize, Serialize};
 use std::ops::Range;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
-/// How often machines of each test were called.
+/// For each test: the number of calls of `handle` so far.
 static CALLS: [AtomicU64; 4] = [const { AtomicU64::new(0) }; 4];
 
-/// A machine that counts both its timers, and in some of its calls tells how often machines were called.
+/// Counts the firings of its two timers. In some calls it publishes the global call count, which is
+/// nondeterministic.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-struct Moody {
+struct Impure {
     test: usize,
-    /// The calls that tell it.
-    tells: Range<u64>,
+    /// The calls in which it publishes the count.
+    publishes: Range<u64>,
     fired: [u8; 2],
 }
 
-impl Machine for Moody {
+impl Machine for Impure {
     type Config = (usize, Range<u64>);
     type Message = ();
     type Write = ();
@@ -31,8 +32,8 @@ impl Machine for Moody {
     type Notice = u64;
     type TimerKind = bool;
 
-    fn recover((test, tells): &Self::Config, _: NodeId, (): &()) -> Self {
-        Moody { test: *test, tells: tells.clone(), fired: [0; 2] }
+    fn recover((test, publishes): &Self::Config, _: NodeId, (): &()) -> Self {
+        Impure { test: *test, publishes: publishes.clone(), fired: [0; 2] }
     }
 
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
@@ -42,7 +43,7 @@ impl Machine for Moody {
         }
         effects.set_timer(false);
         effects.set_timer(true);
-        if self.tells.contains(&calls) {
+        if self.publishes.contains(&calls) {
             effects.publish(calls % 7);
         }
     }
@@ -50,31 +51,32 @@ impl Machine for Moody {
     fn persist((): &mut (), (): &()) {}
 }
 
-type Moods = WorldModel<Moody, ()>;
+type Impures = WorldModel<Impure, ()>;
 
-/// All states of the first replica, each with up to one step of the second: every step of the first is met three times.
-fn world(test: usize, tells: Range<u64>, each: u8) -> Moods {
-    let mut scope = Scope::new("moods", 2, (test, tells));
+/// The first replica runs freely and the second takes at most one step, so each step of the first occurs in
+/// three states.
+fn world(test: usize, publishes: Range<u64>, each: u8) -> Impures {
+    let mut scope = Scope::new("moods", 2, (test, publishes));
     scope.timers = [(false, each), (true, each)].into();
     // A local graph would take the steps before the search does.
     scope.reduced = false;
     scope.bound = Some(("the second replica takes one step", |world| fired(world, 1) <= 1));
-    WorldModel::new(scope).claim(|claims: &mut Claims<Moods>| {
+    WorldModel::new(scope).claim(|claims: &mut Claims<Impures>| {
         claims.always("counts", "it counts", |_, world| fired(world, 0) <= 200);
     })
 }
 
-fn fired(world: &World<Moody, ()>, id: u16) -> u32 {
-    let driver = world.node(NodeId(id)).driver().expect("nobody crashes");
+fn fired(world: &World<Impure, ()>, id: u16) -> u32 {
+    let driver = world.node(NodeId(id)).driver().expect("no replica crashes");
     driver.machine().fired.into_iter().map(u32::from).sum()
 }
 
-fn is_found(report: &Report<Moods>) -> bool {
+fn is_found(report: &Report<Impures>) -> bool {
     let is_named = |failure: &String| {
         failure.starts_with("the machine is not a function of its state and input: Timer(")
             && failure.ends_with(" led to two different results")
     };
-    // Nobody sends a message here.
+    // This machine sends no messages.
     let failures: Vec<String> =
         report.failures().into_iter().filter(|failure| !failure.contains("kind deliver")).collect();
     assert!(failures.iter().all(is_named), "{failures:?}");
@@ -82,24 +84,24 @@ fn is_found(report: &Report<Moods>) -> bool {
 }
 
 #[test]
-fn a_machine_that_reads_what_is_not_its_own_is_found() {
+fn a_machine_that_reads_global_state_is_detected() {
     assert!(is_found(&search(&world(0, 0..u64::MAX, 5), &Options::single())));
-    assert!(!is_found(&search(&world(0, 0..0, 5), &Options::single())), "it tells nothing");
+    assert!(!is_found(&search(&world(0, 0..0, 5), &Options::single())), "a deterministic machine passes");
 }
 
 #[test]
-fn it_is_found_too_if_it_does_so_only_after_ten_thousand_steps_were_computed_again() {
+fn sampling_detects_nondeterminism_after_ten_thousand_cache_hits() {
     let model = world(1, 18_000..u64::MAX, 100);
     let report = search(&model, &Options::single());
     assert!(is_found(&report), "{} steps", report.transitions);
 }
 
 #[test]
-fn each_search_computes_ten_thousand_steps_again() {
+fn each_search_recomputes_its_first_ten_thousand_cache_hits() {
     let model = world(2, 1_000_000..1_000_040, 100);
     let report = search(&model, &Options::single());
     assert!(!is_found(&report));
     assert!(report.transitions > 30_000, "{} steps", report.transitions);
     CALLS[2].store(1_000_000, Relaxed);
-    assert!(is_found(&search(&model, &Options::single())), "the second search is as watchful as the first");
+    assert!(is_found(&search(&model, &Options::single())), "the second search recomputes steps too");
 }

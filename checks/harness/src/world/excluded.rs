@@ -1,4 +1,4 @@
-//! The kinds of steps that a bound keeps out. It can hide the very mistake that a search looks for, so the result names them.
+//! Records the kinds of steps that a custom bound excludes. A bound can hide a bug, so the result lists them.
 
 use quorate_spec::Kind;
 use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
@@ -24,10 +24,10 @@ const KINDS: [&str; 15] = [
 
 /// One bit for each of [`KINDS`].
 #[derive(Default)]
-pub(super) struct KeptOut(AtomicU32);
+pub(super) struct ExcludedKinds(AtomicU32);
 
-impl KeptOut {
-    /// The bound has kept out a step of this kind.
+impl ExcludedKinds {
+    /// Records that the bound excluded a step of this kind.
     pub(super) fn note(&self, kind: Kind) {
         let bit = KINDS.iter().position(|known| *known == kind.0).map_or(0, |at| 1 << at);
         if self.0.load(Relaxed) & bit != bit {
@@ -35,17 +35,17 @@ impl KeptOut {
         }
     }
 
-    /// Forgets them all.
+    /// Clears the recorded kinds.
     pub(super) fn reset(&self) {
         self.0.store(0, Relaxed);
     }
 
-    /// Them in one line, if there are any.
+    /// One line that lists the excluded kinds, if there are any. `words` is the description of the bound.
     pub(super) fn line(&self, words: &str) -> Option<String> {
         let bits = self.0.load(Relaxed);
         let kinds = KINDS.iter().enumerate().filter(|(at, _)| bits >> at & 1 == 1).map(|(_, kind)| *kind);
         let kinds: Vec<&str> = kinds.collect();
         (!kinds.is_empty())
-            .then(|| format!("the bound `{words}` keeps out steps of these kinds: {}", kinds.join(", ")))
+            .then(|| format!("the bound `{words}` excludes steps of these kinds: {}", kinds.join(", ")))
     }
 }

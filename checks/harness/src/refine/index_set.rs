@@ -2,20 +2,20 @@
 
 /// A set of indices, of any size.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(super) struct Places(Box<[u64]>);
+pub(super) struct IndexSet(Box<[u64]>);
 
 const BITS: usize = u64::BITS as usize;
 
-impl Places {
+impl IndexSet {
     /// The indices of the `items` for which `are` holds.
-    pub(super) fn of<T>(items: &[T], mut are: impl FnMut(&T) -> bool) -> Places {
-        Places::below(items.len(), &mut |at| are(&items[at]))
+    pub(super) fn of<T>(items: &[T], mut predicate: impl FnMut(&T) -> bool) -> IndexSet {
+        IndexSet::below(items.len(), &mut |at| predicate(&items[at]))
     }
 
-    fn below(count: usize, are: &mut dyn FnMut(usize) -> bool) -> Places {
+    fn below(count: usize, predicate: &mut dyn FnMut(usize) -> bool) -> IndexSet {
         let mut words = vec![0; count.div_ceil(BITS)];
-        (0..count).for_each(|at| words[at / BITS] |= u64::from(are(at)) << (at % BITS));
-        Places(words.into())
+        (0..count).for_each(|at| words[at / BITS] |= u64::from(predicate(at)) << (at % BITS));
+        IndexSet(words.into())
     }
 
     /// Whether `at` is in the set.
@@ -33,8 +33,8 @@ mod tests {
         for length in [0, 1, 12, 32, 63, 64, 65, 127, 128, 200] {
             let items: Vec<usize> = (0..length).collect();
             for chosen in 0..length {
-                let places = Places::of(&items, |item| *item == chosen);
-                let found: Vec<usize> = (0..length + BITS).filter(|at| places.contains(*at)).collect();
+                let set = IndexSet::of(&items, |item| *item == chosen);
+                let found: Vec<usize> = (0..length + BITS).filter(|at| set.contains(*at)).collect();
                 assert_eq!(found, [chosen], "of {length}");
             }
         }

@@ -1,14 +1,15 @@
-//! Says in words why a step of the code is no step of its specification.
+//! Explains in words why a step of the code is not a step of its specification.
 
 use super::Mismatch;
+use crate::plural::plural;
 use crate::trace::{Change, changes, from_debug, show};
 use serde_json::Value;
 use std::fmt::{self, Debug};
 
-/// At most this many differences are told.
-const MOST: usize = 2;
+/// The maximum number of differences reported.
+const MAX_DIFFERENCES: usize = 2;
 
-/// Longer values are cut.
+/// Longer values are truncated.
 const WIDTH: usize = 60;
 
 impl<A: Debug, S: Debug> fmt::Display for Mismatch<A, S> {
@@ -29,21 +30,21 @@ impl<A: Debug, S: Debug> fmt::Display for Mismatch<A, S> {
     }
 }
 
-/// The differences between the state that `actions` lead to and the one for which the code stands.
+/// Describes how the state that `actions` lead to differs from the abstraction of the code's state.
 fn differs(actions: &[String], expected: &dyn Debug, found: &dyn Debug) -> String {
     let differences = changes(&from_debug(&expected), &from_debug(&found));
-    let told: Vec<String> = match actions {
-        [] => differences.iter().take(MOST).map(changed).collect(),
-        _ => differences.iter().take(MOST).map(would_be).collect(),
+    let described: Vec<String> = match actions {
+        [] => differences.iter().take(MAX_DIFFERENCES).map(changed).collect(),
+        _ => differences.iter().take(MAX_DIFFERENCES).map(would_be).collect(),
     };
-    let more = match differences.len().saturating_sub(MOST) {
+    let more = match differences.len().saturating_sub(MAX_DIFFERENCES) {
         0 => String::new(),
-        more => format!("; {more} more differ"),
+        more => format!("; {}", plural(more, "more difference")),
     };
-    let told = told.join("; ");
+    let described = described.join("; ");
     match actions {
-        [] => format!("to the specification nothing happens, but {told}{more}"),
-        _ => format!("after the specification's {}, {told}{more}", actions.join(" and ")),
+        [] => format!("the step performs no action of the specification, but {described}{more}"),
+        _ => format!("after the specification's {}, {described}{more}", actions.join(" and ")),
     }
 }
 
@@ -69,7 +70,7 @@ fn action_of(action: &dyn Debug) -> String {
     }
 }
 
-/// The part in which the allowed action differs from the `refused` one: `it would allow value 2`.
+/// Describes how the allowed action differs from the `refused` one: `it would allow value 2`.
 fn instead(refused: &dyn Debug, allowed: &dyn Debug) -> String {
     let differences = changes(&from_debug(&refused), &from_debug(&allowed));
     // The fields of a tuple have no names, so the whole action is shown.
@@ -78,41 +79,44 @@ fn instead(refused: &dyn Debug, allowed: &dyn Debug) -> String {
         Some(format!("{} {}", change.path, cut(after)))
     };
     match differences.iter().map(part).collect::<Option<Vec<_>>>() {
-        Some(parts) if (1..=MOST).contains(&parts.len()) => format!("it would allow {}", parts.join(" and ")),
+        Some(parts) if (1..=MAX_DIFFERENCES).contains(&parts.len()) => {
+            format!("it would allow {}", parts.join(" and "))
+        }
         _ => format!("it would allow {}", cut(&action_of(allowed))),
     }
 }
 
-/// The changes of the specification's state after which it no longer allowed what the code does now: those of `step`, from
-/// `before` to `after`. If later steps have undone one of them, the cause is among all changes until `now`.
-pub(super) fn turned(step: usize, [before, after, now]: [Value; 3]) -> String {
+/// Describes the state changes after which the specification stopped allowing the refused action. Normally
+/// these are the changes of `step`, from `before` to `after`. If later steps undid one of them, all changes
+/// from `before` to `now` are used.
+pub(super) fn disabling_changes(step: usize, [before, after, now]: [Value; 3]) -> String {
     let (of_step, since) = (changes(&before, &after), changes(&before, &now));
     let (mut differences, when) = match of_step.iter().all(|change| lasts(change, &since)) {
         true => (of_step, "in which"),
         false => (since, "and since then"),
     };
-    // A value that was replaced forbids more often than a new one, which a later step only adds to a set.
+    // List replaced values first: they disable an action more often than an element added to a set.
     differences.sort_by_key(|change| change.before.is_none() || change.after.is_none());
-    let mut told: Vec<String> = differences.iter().take(MOST).map(changed).collect();
-    if let more @ 1.. = differences.len().saturating_sub(MOST) {
-        told.push(format!("{more} more change"));
+    let mut described: Vec<String> = differences.iter().take(MAX_DIFFERENCES).map(changed).collect();
+    if let more @ 1.. = differences.len().saturating_sub(MAX_DIFFERENCES) {
+        described.push(plural(more, "more change"));
     }
-    format!("the same was allowed until step {step}, {when} {}", told.join(" and "))
+    format!("this action was allowed until step {step}, {when} {}", described.join(" and "))
 }
 
-/// Whether `change` is among the lasting ones. A value that was replaced may have been replaced again.
+/// Whether `change` is still in effect in `lasting`. A replaced value counts even if it was replaced again.
 fn lasts(change: &Change, lasting: &[Change]) -> bool {
     let is_replaced = change.before.is_some() && change.after.is_some();
     lasting.iter().any(|other| other == change || (is_replaced && other.path == change.path))
 }
 
-/// The state that the specification expects, and the one for which the code stands.
+/// Describes one difference between the state that the specification expects and the code's abstract state.
 fn would_be(change: &Change) -> String {
     let path = &change.path;
     match (change.before.as_deref().map(cut), change.after.as_deref().map(cut)) {
-        (Some(expected), Some(found)) => format!("{path} would be {expected}, and is {found}"),
-        (Some(expected), None) => format!("{path} would have {expected}, and has not"),
-        (None, Some(found)) => format!("{path} would not have {found}, and has"),
+        (Some(expected), Some(found)) => format!("{path} should be {expected}, but is {found}"),
+        (Some(expected), None) => format!("{path} should contain {expected}, but does not"),
+        (None, Some(found)) => format!("{path} should not contain {found}, but does"),
         (None, None) => path.clone(),
     }
 }
@@ -147,38 +151,42 @@ mod tests {
     }
 
     #[test]
-    fn only_the_differences_are_told() {
+    fn a_mismatch_reports_only_the_differences() {
         let (expected, found) = (promised([3, 1]), promised([2, 1]));
         let differs = Mismatch::Differs { taken: vec![Promise], expected, found };
-        assert_eq!(differs.to_string(), "after the specification's Promise, promised.0 would be 3, and is 2");
+        assert_eq!(
+            differs.to_string(),
+            "after the specification's Promise, promised.0 should be 3, but is 2"
+        );
         let (expected, found) = (promised([3, 1]), promised([2, 1]));
         let silent: Mismatch<Promise, _> = Mismatch::Differs { taken: Vec::new(), expected, found };
         assert_eq!(
             silent.to_string(),
-            "to the specification nothing happens, but promised.0 changes from 3 to 2"
+            "the step performs no action of the specification, but promised.0 changes from 3 to 2"
         );
     }
 
     #[test]
     fn a_change_that_was_undone_is_not_blamed() {
-        let told = |states: [[u8; 2]; 3]| turned(9, states.map(|state| from_debug(&promised(state))));
-        let until = "the same was allowed until step 9";
+        let described =
+            |states: [[u8; 2]; 3]| disabling_changes(9, states.map(|state| from_debug(&promised(state))));
+        let until = "this action was allowed until step 9";
         assert_eq!(
-            told([[0, 0], [1, 0], [1, 2]]),
+            described([[0, 0], [1, 0], [1, 2]]),
             format!("{until}, in which promised.0 changes from 0 to 1")
         );
         assert_eq!(
-            told([[0, 0], [1, 0], [0, 2]]),
+            described([[0, 0], [1, 0], [0, 2]]),
             format!("{until}, and since then promised.1 changes from 0 to 2")
         );
         let holders =
             |holders: &[u8]| from_debug(&BTreeMap::from([("holders", BTreeSet::from_iter(holders))]));
-        let told = turned(9, [holders(&[0]), holders(&[0, 1]), holders(&[0, 2])]);
-        assert_eq!(told, format!("{until}, and since then holders gets 2"));
+        let described = disabling_changes(9, [holders(&[0]), holders(&[0, 1]), holders(&[0, 2])]);
+        assert_eq!(described, format!("{until}, and since then holders gets 2"));
     }
 
     #[test]
-    fn a_refused_action_is_told_with_the_one_that_is_allowed() {
+    fn a_refused_action_is_reported_with_an_allowed_alternative() {
         #[derive(Debug)]
         #[expect(dead_code, reason = "read by Debug alone")]
         struct Propose {

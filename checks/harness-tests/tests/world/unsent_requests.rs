@@ -1,4 +1,4 @@
-//! Requests of the script that no run ever asks: they are named, and the check is not green.
+//! A scripted request that no run sends is reported, and fails the check.
 
 use crate::ledger::{Ledger, Receipts};
 use quorate::{
@@ -17,7 +17,7 @@ fn one_is_asked(world: &In) -> bool {
 }
 
 fn claims(claims: &mut Claims<Ledgers>) {
-    claims.always("few", "at most two values are asked for", |_, world| world.ghost().asked.len() <= 2);
+    claims.always("few", "at most two values are requested", |_, world| world.ghost().asked.len() <= 2);
 }
 
 fn world(is_bound: bool) -> Ledgers {
@@ -28,10 +28,10 @@ fn world(is_bound: bool) -> Ledgers {
     WorldModel::new(scope).claim(claims)
 }
 
-const NEVER: &str = "request 1 of the script, 2, is never asked within the bound `one request`";
+const NEVER: &str = "request 1 of the script, 2, is never sent within the bound `one request`";
 
 #[test]
-fn a_request_that_the_bound_forbids_is_named_and_the_search_is_not_green() {
+fn a_request_that_the_bound_excludes_is_reported_and_fails_the_search() {
     let bound = world(true);
     // The requests of an earlier search of the same model do not count.
     for _ in 0..2 {
@@ -39,20 +39,20 @@ fn a_request_that_the_bound_forbids_is_named_and_the_search_is_not_green() {
         assert!(report.ended.is_complete());
         assert_eq!(report.failures(), [NEVER]);
     }
-    assert!(search(&world(false), &Options::single()).is_green(), "without the bound both are asked");
+    assert!(search(&world(false), &Options::single()).is_green(), "without the bound both requests are sent");
 }
 
 #[test]
-fn requests_that_are_never_asked_are_counted() {
+fn unsent_requests_are_counted() {
     let mut scope = world(true).scope().clone();
     scope.requests = vec![2, 1, 2, 1];
     let report = search(&WorldModel::new(scope).claim(claims), &Options::single());
-    let never = "request 1 of the script, 1, is never asked within the bound `one request`";
-    assert_eq!(report.failures(), [format!("{never}, nor is any of the 2 after it")]);
+    let never = "request 1 of the script, 1, is never sent within the bound `one request`";
+    assert_eq!(report.failures(), [format!("{never}, nor the 2 requests after it")]);
 }
 
 #[test]
-fn of_a_search_that_was_cut_nobody_knows_what_the_rest_would_have_asked() {
+fn a_bounded_search_reports_no_unsent_requests() {
     let limits = Limits { depth: Some(1), ..Limits::default() };
     let report = search(&world(false), &Options { limits, ..Options::single() });
     assert!(!report.ended.is_complete());
@@ -60,7 +60,7 @@ fn of_a_search_that_was_cut_nobody_knows_what_the_rest_would_have_asked() {
 }
 
 #[test]
-fn random_runs_that_never_ask_a_request_are_not_green_and_name_it() {
+fn an_unsent_request_fails_random_runs_and_is_reported() {
     for is_bound in [true, false] {
         let sampling = Sampling::new("toy", "asked", world(is_bound), Form::debug())
             .seeds(0..20)

@@ -1,4 +1,4 @@
-//! Lockstep with a world: a fault of the scope is neither green nor the catch of a planted defect.
+//! Lockstep with a world: an error in the scope neither passes nor counts as catching a planted defect.
 
 use quorate::prelude::*;
 
@@ -9,39 +9,39 @@ fn scope() -> Scope<Tickets, Issued> {
     World::of::<Tickets>(1).config(Config::Hasty).ghost::<Issued>().requests([Take, Take])
 }
 
-fn following(scope: Scope<Tickets, Issued>) -> LockstepTest<OnWorld<Mapped>> {
+fn lockstep(scope: Scope<Tickets, Issued>) -> LockstepTest<OnWorld<Mapped>> {
     LockstepTest::new("tickets", "server", Refinement::new(scope.world(), OnWorld(Mapped)))
 }
 
 #[test]
 #[should_panic(expected = "needs a budget above 0")]
-fn lockstep_demands_budgets_for_timers() {
-    quorate::test::check(following(scope().outlasts((), ())));
+fn lockstep_requires_timer_budgets() {
+    quorate::test::check(lockstep(scope().outlasts((), ())));
 }
 
 #[test]
 #[should_panic(expected = "needs a budget above 0")]
-fn a_missing_budget_catches_no_planted_defect() {
-    quorate::test::check(following(scope().outlasts((), ())).planted("none"));
+fn a_missing_budget_does_not_count_as_catching_a_defect() {
+    quorate::test::check(lockstep(scope().outlasts((), ())).planted("none"));
 }
 
 #[test]
 #[should_panic(expected = "panics: one is enough")]
-fn a_panic_within_a_walk_catches_no_planted_defect() {
+fn a_panic_in_a_walk_does_not_count_as_catching_a_defect() {
     let scope = scope().bound("one ticket", |world| world.ghost().0.len() < 2 || panic!("one is enough"));
-    quorate::test::check(following(scope).planted("none"));
+    quorate::test::check(lockstep(scope).planted("none"));
 }
 
 #[test]
-fn a_walk_counts_the_actions_that_it_asks_for_in_vain() {
-    let lines = quorate::test::check(following(scope()).seeds(0..1)).lines;
+fn a_walk_counts_the_actions_that_the_code_did_not_follow() {
+    let lines = quorate::test::check(lockstep(scope()).seeds(0..1)).lines;
     assert!(lines[1].starts_with("never followed: ") && lines[1].contains(" 0 of 1,"), "{lines:?}");
 }
 
 #[test]
 #[should_panic(expected = "raise `.steps(…)`, or shorten `.requests(…)`")]
 fn walks_that_are_shorter_than_the_script_name_the_remedy() {
-    quorate::test::check(following(scope().requests(vec![Take; 12])).steps(2));
+    quorate::test::check(lockstep(scope().requests(vec![Take; 12])).steps(2));
 }
 
 #[test]

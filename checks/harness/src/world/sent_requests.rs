@@ -1,0 +1,27 @@
+//! Counts the scripted requests that were sent. A request that is never sent would silently limit what a
+//! search covers.
+
+use std::sync::atomic::{AtomicU16, Ordering::Relaxed};
+
+/// The maximum number of requests sent in any one run since the search or the random runs began.
+#[derive(Default)]
+pub(super) struct SentRequests(AtomicU16);
+
+impl SentRequests {
+    /// Records that some run has sent `count` requests.
+    pub(super) fn note(&self, count: u16) {
+        if self.0.load(Relaxed) < count {
+            self.0.fetch_max(count, Relaxed);
+        }
+    }
+
+    /// The maximum so far.
+    pub(super) fn count(&self) -> usize {
+        usize::from(self.0.load(Relaxed))
+    }
+
+    /// Resets the count to 0.
+    pub(super) fn reset(&self) {
+        self.0.store(0, Relaxed);
+    }
+}
