@@ -196,7 +196,13 @@ fn a_nondeterminism_failure_shows_the_state_and_both_results() {
     let test = || quorate::test::complete(Toy::new(|| vec![0], |_| vec![0], next));
     let panic = std::panic::catch_unwind(test).expect_err("it is not green");
     let message = panic.downcast_ref::<String>().cloned().expect("a text");
-    for part in ["not a function of its state", "asked twice", "\n    in ", "\n    first ", "\n    then "] {
+    for part in [
+        "not a function of its state",
+        "two identical calls disagree",
+        "\n    in ",
+        "\n    first ",
+        "\n    then ",
+    ] {
         assert!(message.contains(part), "{part} in {message}");
     }
 }

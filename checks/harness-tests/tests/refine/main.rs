@@ -317,7 +317,7 @@ impl Mapping for Twice {
 }
 
 #[test]
-#[should_panic(expected = "the code performs Release behind another action of the same step")]
+#[should_panic(expected = "the code performs Release only after another action in the same step")]
 fn lockstep_says_why_it_cannot_follow_the_second_action_of_a_step() {
     let refinement = Refinement::new(Server { releases: false, steals: false }, Twice);
     quorate::test::check(LockstepTest::new("lock", "twice", refinement));

@@ -260,6 +260,6 @@ fn a_registered_check_reports_the_reason_in_its_sentence_and_its_trace() {
         let edited = text.replace("\"why\":{\"2\"", &format!("\"why\":{{\"{wrong}\""));
         assert_ne!(edited, text, "{text}");
         let error = Trace::from_json(&edited).expect_err("no such reason").to_string();
-        assert!(error.contains(&format!("a reason for state {wrong}")), "{error}");
+        assert!(error.contains(&format!("state {wrong} has a reason")), "{error}");
     }
 }
