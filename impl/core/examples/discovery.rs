@@ -1,7 +1,7 @@
 //! Instances of a service come and go, and a balancer follows: `cargo run --example discovery`.
 //!
-//! One server has the registry, and one client watches it. Between them there is nothing but memory; a real program has a network
-//! and a disk there.
+//! One server holds the registry, and one client watches it. Messages and writes stay in memory here; a real
+//! program would use a network and a disk.
 
 use quorate_core::{
     balance::{
@@ -28,7 +28,7 @@ type Client = Watch<<Log as Machine>::Message>;
 const SERVER: NodeId = NodeId(0);
 const CLIENT: NodeId = NodeId(1);
 
-struct Town {
+struct Demo {
     server: Driver<Server>,
     client: Driver<Client>,
     from_server: Vec<Output<Server>>,
@@ -37,8 +37,8 @@ struct Town {
     picker: Picker,
 }
 
-impl Town {
-    fn new() -> Result<Town, Box<dyn Error>> {
+impl Demo {
+    fn new() -> Result<Demo, Box<dyn Error>> {
         let (mut from_server, mut from_client) = (Vec::new(), Vec::new());
         let disk = Default::default();
         let server = Driver::start(&server::Config::new(1), SERVER, &disk, &mut from_server);
@@ -48,12 +48,12 @@ impl Town {
             watch::Config { servers: vec![SERVER], question, wait_ms: 60_000, max_age_ms: None, burst: None };
         let client = Driver::start(&config, CLIENT, &(), &mut from_client);
         let (publisher, picker) = balance::open(Config::default())?;
-        Ok(Town { server, client, from_server, from_client, publisher, picker })
+        Ok(Demo { server, client, from_server, from_client, publisher, picker })
     }
 
     /// Proposes a command, delivers everything, and sends some requests.
-    fn apply(&mut self, says: &str, command: Command) {
-        println!("{says}");
+    fn apply(&mut self, caption: &str, command: Command) {
+        println!("{caption}");
         self.server.request(RequestId(0), ServerRequest::Execute(command.into()), &mut self.from_server);
         self.run();
         let mut picks: BTreeMap<u64, u32> = BTreeMap::new();
@@ -63,7 +63,7 @@ impl Town {
                 pick.end(Outcome::Answered);
             }
         }
-        println!("  1,000 requests, by registration: {picks:?}\n");
+        println!("  1,000 requests, by host id: {picks:?}\n");
     }
 
     fn run(&mut self) {
@@ -94,25 +94,25 @@ impl Town {
                     _ => {}
                 }
             }
-            // The disk of this server is its memory.
+            // There is no disk, so every write is durable at once.
             self.server.persisted(self.server.unsynced(), &mut self.from_server);
         }
     }
 }
 
 fn main() -> Result<(), Box<dyn Error>> {
-    let mut town = Town::new()?;
-    town.server.timer(Timer::Log(TimerKind::Election), &mut town.from_server);
-    town.run();
+    let mut demo = Demo::new()?;
+    demo.server.timer(Timer::Log(TimerKind::Election), &mut demo.from_server);
+    demo.run();
 
     let name = |id| Name::new("web", id);
     let register = |id| Command::Register {
         instance: Arc::new(Instance::new(name(id), "10.0.0.7", 80).check("http")),
         seen: 0,
     };
-    town.apply("Instance one is registered. Its check has not passed yet.", register("one"));
-    let incarnation = town.server.machine().log().server().state().registry.instance(&name("one"));
-    let incarnation = incarnation.ok_or("it was registered")?.incarnation;
+    demo.apply("Instance one is registered. Its check has not passed yet.", register("one"));
+    let incarnation = demo.server.machine().log().server().state().registry.instance(&name("one"));
+    let incarnation = incarnation.ok_or("instance one is not registered")?.incarnation;
     let report = |status, number| Command::Report {
         name: name("one"),
         incarnation,
@@ -120,16 +120,16 @@ fn main() -> Result<(), Box<dyn Error>> {
         status,
         number,
     };
-    town.apply("Its check passes.", report(Status::Passing, 1));
+    demo.apply("Its check passes.", report(Status::Passing, 1));
     let two = Arc::new(Instance::new(name("two"), "10.0.0.8", 80));
-    town.apply("Instance two is registered, without a check.", Command::Register { instance: two, seen: 0 });
-    town.apply("The check of instance one fails.", report(Status::Critical, 2));
-    town.apply("Instance one is removed.", Command::Deregister { name: name("one"), incarnation: None });
-    town.apply("Its first registration arrives once more, late.", register("one"));
+    demo.apply("Instance two is registered, without a check.", Command::Register { instance: two, seen: 0 });
+    demo.apply("The check of instance one fails.", report(Status::Critical, 2));
+    demo.apply("Instance one is removed.", Command::Deregister { name: name("one"), incarnation: None });
+    demo.apply("A delayed copy of its first registration arrives.", register("one"));
     Ok(())
 }
 
 #[test]
 fn the_example_runs() {
-    main().expect("it ends well");
+    main().expect("the example succeeds");
 }

@@ -1,8 +1,9 @@
 //! A paused lock holder writes late, and its write is refused.
 //!
-//! Two clients share a lock, which guards a row in a database. The first is paused for longer than its session lasts, so
-//! the second gets the lock. No lock service can keep the first from believing that it still has it. The database can: it
-//! remembers the greatest fencing token that it has seen.
+//! Two clients share a lock that guards a database row. The first is paused for longer than its session
+//! timeout, so the second gets the lock. No lock service can stop the first from believing that it still
+//! holds the lock. But the database can reject its write, by remembering the highest fencing token that it
+//! has seen.
 //!
 //! `cargo run --example fencing`
 
@@ -11,7 +12,7 @@ use quorate_core::lock::{
 };
 use quorate_machine::{NodeId, Replicated};
 
-/// A row that accepts a write only with a token that is as great as any before.
+/// A row that rejects a write whose token is lower than one it has seen.
 #[derive(Default)]
 struct Row {
     value: &'static str,
@@ -22,7 +23,7 @@ impl Row {
     fn write(&mut self, token: Zxid, value: &'static str) -> Result<(), String> {
         if self.token.is_some_and(|greatest| token < greatest) {
             return Err(format!(
-                "{value:?} comes with token {}, and {:?} has been seen",
+                "{value:?} has token {}, but the row has already seen {:?}",
                 token.0, self.token
             ));
         }
@@ -68,7 +69,7 @@ impl Log {
         }
     }
 
-    /// The token of the first in the queue.
+    /// The token of the first client in the queue.
     fn holder(&self) -> Option<Zxid> {
         self.tree.children("/").map(|(_, node)| node.created).next()
     }
@@ -86,8 +87,8 @@ fn main() {
     assert_eq!(log.holder(), Some(late));
     println!("its session ends, and the second client has the lock, with token {}", late.0);
 
-    row.write(late, "from the second").expect("it holds the lock");
-    let refusal = row.write(early, "from the first").expect_err("its token is too small");
+    row.write(late, "from the second").expect("the second client holds the lock");
+    let refusal = row.write(early, "from the first").expect_err("the first client's token is stale");
     println!("the first wakes up and writes: refused, because {refusal}");
     assert_eq!(row.value, "from the second");
 }

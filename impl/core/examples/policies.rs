@@ -1,9 +1,9 @@
-//! Which policy should I choose? The waiting times of clients under each, in a simulated service with one slow host:
+//! Compares the policies by client latency, in a simulated service with one slow host:
 //! `cargo run --release --example policies`
 //!
-//! Four balancers send 400,000 requests to 20 hosts, in virtual time. Each host serves one request after the other, and is busy
-//! for 60 percent of the time. Most requests take less than a millisecond and few take a hundred times as long. One host takes
-//! half as long again for each.
+//! Four pickers send 400,000 requests to 20 hosts, in virtual time. Each host serves one request at a time
+//! and is 60 % utilised. Most requests take under a millisecond, and a few take a hundred times as long. One
+//! host is 50 % slower.
 
 use quorate_core::balance::{Change, Config, Host, HostId, Outcome, Pick, PickRequest, Policy, open};
 use std::{cmp::Reverse, collections::BinaryHeap, error::Error};
@@ -11,7 +11,7 @@ use std::{cmp::Reverse, collections::BinaryHeap, error::Error};
 const REQUESTS: usize = 400_000;
 const HOSTS: u64 = 20;
 const LOAD: f64 = 0.6;
-/// The mean time that a request takes at a host that is well, in microseconds.
+/// The mean service time of a healthy host, in microseconds.
 const MEAN: f64 = 1_000.0;
 const SLOW: HostId = HostId(0);
 const CLIENTS: u64 = 1_000;
@@ -26,10 +26,10 @@ const POLICIES: [(&str, Policy); 7] = [
     ("least requests", Policy::LeastRequests),
 ];
 
-/// SplitMix64. The same numbers in each run, and for each policy.
-struct Chance(u64);
+/// SplitMix64, with a fixed seed so that every run and policy sees the same numbers.
+struct Rng(u64);
 
-impl Chance {
+impl Rng {
     fn next(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9E37_79B9_7F4A_7C15);
         let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);
@@ -37,35 +37,35 @@ impl Chance {
         mixed ^ (mixed >> 31)
     }
 
-    /// Above 0, and at most 1.
+    /// A uniform number in (0, 1].
     fn part(&mut self) -> f64 {
         ((self.next() >> 11) + 1) as f64 / (1_u64 << 53) as f64
     }
 
-    /// Time until the next of many independent events.
+    /// An exponentially distributed time between two arrivals.
     fn gap(&mut self, mean: f64) -> f64 {
         -mean * self.part().ln()
     }
 
-    /// A time with a heavy tail: a Pareto distribution with exponent 1.5, cut at a hundred times its mean.
+    /// A heavy-tailed service time: Pareto with exponent 1.5, capped at a hundred times its mean.
     fn service(&mut self) -> f64 {
         (MEAN / 3.0 / self.part().powf(1.0 / 1.5)).min(100.0 * MEAN)
     }
 }
 
-/// The waiting times of all requests in microseconds, in order.
-fn waits(policy: Policy) -> Result<Vec<u64>, Box<dyn Error>> {
+/// The latencies of all requests in microseconds, sorted.
+fn latencies(policy: Policy) -> Result<Vec<u64>, Box<dyn Error>> {
     let config = Config { policy, ejection: None, ..Config::default() };
     let (mut publisher, first) = open(config)?;
     publisher.publish(&[Change::Hosts((0..HOSTS).map(|id| Host::new(id, 1)).collect())]);
     let mut pickers = [first.clone(), first.clone(), first.clone(), first];
-    let (mut chance, mut now) = (Chance(1), 0.0);
+    let (mut rng, mut now) = (Rng(1), 0.0);
     let mut free_at = [0.0_f64; HOSTS as usize];
     let mut running: BinaryHeap<(Reverse<u64>, usize)> = BinaryHeap::new();
     let mut picks: Vec<Option<(Pick, u64)>> = Vec::new();
-    let mut waits = Vec::new();
+    let mut latencies = Vec::new();
     for number in 0..REQUESTS {
-        now += chance.gap(MEAN / (HOSTS as f64 * LOAD));
+        now += rng.gap(MEAN / (HOSTS as f64 * LOAD));
         while let Some((Reverse(end), request)) =
             running.peek().copied().filter(|(end, _)| end.0 <= now as u64)
         {
@@ -75,35 +75,33 @@ fn waits(policy: Policy) -> Result<Vec<u64>, Box<dyn Error>> {
                 pick.end(Outcome::Answered);
             }
         }
-        let (random, key) = (chance.next(), chance.next() % CLIENTS);
-        let key = Chance(key).next();
+        let (random, key) = (rng.next(), rng.next() % CLIENTS);
+        let key = Rng(key).next();
         let pick = pickers[number % 4].pick(PickRequest { random, key, now_ms: (now / 1_000.0) as u32 })?;
         let host = pick.host();
-        let service = chance.service() * if host == SLOW { 1.5 } else { 1.0 };
+        let service = rng.service() * if host == SLOW { 1.5 } else { 1.0 };
         let free_at = &mut free_at[host.0 as usize];
         *free_at = free_at.max(now) + service;
         running.push((Reverse(*free_at as u64), picks.len()));
         picks.push(Some((pick, now as u64)));
-        waits.push((*free_at - now) as u64);
+        latencies.push((*free_at - now) as u64);
     }
-    waits.sort_unstable();
-    Ok(waits)
+    latencies.sort_unstable();
+    Ok(latencies)
 }
 
-/// A bar for a time, on a scale on which each mark is a third more.
+/// A bar on a logarithmic scale: each mark is a factor of 4/3.
 fn bar(us: u64) -> String {
     let marks = (us.max(1) as f64 / MEAN * 2.0).log(4.0 / 3.0).max(1.0);
     "█".repeat(marks as usize)
 }
 
 fn main() -> Result<(), Box<dyn Error>> {
-    println!(
-        "The time until a request is answered, in milliseconds: {REQUESTS} requests, {HOSTS} hosts, one slow.\n"
-    );
-    println!("{:<20} {:>8} {:>8} {:>8}   99 of 100 are answered within", "", "half", "99 %", "99.9 %");
+    println!("Latency in milliseconds: {REQUESTS} requests, {HOSTS} hosts, one of them slow.\n");
+    println!("{:<20} {:>8} {:>8} {:>8}   p99 (log scale)", "", "p50", "p99", "p99.9");
     for (name, policy) in POLICIES {
-        let waits = waits(policy)?;
-        let within = |part: f64| waits[(waits.len() as f64 * part) as usize];
+        let latencies = latencies(policy)?;
+        let within = |part: f64| latencies[(latencies.len() as f64 * part) as usize];
         let ms = |part| format!("{:.1}", within(part) as f64 / 1_000.0);
         println!("{name:<20} {:>8} {:>8} {:>8}   {}", ms(0.5), ms(0.99), ms(0.999), bar(within(0.99)));
     }
@@ -112,5 +110,5 @@ fn main() -> Result<(), Box<dyn Error>> {
 
 #[test]
 fn the_example_runs() {
-    main().expect("it ends well");
+    main().expect("the example succeeds");
 }

@@ -1,4 +1,4 @@
-//! The reasons why a text is not a filter.
+//! Parse errors.
 
 use quorate_core::balance::filter::Invalid;
 use winnow::{
@@ -6,34 +6,34 @@ use winnow::{
     stream::Stream,
 };
 
-/// A text is not a filter.
+/// An error in the text of a filter, with its position.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("column {column}: {reason}")]
 pub struct Error {
-    /// The place, in characters from the start of the text. The first one is 1.
+    /// The position in characters from the start of the text, counted from 1.
     pub column: usize,
     /// The reason.
     pub reason: Reason,
 }
 
-/// The error at one place of a text.
+/// What is wrong at an error's position.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Reason {
-    /// Something else should stand here.
+    /// A different token was expected.
     #[error("expected {0}")]
     Expected(&'static str),
-    /// The comparison that begins here makes no sense, or the filter that does.
+    /// The comparison or filter that starts here is invalid.
     #[error(transparent)]
     Invalid(#[from] Invalid),
-    /// The value that begins here is no regular expression.
-    #[error("no regular expression: {0}")]
+    /// The value that starts here is not a valid regular expression.
+    #[error("invalid regular expression: {0}")]
     Pattern(String),
-    /// There are more than 64 parentheses around this place.
+    /// Parentheses are nested more than 64 deep.
     #[error("more than 64 parentheses are open")]
     Deep,
 }
 
-/// The placeholder for an expectation without a name. The parser's caller knows the name.
+/// Marks an expectation that has no name yet. An enclosing parser adds the name as context.
 const NAMELESS: &str = "";
 
 impl<'t> ParserError<&'t str> for Reason {

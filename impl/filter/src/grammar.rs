@@ -1,7 +1,7 @@
 //! The grammar, a function for each rule.
 //!
-//! An expression is read once from left to right. Only a word or a sign is ever tried in vain, so no text costs more
-//! time than its length.
+//! The parser makes one pass from left to right. It backtracks over at most one keyword or symbol, so its
+//! time is linear in the length of the text.
 
 use crate::{error::Reason, pattern};
 use quorate_core::balance::filter::{
@@ -17,62 +17,63 @@ use winnow::{
 
 type Parsed<T> = ModalResult<T, Reason>;
 
-/// The room that is left for the rest of a text. It is checked while reading, so that a long text is refused early.
-struct Room {
+/// What remains of each limit. The limits are checked during parsing, so that an oversized text fails early.
+struct Remaining {
     parentheses: usize,
     comparisons: usize,
-    /// Classes of regular expressions that take long to read.
+    /// Character classes of regular expressions that are slow to compile.
     classes: usize,
 }
 
 /// The whole text: `any`
 pub(crate) fn filter(input: &mut &str) -> Parsed<Filter> {
     let whole = *input;
-    let mut room = Room { parentheses: 64, comparisons: MAX_COMPARISONS, classes: 256 };
-    let parts = any(input, &mut room)?;
+    let mut remaining = Remaining { parentheses: 64, comparisons: MAX_COMPARISONS, classes: 256 };
+    let parts = any(input, &mut remaining)?;
     preceded(multispace0, eof).context("`and`, `or` or the end").parse_next(input)?;
-    Filter::new(parts).or_else(|reason| wrong(input, whole, reason))
+    Filter::new(parts).or_else(|reason| fail_at(input, whole, reason))
 }
 
 /// `all { "or" all }`
-fn any(input: &mut &str, room: &mut Room) -> Parsed<Vec<Part>> {
-    chain(input, room, all, "or", &Part::Or)
+fn any(input: &mut &str, remaining: &mut Remaining) -> Parsed<Vec<Part>> {
+    chain(input, remaining, all, "or", &Part::Or)
 }
 
 /// `one { "and" one }`
-fn all(input: &mut &str, room: &mut Room) -> Parsed<Vec<Part>> {
-    chain(input, room, one, "and", &Part::And)
+fn all(input: &mut &str, remaining: &mut Remaining) -> Parsed<Vec<Part>> {
+    chain(input, remaining, one, "and", &Part::And)
 }
 
 fn chain(
     input: &mut &str,
-    room: &mut Room,
-    operand: fn(&mut &str, &mut Room) -> Parsed<Vec<Part>>,
+    remaining: &mut Remaining,
+    operand: fn(&mut &str, &mut Remaining) -> Parsed<Vec<Part>>,
     between: &'static str,
     operator: &Part,
 ) -> Parsed<Vec<Part>> {
-    let mut parts = operand(input, room)?;
+    let mut parts = operand(input, remaining)?;
     while opt(word(between)).parse_next(input)?.is_some() {
-        parts.extend(operand(input, room)?);
+        parts.extend(operand(input, remaining)?);
         parts.push(operator.clone());
     }
     Ok(parts)
 }
 
 /// `{ "not" } ( "(" any ")" | comparison )`
-fn one(input: &mut &str, room: &mut Room) -> Parsed<Vec<Part>> {
+fn one(input: &mut &str, remaining: &mut Remaining) -> Parsed<Vec<Part>> {
     let negations: usize = repeat(0.., word("not")).parse_next(input)?;
     multispace0(input)?;
     let mut parts = if input.starts_with('(') {
-        room.parentheses = room.parentheses.checked_sub(1).ok_or(ErrMode::Cut(Reason::Deep))?;
+        remaining.parentheses = remaining.parentheses.checked_sub(1).ok_or(ErrMode::Cut(Reason::Deep))?;
         *input = &input[1..];
-        let parts = any(input, room)?;
-        room.parentheses += 1;
+        let parts = any(input, remaining)?;
+        remaining.parentheses += 1;
         preceded(multispace0, ')').context("`and`, `or` or `)`").parse_next(input)?;
         parts
     } else {
-        room.comparisons = room.comparisons.checked_sub(1).ok_or(ErrMode::Cut(Invalid::Many.into()))?;
-        vec![Part::Test(comparison(input, room)?)]
+        remaining.comparisons =
+            remaining.comparisons.checked_sub(1).ok_or(ErrMode::Cut(Invalid::Many.into()))?;
+        vec![Part::Test(comparison(input, remaining)?)]
     };
     if negations % 2 == 1 {
         parts.push(Part::Not);
@@ -82,11 +83,11 @@ fn one(input: &mut &str, room: &mut Room) -> Parsed<Vec<Part>> {
 
 /// One side of a comparison.
 enum Operand {
-    /// A word with dots and keys: a selector, or a value.
+    /// A dotted name with optional keys: a selector or a value.
     Path(Vec<String>),
-    /// A text in quotation marks: a value, or a JSON pointer.
+    /// A quoted string: a value or a JSON pointer.
     Text(String),
-    /// Only a value.
+    /// A number, which is always a value.
     Number(String),
 }
 
@@ -124,7 +125,7 @@ enum Verb {
 }
 
 /// `selector verb value | value "in" selector | selector "is" "empty"`
-fn comparison(input: &mut &str, room: &mut Room) -> Parsed<Comparison> {
+fn comparison(input: &mut &str, remaining: &mut Remaining) -> Parsed<Comparison> {
     let start = *input;
     let first = operand.context("a selector or a value").parse_next(input)?;
     let (verb, is_negated) = verb(input)?;
@@ -132,10 +133,10 @@ fn comparison(input: &mut &str, room: &mut Room) -> Parsed<Comparison> {
     let second = *input;
     let (selector, operator) = if verb == Verb::In {
         let selector = operand.context("a selector").parse_next(input)?;
-        let selector = selector.into_selector().or_else(|reason| wrong(input, second, reason))?;
+        let selector = selector.into_selector().or_else(|reason| fail_at(input, second, reason))?;
         (selector, Operator::Contains(first.into_value()))
     } else {
-        let selector = first.into_selector().or_else(|reason| wrong(input, start, reason))?;
+        let selector = first.into_selector().or_else(|reason| fail_at(input, start, reason))?;
         let mut value = || operand.context("a value").parse_next(input).map(Operand::into_value);
         let operator = match verb {
             Verb::Equals => Operator::Equals(value()?),
@@ -143,31 +144,31 @@ fn comparison(input: &mut &str, room: &mut Room) -> Parsed<Comparison> {
             Verb::Matches => {
                 let text = value()?;
                 if text.len() > MAX_VALUE_BYTES {
-                    return wrong(input, second, Invalid::Long);
+                    return fail_at(input, second, Invalid::Long);
                 }
-                let Some(classes) = room.classes.checked_sub(pattern::slow_classes(&text)) else {
-                    return wrong(
+                let Some(classes) = remaining.classes.checked_sub(pattern::slow_classes(&text)) else {
+                    return fail_at(
                         input,
                         second,
-                        Reason::Pattern("the filter has too many classes".to_owned()),
+                        Reason::Pattern("the filter has too many character classes".to_owned()),
                     );
                 };
-                room.classes = classes;
+                remaining.classes = classes;
                 let pattern = pattern::compile(text);
-                Operator::Matches(pattern.or_else(|why| wrong(input, second, Reason::Pattern(why)))?)
+                Operator::Matches(pattern.or_else(|why| fail_at(input, second, Reason::Pattern(why)))?)
             }
             Verb::IsEmpty => Operator::IsEmpty,
         };
         (selector, operator)
     };
     let comparison = Comparison { selector, operator, is_negated };
-    comparison.validate().or_else(|reason| wrong(input, start, reason))?;
+    comparison.validate().or_else(|reason| fail_at(input, start, reason))?;
     Ok(comparison)
 }
 
-/// An error at an earlier place.
-fn wrong<'t, T>(input: &mut &'t str, place: &'t str, reason: impl Into<Reason>) -> Parsed<T> {
-    *input = place;
+/// Fails with an error that points at the earlier position `place`.
+fn fail_at<'t, T>(input: &mut &'t str, position: &'t str, reason: impl Into<Reason>) -> Parsed<T> {
+    *input = position;
     Err(ErrMode::Cut(reason.into()))
 }
 
@@ -190,7 +191,7 @@ fn verb(input: &mut &str) -> Parsed<(Verb, bool)> {
     .parse_next(input)
 }
 
-/// This word, and not the start of a longer one.
+/// Matches this keyword, but not a longer name that starts with it.
 fn word<'t>(wanted: &'static str) -> impl Parser<&'t str, (), ErrMode<Reason>> {
     preceded(multispace0, name.verify(move |name: &str| name == wanted)).void()
 }
@@ -222,7 +223,7 @@ fn path(input: &mut &str) -> Parsed<Vec<String>> {
     Ok(path)
 }
 
-/// `[ "-" ] ( "0" | "1".."9" { digit } ) [ "." digits ]`, and no letter or digit behind it
+/// `[ "-" ] ( "0" | "1".."9" { digit } ) [ "." digits ]`, not followed by a letter or digit
 fn number(input: &mut &str) -> Parsed<String> {
     let start = *input;
     if !start.starts_with(|first: char| first == '-' || first.is_ascii_digit()) {
@@ -231,12 +232,12 @@ fn number(input: &mut &str) -> Parsed<String> {
     let whole = alt(("0".void(), (one_of('1'..='9'), digit0).void()));
     let number = (opt('-'), whole, opt(('.', digit1))).take().map(str::to_owned);
     let end = not(one_of(|letter| is_inside(letter) || letter == '.'));
-    terminated(number, end).parse_next(input).or_else(|_: ErrMode<Reason>| {
-        wrong(input, start, Reason::Expected("a number, or a text in quotation marks"))
-    })
+    terminated(number, end)
+        .parse_next(input)
+        .or_else(|_: ErrMode<Reason>| fail_at(input, start, Reason::Expected("a number or a quoted string")))
 }
 
-/// A text in quotation marks or backticks.
+/// A string in quotation marks or backticks.
 fn text(input: &mut &str) -> Parsed<String> {
     let plain = take_till(1.., ['"', '\\']);
     let quoted = escaped(plain, '\\', cut_err(escape).context("an escape, such as `\\n` or `\\x22`"));

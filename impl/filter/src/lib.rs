@@ -1,4 +1,4 @@
-//! Filters for the registry of services, written as for Consul: `Service.Meta.env == "prod" and "v2" in Service.Tags`.
+//! A parser for Consul's filter language: `Service.Meta.env == "prod" and "v2" in Service.Tags`.
 //!
 //! ```
 //! use quorate_core::balance::registry::{Command, Found, Instance, Name, Query, Registry, Set};
@@ -15,9 +15,9 @@
 //! let answer = registry.query(&Query::Filtered(list, filter));
 //! assert!(matches!(&answer.found, Found::Instances(found) if found.len() == 1));
 //!
-//! // An error says where and what.
-//! let error = quorate_filter::parse("Service.Port == 80 and Service.Prot == 80").expect_err("it is misspelt");
-//! assert!(error.to_string().starts_with("column 24: there is no selector Service.Prot; the known ones are "));
+//! // An error gives the position and the reason.
+//! let error = quorate_filter::parse("Service.Port == 80 and Service.Prot == 80").expect_err("Prot is a typo");
+//! assert!(error.to_string().starts_with("column 24: unknown selector Service.Prot; expected one of "));
 //! # Ok::<(), quorate_filter::Error>(())
 //! ```
 //!
@@ -25,36 +25,37 @@
 //!
 //! | expression | holds if |
 //! |---|---|
-//! | `<selector> == <value>`, `!=` | it is the value, or not |
-//! | `<value> in <selector>`, `not in` | it has this tag, key or part, or not |
-//! | `<selector> contains <value>`, `not contains` | the same |
-//! | `<selector> matches <value>`, `not matches` | the regular expression matches a part of it, or not |
-//! | `<selector> is empty`, `is not empty` | there is nothing in it, or something |
+//! | `<selector> == <value>`, `!=` | the field equals the value, or does not |
+//! | `<value> in <selector>`, `not in` | the field contains this tag, key or substring, or does not |
+//! | `<selector> contains <value>`, `not contains` | the same as `in` |
+//! | `<selector> matches <value>`, `not matches` | the regular expression matches a substring of the field, or does not |
+//! | `<selector> is empty`, `is not empty` | the field is empty, or is not |
 //! | `not <expression>` | the expression does not hold |
-//! | `<expression> and <expression>` | both hold; `and` binds less closely than `not` |
-//! | `<expression> or <expression>` | one of them holds; `or` binds less closely than `and` |
-//! | `( <expression> )` | the expression in it holds |
+//! | `<expression> and <expression>` | both hold; `and` has lower precedence than `not` |
+//! | `<expression> or <expression>` | at least one holds; `or` has lower precedence than `and` |
+//! | `( <expression> )` | the inner expression holds |
 //!
-//! * **Selectors** are listed in [`quorate_core::balance::filter`], with their meaning. A key that is no plain word
-//!   stands in brackets, `Service.Meta["my-key"]`; or the whole selector is a JSON pointer in quotation marks,
+//! * **Selectors** are listed in [`quorate_core::balance::filter`]. Put a key that is not an identifier in
+//!   brackets, `Service.Meta["my-key"]`, or write the whole selector as a quoted JSON pointer,
 //!   `"/Service/Meta/my-key"`.
-//! * **Values** are words, numbers, or text in quotation marks or backticks. Between quotation marks a backslash
-//!   begins an escape, such as `\n`, `\"`, `\x22` or `\u00e9`; between backticks it is a letter like any other.
-//!   Before `in`, the value `not` needs quotation marks.
-//! * **Regular expressions** have the syntax of the `regex` crate, which is nearly that of Consul. As there, `\d`,
-//!   `\s`, `\w` and `\b` only know ASCII. Classes like `\pL` are not supported.
-//! * An empty text is a filter that holds for every instance.
+//! * **Values** are bare words, numbers, or strings in quotation marks or backticks. Between quotation marks
+//!   a backslash starts an escape, such as `\n`, `\"`, `\x22` or `\u00e9`. Between backticks it is literal.
+//!   Before `in`, the value `not` must be quoted.
+//! * **Regular expressions** have the syntax of the `regex` crate, which is nearly that of Consul. As in
+//!   Consul, `\d`, `\s`, `\w` and `\b` match only ASCII. Classes like `\pL` are not supported.
+//! * An empty text is a filter that matches every instance.
 //!
-//! # Why a package of its own
+//! # Why a separate crate
 //!
-//! A core stays tiny: it has the [filter](Filter) as plain data, and evaluates it. The parsers, of this language and
-//! of regular expressions, are here. A server that takes requests as text needs them; a program that builds its
-//! filters as data does not.
+//! The core stays small: it stores a [filter](Filter) as plain data and evaluates it. The parsers for this
+//! language and for regular expressions are here. A server that accepts filters as text needs them; a program
+//! that builds its filters as data does not.
 //!
 //! # Limits
 //!
-//! A text has at most 64 comparisons and 64 nested parentheses, and a value at most 512 bytes. The states of a regular
-//! expression must fit into 16 KiB, and those that disregard case have at most 256 classes together. The time to read a text is proportional to its length, whatever stands in it.
+//! A filter has at most 64 comparisons and 64 nested parentheses, and a value at most 512 bytes. The
+//! automaton of a regular expression must fit into 16 KiB. Case-insensitive expressions may have at most 256
+//! character classes in total. Parsing takes time linear in the length of the text, for any input.
 //!
 //! Sources: Consul's documentation of filtering; the grammar of `go-bexpr`.
 
@@ -67,11 +68,11 @@ pub use quorate_core::balance::filter::Filter;
 
 use winnow::Parser;
 
-/// Reads a filter.
+/// Parses a filter.
 ///
 /// # Errors
-/// If the text is not in the language, names an unknown selector, compares what cannot be compared, or exceeds a
-/// limit. The error says where.
+/// If the text has a syntax error, names an unknown selector, uses an operator or value that its selector
+/// does not support, or exceeds a limit. The error gives the position.
 pub fn parse(text: &str) -> Result<Filter, Error> {
     if text.trim().is_empty() {
         return Ok(Filter::default());

@@ -1,4 +1,4 @@
-//! Regular expressions, compiled into the tables that a core can evaluate.
+//! Compiles regular expressions into the transition tables that the core evaluates.
 
 use quorate_core::balance::filter::Pattern;
 use regex_automata::{
@@ -8,13 +8,13 @@ use regex_automata::{
 };
 use std::collections::BTreeMap;
 
-/// The most memory for the states of an expression, and for finding them, in bytes.
-const MOST_STATES: usize = 16 << 10;
-const MOST_WORK: usize = 128 << 10;
+/// Memory limits in bytes: for the automaton of an expression, and for building it.
+const MAX_DFA_BYTES: usize = 16 << 10;
+const MAX_BUILD_BYTES: usize = 128 << 10;
 
 const TOO_LARGE: &str = "it has too many states";
 
-/// The classes that take long to read: without regard to case, each is compared with every letter there is.
+/// Counts the character classes that may be slow to compile. Case folding a class scans all of Unicode.
 pub(crate) fn slow_classes(text: &str) -> usize {
     if !text.contains("(?") {
         return 0;
@@ -30,17 +30,19 @@ pub(crate) fn compile(text: String) -> Result<Pattern, String> {
         regex_syntax::Error::Translate(error) => error.kind().to_string(),
         other => other.to_string(),
     })?;
-    let limits = thompson::Config::new().which_captures(WhichCaptures::None).nfa_size_limit(Some(MOST_WORK));
+    let limits =
+        thompson::Config::new().which_captures(WhichCaptures::None).nfa_size_limit(Some(MAX_BUILD_BYTES));
     let states = thompson::Compiler::new().configure(limits).build_from_hir(&syntax);
     let limits = dense::Config::new()
         .accelerate(false)
-        .dfa_size_limit(Some(MOST_STATES))
-        .determinize_size_limit(Some(MOST_WORK));
+        .dfa_size_limit(Some(MAX_DFA_BYTES))
+        .determinize_size_limit(Some(MAX_BUILD_BYTES));
     let automaton = dense::Builder::new().configure(limits).build_from_nfa(&states.map_err(|_| TOO_LARGE)?);
     table(text, &automaton.map_err(|_| TOO_LARGE)?).ok_or_else(|| TOO_LARGE.to_owned())
 }
 
-/// Lists the states in the order in which they are reached. One with a match is the last: what follows changes nothing.
+/// Builds the transition table, numbering states in the order in which they are reached. A match state is
+/// final.
 fn table(text: String, automaton: &dense::DFA<Vec<u32>>) -> Option<Pattern> {
     let classes = automaton.byte_classes();
     let first = automaton.start_state(&start::Config::new()).ok()?;
@@ -71,7 +73,7 @@ fn table(text: String, automaton: &dense::DFA<Vec<u32>>) -> Option<Pattern> {
     Some(Pattern::new(text, (0..=u8::MAX).map(|byte| classes.get(byte)).collect(), rows))
 }
 
-/// Replaces the classes that only know ASCII in Consul.
+/// Replaces `\d`, `\s`, `\w`, `\b` and their negations with ASCII-only forms, as in Consul.
 fn ascii(text: &str) -> String {
     let mut replaced = String::new();
     let mut letters = text.chars();

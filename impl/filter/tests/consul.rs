@@ -1,5 +1,4 @@
-//! Statements of Consul's documentation of filtering, each with a test on a registry. A test quotes the statement
-//! that it is about.
+//! One test for each statement in Consul's documentation of filtering. Each test quotes its statement.
 
 use quorate_core::balance::{
     filter::Invalid,
@@ -9,7 +8,8 @@ use quorate_core::balance::{
 use quorate_filter::{Error, Reason, parse};
 use quorate_machine::Replicated;
 
-/// A service with three instances. One has everything, one has other values, and one has nothing but is out of service.
+/// A service with three instances: one with every field set, one with other values, and a bare one in
+/// maintenance.
 fn registry() -> Registry {
     let mut registry = Registry::default();
     let mut index = 0;
@@ -20,7 +20,7 @@ fn registry() -> Registry {
     let mut first = instance("1").tag("primary").tag("v1").check("disk").check("http");
     (first.port, first.weight) = (80, 10);
     first.meta = [("env", "prod"), ("my-key", "one two"), ("a/b", "x")]
-        .map(|(key, fact)| (key.into(), fact.into()))
+        .map(|(key, value)| (key.into(), value.into()))
         .into();
     let mut second = instance("2").tag("v2").check("http");
     second.meta.insert("env".into(), "qa".into());
@@ -50,25 +50,25 @@ fn list() -> Set {
     Set { service: "web".into(), tag: None, is_passing: false }
 }
 
-/// The names of the instances for which the filter holds, one after the other.
+/// The ids of the instances that match the filter, concatenated.
 fn found(filter: &str) -> String {
     let filter = parse(filter).unwrap_or_else(|error| panic!("{filter}: {error}"));
     let Found::Instances(found) = registry().query(&Query::Filtered(list(), filter)).found else {
-        panic!("instances were asked for")
+        panic!("expected a list of instances")
     };
     found.iter().map(|record| record.instance.name.id.as_str()).collect()
 }
 
 fn error(filter: &str) -> Error {
     match parse(filter) {
-        Ok(read) => panic!("{filter} was read as {read}"),
+        Ok(read) => panic!("expected an error for {filter}, but it parsed as {read}"),
         Err(error) => error,
     }
 }
 
 /// "Equality & Inequality checks: `<Selector> == "<Value>"`, `<Selector> != "<Value>"`"
 #[test]
-fn a_selector_is_or_is_not_a_value() {
+fn equality_and_inequality_compare_a_selector_with_a_value() {
     assert_eq!(found(r#"Service.Meta.env == "prod""#), "1");
     assert_eq!(found(r#"Service.ID != "2""#), "13");
     assert_eq!(found("Service.Port==80"), "1");
@@ -81,7 +81,7 @@ fn a_selector_is_or_is_not_a_value() {
 
 /// "Emptiness checks: `<Selector> is empty`, `<Selector> is not empty`"
 #[test]
-fn a_selector_is_empty_or_not() {
+fn is_empty_tests_tags_metadata_and_checks() {
     assert_eq!(found("Service.Tags is empty"), "3");
     assert_eq!(found("Service.Tags is not empty"), "12");
     assert_eq!(found("Service.Meta is empty"), "3");
@@ -91,9 +91,9 @@ fn a_selector_is_empty_or_not() {
 /// "Contains checks or Substring Matching: `"<Value>" in <Selector>`, `"<Value>" not in <Selector>`,
 /// `<Selector> contains "<Value>"`, `<Selector> not contains "<Value>"`"
 #[test]
-fn a_selector_contains_a_tag_a_key_or_a_part() {
+fn contains_tests_for_a_tag_a_key_or_a_substring() {
     assert_eq!(found(r#""v1" in Service.Tags"#), "1");
-    assert_eq!(found(r#""v" in Service.Tags"#), "", "a tag is taken as a whole");
+    assert_eq!(found(r#""v" in Service.Tags"#), "", "a tag must match in full");
     assert_eq!(found(r#""v1" not in Service.Tags"#), "23");
     assert_eq!(found("Service.Meta contains env"), "12");
     assert_eq!(found("Service.Meta not contains `my-key`"), "23");
@@ -107,11 +107,11 @@ fn a_selector_matches_a_regular_expression() {
     assert_eq!(found(r#"Service.Address not matches "\\.[12]$""#), "3");
     assert_eq!(found("Service.Meta.env matches `^(?i)P.*D$`"), "1");
     let Error { column, reason } = error("Service.ID matches `a(b`");
-    assert_eq!((column, reason.to_string().as_str()), (20, "no regular expression: unclosed group"));
+    assert_eq!((column, reason.to_string().as_str()), (20, "invalid regular expression: unclosed group"));
 }
 
-/// "Selectors are defined by a `.` separated list of names. Each name must start with an ASCII letter and can contain
-/// ASCII letters, numbers, and underscores."
+/// "Selectors are defined by a `.` separated list of names. Each name must start with an ASCII letter and can
+/// contain ASCII letters, numbers, and underscores."
 #[test]
 fn a_name_is_made_of_letters_digits_and_underscores() {
     assert_eq!(found("Service.Meta.a_1 == x"), "");
@@ -119,11 +119,11 @@ fn a_name_is_made_of_letters_digits_and_underscores() {
     assert_eq!(error("Sërvice.ID == x").column, 2);
 }
 
-/// "When part of the selector references a map value it may be expressed using the form `["<map key name>"]` instead
-/// of `.<map key name>`. This allows the possibility of using map keys that are not valid selectors in and of
-/// themselves."
+/// "When part of the selector references a map value it may be expressed using the form `["<map key name>"]`
+/// instead of `.<map key name>`. This allows the possibility of using map keys that are not valid selectors
+/// in and of themselves."
 #[test]
-fn a_key_can_stand_in_brackets() {
+fn a_map_key_can_be_written_in_brackets() {
     assert_eq!(parse(r#"Service.Meta["env"] == a"#), parse("Service.Meta.env == a"));
     assert_eq!(found(r#"Service.Meta["my-key"] == "one two""#), "1");
     assert_eq!(found("Service.Meta[ `a/b` ] == x"), "1");
@@ -136,25 +136,25 @@ fn a_selector_can_be_a_json_pointer() {
     assert_eq!(found(r#""/Service/Meta/my-key" contains two"#), "1");
     assert_eq!(found(r#""/Service/Meta/a~1b" == x"#), "1");
     assert_eq!(found(r#"prod in "/Service/Meta/env""#), "1");
-    assert_eq!(found(r#""/v1" in Service.Tags"#), "", "before `in` it is a value");
+    assert_eq!(found(r#""/v1" in Service.Tags"#), "", "a string before `in` is a value, not a pointer");
 }
 
-/// "Values can be any valid selector, a number, or a string. [..] Numbers can be base 10 integers or floating point
-/// numbers."
+/// "Values can be any valid selector, a number, or a string. [..] Numbers can be base 10 integers or floating
+/// point numbers."
 #[test]
-fn a_value_is_a_word_a_number_or_a_text() {
+fn a_value_is_a_bare_word_a_number_or_a_string() {
     assert_eq!(parse("Service.ID == a.b"), parse(r#"Service.ID == "a.b""#));
     assert_eq!(parse("Service.ID == -1.50"), parse(r#"Service.ID == "-1.50""#));
-    let reason = Reason::Expected("a number, or a text in quotation marks");
+    let reason = Reason::Expected("a number or a quoted string");
     for filter in ["Service.ID == 3x", "Service.ID == 080", "Service.ID == 1.2.3", "Service.ID == -"] {
         assert_eq!(error(filter), Error { column: 15, reason: reason.clone() }, "{filter}");
     }
 }
 
-/// "When quoting strings, they may either be enclosed in double quotes or backticks. When enclosed in backticks they
-/// are treated as raw strings and escape sequences such as `\n` will not be expanded."
+/// "When quoting strings, they may either be enclosed in double quotes or backticks. When enclosed in
+/// backticks they are treated as raw strings and escape sequences such as `\n` will not be expanded."
 #[test]
-fn escapes_are_expanded_between_quotation_marks_alone() {
+fn escapes_are_expanded_in_double_quotes_but_not_in_backticks() {
     assert_eq!(parse(r#"Service.ID == "a\x62\u0063\\\n""#), parse("Service.ID == `abc\\\n`"));
     assert_ne!(parse(r#"Service.ID == "\n""#), parse(r"Service.ID == `\n`"));
     assert_eq!(parse(r#"Service.ID == "\"""#), parse(r#"Service.ID == `"`"#));
@@ -163,10 +163,10 @@ fn escapes_are_expanded_between_quotation_marks_alone() {
 }
 
 /// "Logical Or - evaluates to true if either sub-expression does. Logical And - evaluates to true if both
-/// sub-expressions do. Logical Not - evaluates to true if the sub-expression does not. Grouping - Overrides normal
-/// precedence rules."
+/// sub-expressions do. Logical Not - evaluates to true if the sub-expression does not. Grouping - Overrides
+/// normal precedence rules."
 #[test]
-fn expressions_are_connected() {
+fn and_or_not_and_parentheses_combine_expressions() {
     assert_eq!(found("Service.ID == 1 or Service.ID == 2"), "12");
     assert_eq!(found("Service.ID != 1 and Service.ID != 2"), "3");
     assert_eq!(found("not Service.ID == 1"), "23");
@@ -178,21 +178,21 @@ fn expressions_are_connected() {
     );
 }
 
-/// "Standard operator precedence can be expected for the various forms. For example, the following two expressions
-/// would be equivalent: `<Expression 1> and not <Expression 2> or <Expression 3>`, `( <Expression 1> and (not
-/// <Expression 2> )) or <Expression 3>`"
+/// "Standard operator precedence can be expected for the various forms. For example, the following two
+/// expressions would be equivalent: `<Expression 1> and not <Expression 2> or <Expression 3>`,
+/// `( <Expression 1> and (not <Expression 2> )) or <Expression 3>`"
 #[test]
-fn not_binds_most_closely_and_or_least() {
+fn precedence_is_not_then_and_then_or() {
     let plain = "Service.ID == `1` and not Service.ID == `2` or Service.ID == `3`";
     let grouped = "( Service.ID == `1` and (not Service.ID == `2` )) or Service.ID == `3`";
     assert_eq!(parse(plain), parse(grouped));
-    let written = parse(grouped).expect("it is right").to_string();
+    let written = parse(grouped).expect("the filter is valid").to_string();
     assert_eq!(written, plain.replace('`', "\""));
 }
 
 /// "In general whitespace is ignored, except within literal strings."
 #[test]
-fn white_space_only_counts_in_texts() {
+fn whitespace_matters_only_inside_strings() {
     let spread = "\t\r\n ( \n Service.ID \t == \n 1 \n ) or\nnot  Service.Tags\tis  not\r\nempty ";
     assert_eq!(parse(spread), parse("(Service.ID==1)or not(Service.Tags is not empty)"));
     assert_ne!(parse("Service.ID == `a b`"), parse("Service.ID == `a  b`"));
@@ -207,16 +207,19 @@ fn a_misspelt_selector_is_named_and_the_known_ones_are_listed() {
         (21, &Reason::Invalid(Invalid::Selector("Service.Mata.env".to_owned())))
     );
     let text = error.to_string();
-    let (_, known) = text.split_once("the known ones are ").expect("they are listed");
+    let (_, known) = text.split_once("expected one of ").expect("the error lists the known selectors");
     for selector in known.replace(" and ", ", ").replace("<key>", "key").split(", ") {
         let read = parse(&format!("{selector} == 1")).or_else(|_| parse(&format!("{selector} is empty")));
-        assert!(read.is_ok_and(|read| read.to_string().starts_with(selector)), "{selector} is listed");
+        assert!(
+            read.is_ok_and(|read| read.to_string().starts_with(selector)),
+            "the listed selector {selector} must parse"
+        );
     }
 }
 
 /// Health endpoint and catalog endpoint, tables of selectors: the catalog has flat names.
 #[test]
-fn the_names_of_the_catalog_are_known_too() {
+fn catalog_selector_names_are_accepted() {
     for (flat, nested) in [
         ("ServiceName == 1", "Service.Service == 1"),
         ("ServiceID == 1", "Service.ID == 1"),
@@ -231,9 +234,9 @@ fn the_names_of_the_catalog_are_known_too() {
     }
 }
 
-/// Health endpoint, table of supported operations: text has "Equal, Not Equal, In, Not In, Matches, Not Matches", a
-/// number "Equal, Not Equal", tags and metadata "Is Empty, Is Not Empty, In, Not In", and `Checks` "Is Empty, Is Not
-/// Empty".
+/// Health endpoint, table of supported operations: text has "Equal, Not Equal, In, Not In, Matches, Not
+/// Matches", a number "Equal, Not Equal", tags and metadata "Is Empty, Is Not Empty, In, Not In", and
+/// `Checks` "Is Empty, Is Not Empty".
 #[test]
 fn each_selector_has_its_own_operators() {
     let comparisons = [
@@ -255,14 +258,14 @@ fn each_selector_has_its_own_operators() {
     assert_eq!([of("Service.Tags"), of("Service.Meta")], [[0, 0, 1, 1, 0, 0, 1, 1]; 2]);
     assert_eq!(of("Checks"), [0, 0, 0, 0, 0, 0, 1, 1]);
     let text = error("Service.ID == 1 or (1 in Service.Port)").to_string();
-    assert_eq!(text, "column 21: Service.Port has no such operator; it has == and !=");
+    assert_eq!(text, "column 21: Service.Port does not support this operator; it supports == and !=");
     let text = error("Service.Port == http").to_string();
-    assert_eq!(text, "column 1: Service.Port is a whole number, and \"http\" is none");
+    assert_eq!(text, "column 1: Service.Port expects an integer, got \"http\"");
 }
 
 /// `go-bexpr`, evaluation: a selector that leads through a list holds if it does for any element.
 #[test]
-fn one_check_is_enough() {
+fn a_comparison_on_checks_holds_if_any_check_matches() {
     assert_eq!(found("Checks.Status == passing"), "1");
     assert_eq!(found("Checks.Status != passing"), "123", "the first instance also has a warning");
     assert_eq!(found("not Checks.Status == passing"), "23");
@@ -270,7 +273,8 @@ fn one_check_is_enough() {
     assert_eq!(found("Checks.CheckID == `_service_maintenance:3` and Checks.Status == critical"), "3");
 }
 
-/// `go-bexpr`, `NotPresentDisposition`: nothing is equal to a missing key, it contains nothing, and nothing matches it.
+/// `go-bexpr`, `NotPresentDisposition`: nothing is equal to a missing key, it contains nothing, and nothing
+/// matches it.
 #[test]
 fn a_missing_key_is_different_from_every_value() {
     for (holds, opposite) in [("==", "!="), ("contains", "not contains"), ("matches", "not matches")] {
@@ -281,7 +285,7 @@ fn a_missing_key_is_different_from_every_value() {
 
 /// "If expression is empty, all entries pass." (`go-bexpr`, `CreateFilter`)
 #[test]
-fn an_empty_filter_holds_for_all() {
+fn an_empty_filter_matches_every_instance() {
     assert_eq!(found(""), "123");
     assert_eq!(found(" \n"), "123");
 }
@@ -290,7 +294,7 @@ fn an_empty_filter_holds_for_all() {
 #[test]
 fn a_filtered_list_has_the_index_of_the_whole_list() {
     let mut registry = registry();
-    let none = Query::Filtered(list(), parse("Service.ID == 9").expect("it is right"));
+    let none = Query::Filtered(list(), parse("Service.ID == 9").expect("the filter is valid"));
     let before = registry.query(&none);
     assert_eq!(
         (before.index, before.found),

@@ -1,11 +1,11 @@
-//! Filters and texts at random: what is written is read back, and nothing that arrives does harm.
+//! Random and hostile input: printed filters parse back, and no input crashes or stalls the parser.
 
 use proptest::prelude::*;
 use quorate_core::balance::filter::{Comparison, Filter, Invalid, Operator, Part, Selector};
 use quorate_filter::{Reason, parse};
 use regex_automata::{Anchored, Input, dfa::Automaton, dfa::dense};
 
-/// Words of the language, and pieces that almost are.
+/// Tokens of the language, and near misses.
 const PIECES: [&str; 32] = [
     "Service.ID",
     "Service.Port",
@@ -43,7 +43,7 @@ const PIECES: [&str; 32] = [
 
 fn comparison() -> impl Strategy<Value = Part> {
     let text = prop_oneof![any::<String>(), Just("a".to_owned()), "[a-c\"\\\\`\n ]{0,4}"];
-    let text = text.prop_filter("it is too long", |text| text.len() <= 512).boxed();
+    let text = text.prop_filter("values have at most 512 bytes", |text| text.len() <= 512).boxed();
     let selector = prop_oneof![
         Just(Selector::Service),
         Just(Selector::Id),
@@ -53,7 +53,7 @@ fn comparison() -> impl Strategy<Value = Part> {
         text.clone().prop_map(Selector::Fact),
     ];
     let pattern = prop_oneof![Just("^a"), Just("[^\"]\\w\\\\"), Just("")].prop_map(|text| {
-        let filter = parse(&format!("Service.ID matches `{text}`")).expect("it is right");
+        let filter = parse(&format!("Service.ID matches `{text}`")).expect("the filter is valid");
         match filter.parts() {
             [Part::Test(Comparison { operator, .. })] => operator.clone(),
             parts => panic!("{parts:?}"),
@@ -92,10 +92,10 @@ fn filter() -> impl Strategy<Value = Filter> {
             inner.prop_map(|parts| [parts, vec![Part::Not]].concat()),
         ]
     });
-    parts.prop_map(|parts| Filter::new(parts).expect("it is right"))
+    parts.prop_map(|parts| Filter::new(parts).expect("the filter is valid"))
 }
 
-/// Pieces of the language in any order, with blanks between some.
+/// Tokens in random order, most of them separated by spaces.
 fn pieces() -> impl Strategy<Value = String> {
     let piece = (prop::sample::select(&PIECES[..]), prop_oneof![3 => Just(" "), 1 => Just("")]);
     prop::collection::vec(piece, 0..12)
@@ -104,35 +104,36 @@ fn pieces() -> impl Strategy<Value = String> {
 
 proptest! {
     #[test]
-    fn a_filter_is_read_as_it_was_written(filter in filter()) {
+    fn a_filter_round_trips_through_text_and_json(filter in filter()) {
         let text = filter.to_string();
         prop_assert_eq!(parse(&text), Ok(filter.clone()), "{}", text);
-        let json = serde_json::to_string(&filter).expect("it is plain data");
+        let json = serde_json::to_string(&filter).expect("a filter serialises");
         prop_assert_eq!(serde_json::from_str::<Filter>(&json).ok(), Some(filter));
     }
 
     #[test]
-    fn any_text_is_read_or_refused(text in prop_oneof![any::<String>(), pieces()]) {
+    fn any_text_parses_or_gives_an_error_with_a_valid_column(text in prop_oneof![any::<String>(), pieces()]) {
         match parse(&text) {
             Ok(filter) => prop_assert_eq!(parse(&filter.to_string()), Ok(filter)),
             Err(error) => prop_assert!((1..=text.chars().count() + 1).contains(&error.column), "{}", error),
         }
     }
 
-    /// The table of an expression gives the same answers as the automaton of the library that it was made from.
+    /// The transition table agrees with the `regex-automata` DFA from which it was built.
     #[test]
     fn a_pattern_matches_as_the_library_does(pattern in "[ab.$^|*+?é-]{0,5}(\\(a\\|b\\))?", text in "[abé\n]{0,6}") {
         let Ok(filter) = parse(&format!("Service.ID matches `{pattern}`")) else { return Ok(()) };
-        let library = dense::Builder::new().build(&pattern).expect("it was read");
-        let wanted = library.try_search_fwd(&Input::new(&text).anchored(Anchored::No)).expect("it knows every byte");
+        let library = dense::Builder::new().build(&pattern).expect("the pattern is valid");
+        let wanted = library.try_search_fwd(&Input::new(&text).anchored(Anchored::No)).expect("the DFA has no quit bytes");
         let holds = filter.holds(|comparison| comparison.operator.holds(&text));
         prop_assert_eq!(holds, wanted.is_some(), "{} in {:?}", pattern, text);
     }
 }
 
-/// Some hundred thousand of each: a parser that recurses exhausts the stack, and one that tries again never ends.
+/// With 300,000 repetitions, a recursive parser would overflow the stack and a backtracking one would never
+/// finish.
 #[test]
-fn no_depth_and_no_length_does_harm() {
+fn very_deep_and_very_long_filters_are_handled_safely() {
     let many = 300_000;
     let test = "Service.ID == 1";
     let reason = |text: &str| parse(text).map_err(|error| error.reason);
@@ -143,7 +144,7 @@ fn no_depth_and_no_length_does_harm() {
     assert_eq!(reason(&vec![test; 65].join(" or ")), Err(Reason::Invalid(Invalid::Many)));
     assert_eq!(reason(&vec![test; many].join(" and ")), Err(Reason::Invalid(Invalid::Many)));
     assert_eq!(reason(&format!("Service.ID == {}", "1".repeat(many))), Err(Reason::Invalid(Invalid::Long)));
-    // These take no time, because none of them is compiled.
+    // These are fast, because a limit stops the parser before it has compiled them all.
     let long = format!("Service.ID matches `{}`", "(a|b)?".repeat(many));
     assert_eq!(reason(&long), Err(Reason::Invalid(Invalid::Long)));
     let slow = vec!["Service.ID matches `(a|b)*a(a|b){4}`"; many].join(" or ");
@@ -151,26 +152,27 @@ fn no_depth_and_no_length_does_harm() {
     let class = format!("{}^a]{}", "[".repeat(100), "b]".repeat(99));
     let slow = vec![format!("Service.ID matches `(?i){class}`"); 64].join(" or ");
     assert!(matches!(reason(&slow), Err(Reason::Pattern(_))));
-    let all = parse(&vec![test; 64].join(" or ")).expect("64 tests are allowed");
+    let all = parse(&vec![test; 64].join(" or ")).expect("64 comparisons are allowed");
     assert!(all.holds(|_| true) && !all.holds(|_| false));
 }
 
-/// The text of an expression is short, and its automaton need not be.
+/// A short regular expression can have a huge automaton.
 #[test]
 fn an_expression_with_too_many_states_is_refused() {
     for pattern in ["(a|b)*a(a|b){20}", "((a{100}){100}){100}", "[^a]{400}b"] {
-        let error = parse(&format!("Service.ID matches `{pattern}`")).expect_err("it is large");
+        let error =
+            parse(&format!("Service.ID matches `{pattern}`")).expect_err("the automaton is too large");
         assert_eq!(
             error.to_string(),
-            "column 20: no regular expression: it has too many states",
+            "column 20: invalid regular expression: it has too many states",
             "{pattern}"
         );
     }
 }
 
-/// A message may hold anything. What is no filter is no message.
+/// A message from the network may contain anything, so an invalid filter must fail to deserialise.
 #[test]
-fn a_filter_from_a_message_is_examined() {
+fn a_deserialised_filter_is_validated() {
     let read = |json: &str| serde_json::from_str::<Filter>(json).map_err(|error| error.to_string());
     let test = r#"{"Test":{"selector":"Checks","operator":"IsEmpty","is_negated":false}}"#;
     assert!(read(&format!("[{test}]")).is_ok());
@@ -178,7 +180,7 @@ fn a_filter_from_a_message_is_examined() {
         assert!(read(&operands).is_err_and(|error| error.contains("operand")), "{operands}");
     }
     let text = test.replace("\"Checks\"", "\"Id\"");
-    assert!(read(&format!("[{text}]")).is_err_and(|error| error.contains("no such operator")));
+    assert!(read(&format!("[{text}]")).is_err_and(|error| error.contains("does not support this operator")));
     let deep = format!("[{test}{}]", ",\"Not\"".repeat(100_001));
     assert_eq!(read(&deep).map(|filter| filter.to_string()), Ok("not Checks is empty".to_owned()));
 }

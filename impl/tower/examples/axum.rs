@@ -25,7 +25,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
 }
 
 async fn router() -> Result<Router, Box<dyn std::error::Error>> {
-    // The servers behind it.
+    // The backend servers.
     let mut addresses = Vec::new();
     for number in 1..=3 {
         let answer = move || async move {
@@ -36,7 +36,7 @@ async fn router() -> Result<Router, Box<dyn std::error::Error>> {
         tokio::spawn(async move { axum::serve(listener, Router::new().route("/", get(answer))).await });
     }
 
-    // A client for each of them, and the balancer over these.
+    // One client per backend, and a balancer over them.
     let client: Client<HttpConnector, Full<Bytes>> = Client::builder(TokioExecutor::new()).build_http();
     let servers = addresses.into_iter().map(move |address| {
         let to_server = move |mut request: Request| {

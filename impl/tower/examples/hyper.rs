@@ -12,7 +12,7 @@ use std::convert::Infallible;
 use tokio::net::TcpListener;
 use tower::{ServiceExt, discover::ServiceList};
 
-/// A body that can be cloned, so that a request can be tried again.
+/// A body that can be cloned, so that a request can be retried.
 type Body = Full<Bytes>;
 
 #[tokio::main]

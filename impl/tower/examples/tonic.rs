@@ -1,7 +1,8 @@
 //! A tonic client for three servers, of which one is unavailable: `cargo run -p quorate-tower --example tonic`.
 //!
-//! The servers run in this process and the messages are plain bytes, so the example needs no `protoc`. In your program each server is a
-//! `Channel`, and `channel` goes to the generated client: `GreeterClient::new(channel)`.
+//! The servers run in this process and the messages are plain bytes, so the example needs no `protoc`. In
+//! your program each server is a `Channel`, and `channel` goes to the generated client:
+//! `GreeterClient::new(channel)`.
 
 use bytes::{Buf, BufMut, Bytes};
 use http::{Request, Response};
@@ -15,12 +16,12 @@ use tonic::{
 };
 use tower::{BoxError, ServiceExt, discover::ServiceList, service_fn};
 
-/// A call with its whole body, so that it can be tried again.
+/// A call with a buffered body, so that it can be retried.
 type Call = Request<Full<Bytes>>;
 
 const SAY_HELLO: &str = "/hello.Greeter/SayHello";
 
-/// Every gRPC call is a POST, and fails with the HTTP status 200. So gRPC needs rules of its own.
+/// Every gRPC call is a POST, and errors have HTTP status 200. So gRPC needs its own classifier.
 #[derive(Clone)]
 struct Grpc;
 
@@ -49,7 +50,7 @@ async fn main() -> Result<(), BoxError> {
     let (balance, discovery) = balance_with(ServiceList::new::<Call>(hosts), Config::default(), Grpc)?;
     tokio::spawn(discovery.run(|never| match never {}));
 
-    // This waits for the end of each request, so it does not suit methods whose client streams.
+    // This buffers each request body, so it does not suit client-streaming methods.
     let channel = service_fn(move |request: Request<Body>| {
         let balance = balance.clone();
         async move {
@@ -68,7 +69,7 @@ async fn main() -> Result<(), BoxError> {
     Ok(())
 }
 
-/// Stands for a generated server. Server 1 is unavailable.
+/// Stands in for a generated server. Server 1 is unavailable.
 async fn serve(number: u8, request: Request<Body>) -> Result<Response<Body>, Infallible> {
     let say_hello = service_fn(move |_: tonic::Request<Bytes>| async move {
         match number {
@@ -79,7 +80,7 @@ async fn serve(number: u8, request: Request<Body>) -> Result<Response<Body>, Inf
     Ok(tonic::server::Grpc::new(Plain).unary(say_hello, request).await)
 }
 
-/// Stands for the codec of Protocol Buffers.
+/// Stands in for the Protocol Buffers codec.
 struct Plain;
 
 impl Codec for Plain {

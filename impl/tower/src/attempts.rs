@@ -1,4 +1,4 @@
-//! The way of one request. Its decisions are those of [`Attempts`]; this does what it wants done.
+//! Runs one request. [`Attempts`] makes the decisions, and this module carries out its effects.
 
 use crate::{
     Classify, Error,
@@ -15,13 +15,13 @@ use std::{future::Future, pin::Pin, sync::LazyLock, time::Duration};
 use tokio::time::{Instant, sleep_until};
 use tower::{Service, ServiceExt};
 
-/// How often a host may be gone when its service is looked up, before that counts as a failure.
-const MOST_GONE: u8 = 3;
+/// How many times to pick again if the picked host was just removed, before the attempt counts as failed.
+const MAX_REPICKS: u8 = 3;
 
-/// The answer of a service that is still to come.
+/// The future of a service's response.
 pub(crate) type Call<T, E> = Pin<Box<dyn Future<Output = Result<T, E>> + Send>>;
 
-/// A host that has the request.
+/// An attempt in flight.
 struct Running<S: Service<R>, R> {
     to: Attempt,
     pick: Pick,
@@ -29,7 +29,7 @@ struct Running<S: Service<R>, R> {
     call: Call<S::Response, S::Error>,
 }
 
-/// The times at which the two timers run out.
+/// The deadlines of the current attempt and of the whole request.
 #[derive(Default)]
 struct Deadlines {
     one: Option<Instant>,
@@ -44,7 +44,7 @@ impl Deadlines {
         }
     }
 
-    /// The first one that runs out.
+    /// Waits for the earlier deadline, and returns its timer.
     async fn next(&self) -> Timer {
         let both = [(self.one, Timer::Try), (self.total, Timer::Total)];
         let armed = both.into_iter().filter_map(|(at, timer)| Some((at?, timer)));
@@ -58,14 +58,14 @@ impl Deadlines {
     }
 }
 
-/// A request on its way. If it is dropped, so is the call, and the host is no longer charged with it.
+/// A request in flight. Dropping it cancels the call and ends the pick.
 pub(crate) struct Serving<S: Service<R>, C, R> {
     shared: Shared<S, C>,
-    /// The number of the client or the object.
+    /// The hash key from `Classify::key`.
     key: u64,
     /// The request, until it is sent.
     request: Option<R>,
-    /// Its copy for other tries.
+    /// A copy of the request for retries.
     spare: Option<R>,
     running: Option<Running<S, R>>,
     /// The last answer.
@@ -73,11 +73,13 @@ pub(crate) struct Serving<S: Service<R>, C, R> {
     deadlines: Deadlines,
 }
 
-/// Of the time that a host has for a try, the part for which somebody must have waited to speak against it by giving up.
+/// A dropped request counts against its host only if the client waited at least the attempt timeout divided
+/// by this.
 const PATIENCE: u32 = 50;
 
 impl<S: Service<R>, C, R> Drop for Serving<S, C, R> {
-    /// A client that leaves at once says nothing about the host; one that has waited does.
+    /// Ends the pick: as cancelled if the client left at once, and as abandoned (a host failure) if it had
+    /// waited.
     fn drop(&mut self) {
         if let Some(Running { pick, since, .. }) = self.running.take() {
             let patience = Duration::from_millis(self.shared.bounds.try_ms.into()) / PATIENCE;
@@ -100,7 +102,7 @@ where
         Serving { shared, key, request, spare, running: None, answer: None, deadlines: Deadlines::default() }
     }
 
-    /// Sends the request to one host after the other, until it has an answer or must give up.
+    /// Tries one host after another until the request is answered or may not be retried.
     pub(crate) async fn run(mut self) -> Result<S::Response, Error<S::Error>> {
         let repeat =
             self.request.as_ref().map_or(Repeat::Unsafe, |request| self.shared.classify.repeat(request));
@@ -109,47 +111,47 @@ where
             bounds.tries = 1;
         }
         let mut wanted = Vec::new();
-        let mut tries = Driver::<Attempts>::start(&bounds, NodeId(1), &(), &mut wanted);
-        tries.request(RequestId(0), ClientInput::Begin(repeat), &mut wanted);
+        let mut attempts = Driver::<Attempts>::start(&bounds, NodeId(1), &(), &mut wanted);
+        attempts.request(RequestId(0), ClientInput::Begin(repeat), &mut wanted);
         loop {
             while !wanted.is_empty() {
                 for output in std::mem::take(&mut wanted) {
                     if let Output::Reply { response, .. } = output {
                         return finish(response, self.answer.take());
                     }
-                    self.perform(output, &mut tries, &mut wanted);
+                    self.perform(output, &mut attempts, &mut wanted);
                 }
             }
             tokio::select! {
-                // An answer that is there counts, even if this task was held up until its time was over.
+                // A ready response wins, even if this task was delayed until after the deadline.
                 biased;
-                (to, answer) = hear(&mut self.running) => {
-                    let word = match self.shared.classify.failure(answer.as_ref()) {
+                (to, answer) = next_response(&mut self.running) => {
+                    let message = match self.shared.classify.failure(answer.as_ref()) {
                         Some(failure) => AttemptMessage::Failed(to, failure),
                         None => AttemptMessage::Answered(to),
                     };
                     self.answer = Some(answer);
-                    tries.message(BALANCER, word, &mut wanted);
+                    attempts.message(BALANCER, message, &mut wanted);
                 }
                 timer = self.deadlines.next() => {
                     *self.deadlines.of(timer) = None;
-                    tries.timer(timer, &mut wanted);
+                    attempts.timer(timer, &mut wanted);
                 }
             }
         }
     }
 
-    /// Does one thing that the request wants done.
+    /// Carries out one effect of the state machine.
     fn perform(
         &mut self,
         output: Output<Attempts>,
-        tries: &mut Driver<Attempts>,
+        attempts: &mut Driver<Attempts>,
         wanted: &mut Vec<Output<Attempts>>,
     ) {
         match output {
             Output::Send { message: AttemptMessage::Try { number, tried }, .. } => {
-                let word = self.send(number, &tried);
-                tries.message(BALANCER, word, wanted);
+                let message = self.send(number, &tried);
+                attempts.message(BALANCER, message, wanted);
             }
             Output::Send { message: AttemptMessage::Over { outcome, .. }, .. } => {
                 if let Some(Running { pick, since, .. }) = self.running.take() {
@@ -157,7 +159,7 @@ where
                     let most = self.shared.bounds.try_ms.saturating_mul(1_000);
                     match outcome {
                         Outcome::Answered | Outcome::Late => pick.took(us, now_ms()),
-                        // A host that refuses at once is not a fast one.
+                        // Record the full timeout, so that a host that fails fast does not look fast.
                         Outcome::Failed => pick.took(us.max(most), now_ms()),
                         Outcome::Cancelled | Outcome::Abandoned => {}
                     }
@@ -165,7 +167,7 @@ where
                 }
             }
             Output::SetTimer(timer) => {
-                let delay = Duration::from_millis(tries.machine().delay_ms(timer));
+                let delay = Duration::from_millis(attempts.machine().delay_ms(timer));
                 *self.deadlines.of(timer) = Some(Instant::now() + delay);
             }
             Output::CancelTimer(timer) => *self.deadlines.of(timer) = None,
@@ -177,15 +179,15 @@ where
     fn pick(&self, number: u8, tried: &[HostId]) -> Result<(Pick, Option<S>), Refused> {
         let mut gone = 0;
         loop {
-            let ask = PickRequest { random: fastrand::u64(..), key: self.key, now_ms: now_ms() };
+            let request = PickRequest { random: fastrand::u64(..), key: self.key, now_ms: now_ms() };
             let mut picker = lock(&self.shared.picker);
-            let pick = if number == 1 { picker.pick(ask) } else { picker.retry(ask, tried) }?;
+            let pick = if number == 1 { picker.pick(request) } else { picker.retry(request, tried) }?;
             drop(picker);
             let service = self.shared.hosts.lock().get(&pick.host()).cloned();
-            if service.is_some() || gone == MOST_GONE {
+            if service.is_some() || gone == MAX_REPICKS {
                 return Ok((pick, service));
             }
-            // The host has gone since the snapshot was published, and there is a newer one.
+            // The host was removed after this snapshot was published, so a newer snapshot exists.
             pick.end(Outcome::Cancelled);
             gone += 1;
         }
@@ -201,7 +203,8 @@ where
         let copy = || self.shared.classify.copy(self.spare.as_ref()?);
         let request = if service.is_some() { self.request.take().or_else(copy) } else { None };
         let Some((service, request)) = service.zip(request) else {
-            // Hosts come and go all the time, so nothing is sent.
+            // The host was removed, or the request could not be copied. Nothing was sent, so the host is not
+            // at fault.
             pick.end(Outcome::Cancelled);
             return AttemptMessage::Failed(to, Failure::Unreached);
         };
@@ -211,8 +214,8 @@ where
     }
 }
 
-/// Waits for the answer of the host, if there is one.
-async fn hear<S: Service<R>, R>(
+/// Waits for the response of the attempt in flight. Never completes if there is none.
+async fn next_response<S: Service<R>, R>(
     running: &mut Option<Running<S, R>>,
 ) -> (Attempt, Result<S::Response, S::Error>) {
     match running {
@@ -221,7 +224,7 @@ async fn hear<S: Service<R>, R>(
     }
 }
 
-/// The client gets the last answer, even if it is the failure of a host, or the reason why there is none.
+/// The result for the client: the last response, even one that counted as a host failure, or why there is none.
 fn finish<T, E>(reply: Reply, answer: Option<Result<T, E>>) -> Result<T, Error<E>> {
     let why = match reply {
         Reply::Failed { last: Some((_, Failure::Late)), why } => return Err(Error::Late(why)),
@@ -231,7 +234,7 @@ fn finish<T, E>(reply: Reply, answer: Option<Result<T, E>>) -> Result<T, Error<E
     };
     match answer {
         Some(answer) => answer.map_err(|error| Error::Host(error, why)),
-        // Every host had gone when its turn came.
+        // Every picked host was removed before the request could be sent.
         None => Err(Error::Refused(Refused::NoHosts)),
     }
 }

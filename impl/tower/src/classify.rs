@@ -1,4 +1,4 @@
-//! The knowledge of requests and answers that a balancer needs.
+//! Classifying requests and responses, to decide on retries.
 
 use quorate_core::balance::requests::{Failure, Repeat};
 use std::{error::Error, io};
@@ -25,27 +25,29 @@ use std::{error::Error, io};
 /// }
 /// ```
 pub trait Classify<Request, Response, Error> {
-    /// A copy for another try; `None`: the request can be sent only once, for instance because its body is a stream.
+    /// A copy of the request for a retry. `None` if it can be sent only once, for example because its body is
+    /// a stream.
     fn copy(&self, request: &Request) -> Option<Request>;
 
     /// Whether the request may be executed twice.
     fn repeat(&self, request: &Request) -> Repeat;
 
-    /// How the host has failed; `None`: it has answered, and the client gets this.
+    /// How the host failed. `None` means success, and the client gets this result.
     fn failure(&self, answer: Result<&Response, &Error>) -> Option<Failure>;
 
-    /// The number of the client or the object, for [`Policy::Hash`](crate::Policy::Hash).
+    /// The hash key, such as a client or object id, for [`Policy::Hash`](crate::Policy::Hash).
     fn key(&self, request: &Request) -> u64 {
         let _ = request;
         0
     }
 }
 
-/// HTTP: idempotent methods may be repeated (RFC 9110, section 9.2.2), and the statuses 502, 503 and 504 are failures of the
-/// host. If the last host answers so too, the client gets that answer.
+/// The classifier for HTTP. Idempotent methods may be retried (RFC 9110, section 9.2.2). Statuses 502, 503
+/// and 504 count as host failures; if the last attempt gets one, the client receives that response.
 ///
-/// A request whose connection is refused has not reached its host, so even a POST is sent to another one then. This is only true of
-/// services that do not follow redirects: the host that refuses may be the second one. Follow redirects around the balancer.
+/// A request whose connection is refused has not reached its host, so even a POST is then retried. That is
+/// safe only if the hosts' services do not follow redirects, because the refusal could come from the
+/// redirect's target. Follow redirects in a layer outside the balancer.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Http;
 
@@ -74,8 +76,9 @@ impl<B: Clone, C, E: Error + 'static> Classify<http::Request<B>, http::Response<
     }
 }
 
-/// Whether the connection was refused, so that nothing can have been sent. The reason may be that of another error. A host or
-/// network that is unreachable says less: an open connection may end so too, after the host has the request.
+/// Whether the error or one of its sources is a refused connection, so that nothing was sent. "Host
+/// unreachable" and "network unreachable" do not count: they can also end an open connection after the host
+/// has the request.
 fn is_unreached(error: &(dyn Error + 'static)) -> bool {
     std::iter::successors(Some(error), |error| (*error).source())
         .filter_map(|error| error.downcast_ref::<io::Error>())

@@ -16,16 +16,16 @@ use tokio::{
 };
 use tower::discover::{self, Discover};
 
-/// The most changes that are published together.
-const MOST_CHANGES: usize = 10_000;
+/// The maximum number of changes that are published in one snapshot.
+const MAX_CHANGES: usize = 10_000;
 
-/// Follows the hosts of a balancer. Spawn its [`run`](Discovery::run): without it, hosts that come and go are not noticed, and
-/// those that fail are not ejected.
+/// The background task of a balancer. Spawn its [`run`](Discovery::run): without it, added and removed hosts
+/// are not noticed, and failing hosts are not ejected.
 pub struct Discovery<D: Discover> {
     discover: Pin<Box<D>>,
-    /// No more hosts will come or go.
+    /// The `Discover` stream has ended.
     is_over: bool,
-    /// An error that `run` has not yet told of.
+    /// An error that `run` has not yet reported.
     failed: Option<D::Error>,
     publisher: Publisher,
     hosts: Hosts<D::Service>,
@@ -36,12 +36,12 @@ pub struct Discovery<D: Discover> {
     reloader: Reloader,
 }
 
-/// Replaces the configuration of a running balancer. [`Discovery::reloader`] makes it.
+/// A handle that replaces the configuration of a running balancer. Get one from [`Discovery::reloader`].
 ///
 /// ```
 /// use quorate_tower::{Invalid, Policy, Reloader, core::Config};
 ///
-/// fn take_turns(reloader: &Reloader) -> Result<(), Invalid> {
+/// fn use_round_robin(reloader: &Reloader) -> Result<(), Invalid> {
 ///     reloader.reload(Config { policy: Policy::RoundRobin, ..Config::default() })
 /// }
 /// ```
@@ -49,11 +49,11 @@ pub struct Discovery<D: Discover> {
 pub struct Reloader(watch::Sender<Config>);
 
 impl Reloader {
-    /// Hands a configuration to [`Discovery::run`], which applies the latest one as soon as its task runs. Nothing about the hosts is
-    /// forgotten: see [`Publisher::reload`].
+    /// Sends a configuration to [`Discovery::run`], which applies the latest one as soon as its task runs.
+    /// The hosts keep their state: see [`Publisher::reload`].
     ///
     /// # Errors
-    /// If the configuration makes no sense. The old one then stays.
+    /// If the configuration is invalid. The old one then stays in effect.
     pub fn reload(&self, config: Config) -> Result<(), Invalid> {
         config.validate()?;
         self.0.send_replace(config);
@@ -71,10 +71,11 @@ where
         let reloader = Reloader(watch::Sender::new(*publisher.members().config()));
         let mut discovery =
             Discovery { discover, is_over, failed, publisher, hosts, keys, next: 0, weight, tick, reloader };
-        // Those that are there already need no waiting.
+        // Take the hosts that are already available, so that the first request finds them.
         let mut context = Context::from_waker(Waker::noop());
         loop {
-            // Within a task, channels of tokio pretend to be empty after some 100 messages.
+            // Without `unconstrained`, tokio's cooperative budget makes a channel look empty after about 100
+            // messages.
             let mut follow = pin!(unconstrained(poll_fn(|context| discovery.follow(context))));
             let Poll::Ready(followed) = follow.as_mut().poll(&mut context) else { break };
             discovery.failed = followed.err();
@@ -85,7 +86,7 @@ where
         discovery
     }
 
-    /// Gives each host a share of the requests. Without this, all weigh 1. A host of weight 0 gets none.
+    /// Sets each host's weight from its key. The default weight is 1. A host of weight 0 gets no requests.
     pub fn weigh(mut self, weight: fn(&D::Key) -> u32) -> Self {
         self.weight = weight;
         self.keys.iter_mut().for_each(|(key, host)| host.weight = weight(key));
@@ -98,19 +99,19 @@ where
         self.reloader.clone()
     }
 
-    /// Runs until nobody has the balancer any more. `complain` is told of errors of the discovery; the hosts stay as they were
-    /// then.
+    /// Runs until the last [`Balance`](crate::Balance) handle is dropped. `complain` is called for each error
+    /// of the `Discover` stream; an error leaves the hosts unchanged.
     ///
     /// # Panics
     /// Outside a tokio runtime with timers.
     pub async fn run(mut self, mut complain: impl FnMut(D::Error)) {
-        // A clock cannot be set further ahead than this.
+        // A longer interval would overflow `Instant`.
         let mut ticks = interval(self.tick.clamp(Duration::from_millis(1), Duration::from_secs(1 << 32)));
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut is_paused = self.failed.is_some();
         self.failed.take().into_iter().for_each(&mut complain);
         let mut configs = self.reloader.0.subscribe();
-        // A configuration may have come before this task began.
+        // A configuration may have been sent before this task started.
         configs.mark_changed();
         while self.hosts.is_shared() {
             let is_quiet = self.is_over || is_paused;
@@ -126,7 +127,7 @@ where
                 followed = poll_fn(|context| self.follow(context)), if !is_quiet => {
                     if let Err(error) = followed {
                         complain(error);
-                        // It may fail again at once.
+                        // Pause until the next tick, because the stream may fail again at once.
                         is_paused = true;
                     }
                 }
@@ -134,7 +135,8 @@ where
         }
     }
 
-    /// Takes all changes that are there, and publishes them together: a snapshot of all hosts for each would take long.
+    /// Takes all available changes and publishes them together, because building a snapshot for each would be
+    /// slow.
     fn follow(&mut self, context: &mut Context<'_>) -> Poll<Result<(), D::Error>> {
         let (mut taken, mut removed) = (0, Vec::new());
         let followed = loop {
@@ -142,8 +144,8 @@ where
                 Poll::Ready(Some(Ok(change))) => {
                     removed.extend(self.take(change));
                     taken += 1;
-                    // There may always be another one.
-                    if taken == MOST_CHANGES {
+                    // The stream may never run dry.
+                    if taken == MAX_CHANGES {
                         break Poll::Ready(Ok(()));
                     }
                 }
@@ -164,8 +166,10 @@ where
         followed
     }
 
-    /// Takes note of a change. The balancer knows a host only while its service is there: the service of a new one is there at once,
-    /// and that of a host that is returned here goes once the balancer has forgotten it.
+    /// Applies a change, and returns the id of a removed host.
+    ///
+    /// Every published host must have a service. So a new host's service is stored at once, and the caller
+    /// drops a removed host's service only after publishing.
     fn take(&mut self, change: discover::Change<D::Key, D::Service>) -> Option<HostId> {
         match change {
             discover::Change::Insert(key, service) => {

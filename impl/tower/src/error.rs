@@ -2,16 +2,16 @@
 
 use quorate_core::balance::{Refused, requests::Stop};
 
-/// The reason why a request has no answer. `E` is the error of the hosts' services.
+/// Why a request got no response. `E` is the error type of the hosts' services.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Error<E> {
-    /// No host takes the request.
-    #[error("the request went to no host: {0}")]
+    /// No host was available.
+    #[error("no host is available: {0}")]
     Refused(Refused),
-    /// The last host did not answer in time.
-    #[error("no host has answered in time, and {0}")]
+    /// The last attempt timed out. The [`Stop`] says why there was no further retry.
+    #[error("the request timed out (not retried: {0})")]
     Late(Stop),
-    /// The last host has failed.
-    #[error("the last host has failed, and {1}: {0}")]
+    /// The last attempt failed with this error. The [`Stop`] says why there was no further retry.
+    #[error("the last host failed (not retried: {1}): {0}")]
     Host(#[source] E, Stop),
 }

@@ -31,25 +31,28 @@
 //! }
 //! ```
 //!
-//! # What it decides, and what you decide
+//! # Configuration
 //!
-//! [`Config`] has the policy, the ejection of hosts that fail, and the bounds of each request. [`Classify`] says which requests
-//! may be executed twice, and which answers mean that a host has failed. [`Http`] does so for HTTP. A [`Reloader`] changes the
-//! policy and its bounds while requests are served.
+//! [`Config`] sets the policy, the ejection of failing hosts, and each request's attempts and timeouts.
+//! [`Classify`] decides which requests may be retried and which responses count as host failures; [`Http`]
+//! implements it for HTTP. A [`Reloader`] changes the policy and its limits at run time.
 //!
-//! The decisions are made by [`quorate_core::balance`]. Which host is picked, when one is ejected, and when a request is tried again
-//! is searched completely within printed bounds. Limits, zones and reloads are not: tests go through small configurations. This package
-//! carries requests to hosts, and has clocks and random numbers. It is tested and not searched.
+//! # What is checked
+//!
+//! [`quorate_core::balance`] makes the decisions. Picking, ejection and retries are model-checked
+//! exhaustively within printed bounds. Request limits, zones and reloads are not; tests enumerate small
+//! configurations for them. This crate sends the requests and supplies clocks and random numbers. It is
+//! tested, but not model-checked.
 //!
 //! # Files
 //!
 //! | file | what it holds |
 //! |---|---|
-//! | `classify.rs` | what must be known of requests and answers |
+//! | `classify.rs` | classifying requests and responses |
 //! | `discovery.rs` | follows the hosts, and ejects and readmits them |
 //! | `service.rs` | the service |
 //! | `shared.rs` | what its handles share |
-//! | `tries.rs` | the way of one request |
+//! | `attempts.rs` | running one request and its retries |
 //! | `error.rs` | the failures that a client sees |
 
 mod attempts;
@@ -88,29 +91,29 @@ struct Readme;
 /// ```
 #[derive(Clone, Copy, Debug)]
 pub struct Config {
-    /// The policy, and what is done about hosts in trouble.
+    /// The policy, and the handling of failing hosts.
     pub balancer: core::Config,
-    /// The tries of each request, and their deadlines.
+    /// The attempt limit and timeouts of each request.
     pub requests: requests::Config,
     /// The length of a tick, in which slow starts and ejections are measured.
     pub tick: Duration,
 }
 
 impl Default for Config {
-    /// That of [`core::Config`] and [`requests::Config`], with a tick of a second.
+    /// The defaults of [`core::Config`] and [`requests::Config`], with a tick of one second.
     fn default() -> Config {
         let (balancer, requests) = (core::Config::default(), requests::Config::default());
         Config { balancer, requests, tick: Duration::from_secs(1) }
     }
 }
 
-/// A balancer over the hosts of `D`, and what follows them.
+/// A balancer over the hosts of `D`, and its background task.
 pub type Opened<D, C = Http> = (Balance<<D as Discover>::Service, C>, Discovery<D>);
 
-/// Balances HTTP requests over the hosts that `discover` finds. Those that it has now are there at once.
+/// Balances HTTP requests over the hosts that `discover` finds. Hosts that it already has are usable at once.
 ///
 /// # Errors
-/// If the configuration makes no sense.
+/// If the configuration is invalid.
 pub fn balance<D>(discover: D, config: Config) -> Result<Opened<D>, Invalid>
 where
     D: Discover,
@@ -119,10 +122,10 @@ where
     balance_with(discover, config, Http)
 }
 
-/// As [`balance`], for requests of any kind.
+/// Like [`balance`], for any kind of request, with a custom [`Classify`].
 ///
 /// # Errors
-/// If the configuration makes no sense.
+/// If the configuration is invalid.
 pub fn balance_with<D, C>(discover: D, config: Config, classify: C) -> Result<Opened<D, C>, Invalid>
 where
     D: Discover,

@@ -1,4 +1,4 @@
-//! The service.
+//! The tower `Service` that balances requests.
 
 use crate::{
     Classify, Error, Http,
@@ -15,9 +15,10 @@ use tower::Service;
 
 /// A service that sends each request to one of many hosts. Clone it for each thread or connection.
 ///
-/// A host has a request until its response begins. What a body still takes after that counts for no deadline and no limit.
+/// A request is in flight until its response head arrives. Streaming the body counts towards no timeout or
+/// limit.
 ///
-/// It is always ready. A request that no host takes fails at once, with the reason.
+/// The service is always ready. If no host is available, a request fails at once with the reason.
 pub struct Balance<S, C = Http>(Shared<S, C>);
 
 impl<S, C> Balance<S, C> {
@@ -27,7 +28,8 @@ impl<S, C> Balance<S, C> {
 }
 
 impl<S, C: Clone> Clone for Balance<S, C> {
-    /// Another handle. All handles share their turns, so round robin does not depend on how middleware clones them.
+    /// All clones share one round-robin position, so the order does not depend on how middleware clones the
+    /// service.
     fn clone(&self) -> Self {
         Balance(self.0.clone())
     }

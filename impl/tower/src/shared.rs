@@ -6,7 +6,7 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
-/// The service of each host. It is locked while one is looked up and cloned.
+/// The service of each host. A request holds the lock only to look one up and clone it.
 pub(crate) struct Hosts<S>(Arc<Mutex<HashMap<HostId, S>>>);
 
 impl<S> Hosts<S> {
@@ -14,7 +14,7 @@ impl<S> Hosts<S> {
         lock(&self.0)
     }
 
-    /// Whether somebody else has it too.
+    /// Whether another handle to the map exists.
     pub(crate) fn is_shared(&self) -> bool {
         Arc::strong_count(&self.0) > 1
     }
@@ -35,7 +35,7 @@ impl<S> Clone for Hosts<S> {
 /// Everything that a request needs.
 pub(crate) struct Shared<S, C> {
     pub(crate) hosts: Hosts<S>,
-    /// It is locked for one pick.
+    /// Locked for the duration of one pick.
     pub(crate) picker: Arc<Mutex<Picker>>,
     pub(crate) bounds: requests::Config,
     pub(crate) classify: C,
@@ -48,7 +48,7 @@ impl<S, C: Clone> Clone for Shared<S, C> {
     }
 }
 
-/// Locks a value that is whole between any two statements, so that a panic of another thread has broken nothing.
+/// Locks a mutex and ignores poisoning. The guarded values are consistent between any two statements.
 pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

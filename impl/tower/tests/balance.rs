@@ -26,39 +26,41 @@ type Host = BoxCloneService<Request, http::Response<usize>, io::Error>;
 
 /// The behaviour of a host.
 #[derive(Clone, Copy)]
-enum Habit {
+enum Behaviour {
     Answers,
     Hangs,
     Breaks,
     Refuses,
-    /// The network to it breaks down, perhaps after it has the request.
+    /// The network to the host fails, perhaps after the host has received the request.
     Vanishes,
 }
 
 /// A host that counts its requests.
-fn host(number: usize, habit: Habit, count: &Arc<AtomicU32>) -> Host {
+fn host(number: usize, behaviour: Behaviour, count: &Arc<AtomicU32>) -> Host {
     let count = Arc::clone(count);
     let serve = move |_: Request| {
         count.fetch_add(1, Ordering::Relaxed);
         async move {
-            match habit {
-                Habit::Answers => Ok(http::Response::new(number)),
-                Habit::Hangs => std::future::pending().await,
-                Habit::Breaks => Err(io::ErrorKind::ConnectionReset.into()),
-                Habit::Refuses => Err(io::ErrorKind::ConnectionRefused.into()),
-                Habit::Vanishes => Err(io::ErrorKind::HostUnreachable.into()),
+            match behaviour {
+                Behaviour::Answers => Ok(http::Response::new(number)),
+                Behaviour::Hangs => std::future::pending().await,
+                Behaviour::Breaks => Err(io::ErrorKind::ConnectionReset.into()),
+                Behaviour::Refuses => Err(io::ErrorKind::ConnectionRefused.into()),
+                Behaviour::Vanishes => Err(io::ErrorKind::HostUnreachable.into()),
             }
         }
     };
     tower::service_fn(serve).boxed_clone()
 }
 
-/// A balancer over these hosts, and the number of their requests.
-fn over(habits: &[Habit], config: Config) -> (Balance<Host>, Vec<Arc<AtomicU32>>) {
-    let counts: Vec<Arc<AtomicU32>> = habits.iter().map(|_| Arc::default()).collect();
-    let hosts = habits.iter().zip(&counts).enumerate();
-    let hosts: Vec<Host> = hosts.map(|(number, (habit, count))| host(number, *habit, count)).collect();
-    let (balance, discovery) = balance(ServiceList::new::<Request>(hosts), config).expect("it makes sense");
+/// A balancer over hosts with these behaviours, and each host's request count.
+fn over(behaviours: &[Behaviour], config: Config) -> (Balance<Host>, Vec<Arc<AtomicU32>>) {
+    let counts: Vec<Arc<AtomicU32>> = behaviours.iter().map(|_| Arc::default()).collect();
+    let hosts = behaviours.iter().zip(&counts).enumerate();
+    let hosts: Vec<Host> =
+        hosts.map(|(number, (behaviour, count))| host(number, *behaviour, count)).collect();
+    let (balance, discovery) =
+        balance(ServiceList::new::<Request>(hosts), config).expect("the configuration is valid");
     tokio::spawn(discovery.run(|never| match never {}));
     (balance, counts)
 }
@@ -73,12 +75,12 @@ fn get() -> Request {
 }
 
 fn post() -> Request {
-    http::Request::post("/").body("").expect("it is well-formed")
+    http::Request::post("/").body("").expect("the request is well-formed")
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_client_of_a_host_that_hangs_waits_for_one_deadline() {
-    let (mut balance, _) = over(&[Habit::Hangs], config());
+async fn a_request_to_a_hanging_host_fails_after_one_attempt_timeout() {
+    let (mut balance, _) = over(&[Behaviour::Hangs], config());
     let (begin, deadline) = (Instant::now(), Duration::from_millis(config().requests.try_ms.into()));
     let late = balance.call(get()).await.expect_err("the only host hangs");
     assert!(matches!(late, Error::Late(Stop::Refused(Refused::Tried))), "{late}");
@@ -90,11 +92,11 @@ async fn the_client_of_a_host_that_hangs_waits_for_one_deadline() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn requests_that_may_be_repeated_are_answered_as_long_as_one_host_is_well() {
-    let habits = [Habit::Hangs, Habit::Breaks, Habit::Refuses, Habit::Answers];
+async fn idempotent_requests_succeed_while_one_host_is_healthy() {
+    let behaviours = [Behaviour::Hangs, Behaviour::Breaks, Behaviour::Refuses, Behaviour::Answers];
     let mut config = config();
     (config.requests.tries, config.requests.total_ms) = (4, 0);
-    let (balance, counts) = over(&habits, config);
+    let (balance, counts) = over(&behaviours, config);
     for _ in 0..50 {
         let response = balance.clone().oneshot(get()).await.expect("one of them answers");
         assert_eq!(*response.body(), 3);
@@ -102,32 +104,33 @@ async fn requests_that_may_be_repeated_are_answered_as_long_as_one_host_is_well(
     let counts: Vec<u32> = counts.iter().map(|count| count.load(Ordering::Relaxed)).collect();
     assert!(
         counts[..3].iter().all(|count| (1..40).contains(count)),
-        "they are ejected in between: {counts:?}"
+        "the failing hosts must be ejected part of the time, got {counts:?}"
     );
 }
 
 #[tokio::test(start_paused = true)]
-async fn hosts_take_turns_although_each_request_has_a_handle_of_its_own() {
+async fn round_robin_is_even_when_each_request_uses_its_own_clone() {
     let mut config = config();
     config.balancer.policy = core::Policy::RoundRobin;
-    let (balance, counts) = over(&[Habit::Answers; 3], config);
+    let (balance, counts) = over(&[Behaviour::Answers; 3], config);
     for _ in 0..30 {
-        balance.clone().oneshot(get()).await.expect("it answers");
+        balance.clone().oneshot(get()).await.expect("the host answers");
     }
     assert_eq!(counts.iter().map(|count| count.load(Ordering::Relaxed)).collect::<Vec<_>>(), [10; 3]);
 }
 
-/// Tower's documentation tells middleware to keep the clone and call the original. Its `Retry` calls first, and then clones.
+/// Tower's documentation tells middleware to keep the clone and call the original. Its `Retry` calls first,
+/// and then clones.
 #[tokio::test(start_paused = true)]
-async fn hosts_take_turns_however_middleware_clones_the_handle() {
+async fn round_robin_is_even_however_middleware_clones_the_service() {
     let mut config = config();
     config.balancer.policy = core::Policy::RoundRobin;
     for keeps_the_clone in [true, false] {
-        let (mut kept, counts) = over(&[Habit::Answers; 4], config);
+        let (mut kept, counts) = over(&[Behaviour::Answers; 4], config);
         for _ in 0..40 {
             let call = kept.call(get());
             let clone = kept.clone();
-            call.await.expect("it answers");
+            call.await.expect("the host answers");
             if keeps_the_clone {
                 kept = clone;
             }
@@ -137,12 +140,12 @@ async fn hosts_take_turns_however_middleware_clones_the_handle() {
     }
 }
 
-/// Nothing is known of its latency, and it may hang.
+/// The host's latency is unknown, and it may be hanging.
 #[tokio::test(start_paused = true)]
 async fn a_host_that_has_never_answered_gets_one_request_at_a_time() {
     let mut config = config();
     config.balancer.policy = core::Policy::PeakEwma { decay_ms: 10_000 };
-    let (balance, counts) = over(&[Habit::Answers, Habit::Hangs], config);
+    let (balance, counts) = over(&[Behaviour::Answers, Behaviour::Hangs], config);
     for _ in 0..30 {
         // Clients that go away after a moment.
         let call = tokio::time::timeout(Duration::from_millis(1), balance.clone().oneshot(get()));
@@ -152,18 +155,18 @@ async fn a_host_that_has_never_answered_gets_one_request_at_a_time() {
     tokio::task::yield_now().await;
     let before = counts[1].load(Ordering::Relaxed);
     for call in waiting {
-        call.await.expect("it does not panic").expect("the other host answers in the end");
+        call.await.expect("the task does not panic").expect("the other host answers in the end");
     }
     assert!(counts[1].load(Ordering::Relaxed) <= before + 1 && before < 32, "{before}");
 }
 
 #[tokio::test(start_paused = true)]
-async fn hosts_that_are_there_at_the_start_are_all_found_within_a_task() {
+async fn all_initial_hosts_are_found_despite_tokios_coop_budget() {
     let (changes, hosts) = mpsc::channel::<Result<Change<usize, Host>, io::Error>>(1_000);
     let counts: Vec<Arc<AtomicU32>> = (0..500).map(|_| Arc::default()).collect();
     for (number, count) in counts.iter().enumerate() {
-        let insert = Change::Insert(number, host(number, Habit::Answers, count));
-        changes.try_send(Ok(insert)).expect("there is room");
+        let insert = Change::Insert(number, host(number, Behaviour::Answers, count));
+        changes.try_send(Ok(insert)).expect("the channel has capacity");
     }
     let (balance, _discovery) = balance(
         ReceiverStream::new(hosts),
@@ -172,25 +175,25 @@ async fn hosts_that_are_there_at_the_start_are_all_found_within_a_task() {
             ..config()
         },
     )
-    .expect("it makes sense");
+    .expect("the configuration is valid");
     for _ in 0..500 {
-        balance.clone().oneshot(get()).await.expect("it answers");
+        balance.clone().oneshot(get()).await.expect("the host answers");
     }
     assert!(counts.iter().all(|count| count.load(Ordering::Relaxed) == 1));
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_request_that_must_not_be_repeated_reaches_one_host() {
-    for habit in [Habit::Breaks, Habit::Vanishes] {
-        let (balance, counts) = over(&[habit, habit], config());
+async fn a_non_idempotent_request_reaches_at_most_one_host() {
+    for behaviour in [Behaviour::Breaks, Behaviour::Vanishes] {
+        let (balance, counts) = over(&[behaviour, behaviour], config());
         let broken = balance.clone().oneshot(post()).await.expect_err("both fail");
         assert!(matches!(broken, Error::Host(_, Stop::Unsafe)), "{broken}");
         assert_eq!(counts.iter().map(|count| count.load(Ordering::Relaxed)).sum::<u32>(), 1);
     }
 
-    let (balance, counts) = over(&[Habit::Refuses, Habit::Answers], config());
+    let (balance, counts) = over(&[Behaviour::Refuses, Behaviour::Answers], config());
     for _ in 0..20 {
-        balance.clone().oneshot(post()).await.expect("what was not sent is sent elsewhere");
+        balance.clone().oneshot(post()).await.expect("a POST whose connection is refused is retried");
     }
     assert_eq!(counts[1].load(Ordering::Relaxed), 20);
 }
@@ -200,58 +203,60 @@ async fn the_budget_bounds_the_retries_of_all_handles_together() {
     let mut config = config();
     config.balancer.retries = Retries { burst: 2, percent: 10 };
     config.balancer.ejection = None;
-    let (balance, counts) = over(&[Habit::Breaks, Habit::Breaks, Habit::Breaks], config);
+    let (balance, counts) = over(&[Behaviour::Breaks, Behaviour::Breaks, Behaviour::Breaks], config);
     for _ in 0..100 {
         balance.clone().oneshot(get()).await.expect_err("all hosts fail");
     }
     let sent: u32 = counts.iter().map(|count| count.load(Ordering::Relaxed)).sum();
-    assert!((110..=112).contains(&sent), "{sent} tries of 100 requests");
+    assert!((110..=112).contains(&sent), "expected 110 to 112 attempts for 100 requests, got {sent}");
 }
 
 #[tokio::test(start_paused = true)]
-async fn hosts_come_and_go() {
+async fn discovery_adds_and_removes_hosts_and_survives_errors() {
     let (changes, hosts) = mpsc::channel::<Result<Change<&str, Host>, io::Error>>(10);
-    changes.try_send(Err(io::ErrorKind::NotFound.into())).expect("there is room");
-    let (balance, discovery) = balance(ReceiverStream::new(hosts), config()).expect("it makes sense");
+    changes.try_send(Err(io::ErrorKind::NotFound.into())).expect("the channel has capacity");
+    let (balance, discovery) =
+        balance(ReceiverStream::new(hosts), config()).expect("the configuration is valid");
     let complaints = Arc::new(AtomicU32::new(0));
-    let told = Arc::clone(&complaints);
+    let counter = Arc::clone(&complaints);
     let running = tokio::spawn(discovery.run(move |_| {
-        told.fetch_add(1, Ordering::Relaxed);
+        counter.fetch_add(1, Ordering::Relaxed);
     }));
     let refused = balance.clone().oneshot(get()).await.expect_err("there is no host yet");
     assert!(matches!(refused, Error::Refused(Refused::NoHosts)), "{refused}");
 
     let count = Arc::default();
-    // Each is followed within a tick, also after an error.
-    let tell = async |change| {
-        changes.send(change).await.expect("it is followed");
+    // Each change is applied within a tick, even after an error.
+    let send = async |change| {
+        changes.send(change).await.expect("the discovery task is running");
         for _ in 0..3 {
             advance(Duration::from_secs(1)).await;
         }
     };
-    tell(Ok(Change::Insert("one", host(1, Habit::Answers, &count)))).await;
-    assert_eq!(*balance.clone().oneshot(get()).await.expect("it answers").body(), 1);
-    tell(Err(io::ErrorKind::TimedOut.into())).await;
-    tell(Ok(Change::Insert("two", host(2, Habit::Answers, &count)))).await;
-    tell(Ok(Change::Remove("one"))).await;
+    send(Ok(Change::Insert("one", host(1, Behaviour::Answers, &count)))).await;
+    assert_eq!(*balance.clone().oneshot(get()).await.expect("the host answers").body(), 1);
+    send(Err(io::ErrorKind::TimedOut.into())).await;
+    send(Ok(Change::Insert("two", host(2, Behaviour::Answers, &count)))).await;
+    send(Ok(Change::Remove("one"))).await;
     for _ in 0..10 {
-        assert_eq!(*balance.clone().oneshot(get()).await.expect("it answers").body(), 2);
+        assert_eq!(*balance.clone().oneshot(get()).await.expect("the host answers").body(), 2);
     }
-    assert_eq!(complaints.load(Ordering::Relaxed), 2, "one error was there at the start");
+    assert_eq!(complaints.load(Ordering::Relaxed), 2, "expected the initial error and the later one");
     drop(balance);
-    running.await.expect("it ends with the last handle");
+    running.await.expect("the discovery task ends when the last handle is dropped");
 }
 
-/// A task that was held up finds the answer and the end of its time together.
+/// A task that was delayed finds both the response and the deadline ready.
 #[tokio::test(start_paused = true)]
-async fn an_answer_that_comes_with_the_deadline_counts() {
+async fn a_response_that_arrives_at_the_deadline_is_accepted() {
     let time = Duration::from_millis(config().requests.try_ms.into());
     let slow = move |_: Request| async move {
         tokio::time::sleep_until(Instant::now() + time).await;
         Ok::<_, io::Error>(http::Response::new(0_usize))
     };
     let hosts: Vec<Host> = vec![tower::service_fn(slow).boxed_clone()];
-    let (balance, discovery) = balance(ServiceList::new::<Request>(hosts), config()).expect("it makes sense");
+    let (balance, discovery) =
+        balance(ServiceList::new::<Request>(hosts), config()).expect("the configuration is valid");
     tokio::spawn(discovery.run(|never| match never {}));
     for _ in 0..50 {
         assert!(balance.clone().oneshot(post()).await.is_ok());
@@ -259,13 +264,13 @@ async fn an_answer_that_comes_with_the_deadline_counts() {
 }
 
 #[tokio::test]
-async fn a_path_keeps_its_host_and_other_paths_go_elsewhere() {
+async fn hashing_keeps_a_path_on_one_host_and_spreads_different_paths() {
     let policy = core::Policy::Hash { points: 64, bound: 125 };
     let mut config = config();
     config.balancer.policy = policy;
-    let (balance, counts) = over(&[Habit::Answers; 4], config);
+    let (balance, counts) = over(&[Behaviour::Answers; 4], config);
     for path in 0..200 {
-        let request = || http::Request::get(format!("/{path}")).body("").expect("it is well-formed");
+        let request = || http::Request::get(format!("/{path}")).body("").expect("the request is well-formed");
         let first = balance.clone().oneshot(request()).await.expect("an answer").into_body();
         assert_eq!(balance.clone().oneshot(request()).await.expect("an answer").into_body(), first);
     }
@@ -275,14 +280,14 @@ async fn a_path_keeps_its_host_and_other_paths_go_elsewhere() {
 #[tokio::test(start_paused = true)]
 async fn a_new_limit_counts_the_requests_in_flight() {
     let count = Arc::default();
-    let hosts = ServiceList::new::<Request>([host(0, Habit::Hangs, &count)]);
-    let (balance, discovery) = balance(hosts, config()).expect("it makes sense");
+    let hosts = ServiceList::new::<Request>([host(0, Behaviour::Hangs, &count)]);
+    let (balance, discovery) = balance(hosts, config()).expect("the configuration is valid");
     let reloader = discovery.reloader();
     assert!(reloader.reload(core::Config { panic_threshold: 101, ..config().balancer }).is_err());
     tokio::spawn(discovery.run(|never| match never {}));
-    // The first configuration comes before the task has begun.
+    // The first configuration is sent before the task has started.
     for limit in [1, 3] {
-        reloader.reload(core::Config { limit, ..config().balancer }).expect("it makes sense");
+        reloader.reload(core::Config { limit, ..config().balancer }).expect("the configuration is valid");
         advance(Duration::from_millis(1)).await;
         (0..5).for_each(|_| drop(tokio::spawn(balance.clone().oneshot(get()))));
         advance(Duration::from_millis(1)).await;

@@ -21,10 +21,10 @@ use tower::{ServiceExt, discover::ServiceList, util::BoxCloneService};
 type Request = http::Request<Full<Bytes>>;
 type Host = BoxCloneService<Request, http::Response<Incoming>, hyper_util::client::legacy::Error>;
 
-/// A server with this answer, at a port of its own.
+/// Serves this router on a free loopback port.
 async fn server(router: Router) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("loopback has a port");
-    let address = listener.local_addr().expect("it has an address");
+    let address = listener.local_addr().expect("the listener has an address");
     tokio::spawn(async { axum::serve(listener, router).await });
     address
 }
@@ -37,18 +37,20 @@ fn over<const N: usize>(addresses: [SocketAddr; N], config: Config) -> Balance<H
             .clone()
             .map_request(move |mut request: Request| {
                 let path = request.uri().path_and_query().map_or("/", |path| path.as_str());
-                *request.uri_mut() = format!("http://{address}{path}").parse().expect("it is well-formed");
+                *request.uri_mut() =
+                    format!("http://{address}{path}").parse().expect("the request is well-formed");
                 request
             })
             .boxed_clone()
     });
-    let (balance, discovery) = balance(ServiceList::new::<Request>(hosts), config).expect("it makes sense");
+    let (balance, discovery) =
+        balance(ServiceList::new::<Request>(hosts), config).expect("the configuration is valid");
     tokio::spawn(discovery.run(|never| match never {}));
     balance
 }
 
 #[tokio::test]
-async fn clients_notice_nothing_of_servers_that_hang_fail_or_are_gone() {
+async fn retries_hide_servers_that_hang_fail_or_refuse_connections() {
     let says = |text: &'static str| Router::new().fallback(any(move || async move { text }));
     let hangs = Router::new().fallback(any(std::future::pending::<&str>));
     let fails = Router::new().fallback(any(|| async { StatusCode::SERVICE_UNAVAILABLE }));
@@ -57,7 +59,7 @@ async fn clients_notice_nothing_of_servers_that_hang_fail_or_are_gone() {
         server(says("well")).await,
         server(hangs).await,
         server(fails).await,
-        gone.expect("it had an address"),
+        gone.expect("the listener had an address"),
     ];
 
     let mut config = Config::default();
@@ -67,18 +69,20 @@ async fn clients_notice_nothing_of_servers_that_hang_fail_or_are_gone() {
     let balance = over(addresses, config);
 
     for number in 0..40 {
-        let request =
-            http::Request::get(format!("/{number}")).body(Full::default()).expect("it is well-formed");
+        let request = http::Request::get(format!("/{number}"))
+            .body(Full::default())
+            .expect("the request is well-formed");
         let response = balance.clone().oneshot(request).await.expect("one of four servers answers");
         let body = response.into_body().collect().await.expect("the body is whole").to_bytes();
         assert_eq!(body, "well");
     }
 }
 
-/// The deadline is too long to pass on the real clock. Tokio's clock is paused once only the hanging requests are left, and then jumps
-/// from timer to timer. So the speed of the machine plays no part.
+/// The timeout is too long to expire on the real clock. Tokio's clock is paused once only the hanging
+/// requests are left, and then jumps from timer to timer, so the test does not depend on the speed of the
+/// machine.
 #[tokio::test]
-async fn the_last_error_comes_within_one_deadline_of_a_server_that_hangs() {
+async fn a_hanging_server_is_ejected_after_one_round_of_timeouts() {
     let (arrival, mut arrivals) = mpsc::unbounded_channel();
     let hangs = Router::new().fallback(any(move || {
         arrival.send(()).expect("the test listens");
@@ -89,9 +93,11 @@ async fn the_last_error_comes_within_one_deadline_of_a_server_that_hangs() {
     config.balancer.policy = core::Policy::RoundRobin;
     (config.requests.try_ms, config.requests.total_ms) = (600_000, 0);
     let (balance, deadline) = (over(addresses, config), Duration::from_secs(600));
-    // A POST is not tried again, so its client sees the error.
+    // A POST is not retried, so its client sees the error.
     let post = || {
-        balance.clone().oneshot(http::Request::post("/").body(Full::default()).expect("it is well-formed"))
+        balance
+            .clone()
+            .oneshot(http::Request::post("/").body(Full::default()).expect("the request is well-formed"))
     };
 
     let begin = Instant::now();
@@ -105,7 +111,7 @@ async fn the_last_error_comes_within_one_deadline_of_a_server_that_hangs() {
     let latest = deadline + Duration::from_millis(2);
     let ends = time::timeout(latest, calls.join_all()).await.expect("no client waits beyond one deadline");
     assert!(ends.iter().all(|end| matches!(end, Err(Error::Late(_)))), "{ends:?}");
-    assert!(begin.elapsed() >= deadline, "given up after {:?}", begin.elapsed());
+    assert!(begin.elapsed() >= deadline, "the requests timed out early, after {:?}", begin.elapsed());
 
     // The next tick ejects the server, so these errors were the last.
     time::advance(config.tick).await;

@@ -1,4 +1,4 @@
-//! The shared balancer, as a program uses it.
+//! The thread-safe balancer, tested through its public API.
 
 use allocation_counter::measure;
 use quorate_core::balance::{
@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 fn balancer(config: Config, hosts: u64) -> (Publisher, Picker) {
-    let (mut publisher, picker) = open(config).expect("it makes sense");
+    let (mut publisher, picker) = open(config).expect("the configuration is valid");
     publisher.publish(&[Change::Hosts((0..hosts).map(|id| Host::new(id, 1 + id as u32 % 3)).collect())]);
     (publisher, picker)
 }
@@ -62,30 +62,34 @@ fn a_host_that_never_answers_is_ejected_and_returns_slowly() {
             pick.end(Outcome::Answered);
         }
     }
-    assert!(publisher.tick(), "the failures are noticed");
-    let why = picker.snapshot().explain(HostId(0)).expect_err("it is ejected");
+    assert!(publisher.tick(), "the tick must eject the failing host");
+    let why = picker.snapshot().explain(HostId(0)).expect_err("the host is ejected");
     assert_eq!(why.to_string(), "it is ejected for 2 more ticks");
     assert!((0..4).all(|_| picker.peek(0) == Ok(HostId(1))));
     publisher.tick();
     publisher.tick();
-    assert_eq!(picker.snapshot().explain(HostId(0)).map(|host| host.weight), Ok(1), "a fifth of its share");
+    assert_eq!(
+        picker.snapshot().explain(HostId(0)).map(|host| host.weight),
+        Ok(1),
+        "slow start begins at a fifth of the weight"
+    );
     publisher.tick();
     assert_eq!(
         picker.snapshot().explain(HostId(0)).map(|host| host.weight),
         Ok(2),
-        "its failures are forgiven"
+        "old failures must not eject the host again"
     );
 }
 
 #[test]
-fn a_caller_that_panics_gives_its_request_back_and_blames_nobody() {
+fn a_panicking_caller_releases_its_pick_without_counting_a_failure() {
     let (publisher, mut picker) = balancer(Config::default(), 1);
     let panicked = catch_unwind(AssertUnwindSafe(|| {
         let _pick = picker.pick(0).expect("there is a host");
-        panic!("a fault of the caller");
+        panic!("a bug in the caller");
     }));
     assert!(panicked.is_err());
-    let load = publisher.load(HostId(0)).expect("it is configured");
+    let load = publisher.load(HostId(0)).expect("the host is configured");
     assert_eq!((load.in_flight(), load.failures()), (0, 0));
 }
 
@@ -96,14 +100,14 @@ fn a_new_configuration_keeps_health_and_counters() {
         Change::Health { host: HostId(0), is_healthy: false },
         Change::Drain { host: HostId(2), is_draining: true },
     ]);
-    let pick = picker.pick(0).expect("one is left");
+    let pick = picker.pick(0).expect("one host is eligible");
     assert_eq!((pick.host(), pick.why()), (HostId(1), PickReason::Only));
     publisher.publish(&[Change::Hosts(vec![Host::new(0, 7), Host::new(1, 7), Host::new(2, 7)])]);
     assert_eq!(publisher.load(HostId(1)).map(|load| load.in_flight()), Some(1));
-    assert_eq!(picker.peek(0), Ok(HostId(1)), "the others are as they were");
+    assert_eq!(picker.peek(0), Ok(HostId(1)), "host 0 must stay unhealthy and host 2 draining");
     publisher.publish(&[Change::Hosts(vec![Host::new(0, 7)])]);
     assert_eq!(picker.peek(0), Err(Refused::AllDown));
-    pick.end(Outcome::Answered); // Its host is gone, which is no reason to panic.
+    pick.end(Outcome::Answered); // Ending a pick whose host was removed must not panic.
     publisher.publish(&[Change::Hosts(Vec::new())]);
     assert_eq!(picker.peek(0), Err(Refused::NoHosts));
 }
@@ -111,16 +115,16 @@ fn a_new_configuration_keeps_health_and_counters() {
 #[test]
 fn peak_ewma_avoids_a_host_that_was_slow_once() {
     let (_publisher, mut picker) = balancer(Config { policy: POLICIES[5], ..Config::default() }, 2);
-    let ask = |random| PickRequest { random, now_ms: 1, ..PickRequest::default() };
-    let slow = picker.pick(ask(0)).expect("there are hosts");
+    let request = |random| PickRequest { random, now_ms: 1, ..PickRequest::default() };
+    let slow = picker.pick(request(0)).expect("there are hosts");
     let host = slow.host();
     slow.took(900_000, 1);
     slow.end(Outcome::Answered);
-    assert!((0..8).all(|part| picker.peek(ask(part << 29)).is_ok_and(|picked| picked != host)));
+    assert!((0..8).all(|part| picker.peek(request(part << 29)).is_ok_and(|picked| picked != host)));
 }
 
 #[test]
-fn a_configuration_that_makes_no_sense_is_refused() {
+fn invalid_configurations_are_rejected() {
     let refused = |config: Config| open(config).err();
     let policy = |policy| Config { policy, ..Config::default() };
     for points in [0, 4_097, u32::MAX] {
@@ -140,9 +144,9 @@ fn a_configuration_that_makes_no_sense_is_refused() {
     assert_eq!(refused(Config { ejection: brief, ..Config::default() }), Some(Invalid::Ticks));
 }
 
-/// Every policy, every set of hosts that have failed, and many random numbers.
+/// Covers every policy, every set of tried hosts, and many random numbers.
 #[test]
-fn a_retry_goes_to_a_host_that_was_not_tried_as_long_as_there_is_one() {
+fn a_retry_picks_an_untried_host_if_there_is_one() {
     let without_bound = Retries { burst: u32::MAX, percent: 0 };
     for policy in POLICIES {
         let (_publisher, mut picker) =
@@ -167,10 +171,10 @@ fn retries_of_all_threads_stay_within_one_budget() {
     let mut second = first.clone();
     let retry = |picker: &mut Picker| picker.retry(0, &[HostId(1)]).map(|pick| pick.host());
     assert!(retry(&mut first).is_ok() && retry(&mut second).is_ok());
-    assert_eq!(retry(&mut first), Err(Refused::Spent), "both are used up");
+    assert_eq!(retry(&mut first), Err(Refused::Spent), "the burst of two retries is spent");
     drop([first.pick(0), first.pick(0), second.pick(0)]);
-    assert!(retry(&mut first).is_ok(), "two requests have earned one");
-    assert_eq!(retry(&mut second), Err(Refused::Spent), "half of one is left");
+    assert!(retry(&mut first).is_ok(), "three requests earn one and a half retries");
+    assert_eq!(retry(&mut second), Err(Refused::Spent), "only half a retry is left");
 }
 
 /// While nothing is in flight, every host costs the same.
@@ -178,7 +182,7 @@ fn retries_of_all_threads_stay_within_one_budget() {
 fn idle_hosts_get_requests_by_their_weights() {
     for policy in [Policy::TwoChoices, Policy::LeastRequests] {
         let (mut publisher, mut picker) =
-            open(Config { policy, ..Config::default() }).expect("it makes sense");
+            open(Config { policy, ..Config::default() }).expect("the configuration is valid");
         publisher.publish(&[Change::Hosts(vec![Host::new(1, 99), Host::new(2, 1)])]);
         let draws = (0..10_000_u64).map(|number| number.wrapping_mul(0x9E37_79B9_7F4A_7C15));
         let light = draws.filter(|random| picker.pick(*random).expect("a host").host() == HostId(2)).count();
@@ -186,9 +190,9 @@ fn idle_hosts_get_requests_by_their_weights() {
     }
 }
 
-/// Every host has its turn as the first one, and costs reach from none to more than any host can have.
+/// Covers every starting host, and costs from 0 to more than any host can have.
 #[test]
-fn the_least_of_all_has_no_better_one_beside_it() {
+fn least_requests_picks_the_lowest_cost_per_weight() {
     let mut members = Members::new(Config { policy: Policy::LeastRequests, ..Config::default() });
     members.apply(&Change::Hosts((0..4).map(|id| Host::new(id, 1 + id as u32 % 3)).collect()));
     let snapshot = Snapshot::of(&members, |_| ());
@@ -206,9 +210,9 @@ fn the_least_of_all_has_no_better_one_beside_it() {
     }
 }
 
-/// Each number of hosts has its own loop, and so have weights without a small common multiple.
+/// Small and large host counts take different code paths, as do weights without a small common multiple.
 #[test]
-fn a_pick_reads_different_hosts_and_takes_the_least_loaded() {
+fn a_pick_compares_distinct_hosts_and_takes_the_least_loaded() {
     let sizes = [2, 3, 5, 6, 64, 65, 300];
     for (count, base) in sizes.into_iter().flat_map(|count| [(count, 1), (count, 1_000_003)]) {
         let all = if count <= Policy::EXACT { count } else { Policy::SAMPLE };
@@ -237,7 +241,7 @@ fn a_pick_reads_different_hosts_and_takes_the_least_loaded() {
 }
 
 #[test]
-fn many_pickers_save_up_no_more_retries_than_one() {
+fn more_pickers_do_not_enlarge_the_retry_budget() {
     let retries = Retries { burst: 2, percent: 50 };
     let (_publisher, first) = balancer(Config { retries, ..Config::default() }, 3);
     let mut all: Vec<Picker> = (0..100).map(|_| first.clone()).collect();
@@ -249,7 +253,7 @@ fn many_pickers_save_up_no_more_retries_than_one() {
 }
 
 #[test]
-fn a_host_that_failed_once_is_soon_as_fast_as_it_was() {
+fn peak_ewma_picks_a_slow_host_again_after_its_peak_decays() {
     let policy = Policy::PeakEwma { decay_ms: 10_000 };
     let (_publisher, mut picker) = balancer(Config { policy, ..Config::default() }, 2);
     let (first, second) = (picker.pick(0).expect("a host"), picker.pick(0).expect("a host"));
@@ -259,12 +263,12 @@ fn a_host_that_failed_once_is_soon_as_fast_as_it_was() {
     second.took(1_000, 300_000);
     first.end(Outcome::Answered);
     second.end(Outcome::Answered);
-    let ask = PickRequest { random: 1 << 40, now_ms: 300_000, ..PickRequest::default() };
-    assert_eq!(picker.peek(ask), Ok(failed), "five minutes later");
+    let request = PickRequest { random: 1 << 40, now_ms: 300_000, ..PickRequest::default() };
+    assert_eq!(picker.peek(request), Ok(failed), "the peak must have decayed after five minutes");
 }
 
 #[test]
-fn a_whole_site_can_fail_at_once() {
+fn twenty_thousand_hosts_can_fail_in_one_batch() {
     let (mut publisher, mut picker) = balancer(Config { panic_threshold: 0, ..Config::default() }, 20_000);
     let down: Vec<Change> =
         (0..20_000).map(|id| Change::Health { host: HostId(id), is_healthy: false }).collect();
@@ -272,14 +276,14 @@ fn a_whole_site_can_fail_at_once() {
     assert_eq!(picker.pick(0).map(|pick| pick.host()), Err(Refused::AllDown));
 }
 
-/// Every set of hosts that are down, of 3 in each of two zones, at every threshold that makes a difference.
+/// Two zones of three hosts. Covers every set of failed hosts, at every threshold that makes a difference.
 #[test]
 fn requests_stay_in_their_zone_as_long_as_enough_of_it_is_up() {
     for (down, threshold) in (0_u64..64).flat_map(|down| [0, 34, 67, 100].map(|threshold| (down, threshold)))
     {
         let near = Some(ZonePreference { zone: 1, threshold });
-        let (mut publisher, mut picker) =
-            open(Config { near, panic_threshold: 0, ..Config::default() }).expect("it makes sense");
+        let (mut publisher, mut picker) = open(Config { near, panic_threshold: 0, ..Config::default() })
+            .expect("the configuration is valid");
         let host = |id| Host { zone: 1 + id as u32 / 3, ..Host::new(id, 1) };
         publisher.publish(&[Change::Hosts((0..6).map(host).collect())]);
         let is_up = |id: u64| down >> id & 1 == 0;
@@ -289,7 +293,10 @@ fn requests_stay_in_their_zone_as_long_as_enough_of_it_is_up() {
         let stays = up_there > 0 && up_there * 100 >= 3 * threshold;
         let wanted = (0..6).filter(|id| is_up(*id) && (!stays || *id < 3)).map(HostId);
         let found = picker.snapshot().hosts.iter().map(|candidate| candidate.id);
-        assert!(found.eq(wanted), "{down:06b} are down, and {threshold} percent are wanted");
+        assert!(
+            found.eq(wanted),
+            "wrong eligible hosts with {down:06b} down and a threshold of {threshold} percent"
+        );
     }
 }
 
@@ -298,43 +305,47 @@ fn no_host_has_more_requests_than_its_limit() {
     for policy in POLICIES {
         let (_publisher, mut picker) = balancer(Config { policy, limit: 2, ..Config::default() }, 4);
         let picks: Vec<_> =
-            (0..8).map(|number: u64| picker.pick(number << 60).expect("there is room")).collect();
+            (0..8).map(|number: u64| picker.pick(number << 60).expect("a host is below its limit")).collect();
         for host in (0..4).map(HostId) {
             assert_eq!(picks.iter().filter(|pick| pick.host() == host).count(), 2, "{policy:?}");
         }
         assert_eq!(picker.pick(0).map(|pick| pick.host()), Err(Refused::Full), "{policy:?}");
         drop(picks);
-        assert!(picker.pick(0).is_ok(), "{policy:?}: there is room again");
+        assert!(picker.pick(0).is_ok(), "{policy:?}: ended requests must free their hosts");
     }
 }
 
-/// One host is near, and two are far.
+/// One host is in the preferred zone, and two are outside it.
 #[test]
 fn a_request_that_finds_no_host_in_its_zone_goes_to_another() {
     let near = Some(ZonePreference { zone: 1, threshold: 50 });
     for policy in POLICIES {
         let config = Config { policy, near, limit: 2, ..Config::default() };
-        let (mut publisher, mut picker) = open(config).expect("it makes sense");
+        let (mut publisher, mut picker) = open(config).expect("the configuration is valid");
         let host = |id| Host { zone: 1 + u32::from(id > 0), ..Host::new(id, 1) };
         publisher.publish(&[Change::Hosts((0..3).map(host).collect())]);
         assert_eq!(picker.retry(7, &[]).map(|pick| pick.host()), Ok(HostId(0)), "{policy:?}");
         assert!(
             picker.retry(7, &[HostId(0)]).is_ok_and(|pick| pick.host() > HostId(0)),
-            "{policy:?}: it failed"
+            "{policy:?}: a retry must leave the zone once its only host has been tried"
         );
         assert_eq!(picker.retry(7, &[0, 1, 2].map(HostId)).map(|pick| pick.host()), Err(Refused::Tried));
         let picks: Vec<HostId> = {
-            let running: Vec<_> =
-                (0..6_u64).map(|random| picker.pick(random << 60).expect("there is room")).collect();
+            let running: Vec<_> = (0..6_u64)
+                .map(|random| picker.pick(random << 60).expect("a host is below its limit"))
+                .collect();
             running.iter().map(|pick| pick.host()).collect()
         };
         assert_eq!(picks[..2], [HostId(0); 2], "{policy:?}");
-        assert!(picks[2..].iter().all(|host| *host > HostId(0)), "{policy:?}: it is full: {picks:?}");
+        assert!(
+            picks[2..].iter().all(|host| *host > HostId(0)),
+            "{policy:?}: requests must leave a full zone, got {picks:?}"
+        );
     }
 }
 
 #[test]
-fn a_host_that_is_well_again_is_not_ejected_for_what_it_failed_before() {
+fn a_recovered_host_is_not_ejected_for_earlier_failures() {
     let (mut publisher, mut picker) = balancer(Config { policy: Policy::RoundRobin, ..Config::default() }, 4);
     let health = |is_healthy| Change::Health { host: HostId(1), is_healthy };
     for random in 0..40_u64 {
@@ -348,34 +359,34 @@ fn a_host_that_is_well_again_is_not_ejected_for_what_it_failed_before() {
     assert_eq!(publisher.members().ejected(), 0);
 }
 
-/// The list keeps one credit for all hosts of a weight. nginx keeps one for each host.
+/// `Schedule` keeps one credit per distinct weight, whereas nginx keeps one per host.
 #[test]
-fn many_hosts_of_few_weights_take_the_turns_of_nginx() {
+fn smooth_round_robin_matches_nginx_when_hosts_share_weights() {
     let small = (0..4_u64.pow(6)).map(|code| (0..6).map(|host| 1 + (code >> (2 * host)) % 4).collect());
     for weights in small.chain([(0..2_000).map(|host| 1 + host * host % 7).collect::<Vec<u64>>()]) {
-        let (turns, mut credits) = (Schedule::new(&weights), vec![0; weights.len()]);
+        let (schedule, mut credits) = (Schedule::new(&weights), vec![0; weights.len()]);
         let total = weights.iter().sum::<u64>() as i64;
-        for turn in 0..turns.cycle() {
+        for turn in 0..schedule.cycle() {
             credits.iter_mut().zip(&weights).for_each(|(credit, weight)| *credit += *weight as i64);
             let host = (0..weights.len()).min_by_key(|host| -credits[*host]).expect("there are hosts");
             credits[host] -= total;
-            assert_eq!(turns.host(turn), host, "turn {turn} of {weights:?}");
+            assert_eq!(schedule.host(turn), host, "turn {turn} of {weights:?}");
         }
     }
 }
 
 #[test]
-fn a_retry_uses_up_no_turn() {
+fn a_retry_does_not_advance_the_round_robin_schedule() {
     for (policy, shares) in [(Policy::RoundRobin, [30, 30]), (Policy::SmoothRoundRobin, [20, 40])] {
         let (_publisher, mut picker) = balancer(Config { policy, ..Config::default() }, 2);
-        let mut first_tries = [0; 2];
+        let mut first_attempts = [0; 2];
         for _ in 0..60 {
             let host = picker.pick(0).expect("there are hosts").host();
-            first_tries[host.0 as usize] += 1;
+            first_attempts[host.0 as usize] += 1;
             if host == HostId(0) {
                 drop(picker.retry(0, &[host]));
             }
         }
-        assert_eq!(first_tries, shares, "{policy:?}");
+        assert_eq!(first_attempts, shares, "{policy:?}");
     }
 }

@@ -1,4 +1,4 @@
-//! The promises of a health check to its users, with a test for each.
+//! One test for each guarantee of a health check.
 
 use quorate_core::balance::health::{
     Config, Health, HealthRequest, INSTANCE, Incarnation, Notice, Probe, ProbeMessage, ReportReply, Source,
@@ -12,18 +12,18 @@ struct Check {
 }
 
 impl Check {
-    /// A check of an instance that the registry has as `status`.
+    /// A check for an instance that is registered with `status`.
     fn of(config: &Config, status: Status) -> Check {
         let mut out = Vec::new();
         let driver = Driver::start(config, NodeId(0), &(), &mut out);
         let mut check = Check { driver, out };
-        check.order(registered(1, status));
+        check.request(registered(1, status));
         check
     }
 
-    fn order(&mut self, order: HealthRequest) {
+    fn request(&mut self, request: HealthRequest) {
         self.out.clear();
-        self.driver.request(RequestId(0), order, &mut self.out);
+        self.driver.request(RequestId(0), request, &mut self.out);
     }
 
     fn timer(&mut self, timer: Timer) {
@@ -31,7 +31,7 @@ impl Check {
         self.driver.timer(timer, &mut self.out);
     }
 
-    /// Probes the instance, and hands over the result.
+    /// Sends a probe, answers it with `result`, and returns the new status.
     fn probe(&mut self, result: Status) -> Option<Status> {
         self.timer(Timer::Next);
         let sent = self.out.iter().find_map(|output| match output {
@@ -59,19 +59,19 @@ fn registered(incarnation: u64, status: Status) -> HealthRequest {
 use Status::{Critical, Passing, Warning};
 
 #[test]
-fn a_report_begins_the_time_for_the_next_one_anew() {
+fn a_report_restarts_the_report_deadline() {
     let config = Config { source: Source::Reports, ..Config::default() };
     let mut check = Check::of(&config, Critical);
-    check.order(HealthRequest::Report(Incarnation(1), Passing));
-    assert!(check.sets(Timer::Deadline), "the old timer would be over too early");
+    check.request(HealthRequest::Report(Incarnation(1), Passing));
+    assert!(check.sets(Timer::Deadline), "a report must restart the deadline");
     assert!(check.out.contains(&Output::Reply { id: RequestId(0), response: ReportReply::Counted }));
     check.timer(Timer::Deadline);
     assert_eq!(
         check.driver.machine().status(),
         Some(Critical),
-        "silence counts at once, whatever the thresholds"
+        "a missed report must count at once, whatever the thresholds"
     );
-    check.order(HealthRequest::Report(Incarnation(2), Passing));
+    check.request(HealthRequest::Report(Incarnation(2), Passing));
     assert!(check.out.contains(&Output::Reply { id: RequestId(0), response: ReportReply::Unknown }));
 }
 
@@ -81,70 +81,79 @@ fn a_failure_never_improves_the_status_and_a_warning_is_no_failure() {
     assert_eq!(
         check.probe(Critical),
         Some(Critical),
-        "although one failure is a warning for a passing instance"
+        "a failure must not turn a critical instance into a warning"
     );
     assert_eq!([check.probe(Warning), check.probe(Passing)], [Some(Critical), Some(Passing)]);
     assert_eq!(check.probe(Warning), Some(Warning));
 }
 
 #[test]
-fn an_instance_that_flaps_is_held_until_it_was_calm() {
+fn a_flapping_instance_is_held_critical_until_it_is_stable() {
     let config = Config { failures: 1, successes: 1, falls: 2, ..Config::default() };
     let mut check = Check::of(&config, Passing);
     assert_eq!([check.probe(Critical), check.probe(Passing)], [Some(Critical), Some(Passing)]);
     assert_eq!(check.probe(Critical), Some(Critical));
-    assert!(check.sets(Timer::Calm), "each failure begins the time anew");
-    assert_eq!(check.probe(Passing), Some(Critical), "it has fallen twice");
+    assert!(check.sets(Timer::Calm), "each failure must restart the calm timer");
+    assert_eq!(check.probe(Passing), Some(Critical), "two flaps must hold the instance critical");
     assert!(check.driver.machine().is_held() && !check.sets(Timer::Calm));
     check.timer(Timer::Calm);
     assert_eq!(check.probe(Passing), Some(Passing));
 }
 
-/// It may have been silent for hours, and the first report comes just before the timer fires again.
+/// The instance may have been silent for hours. One report just before the timer fires must not reset the
+/// flap count.
 #[test]
-fn a_time_of_calm_begins_with_the_first_good_report_after_a_silence() {
+fn the_calm_timer_restarts_at_the_first_good_report_after_silence() {
     let config = Config { source: Source::Reports, falls: 1, ..Config::default() };
     let mut check = Check::of(&config, Passing);
     check.timer(Timer::Deadline);
     check.timer(Timer::Calm);
-    check.order(HealthRequest::Report(Incarnation(1), Passing));
+    check.request(HealthRequest::Report(Incarnation(1), Passing));
     assert!(check.sets(Timer::Calm) && check.driver.machine().is_held());
-    check.order(HealthRequest::Report(Incarnation(1), Passing));
+    check.request(HealthRequest::Report(Incarnation(1), Passing));
     assert!(!check.sets(Timer::Calm));
     check.timer(Timer::Calm);
-    check.order(HealthRequest::Report(Incarnation(1), Passing));
+    check.request(HealthRequest::Report(Incarnation(1), Passing));
     assert_eq!(check.driver.machine().status(), Some(Passing));
 }
 
 #[test]
-fn a_restarted_check_keeps_the_status_and_ignores_answers_to_its_earlier_life() {
-    let mut anew = Check::of(&Config::default(), Critical);
-    anew.order(HealthRequest::Registered { incarnation: Incarnation(2), status: Passing, probe: 1_000 });
-    assert_eq!(anew.driver.machine().status(), Some(Passing), "it passes on what the registry has");
-    anew.timer(Timer::Next);
-    anew.answer(Probe(1), Critical);
-    assert_eq!(anew.out, [], "probe 1 was of the earlier life");
+fn a_restarted_check_keeps_the_status_and_ignores_old_probe_results() {
+    let mut restarted = Check::of(&Config::default(), Critical);
+    restarted.request(HealthRequest::Registered {
+        incarnation: Incarnation(2),
+        status: Passing,
+        probe: 1_000,
+    });
+    assert_eq!(
+        restarted.driver.machine().status(),
+        Some(Passing),
+        "the check must adopt the registry's status"
+    );
+    restarted.timer(Timer::Next);
+    restarted.answer(Probe(1), Critical);
+    assert_eq!(restarted.out, [], "probe 1 predates the restart and must be ignored");
 }
 
 #[test]
-fn a_registration_that_has_ended_is_left_alone() {
+fn a_late_request_does_not_revive_a_removed_registration() {
     let mut check = Check::of(&Config::default(), Passing);
-    check.order(HealthRequest::Removed(Incarnation(1)));
-    check.order(registered(1, Passing));
+    check.request(HealthRequest::Removed(Incarnation(1)));
+    check.request(registered(1, Passing));
     assert_eq!((check.driver.machine().status(), check.out.len()), (None, 0));
-    check.order(registered(2, Critical));
+    check.request(registered(2, Critical));
     assert!(check.sets(Timer::Next));
 }
 
 #[test]
-fn removal_is_asked_for_again_until_it_is_done() {
+fn the_reap_notice_repeats_until_the_instance_is_removed() {
     let mut check = Check::of(&Config { reap_ms: 1, ..Config::default() }, Critical);
     check.timer(Timer::Reap);
     assert!(check.out.contains(&Output::Publish(Notice::Reap(Incarnation(1)))) && check.sets(Timer::Reap));
 }
 
 #[test]
-fn first_probes_spread_over_the_whole_interval_and_later_ones_stay_apart() {
+fn probe_delays_are_jittered_and_back_off_while_critical() {
     let config = Config { interval_ms: 1_000, ..Config::default() };
     let mut check = Check::of(&config, Critical);
     let delays = |check: &Check| {
@@ -157,15 +166,18 @@ fn first_probes_spread_over_the_whole_interval_and_later_ones_stay_apart() {
     let later = delays(&check);
     assert_eq!((later.iter().min(), later.iter().max()), (Some(&875), Some(&1_125)));
     (0..9).for_each(|_| _ = check.probe(Critical));
-    assert!(delays(&check).iter().all(|delay| (3_500..=4_500).contains(delay)), "four times more rarely");
+    assert!(
+        delays(&check).iter().all(|delay| (3_500..=4_500).contains(delay)),
+        "the interval must grow fourfold"
+    );
 }
 
 #[test]
-fn a_check_is_small_with_its_heap() {
+fn a_check_takes_at_most_200_bytes_shrunk_and_400_otherwise() {
     let bytes = |is_shrunk: bool| {
         let mut kept = None;
         let heap = allocation_counter::measure(|| {
-            // An instance that has fallen has the most timers.
+            // An instance that has become critical has the most timers.
             let mut check = Check::of(&Config { reap_ms: 1, ..Config::default() }, Passing);
             (0..3).for_each(|_| _ = check.probe(Critical));
             if is_shrunk {
@@ -181,39 +193,39 @@ fn a_check_is_small_with_its_heap() {
 }
 
 #[test]
-fn a_registry_that_has_another_status_is_told_again() {
+fn the_status_is_announced_again_if_the_registry_disagrees() {
     let mut check = Check::of(&Config::default(), Passing);
-    check.order(registered(1, Passing));
-    assert_eq!(check.out, [], "both agree");
-    // A report of the check's earlier life has arrived after all.
-    check.order(registered(1, Critical));
+    check.request(registered(1, Passing));
+    assert_eq!(check.out, [], "nothing is announced while the registry agrees");
+    // A report from before the check restarted has reached the registry late.
+    check.request(registered(1, Critical));
     let passing = Notice::Became { incarnation: Incarnation(1), status: Passing };
     assert_eq!(check.out, [Output::Publish(passing)]);
 }
 
 #[test]
-fn an_instance_that_is_well_and_only_held_is_not_removed() {
+fn a_recovered_instance_held_for_flapping_is_not_reaped() {
     let mut check = Check::of(&Config { falls: 1, reap_ms: 10, ..Config::default() }, Passing);
     check.probe(Critical);
     check.probe(Critical);
     assert_eq!(
         [Passing, Passing, Passing].map(|result| check.probe(result)),
         [Some(Critical); 3],
-        "it is held"
+        "the instance must be held critical"
     );
     check.timer(Timer::Reap);
     assert_eq!(check.out, [Output::SetTimer(Timer::Reap)]);
 }
 
 #[test]
-fn silence_is_not_calm() {
+fn silence_does_not_reset_the_flap_count() {
     let config = Config { source: Source::Reports, falls: 1, ..Config::default() };
     let mut check = Check::of(&config, Passing);
     check.timer(Timer::Deadline);
     check.timer(Timer::Calm);
-    check.order(HealthRequest::Report(Incarnation(1), Passing));
-    assert_eq!(check.driver.machine().status(), Some(Critical), "it was silent all the time");
+    check.request(HealthRequest::Report(Incarnation(1), Passing));
+    assert_eq!(check.driver.machine().status(), Some(Critical), "a silent instance must stay held");
     check.timer(Timer::Calm);
-    check.order(HealthRequest::Report(Incarnation(1), Passing));
+    check.request(HealthRequest::Report(Incarnation(1), Passing));
     assert_eq!(check.driver.machine().status(), Some(Passing));
 }

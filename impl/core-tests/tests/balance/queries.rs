@@ -1,4 +1,4 @@
-//! The promises of a server to the clients that wait for services and keys, with a test for each.
+//! One test for each guarantee of blocking queries on services and keys.
 
 use quorate_core::{
     balance::{
@@ -20,32 +20,32 @@ use std::sync::Arc;
 
 type Server = Queries<Forwarder<Store>>;
 
-/// One server that leads alone.
-struct House {
+/// A single server, which is its own leader.
+struct Fixture {
     server: Driver<Server>,
     out: Vec<Output<Server>>,
     /// The outputs of commands.
-    told: Vec<Option<Stored>>,
+    outputs: Vec<Option<Stored>>,
 }
 
-impl House {
-    fn new() -> House {
+impl Fixture {
+    fn new() -> Fixture {
         let mut out = Vec::new();
         let server = Driver::start(&server::Config::new(1), NodeId(0), &Default::default(), &mut out);
-        let mut house = House { server, out, told: Vec::new() };
-        house.server.timer(Timer::Log(TimerKind::Election), &mut house.out);
-        house.answers();
-        house
+        let mut fixture = Fixture { server, out, outputs: Vec::new() };
+        fixture.server.timer(Timer::Log(TimerKind::Election), &mut fixture.out);
+        fixture.answers();
+        fixture
     }
 
-    /// Everything is on disk at once. Returns the answers to clients.
+    /// Completes all disk writes at once, and returns the replies to clients.
     fn answers(&mut self) -> Vec<(Connection, Reply)> {
         let mut answers = Vec::new();
         while !self.out.is_empty() {
             for output in std::mem::take(&mut self.out) {
                 match output {
                     Output::Send { message: QueryMessage::Reply(on, reply), .. } => answers.push((on, reply)),
-                    Output::Reply { response, .. } => self.told.push(response),
+                    Output::Reply { response, .. } => self.outputs.push(response),
                     _ => {}
                 }
             }
@@ -84,7 +84,7 @@ impl House {
         self.answers()
     }
 
-    /// The clients that are answered when this key is written.
+    /// Writes this key, and returns the clients that are woken.
     fn woken_by(&mut self, key: &str) -> Vec<u16> {
         let set = keys::Command::Set { key: key.to_owned(), value: Arc::default(), seen: None };
         self.apply(set).iter().map(|(on, _)| on.client.0).collect()
@@ -104,7 +104,7 @@ fn on(client: u16) -> Connection {
     Connection { client: NodeId(client), number: 0 }
 }
 
-/// The instances of a service that pass.
+/// A query for the passing instances of a service.
 fn list(service: &str) -> Query {
     registry::Query::Instances(passing(service)).into()
 }
@@ -128,25 +128,29 @@ fn below(start: &str) -> Query {
 
 #[test]
 fn ten_thousand_clients_are_woken_once_by_their_change_and_by_no_other() {
-    let mut house = House::new();
+    let mut fixture = Fixture::new();
     for client in 1..=10_000 {
-        assert_eq!(house.ask(client, if client % 2 == 0 { "web" } else { "db" }, 1, None), []);
+        assert_eq!(fixture.ask(client, if client % 2 == 0 { "web" } else { "db" }, 1, None), []);
     }
-    assert_eq!(house.apply(register("other")), [], "a change of another list wakes nobody");
-    let woken = house.apply(register("web"));
+    assert_eq!(fixture.apply(register("other")), [], "a change to another list must wake no client");
+    let woken = fixture.apply(register("web"));
     let clients: Vec<u16> = woken.iter().map(|(on, _)| on.client.0).collect();
     assert_eq!(clients, (1..=5_000).map(|half| 2 * half).collect::<Vec<_>>());
-    assert_eq!((house.apply(register("web")), house.waiting()), (Vec::new(), 5_000), "it was so already");
+    assert_eq!(
+        (fixture.apply(register("web")), fixture.waiting()),
+        (Vec::new(), 5_000),
+        "a repeated registration changes nothing"
+    );
 }
 
-/// As in Consul, the whole list has to change, and not the part that the filter lets through.
+/// As in Consul, any change to the list wakes the client, even if the filtered result stays the same.
 #[test]
 fn a_client_with_a_filter_is_woken_by_a_change_of_its_list() {
-    let mut house = House::new();
+    let mut fixture = Fixture::new();
     let filtered = |service, id: &str| {
         let operator = Operator::Equals(id.to_owned());
         let test = Part::Test(Comparison { selector: Selector::Id, operator, is_negated: false });
-        registry::Query::Filtered(passing(service), Filter::new([test]).expect("it is right")).into()
+        registry::Query::Filtered(passing(service), Filter::new([test]).expect("the filter is valid")).into()
     };
     let questions = [
         filtered("web", "1"),
@@ -156,90 +160,94 @@ fn a_client_with_a_filter_is_woken_by_a_change_of_its_list() {
         filtered("xy", "1"),
     ];
     for (client, question) in (1..).zip(questions) {
-        assert_eq!(house.ask_for(client, question, 1, None), []);
+        assert_eq!(fixture.ask_for(client, question, 1, None), []);
     }
-    let woken = house.apply(register("web"));
+    let woken = fixture.apply(register("web"));
     let found = woken.iter().map(|(on, reply)| match reply {
         Reply::Changed { answer, .. } => match &**answer {
             Answer::Registry(registry::Answer { found: Found::Instances(found), .. }) => {
                 (on.client.0, found.len())
             }
-            other => panic!("instances were asked for, not {other:?}"),
+            other => panic!("expected instances, got {other:?}"),
         },
-        Reply::Unchanged | Reply::Behind => panic!("it is changed"),
+        Reply::Unchanged | Reply::Behind => panic!("expected Changed, got {reply:?}"),
     });
     assert_eq!(found.collect::<Vec<_>>(), [(4, 1), (1, 1), (3, 0)]);
-    assert_eq!(house.waiting(), 2);
+    assert_eq!(fixture.waiting(), 2);
 }
 
 #[test]
-fn clients_that_wait_for_keys_are_woken_by_their_own_and_by_no_other() {
-    let mut house = House::new();
+fn a_key_write_wakes_only_the_matching_queries() {
+    let mut fixture = Fixture::new();
     let questions = [key("jobs/1"), below("jobs/"), below("jo"), below("jobs/2"), below(""), list("jobs/1")];
     for (client, question) in (1..).zip(questions) {
-        assert_eq!(house.ask_for(client, question, 1, None), []);
+        assert_eq!(fixture.ask_for(client, question, 1, None), []);
     }
-    assert_eq!(house.woken_by("other"), [5]);
-    assert_eq!(house.woken_by("jobs/1"), [1, 3, 2]);
-    assert_eq!(house.woken_by("jobs/1"), [0; 0], "it was so already");
-    assert_eq!(house.woken_by("jobs/20"), [4]);
+    assert_eq!(fixture.woken_by("other"), [5]);
+    assert_eq!(fixture.woken_by("jobs/1"), [1, 3, 2]);
+    assert_eq!(fixture.woken_by("jobs/1"), [0; 0], "a repeated write changes nothing");
+    assert_eq!(fixture.woken_by("jobs/20"), [4]);
 }
 
 #[test]
-fn a_client_that_waits_for_the_leader_hears_when_its_session_ends() {
-    let mut house = House::new();
-    house.apply(keys::Command::Open { delay_ms: 0, deletes: false });
-    let Some(Some(Stored::Keys(keys::Output::Opened(session)))) = house.told.pop() else {
-        panic!("it is open")
+fn the_end_of_a_session_wakes_queries_on_its_keys() {
+    let mut fixture = Fixture::new();
+    fixture.apply(keys::Command::Open { delay_ms: 0, deletes: false });
+    let Some(Some(Stored::Keys(keys::Output::Opened(session)))) = fixture.outputs.pop() else {
+        panic!("expected an open session")
     };
     let name = "leader".to_owned();
-    house.apply(keys::Command::Acquire { key: name, value: Arc::default(), session, at_ms: 0 });
-    let answers = house.ask_for(1, key("leader"), 0, None);
+    fixture.apply(keys::Command::Acquire { key: name, value: Arc::default(), session, at_ms: 0 });
+    let answers = fixture.ask_for(1, key("leader"), 0, None);
     let [(_, Reply::Changed { answer, .. })] = &answers[..] else { panic!("{answers:?}") };
-    assert_eq!(house.ask_for(1, key("leader"), answer.index(), None), []);
-    assert_eq!(house.apply(keys::Command::End { session, at_ms: 0 }).len(), 1);
+    assert_eq!(fixture.ask_for(1, key("leader"), answer.index(), None), []);
+    assert_eq!(fixture.apply(keys::Command::End { session, at_ms: 0 }).len(), 1);
 }
 
 #[test]
-fn who_has_an_earlier_list_is_answered_at_once() {
-    let mut house = House::new();
-    house.apply(register("web"));
-    let answers = house.ask(1, "web", 0, None);
+fn a_query_with_an_older_index_is_answered_at_once() {
+    let mut fixture = Fixture::new();
+    fixture.apply(register("web"));
+    let answers = fixture.ask(1, "web", 0, None);
     let [(_, Reply::Changed { answer, .. })] = &answers[..] else { panic!("{answers:?}") };
-    assert_eq!(house.ask(1, "web", answer.index(), None), [], "this is the last one");
-    assert_eq!(house.ask(1, "web", answer.index() - 1, None).len(), 1);
+    assert_eq!(fixture.ask(1, "web", answer.index(), None), [], "a query with the current index must wait");
+    assert_eq!(fixture.ask(1, "web", answer.index() - 1, None).len(), 1);
 }
 
 #[test]
-fn a_wait_ends_with_its_time_or_its_connection() {
-    let mut house = House::new();
-    house.time(1_000);
+fn a_query_stops_waiting_on_timeout_or_disconnect() {
+    let mut fixture = Fixture::new();
+    fixture.time(1_000);
     for client in [1, 2, 3] {
-        assert_eq!(house.ask(client, "web", 1, Some(u32::from(client) * 10)), []);
+        assert_eq!(fixture.ask(client, "web", 1, Some(u32::from(client) * 10)), []);
     }
-    assert_eq!(house.ask(4, "web", 1, Some(0)), [(on(4), Reply::Unchanged)], "it does not wait");
-    assert_eq!(house.time(1_009), []);
-    house.server.message(NodeId(2), QueryMessage::Closed(on(2)), &mut house.out);
-    assert_eq!(house.time(1_020), [(on(1), Reply::Unchanged)]);
-    assert_eq!(house.time(2_000), [(on(3), Reply::Unchanged)]);
-    assert_eq!(house.waiting(), 0);
+    assert_eq!(
+        fixture.ask(4, "web", 1, Some(0)),
+        [(on(4), Reply::Unchanged)],
+        "a timeout of 0 must not wait"
+    );
+    assert_eq!(fixture.time(1_009), []);
+    fixture.server.message(NodeId(2), QueryMessage::Closed(on(2)), &mut fixture.out);
+    assert_eq!(fixture.time(1_020), [(on(1), Reply::Unchanged)]);
+    assert_eq!(fixture.time(2_000), [(on(3), Reply::Unchanged)]);
+    assert_eq!(fixture.waiting(), 0);
 }
 
 #[test]
-fn a_clock_that_was_ahead_for_a_moment_delays_nobody() {
-    let mut house = House::new();
-    house.time(1_000);
-    house.time(86_400_000);
-    house.time(1_010);
-    assert_eq!(house.ask(1, "web", 1, Some(10)), []);
-    assert_eq!(house.time(1_020), [(on(1), Reply::Unchanged)]);
+fn a_clock_that_jumps_ahead_and_back_delays_no_timeout() {
+    let mut fixture = Fixture::new();
+    fixture.time(1_000);
+    fixture.time(86_400_000);
+    fixture.time(1_010);
+    assert_eq!(fixture.ask(1, "web", 1, Some(10)), []);
+    assert_eq!(fixture.time(1_020), [(on(1), Reply::Unchanged)]);
     // Not even a broken clock stops the server.
     for ms in [u64::MAX, 0, u64::MAX] {
-        assert_eq!(house.time(ms), []);
+        assert_eq!(fixture.time(ms), []);
     }
 }
 
-/// A question about a service that accepts a state of this age, and waits for ten milliseconds.
+/// A query for a service with this maximum staleness and a timeout of ten milliseconds.
 fn bounded(max_age_ms: u32) -> BlockingQuery {
     BlockingQuery { question: list("web"), after: 0, wait_ms: Some(10), max_age_ms: Some(max_age_ms) }
 }
@@ -253,106 +261,109 @@ fn ages(replies: &[(Connection, Reply)]) -> Vec<Option<u64>> {
 }
 
 #[test]
-fn one_entry_of_the_log_answers_all_who_accept_no_old_state() {
-    let mut house = House::new();
-    house.apply(register("web"));
-    let before = house.server.machine().log().applied();
+fn concurrent_consistent_reads_share_one_log_entry() {
+    let mut fixture = Fixture::new();
+    fixture.apply(register("web"));
+    let before = fixture.server.machine().log().applied();
     for client in 1..=100 {
-        house.send(client, bounded(0));
+        fixture.send(client, bounded(0));
     }
-    assert_eq!(house.answers().len(), 100);
-    // The first client is alone with its entry, for the others came after it.
-    assert_eq!(house.server.machine().log().applied(), before + 2);
+    assert_eq!(fixture.answers().len(), 100);
+    // The first query has an entry to itself, because the others arrived after it was proposed.
+    assert_eq!(fixture.server.machine().log().applied(), before + 2);
 }
 
 #[test]
-fn an_answer_says_how_old_it_may_be() {
-    let mut house = House::new();
-    house.time(1_000);
+fn a_reply_reports_its_maximum_staleness() {
+    let mut fixture = Fixture::new();
+    fixture.time(1_000);
     assert_eq!(
-        ages(&house.ask(1, "web", 0, None)),
+        ages(&fixture.ask(1, "web", 0, None)),
         [Some(0)],
-        "a server that has nothing asks the log first"
+        "a server with an empty log must commit a no-op first"
     );
-    house.apply(register("web"));
-    house.time(1_300);
-    assert_eq!(ages(&house.ask(1, "web", 0, None)), [Some(300)]);
-    house.send(1, bounded(300));
-    assert_eq!(ages(&house.answers()), [Some(300)], "that is new enough");
-    house.send(1, bounded(299));
-    assert_eq!(ages(&house.answers()), [Some(0)], "it asks the log first");
+    fixture.apply(register("web"));
+    fixture.time(1_300);
+    assert_eq!(ages(&fixture.ask(1, "web", 0, None)), [Some(300)]);
+    fixture.send(1, bounded(300));
+    assert_eq!(ages(&fixture.answers()), [Some(300)], "a staleness of 300 ms is within the bound");
+    fixture.send(1, bounded(299));
+    assert_eq!(ages(&fixture.answers()), [Some(0)], "a tighter bound must commit a no-op first");
 }
 
 #[test]
-fn a_server_without_the_others_does_not_pretend_to_be_up_to_date() {
+fn a_server_without_a_quorum_replies_that_it_is_behind() {
     let mut out = Vec::new();
     let server = Driver::start(&server::Config::new(3), NodeId(0), &Default::default(), &mut out);
-    let mut house = House { server, out, told: Vec::new() };
-    house.time(1);
-    house.send(1, bounded(0));
-    house.send(2, bounded(100));
-    house.send(3, bounded(0));
-    house.server.message(NodeId(3), QueryMessage::Closed(on(3)), &mut house.out);
-    assert_eq!(house.answers(), []);
+    let mut fixture = Fixture { server, out, outputs: Vec::new() };
+    fixture.time(1);
+    fixture.send(1, bounded(0));
+    fixture.send(2, bounded(100));
+    fixture.send(3, bounded(0));
+    fixture.server.message(NodeId(3), QueryMessage::Closed(on(3)), &mut fixture.out);
+    assert_eq!(fixture.answers(), []);
     let any = BlockingQuery { max_age_ms: None, ..bounded(0) };
-    house.send(4, any);
-    assert_eq!(house.answers(), [], "it has nothing, and does not say that there is nothing");
-    assert_eq!(house.time(11), [1, 2, 4].map(|client| (on(client), Reply::Behind)));
+    fixture.send(4, any);
+    assert_eq!(fixture.answers(), [], "a server with an empty log must not report an empty list");
+    assert_eq!(fixture.time(11), [1, 2, 4].map(|client| (on(client), Reply::Behind)));
 }
 
-/// The log stops its timer once nothing is under way, and those who asked later need it again.
+/// The forwarder cancels its retry timer when nothing is in flight, so the next no-op must set it again.
 #[test]
-fn a_server_asks_the_leader_again_for_those_who_came_later() {
+fn a_lost_no_op_for_later_queries_is_retried() {
     let servers = [0, 1, 2];
-    let mut town = Cluster::<Server>::new(server::Config::new(3), 3);
-    // Nobody has heard of a leader when the last timer fires.
+    let mut cluster = Cluster::<Server>::new(server::Config::new(3), 3);
+    // Messages are dropped, so no server knows a leader when the last election timer fires.
     for server in [1, 2, 0] {
-        town.lose_all();
-        town.timer(server, Timer::Log(TimerKind::Election));
+        cluster.lose_all();
+        cluster.timer(server, Timer::Log(TimerKind::Election));
     }
-    town.deliver_among(&servers);
+    cluster.deliver_among(&servers);
     // Delivers one message after the other until a client is answered.
-    let answers = |town: &mut Cluster<Server>, client| {
-        (0..1_000).any(|_| match town.network.pop_front() {
+    let answers = |cluster: &mut Cluster<Server>, client| {
+        (0..1_000).any(|_| match cluster.network.pop_front() {
             Some((_, to, _)) if to.0 >= 3 => to == NodeId(client),
-            Some(letter) => {
-                town.deliver(letter);
+            Some(message) => {
+                cluster.deliver(message);
                 false
             }
-            // The others hear then that the entry is chosen.
+            // The heartbeat tells the followers that the entry is chosen.
             None => {
-                town.timer(0, Timer::Log(TimerKind::Heartbeat));
+                cluster.timer(0, Timer::Log(TimerKind::Heartbeat));
                 false
             }
         })
     };
     for client in [7, 8] {
         let ask = BlockingQuery { wait_ms: None, ..bounded(0) };
-        town.deliver((NodeId(client), NodeId(1), QueryMessage::Ask(on(client), ask)));
+        cluster.deliver((NodeId(client), NodeId(1), QueryMessage::Ask(on(client), ask)));
     }
-    assert!(answers(&mut town, 7));
-    assert!(town.network.iter().any(|(from, ..)| *from == NodeId(1)), "it has begun for the other one");
-    town.lose_all();
-    town.timer(1, Timer::Retry);
-    assert!(answers(&mut town, 8));
+    assert!(answers(&mut cluster, 7));
+    assert!(
+        cluster.network.iter().any(|(from, ..)| *from == NodeId(1)),
+        "server 1 must have proposed a no-op for client 8"
+    );
+    cluster.lose_all();
+    cluster.timer(1, Timer::Retry);
+    assert!(answers(&mut cluster, 8));
 }
 
 #[test]
-fn a_change_of_a_key_wakes_those_who_wait_for_a_beginning_of_it() {
-    let mut house = House::new();
+fn a_key_write_wakes_queries_on_every_prefix_of_the_key() {
+    let mut fixture = Fixture::new();
     for (client, start) in (1..).zip(["", "jobs/", "jobs/é", "jobs/éa", "jobs/b", "jobs/éb", "job", "a", "z"])
     {
-        assert_eq!(house.ask_for(client, below(start), 1, None), []);
+        assert_eq!(fixture.ask_for(client, below(start), 1, None), []);
     }
-    let mut woken = house.woken_by("jobs/éa/1");
+    let mut woken = fixture.woken_by("jobs/éa/1");
     woken.sort_unstable();
     assert_eq!(woken, [1, 2, 3, 4, 7]);
-    assert_eq!(house.woken_by("k"), [] as [u16; 0]);
+    assert_eq!(fixture.woken_by("k"), [] as [u16; 0]);
 }
 
-/// Its server may be cut off from the others.
+/// The client's server may be partitioned from the others.
 #[test]
-fn a_client_that_hears_of_no_change_asks_the_next_server() {
+fn a_watch_moves_to_the_next_server_after_a_timeout() {
     let servers = vec![NodeId(0), NodeId(1)];
     let config = watch::Config { servers, question: list("web"), wait_ms: 10, max_age_ms: None, burst: None };
     let mut out = Vec::new();
@@ -364,7 +375,7 @@ fn a_client_that_hears_of_no_change_asks_the_next_server() {
         });
         let asked = asked.next_back();
         assert_eq!(asked.map(|(_, on)| on), Some(client.machine().connection()));
-        asked.expect("it asks")
+        asked.expect("the client sends a query")
     };
     let (first, on) = asked(&mut client, &mut out);
     client.message(first, QueryMessage::Reply(on, Reply::Unchanged), &mut out);
@@ -374,7 +385,7 @@ fn a_client_that_hears_of_no_change_asks_the_next_server() {
 }
 
 #[test]
-fn a_balancer_that_follows_the_registry_knows_who_is_down_and_when_there_is_a_panic() {
+fn a_balancer_follows_registry_health_into_and_out_of_panic_mode() {
     use quorate_core::balance::{
         Config,
         health::{Incarnation, Status},
@@ -388,7 +399,7 @@ fn a_balancer_that_follows_the_registry_knows_who_is_down_and_when_there_is_a_pa
         is_maintained: false,
         checks: vec![Checked { status, number: 1 }],
     };
-    let (mut publisher, mut picker) = open(Config::default()).expect("it makes sense");
+    let (mut publisher, mut picker) = open(Config::default()).expect("the configuration is valid");
     let mut follow = |down: u64| {
         let status = |id| if id < down { Status::Critical } else { Status::Warning };
         let instances: Vec<Record> = (0..4).map(|id| record(id, status(id))).collect();
@@ -399,13 +410,14 @@ fn a_balancer_that_follows_the_registry_knows_who_is_down_and_when_there_is_a_pa
     assert_eq!([0, 1, 3, 1, 0].map(&mut follow), [(4, false), (3, false), (4, true), (3, false), (4, false)]);
 }
 
-/// In a rolling deployment the next change comes before those who were told of the last one have asked again.
+/// In a rolling deployment, the next change arrives before the clients woken by the last one have queried
+/// again.
 #[test]
-fn those_who_ask_between_two_changes_share_the_answer() {
-    let mut house = House::new();
-    house.apply(register("web"));
+fn queries_between_two_changes_share_one_answer() {
+    let mut fixture = Fixture::new();
+    fixture.apply(register("web"));
     let answers: Vec<Arc<Answer>> = (1..=2)
-        .flat_map(|client| house.ask(client, "web", 1, None))
+        .flat_map(|client| fixture.ask(client, "web", 1, None))
         .filter_map(|(_, reply)| if let Reply::Changed { answer, .. } = reply { Some(answer) } else { None })
         .collect();
     assert_eq!(answers.len(), 2);
@@ -413,27 +425,30 @@ fn those_who_ask_between_two_changes_share_the_answer() {
 }
 
 #[test]
-fn the_first_note_of_the_time_ends_no_wait() {
-    let mut house = House::new();
-    assert_eq!(house.ask(1, "web", 1, Some(60_000)), []);
-    assert_eq!(house.time(1_700_000_000_000), []);
-    assert_eq!(house.time(1_700_000_059_000), []);
-    assert_eq!(house.time(1_700_000_064_000), [(on(1), Reply::Unchanged)]);
+fn the_first_time_report_times_out_no_query() {
+    let mut fixture = Fixture::new();
+    assert_eq!(fixture.ask(1, "web", 1, Some(60_000)), []);
+    assert_eq!(fixture.time(1_700_000_000_000), []);
+    assert_eq!(fixture.time(1_700_000_059_000), []);
+    assert_eq!(fixture.time(1_700_000_064_000), [(on(1), Reply::Unchanged)]);
 }
 
 #[test]
-fn clients_that_were_told_at_once_do_not_all_leave_at_once() {
-    let mut house = House::new();
-    house.time(1_000);
-    (1..=64).for_each(|client| drop(house.ask(client, "web", 1, Some(64_000))));
-    let first = house.time(1_000 + 66_000).len();
-    assert!((16..48).contains(&first), "{first} of 64 in the first half");
-    assert_eq!(house.time(1_000 + 68_000).len(), 64 - first);
+fn timeouts_of_simultaneous_queries_are_jittered() {
+    let mut fixture = Fixture::new();
+    fixture.time(1_000);
+    (1..=64).for_each(|client| drop(fixture.ask(client, "web", 1, Some(64_000))));
+    let first = fixture.time(1_000 + 66_000).len();
+    assert!(
+        (16..48).contains(&first),
+        "{first} of 64 queries timed out in the first half of the jitter window"
+    );
+    assert_eq!(fixture.time(1_000 + 68_000).len(), 64 - first);
 }
 
-/// A server without a leader keeps what it was asked to do until there is one.
+/// A server without a leader holds on to its commands until there is one.
 #[test]
-fn commands_under_way_are_limited_by_weight() {
+fn in_flight_commands_are_limited_by_total_size() {
     let mut cluster: Cluster<Server, ()> = Cluster::new(server::Config::new(3), 3);
     let value: Arc<[u8]> = vec![0; 512 << 10].into();
     let set = || keys::Command::Set { key: "k".to_owned(), value: Arc::clone(&value), seen: None };
@@ -444,13 +459,14 @@ fn commands_under_way_are_limited_by_weight() {
     assert_eq!(refused.count(), 200 - 128);
 }
 
-/// The state finds the index of a prefix by looking at every key below it. Whoever is woken by an entry must not need that.
+/// Computing a prefix's index scans all its keys, so the server wakes prefix queries by the entry's index
+/// instead.
 #[test]
-fn an_entry_gives_its_index_to_all_that_it_changes() {
-    let mut house = House::new();
-    house.apply(register("web"));
-    let known = 3 + house.server.machine().log().applied();
-    assert_eq!(house.ask_for(1, below("a"), known - 2, None), []);
-    assert_eq!(house.ask_for(2, below("a"), known, None), []);
-    assert_eq!(house.woken_by("a/1"), [1], "the other one has an answer that is as new");
+fn prefix_queries_are_woken_by_the_index_of_the_log_entry() {
+    let mut fixture = Fixture::new();
+    fixture.apply(register("web"));
+    let known = 3 + fixture.server.machine().log().applied();
+    assert_eq!(fixture.ask_for(1, below("a"), known - 2, None), []);
+    assert_eq!(fixture.ask_for(2, below("a"), known, None), []);
+    assert_eq!(fixture.woken_by("a/1"), [1], "client 2 already has this index and must keep waiting");
 }

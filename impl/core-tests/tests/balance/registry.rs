@@ -1,4 +1,4 @@
-//! The promises of the registry to its users, with a test for each.
+//! One test for each guarantee of the registry.
 
 use quorate_core::balance::{
     health::{Incarnation, Status},
@@ -7,7 +7,7 @@ use quorate_core::balance::{
 use quorate_machine::Replicated;
 use std::sync::Arc;
 
-/// A registry with its place in the log.
+/// A registry with the index of its last log entry.
 #[derive(Default)]
 struct Log {
     registry: Registry,
@@ -51,7 +51,7 @@ fn chunks(registry: &Registry) -> Vec<Chunk> {
 }
 
 #[test]
-fn a_change_moves_the_index_of_every_list_in_which_it_shows_and_of_no_other() {
+fn a_change_advances_the_index_of_exactly_the_lists_it_affects() {
     let mut log = Log::default();
     log.register(instance("web", "1").tag("new"));
     log.register(instance("web", "2").tag("old").check("http"));
@@ -70,11 +70,11 @@ fn a_change_moves_the_index_of_every_list_in_which_it_shows_and_of_no_other() {
         log.apply(command);
         indices(log).iter().zip(before).map(|(after, before)| *after > before).collect::<Vec<_>>()
     };
-    // An instance that was critical anyway is taken out of service.
+    // An instance that is already critical enters maintenance mode.
     let name = Name::new("web", "2");
     let maintain = Command::Maintain { name: name.clone(), is_on: true };
     assert_eq!(changed(&mut log, &maintain), [true, false, false, true, false, false]);
-    assert_eq!(changed(&mut log, &maintain), [false; 6], "it was so already");
+    assert_eq!(changed(&mut log, &maintain), [false; 6], "a repeated command changes nothing");
     let name = Name::new("web", "1");
     let maintain = Command::Maintain { name, is_on: true };
     assert_eq!(changed(&mut log, &maintain), [true, true, true, false, false, false]);
@@ -92,13 +92,13 @@ fn the_list_of_services_changes_with_their_names_and_tags() {
     log.register(instance("web", "3").tag("old"));
     assert!(index(&log) > first);
     let Found::Services(services) = log.registry.query(&Query::Services).found else {
-        panic!("that was asked")
+        panic!("expected a list of services")
     };
     assert_eq!(format!("{services:?}"), r#"{"web": {"new", "old"}}"#);
 }
 
 #[test]
-fn a_status_is_that_of_the_worst_check() {
+fn an_instance_has_the_status_of_its_worst_check() {
     let mut log = Log::default();
     let name = Name::new("web", "1");
     let incarnation = log.register(instance("web", "1").check("disk").check("http"));
@@ -108,13 +108,13 @@ fn a_status_is_that_of_the_worst_check() {
         log.apply(&Command::Report { name: name.clone(), incarnation, check, status, number });
         log.registry.instance(&name).map(|record| record.status())
     };
-    assert_eq!(report("disk", Status::Passing), Some(Status::Critical), "the other one was never checked");
+    assert_eq!(report("disk", Status::Passing), Some(Status::Critical), "the http check has no result yet");
     assert_eq!(report("http", Status::Warning), Some(Status::Warning));
     assert_eq!(report("http", Status::Passing), Some(Status::Passing));
 }
 
 #[test]
-fn a_new_description_keeps_the_results_of_checks_that_stay() {
+fn an_update_keeps_the_results_of_existing_checks() {
     let mut log = Log::default();
     let incarnation = log.register(instance("web", "1").check("http"));
     let name = Name::new("web", "1");
@@ -127,7 +127,7 @@ fn a_new_description_keeps_the_results_of_checks_that_stay() {
 }
 
 #[test]
-fn a_late_result_of_a_check_that_was_removed_does_not_count_for_a_new_one_of_its_name() {
+fn a_late_result_does_not_count_for_a_new_check_of_the_same_name() {
     let mut log = Log::default();
     let (name, first) = (Name::new("web", "1"), log.register(instance("web", "1").check("http")));
     log.register(instance("web", "1"));
@@ -142,7 +142,7 @@ fn a_late_result_of_a_check_that_was_removed_does_not_count_for_a_new_one_of_its
 }
 
 #[test]
-fn what_nobody_could_use_is_refused() {
+fn invalid_instances_are_rejected() {
     let long = "x".repeat(513);
     let many = (0..65).fold(instance("web", "1"), |instance, tag| instance.tag(&tag.to_string()));
     for (instance, why) in [
@@ -157,13 +157,17 @@ fn what_nobody_could_use_is_refused() {
 
 /// 30,000 services come and go. Each of their lists keeps an index.
 #[test]
-fn what_is_gone_needs_no_memory_of_its_own() {
+fn tombstones_of_removed_services_take_bounded_memory() {
     let mut log = Log::default();
     for service in 0..30_000 {
         let name = Name::new(&format!("service-{service}"), "1");
         log.register(Instance::new(name.clone(), "host", 80));
         log.remove(&name);
-        assert_eq!(log.index_of(&name.service, None, false), log.index + 2, "the entry that removed it");
+        assert_eq!(
+            log.index_of(&name.service, None, false),
+            log.index + 2,
+            "expected the index of the removal"
+        );
     }
     for service in 0..30_000_u64 {
         let index = log.index_of(&format!("service-{service}"), None, false);
@@ -172,13 +176,13 @@ fn what_is_gone_needs_no_memory_of_its_own() {
     let entries = |chunk: &Chunk| match chunk {
         Chunk::Removed(page) | Chunk::Emptied(page) => page.entries().len(),
         Chunk::Head { .. } => 0,
-        other => panic!("nothing is left, and this is: {other:?}"),
+        other => panic!("expected only tombstones, got {other:?}"),
     };
     let entries: usize = chunks(&log.registry).iter().map(entries).sum();
-    assert!((1_000..=2 * 4_096).contains(&entries), "{entries} places");
+    assert!((1_000..=2 * 4_096).contains(&entries), "expected 1,000 to 8,192 tombstones, got {entries}");
 }
 
-/// The number of allocations does not depend on the load of the machine, as a time would.
+/// Cost is measured in allocations, which unlike time do not depend on the load of the machine.
 #[test]
 fn a_command_costs_as_much_in_a_large_registry_as_in_a_small_one() {
     let cost = |services: u32, instances: u32| {

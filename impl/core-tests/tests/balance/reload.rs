@@ -1,4 +1,4 @@
-//! A balancer whose configuration is replaced while it works.
+//! Reloading the configuration of a running balancer.
 
 use quorate_core::balance::{
     Change, Config, Ejection, Host, HostId, Members, Outcome, Pick, Picker, Policy, Publisher, Refused,
@@ -17,7 +17,7 @@ fn hosts() -> Change {
 }
 
 fn balancer(config: Config) -> (Publisher, Picker) {
-    let (mut publisher, picker) = open(config).expect("it makes sense");
+    let (mut publisher, picker) = open(config).expect("the configuration is valid");
     publisher.publish(&[hosts()]);
     (publisher, picker)
 }
@@ -27,7 +27,7 @@ fn picks(picker: &mut Picker) -> impl Iterator<Item = Pick> {
 }
 
 #[test]
-fn a_reloaded_balancer_picks_as_a_new_one_once_the_earlier_requests_have_ended() {
+fn a_reloaded_balancer_picks_like_a_new_one_once_old_requests_end() {
     use Policy::{LeastRequests, Random, RoundRobin, SmoothRoundRobin, TwoChoices};
     let policies = [Random, RoundRobin, SmoothRoundRobin, LeastRequests, TwoChoices, EWMA, RING];
     let decisions = |picker: &mut Picker| {
@@ -38,7 +38,7 @@ fn a_reloaded_balancer_picks_as_a_new_one_once_the_earlier_requests_have_ended()
         for new in policies.into_iter().filter(|new| *new != old) {
             let (mut publisher, mut picker) = balancer(with(old));
             let earlier: Vec<_> = picks(&mut picker).collect();
-            publisher.reload(with(new)).expect("it makes sense");
+            publisher.reload(with(new)).expect("the configuration is valid");
             earlier.into_iter().for_each(|pick| pick.end(Outcome::Answered));
             assert_eq!(decisions(&mut picker), decisions(&mut balancer(with(new)).1), "{old:?} to {new:?}");
         }
@@ -46,11 +46,11 @@ fn a_reloaded_balancer_picks_as_a_new_one_once_the_earlier_requests_have_ended()
 }
 
 #[test]
-fn a_ring_bounds_the_loads_with_the_requests_of_earlier_policies() {
+fn the_rings_load_bound_counts_requests_from_earlier_policies() {
     let ((mut publisher, mut picker), mut held) = (balancer(with(RING)), Vec::new());
     let other = Policy::Hash { points: 8, bound: 100 };
     for policy in [RING, Policy::RoundRobin, Policy::LeastRequests, RING, other] {
-        publisher.reload(with(policy)).expect("it makes sense");
+        publisher.reload(with(policy)).expect("the configuration is valid");
         held.extend(picks(&mut picker));
         let loads = [0, 1, 2, 3].map(|host| held.iter().filter(|pick| pick.host().0 == host).count());
         assert_eq!(loads, [held.len() / 4; 4], "{policy:?}");
@@ -58,12 +58,12 @@ fn a_ring_bounds_the_loads_with_the_requests_of_earlier_policies() {
 }
 
 #[test]
-fn a_host_that_returns_by_a_reload_is_not_ejected_for_its_old_failures() {
+fn a_host_readmitted_by_a_reload_loses_its_old_failures() {
     let (mut publisher, mut picker) = balancer(with(Policy::RoundRobin));
     let late: Vec<_> = picks(&mut picker).collect();
     publisher.publish(&[Change::Tick { failing: vec![HostId(0)] }]);
     drop(late);
-    publisher.reload(Config { ejection: None, ..Config::default() }).expect("it makes sense");
+    publisher.reload(Config { ejection: None, ..Config::default() }).expect("the configuration is valid");
     assert_eq!(
         [0, 1].map(|host| publisher.load(HostId(host)).map(|load| load.failures())),
         [Some(0), Some(10)]
@@ -77,30 +77,30 @@ fn latency_and_failures_outlive_a_reload() {
     let host = pick.host();
     pick.took(8_000, 0);
     pick.end(Outcome::Late);
-    publisher.reload(with(Policy::PeakEwma { decay_ms: 16 })).expect("it makes sense");
-    let load = publisher.load(host).expect("it is configured");
+    publisher.reload(with(Policy::PeakEwma { decay_ms: 16 })).expect("the configuration is valid");
+    let load = publisher.load(host).expect("the host is configured");
     assert_eq!((load.failures(), load.cost(0), load.cost(16)), (1, 8_001, 4_001));
 }
 
 #[test]
-fn a_reload_grants_no_retries_and_takes_those_above_the_new_burst() {
+fn a_reload_caps_the_retry_budget_and_never_refills_it() {
     let budget = |burst| Config { retries: Retries { burst, percent: 0 }, ..Config::default() };
     let (mut publisher, mut picker) = balancer(budget(10));
-    publisher.reload(budget(2)).expect("it makes sense");
-    publisher.reload(budget(10)).expect("it makes sense");
+    publisher.reload(budget(2)).expect("the configuration is valid");
+    publisher.reload(budget(10)).expect("the configuration is valid");
     assert_eq!((0..10).filter(|_| picker.retry(0, &[]).is_ok()).count(), 2);
     publisher
         .reload(Config { retries: Retries { burst: 1, percent: 100 }, ..budget(0) })
-        .expect("it makes sense");
+        .expect("the configuration is valid");
     picks(&mut picker).for_each(drop);
     assert_eq!((0..10).filter(|_| picker.retry(0, &[]).is_ok()).count(), 1);
     picks(&mut picker).for_each(drop);
-    publisher.reload(budget(0)).expect("it makes sense");
+    publisher.reload(budget(0)).expect("the configuration is valid");
     assert_eq!(picker.retry(0, &[]).err(), Some(Refused::Spent));
 }
 
 #[test]
-fn a_configuration_that_makes_no_sense_changes_nothing() {
+fn an_invalid_configuration_changes_nothing() {
     let (mut publisher, _) = balancer(Config::default());
     assert!(publisher.reload(Config { panic_threshold: 101, ..with(RING) }).is_err());
     assert!(publisher.reload(Config { slow_start: u32::MAX, ..with(RING) }).is_err());
@@ -108,7 +108,7 @@ fn a_configuration_that_makes_no_sense_changes_nothing() {
 }
 
 #[test]
-fn ejections_and_slow_starts_go_on_within_the_new_bounds() {
+fn ejections_and_slow_starts_continue_within_the_new_limits() {
     let ejection = |(ticks, percent)| Some(Ejection { failures: 1, ticks, percent });
     let ejections = [(1, 50), (9, 50), (9, 25), (9, 0)].map(ejection).into_iter().chain([None]);
     let configs = ejections.flat_map(|ejection| {

@@ -1,4 +1,4 @@
-//! Situations of a client of the lock service.
+//! Scenarios for the lock client, with scripted server replies.
 
 use quorate_core::lock::{
     Answer, Error, Operation, Operations, Outcome, Output as Written, Query, ServiceOutput, SessionId, Stat,
@@ -12,8 +12,8 @@ type User = Client<u8>;
 
 const FIRST: Connection = Connection { client: NodeId(9), number: 0 };
 
-/// A client with two servers, 0 and 1, that wants the lock.
-fn asking() -> (Driver<User>, Vec<Output<User>>) {
+/// A client that has started to acquire the lock. It knows two servers, 0 and 1.
+fn acquiring() -> (Driver<User>, Vec<Output<User>>) {
     let servers = vec![NodeId(0), NodeId(1)];
     let lock = Lock::Queue { folder: "/".to_owned(), data: Vec::new().into() };
     let config = Config { servers, timeout_ms: 9, password: [0; 16], lock };
@@ -23,23 +23,23 @@ fn asking() -> (Driver<User>, Vec<Output<User>>) {
     (client, out)
 }
 
-/// The servers that were greeted, each with the session that the client wants.
-fn greeted(out: &[Output<User>]) -> Vec<(NodeId, Option<SessionId>)> {
-    let greeting = |output: &Output<User>| match output {
+/// The handshakes in these outputs: each server, with the session that the client asked to resume.
+fn handshakes(out: &[Output<User>]) -> Vec<(NodeId, Option<SessionId>)> {
+    let handshake = |output: &Output<User>| match output {
         Output::Send { to, message: FrontendMessage::Hello(_, ConnectRequest { session, .. }) } => {
             Some((*to, *session))
         }
         _ => None,
     };
-    out.iter().filter_map(greeting).collect()
+    out.iter().filter_map(handshake).collect()
 }
 
 #[test]
-fn a_server_that_does_not_welcome_the_client_is_given_up() {
-    let (mut client, mut out) = asking();
+fn a_handshake_timeout_moves_the_client_to_the_next_server() {
+    let (mut client, mut out) = acquiring();
     client.timer(Timer::Welcome, &mut out);
     client.timer(Timer::Connect, &mut out);
-    assert_eq!(greeted(&out), [(NodeId(0), None), (NodeId(1), None)]);
+    assert_eq!(handshakes(&out), [(NodeId(0), None), (NodeId(1), None)]);
 }
 
 const NAME: &str = "5-1__lock__0000000001";
@@ -62,9 +62,9 @@ fn refused(error: Error) -> Body {
     Body::Said(ServiceOutput::Tree(Written::Refused(error)))
 }
 
-/// A client that has its node, and then hears of this queue.
+/// A client that has created its node and then received this listing of the queue.
 fn queued(names: &[&str]) -> (Driver<User>, Vec<Output<User>>) {
-    let (mut client, mut out) = asking();
+    let (mut client, mut out) = acquiring();
     client.message(NodeId(0), welcome(FIRST), &mut out);
     let stat = Stat { created: TOKEN, ..Stat::default() };
     let created = Outcome::Created { path: format!("/{NAME}"), stat };
@@ -77,39 +77,39 @@ fn queued(names: &[&str]) -> (Driver<User>, Vec<Output<User>>) {
     (client, out)
 }
 
-/// The news in these outputs, and the last request.
-fn news(out: &[Output<User>]) -> (Vec<Notice>, Option<&ClientRequest>) {
-    let told = out.iter().filter_map(|output| match output {
-        Output::Publish(told) => Some(*told),
+/// The notices in these outputs, and the last request sent.
+fn observed(out: &[Output<User>]) -> (Vec<Notice>, Option<&ClientRequest>) {
+    let notices = out.iter().filter_map(|output| match output {
+        Output::Publish(notice) => Some(*notice),
         _ => None,
     });
-    let asked = out.iter().rev().find_map(|output| match output {
+    let request = out.iter().rev().find_map(|output| match output {
         Output::Send { message: FrontendMessage::Call(_, Call { wish, .. }), .. } => Some(wish),
         _ => None,
     });
-    (told.collect(), asked)
+    (notices.collect(), request)
 }
 
 #[test]
-fn a_holder_that_comes_back_looks_for_its_node_before_it_says_that_it_holds_the_lock() {
+fn a_reconnected_holder_checks_its_node_before_reporting_the_lock() {
     for (node, then) in [
         (Answer::Exists(Stat::default()), Notice::Holds(TOKEN)),
         (Answer::Refused(Error::NoNode), Notice::Free),
     ] {
         let (mut client, mut out) = queued(&[NAME]);
-        assert_eq!(news(&out).0, [Notice::Connected, Notice::Holds(TOKEN)]);
+        assert_eq!(observed(&out).0, [Notice::Connected, Notice::Holds(TOKEN)]);
         out.clear();
         client.message(NodeId(0), FrontendMessage::Closed(FIRST), &mut out);
         client.message(NodeId(1), welcome(FIRST.next()), &mut out);
-        assert_eq!(news(&out).0, [Notice::Suspended, Notice::Connected]);
+        assert_eq!(observed(&out).0, [Notice::Suspended, Notice::Connected]);
         out.clear();
         client.message(NodeId(1), reply(FIRST.next(), 1, Body::Answer(node)), &mut out);
-        assert_eq!(news(&out).0, [then]);
+        assert_eq!(observed(&out).0, [then]);
     }
 }
 
 #[test]
-fn a_holder_that_gives_the_lock_back_and_wants_it_again_without_a_connection_hears_both_answers() {
+fn release_and_acquire_while_disconnected_yield_free_then_holds() {
     let (mut client, mut out) = queued(&[NAME]);
     client.message(NodeId(0), FrontendMessage::Closed(FIRST), &mut out);
     out.clear();
@@ -118,61 +118,64 @@ fn a_holder_that_gives_the_lock_back_and_wants_it_again_without_a_connection_hea
     client.message(NodeId(1), welcome(FIRST.next()), &mut out);
     let exists = Body::Answer(Answer::Exists(Stat::default()));
     client.message(NodeId(1), reply(FIRST.next(), 1, exists), &mut out);
-    assert_eq!(news(&out).0, [Notice::Free, Notice::Connected, Notice::Holds(TOKEN)]);
+    assert_eq!(observed(&out).0, [Notice::Free, Notice::Connected, Notice::Holds(TOKEN)]);
 }
 
 #[test]
-fn children_without_a_number_do_not_queue() {
+fn children_without_a_sequence_number_are_not_in_the_queue() {
     let (_, out) = queued(&["some-long-name", "0", "-", NAME]);
-    assert_eq!(news(&out).0, [Notice::Connected, Notice::Holds(TOKEN)]);
+    assert_eq!(observed(&out).0, [Notice::Connected, Notice::Holds(TOKEN)]);
 }
 
 #[test]
-fn a_client_that_may_not_delete_its_node_ends_its_session_even_if_it_has_to_say_so_twice() {
+fn a_client_that_cannot_delete_its_node_closes_its_session_across_reconnects() {
     let (mut client, mut out) = queued(&[NAME]);
     out.clear();
     client.request(RequestId(1), Request::Release, &mut out);
     client.message(NodeId(0), reply(FIRST, 3, refused(Error::NoAuth)), &mut out);
-    assert_eq!(news(&out), (vec![Notice::Free], Some(&ClientRequest::Close)));
+    assert_eq!(observed(&out), (vec![Notice::Free], Some(&ClientRequest::Close)));
     out.clear();
     client.message(NodeId(0), FrontendMessage::Closed(FIRST), &mut out);
     client.message(NodeId(1), welcome(FIRST.next()), &mut out);
-    assert_eq!(news(&out).1, Some(&ClientRequest::Close));
+    assert_eq!(observed(&out).1, Some(&ClientRequest::Close));
 }
 
 #[test]
-fn a_client_that_stops_waiting_and_wants_the_lock_again_queues_anew() {
+fn acquiring_during_a_release_queues_the_client_again() {
     let (mut client, mut out) = queued(&["x__lock__0000000000", NAME]);
     client.request(RequestId(1), Request::Release, &mut out);
     client.request(RequestId(2), Request::Acquire, &mut out);
     out.clear();
-    // Its node is deleted for the release, and the next attempt finds none.
+    // The reply to the release's delete says that the node is already gone.
     client.message(NodeId(0), reply(FIRST, 4, refused(Error::NoNode)), &mut out);
-    let (told, asked) = news(&out);
-    assert_eq!(told, []);
-    assert!(matches!(asked, Some(ClientRequest::Write(_))), "it queues again: {asked:?}");
+    let (notices, request) = observed(&out);
+    assert_eq!(notices, []);
+    assert!(
+        matches!(request, Some(ClientRequest::Write(_))),
+        "expected a write that creates a new node, got {request:?}"
+    );
 }
 
 #[test]
-fn a_server_that_does_not_answer_a_ping_is_given_up_at_the_next() {
-    let (mut client, mut out) = asking();
+fn an_unanswered_ping_moves_the_client_to_the_next_server() {
+    let (mut client, mut out) = acquiring();
     let session = SessionId(5);
     let welcome = FrontendMessage::Welcome(FIRST, ConnectResponse::Open { session, timeout_ms: 9 });
     client.message(NodeId(0), welcome, &mut out);
     out.clear();
     client.timer(Timer::Ping, &mut out);
-    assert_eq!(greeted(&out), []);
+    assert_eq!(handshakes(&out), []);
     client.timer(Timer::Ping, &mut out);
-    assert_eq!(greeted(&out), [(NodeId(1), Some(session))]);
+    assert_eq!(handshakes(&out), [(NodeId(1), Some(session))]);
     assert!(out.contains(&Output::Publish(Notice::Suspended)));
-    // Nothing that the first server says is heard any more.
+    // Messages from the first server are now ignored.
     out.clear();
     client.message(NodeId(0), FrontendMessage::Closed(FIRST), &mut out);
     assert_eq!(out, []);
 }
 
 #[test]
-fn a_request_whose_answer_is_lost_is_answered_as_unknown_and_one_without_a_connection_at_once() {
+fn a_disconnect_answers_pending_requests_unknown_and_new_ones_suspended() {
     let (mut client, mut out) = queued(&[NAME]);
     out.clear();
     client.request(RequestId(5), Request::Sync, &mut out);
@@ -189,19 +192,21 @@ fn a_request_whose_answer_is_lost_is_answered_as_unknown_and_one_without_a_conne
 }
 
 #[test]
-fn a_guarded_write_is_sent_by_a_holder_alone_and_bears_the_proof() {
+fn a_guarded_write_needs_the_lock_and_checks_the_holders_node() {
     let delete = || Operations::One(Operation::Delete { path: "/task".to_owned(), expected: None });
-    let (mut client, mut out) = asking();
+    let (mut client, mut out) = acquiring();
     client.request(RequestId(5), Request::Guarded(delete()), &mut out);
     assert!(out.contains(&Output::Reply { id: RequestId(5), response: Response::NotHeld }));
     let (mut client, mut out) = queued(&[NAME]);
     client.request(RequestId(5), Request::Guarded(delete()), &mut out);
-    let Some(ClientRequest::Write(Operations::Many(operations))) = news(&out).1 else { panic!("{out:?}") };
+    let Some(ClientRequest::Write(Operations::Many(operations))) = observed(&out).1 else {
+        panic!("{out:?}")
+    };
     assert_eq!(operations[0], Operation::Check { path: format!("/{NAME}"), expected: None });
 }
 
 #[test]
-fn a_client_whose_node_somebody_has_deleted_neither_holds_the_lock_nor_waits() {
+fn a_client_whose_node_was_deleted_reports_free() {
     let (_, out) = queued(&["6-1__lock__0000000002"]);
-    assert_eq!(news(&out).0, [Notice::Connected, Notice::Free]);
+    assert_eq!(observed(&out).0, [Notice::Connected, Notice::Free]);
 }

@@ -1,4 +1,4 @@
-//! Situations of the lock service that went wrong once.
+//! Edge cases of the lock service's state machine and of session expiry.
 
 use quorate_core::lock::{
     Caller, Chunk, Command, Create, Demand, Entry, Error, Event, Expiry, ExpiryConfig, ExpiryRequest,
@@ -21,10 +21,10 @@ impl Log {
 
     fn apply(&mut self, entry: Entry) -> ServiceOutput {
         self.1 += 1;
-        let said = self.0.apply_noting(self.1 - 1, &entry, &mut Vec::new());
+        let output = self.0.apply_noting(self.1 - 1, &entry, &mut Vec::new());
         self.0.tree.check_invariants();
         self.0.locks.check_invariants();
-        said
+        output
     }
 
     fn ask(&mut self, session: u64, ask: LockRequest) -> ServiceOutput {
@@ -57,7 +57,7 @@ fn create(path: &str, lifetime: Lifetime) -> Operation {
 fn a_lock_can_be_released_after_the_limit_on_names_was_lowered() {
     let mut log = Log::new();
     let ServiceOutput::Lock(LockReply::Holds(token)) = log.ask(1, acquire(None)) else {
-        panic!("it is free")
+        panic!("expected to get the free lock")
     };
     log.apply(Entry::Tree(Command::Limit(Limits { path_bytes: 3, ..Limits::default() })));
     assert_eq!(log.ask(1, LockRequest::Release(token)), ServiceOutput::Lock(LockReply::Free));
@@ -65,7 +65,7 @@ fn a_lock_can_be_released_after_the_limit_on_names_was_lowered() {
 }
 
 #[test]
-fn a_session_that_asks_again_is_told_what_it_has_although_no_more_may_ask() {
+fn a_repeated_acquire_reports_the_sessions_status_despite_lowered_limits() {
     let mut log = Log::new();
     let held = log.ask(1, acquire(None));
     log.ask(2, acquire(None));
@@ -75,7 +75,7 @@ fn a_session_that_asks_again_is_told_what_it_has_although_no_more_may_ask() {
 }
 
 #[test]
-fn those_whose_time_is_over_leave_together_and_none_is_granted_the_lock() {
+fn waiters_that_time_out_together_all_leave_the_queue() {
     let mut log = Log::new();
     log.apply(Entry::Tree(Command::Open { timeout_ms: 1, password: [0; 16] }));
     log.ask(1, acquire(None));
@@ -86,7 +86,7 @@ fn those_whose_time_is_over_leave_together_and_none_is_granted_the_lock() {
 }
 
 #[test]
-fn a_lock_delay_lasts_for_its_time_and_over_a_snapshot() {
+fn a_lock_delay_lasts_its_full_time_and_survives_a_snapshot() {
     let mut log = Log::new();
     log.apply(Entry::Tree(Command::Lead { reign: 1, leader: NodeId(0) }));
     log.ask(
@@ -107,7 +107,7 @@ fn a_lock_delay_lasts_for_its_time_and_over_a_snapshot() {
 }
 
 #[test]
-fn a_guarded_write_that_is_refused_is_a_sign_of_life() {
+fn a_refused_guarded_write_counts_as_a_heartbeat() {
     let mut log = Log::new();
     log.apply(Entry::Tree(Command::Lead { reign: 1, leader: NodeId(0) }));
     let operations = Operations::Many(Vec::new());
@@ -124,7 +124,7 @@ fn a_guarded_write_that_is_refused_is_a_sign_of_life() {
 }
 
 #[test]
-fn a_path_without_a_slash_names_no_node() {
+fn a_path_without_a_leading_slash_is_rejected() {
     let mut log = Log::new();
     log.write(create("/a", Lifetime::Persistent));
     let set = Operation::Set { path: "a".to_owned(), data: vec![1].into(), expected: None };
@@ -132,13 +132,13 @@ fn a_path_without_a_slash_names_no_node() {
 }
 
 #[test]
-fn a_snapshot_that_contradicts_itself_is_refused() {
+fn an_inconsistent_snapshot_is_refused() {
     let mut log = Log::new();
     log.write(create("/e", Lifetime::Ephemeral));
     let tree = &log.0.tree;
     let chunks: Vec<Chunk> = (0..Tree::chunks(tree)).map(|at| Tree::chunk(tree, at)).collect();
     assert_eq!(Tree::restore(&chunks).as_ref(), Some(tree));
-    // The node is counted for the other session.
+    // Corrupt the snapshot: count the ephemeral node for the other session.
     let text = serde_json::to_string(&chunks).expect("plain data");
     let counts = |count: u8| format!("\"ephemerals\":{count},");
     let text = text.replace(&counts(1), "#").replace(&counts(0), &counts(1)).replace("#", &counts(0));
@@ -155,24 +155,24 @@ fn a_server_without_a_leader_drops_its_clients_in_time() {
     let mut effects = Effects::default();
     let events =
         [Event::Opened { session, timeout_ms: 6 }, Event::Led { reign: 1, leader: NodeId(0) }, Event::Alone];
-    for sign in events.into_iter().map(ExpiryRequest::Log).chain([ExpiryRequest::Life(session)]) {
-        expiry.handle(Input::Request { id: RequestId(0), request: sign }, &mut effects);
+    for request in events.into_iter().map(ExpiryRequest::Log).chain([ExpiryRequest::Life(session)]) {
+        expiry.handle(Input::Request { id: RequestId(0), request }, &mut effects);
     }
     let mut dropped = |ticks: usize| {
         (0..ticks).for_each(|_| expiry.handle(Input::Timer(ExpiryTimer), &mut effects));
         effects.drain().any(|effect| effect == Effect::Publish(Notice::Drop(session)))
     };
-    assert!(!dropped(2), "a third of the timeout has not passed for certain");
+    assert!(!dropped(2), "two ticks may span less than a third of the timeout");
     assert!(dropped(1));
 }
 
 #[test]
-fn a_refused_write_is_a_sign_of_life_and_one_of_an_old_connection_is_none() {
+fn an_entry_counts_as_a_heartbeat_only_from_the_current_connection() {
     let (mut log, me, session) = (Log::new(), NodeId(0), SessionId(1));
     let mut expiry = Expiry::recover(&ExpiryConfig { tick_ms: 1 }, me, &());
     let mut effects = Effects::default();
-    let mut proposed = |sign: Option<Event>| {
-        if let Some(event) = sign {
+    let mut proposed = |event: Option<Event>| {
+        if let Some(event) = event {
             expiry.handle(
                 Input::Request { id: RequestId(0), request: ExpiryRequest::Log(event) },
                 &mut effects,
@@ -187,14 +187,14 @@ fn a_refused_write_is_a_sign_of_life_and_one_of_an_old_connection_is_none() {
     let ask = |log: &mut Log, connection| {
         let caller = Caller { connection, ..caller(1) };
         let entry = Entry::Lock { caller, name: "printer".to_owned(), ask: LockRequest::Cancel };
-        let said = log.apply(entry.clone());
-        entry.event(&said, &log.0.tree)
+        let output = log.apply(entry.clone());
+        entry.event(&output, &log.0.tree)
     };
     proposed(Some(Event::Opened { session, timeout_ms: 2 }));
     assert_eq!(proposed(Some(Event::Led { reign: 1, leader: me })), None);
     assert_eq!(proposed(ask(&mut log, 0)), None);
     assert_eq!(proposed(ask(&mut log, 7)), None);
-    let expire = proposed(ask(&mut log, 7)).expect("it was silent for three ticks");
+    let expire = proposed(ask(&mut log, 7)).expect("the session was silent for three ticks");
     assert_eq!(expire, Command::Expire { session, reign: 1, touches: 1, at_ms: 0 });
     log.apply(Entry::Tree(Command::Lead { reign: 1, leader: NodeId(0) }));
     assert_eq!(log.apply(Entry::Tree(expire)), ServiceOutput::Tree(Output::Done));
@@ -202,14 +202,14 @@ fn a_refused_write_is_a_sign_of_life_and_one_of_an_old_connection_is_none() {
 
 /// The clocks of two leaders differ by two seconds.
 #[test]
-fn a_clock_that_is_a_little_behind_ends_no_lock_delay() {
+fn a_slightly_slow_clock_does_not_end_a_lock_delay() {
     let mut log = Log::new();
     let held =
         LockRequest::Acquire(Demand { share: 1, capacity: 1, until_ms: None, delay_ms: 60_000, asked_ms: 0 });
     assert!(matches!(log.ask(1, held), ServiceOutput::Lock(LockReply::Holds(_))));
     log.ask(2, acquire(None));
     log.apply(Entry::Tree(Command::Lead { reign: 1, leader: NodeId(0) }));
-    let touches = log.0.tree.session(SessionId(1)).expect("it is open").touches;
+    let touches = log.0.tree.session(SessionId(1)).expect("the session is open").touches;
     let expire = Command::Expire { session: SessionId(1), reign: 1, touches, at_ms: 100_000 };
     log.apply(Entry::Tree(expire));
     assert_eq!(log.0.locks.due(98_000).count(), 0);
@@ -219,14 +219,14 @@ fn a_clock_that_is_a_little_behind_ends_no_lock_delay() {
     assert!(log.0.locks.holds(SessionId(2), "printer").is_some());
 }
 
-/// A server that starts with a snapshot is never told of the sessions in it, and may lead.
+/// A server that starts from a snapshot sees no log entries for the sessions in it, but may become the leader.
 #[test]
-fn the_clock_learns_the_sessions_of_a_snapshot() {
+fn sessions_from_a_snapshot_still_expire() {
     let mut log = Log::new();
     log.ask(1, acquire(None));
     let config = ExpiryConfig { tick_ms: 1 };
     let mut clock = Expiry::recover(&config, NodeId(0), &());
-    let mut tell = |input| {
+    let mut feed = |input| {
         let mut effects = Effects::default();
         clock.handle(input, &mut effects);
         effects
@@ -237,14 +237,14 @@ fn the_clock_learns_the_sessions_of_a_snapshot() {
             })
             .collect::<Vec<Notice>>()
     };
-    let sign = |event| Input::Request { id: RequestId(0), request: ExpiryRequest::Log(event) };
+    let input_for = |event| Input::Request { id: RequestId(0), request: ExpiryRequest::Log(event) };
     log.apply(Entry::Tree(Command::Lead { reign: 1, leader: NodeId(0) }));
     let missing = Expiry::recover(&config, NodeId(0), &()).behind(&log.0.tree);
     assert_eq!(missing[0], Event::Led { reign: 1, leader: NodeId(0) });
-    assert_eq!(missing.len(), 4, "also two sessions, and a write of the first: {missing:?}");
-    missing.into_iter().for_each(|event| drop(tell(sign(event))));
+    assert_eq!(missing.len(), 4, "expected a leader, two sessions and one write, got {missing:?}");
+    missing.into_iter().for_each(|event| drop(feed(input_for(event))));
     let ended: Vec<Command> =
-        (0..9).flat_map(|_| tell(Input::Timer(ExpiryTimer))).filter_map(|notice| notice.command(0)).collect();
+        (0..9).flat_map(|_| feed(Input::Timer(ExpiryTimer))).filter_map(|notice| notice.command(0)).collect();
     assert_eq!(log.apply(Entry::Tree(ended[0].clone())), ServiceOutput::Tree(Output::Done));
     assert_eq!(log.0.locks.holds(SessionId(1), "printer"), None);
 }

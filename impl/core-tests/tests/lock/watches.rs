@@ -1,4 +1,4 @@
-//! Which changes a watch tells, and which it misses.
+//! Which changes fire a watch, and how missed changes are reconstructed.
 
 use quorate_core::lock::{
     Caller, Change, Command, Create, Grant, Lifetime, Operation, Operations, SessionId, Tree, Zxid,
@@ -14,7 +14,7 @@ fn path(text: &str) -> String {
 }
 
 #[test]
-fn a_deleted_node_is_told_once_to_a_client_that_watches_it_in_two_ways() {
+fn a_deletion_notifies_a_client_with_two_watches_once() {
     let mut watches = Watches::default();
     watches.arm(CLIENT, "/a", Interest::Data);
     watches.arm(CLIENT, "/a", Interest::Children);
@@ -24,7 +24,7 @@ fn a_deleted_node_is_told_once_to_a_client_that_watches_it_in_two_ways() {
 }
 
 #[test]
-fn a_watch_for_all_below_hears_of_every_depth_and_stays() {
+fn a_recursive_watch_fires_at_every_depth_and_persists() {
     let mut watches = Watches::default();
     watches.arm(CLIENT, "/", Interest::Below);
     watches.arm(OTHER, "/a", Interest::Below);
@@ -40,9 +40,10 @@ fn a_watch_for_all_below_hears_of_every_depth_and_stays() {
     assert_eq!((watches.len(), watches.fire(&Change::Data(path("/a")))), (0, Vec::new()));
 }
 
-/// `setWatches` over delete and re-create: the node that was watched is gone, and another has its name.
+/// ZooKeeper's `setWatches` across a delete and re-create: the watched node is gone, and a new one has its
+/// name.
 #[test]
-fn a_node_that_was_created_again_has_changed() {
+fn a_recreated_node_counts_as_changed() {
     let mut tree = Tree::default();
     let mut index = 0;
     let mut apply = |tree: &mut Tree, command: Command| {
@@ -77,9 +78,9 @@ fn a_node_that_was_created_again_has_changed() {
     assert_eq!(missing(&tree, Interest::Children), vec![Change::Children(path("/a"))]);
 }
 
-/// Over a snapshot, or from one server to another: a client that waits for a node is told when it is there, and not before.
+/// After a snapshot install or a move to another server, the watch fires once the node exists, and not before.
 #[test]
-fn a_lasting_watch_for_a_node_that_is_not_there_waits_for_its_creation() {
+fn a_persistent_watch_on_a_missing_node_fires_on_its_creation() {
     let mut tree = Tree::default();
     tree.apply(0, &Command::Open { timeout_ms: 1, password: [0; 16] });
     let create = |path: &str| {
@@ -92,6 +93,6 @@ fn a_lasting_watch_for_a_node_that_is_not_there_waits_for_its_creation() {
     tree.apply(1, &create("/leader"));
     assert_eq!(missed(&tree, "/leader", Interest::Lasting, Zxid(1)), [Change::Created(path("/leader"))]);
     assert_eq!(missed(&tree, "/leader", Interest::Lasting, Zxid(2)), []);
-    // A child of the root came since, and it may have been this one, for a while.
+    // The root's children have changed since, so this node may have existed in between.
     assert_eq!(missed(&tree, "/other", Interest::Lasting, Zxid(1)), [Change::Deleted(path("/other"))]);
 }

@@ -1,12 +1,12 @@
-//! The reasons why there is no balancer, and why a request gets no host.
+//! Errors: invalid configurations, refused requests and skipped hosts.
 
 use serde::{Deserialize, Serialize};
 
-/// A configuration that makes no sense.
+/// An invalid configuration.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, thiserror::Error)]
 pub enum Invalid {
     /// A share of the hosts or requests is above 100 percent.
-    #[error("{what} is {percent} percent, which is more than all")]
+    #[error("{what} must be at most 100 percent, got {percent}")]
     Percent {
         /// The name of the field.
         what: &'static str,
@@ -14,60 +14,61 @@ pub enum Invalid {
         percent: u32,
     },
     /// With a bound below the average, every host would be full.
-    #[error("a host may have {percent} percent of the average load, and needs 100 at least")]
+    #[error("the load bound must be at least 100 percent of the average load, got {percent}")]
     Bound {
         /// The configured bound.
         percent: u32,
     },
-    /// No request would ever find a host on an empty ring, and a ring with too many points fills the memory.
-    #[error("a ring has {points} points for each host, and may have 1 to {most}")]
+    /// The number of ring points is out of range. An empty ring finds no host, and a huge one exhausts memory.
+    #[error("the ring needs 1 to {most} points per host, got {points}")]
     Points {
         /// The configured number.
         points: u32,
-        /// The greatest number.
+        /// The maximum.
         most: u32,
     },
-    /// A latency would be forgotten at once, and peak EWMA would not compare latencies at all.
-    #[error("a latency needs at least a millisecond to fade")]
+    /// The peak EWMA half-life is 0, so every latency would be forgotten at once.
+    #[error("decay_ms must be at least 1, got 0")]
     Decay,
-    /// An ejected host would return at once.
-    #[error("a host is ejected for one tick at least")]
+    /// The ejection time is 0, so an ejected host would return at once.
+    #[error("ejection.ticks must be at least 1, got 0")]
     Ticks,
     /// A slow start is too long.
-    #[error("slow_start is {ticks} ticks, and may be {most} at most: make the ticks longer instead")]
+    #[error("slow_start must be at most {most} ticks, got {ticks}; use longer ticks instead")]
     SlowStart {
         /// The configured ticks.
         ticks: u32,
-        /// The most ticks.
+        /// The maximum.
         most: u32,
     },
-    /// A host would be ejected without a failure.
-    #[error("a host is ejected after one failure at least")]
+    /// The ejection threshold is 0, so a host would be ejected without a failure.
+    #[error("ejection.failures must be at least 1, got 0")]
     Failures,
 }
 
-/// A request that got no host. Each variant tells what would help.
+/// Why a request got no host.
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize, thiserror::Error,
 )]
 pub enum Refused {
-    /// No host is configured that has a weight and is not draining.
+    /// No host is configured, or every host is draining or has weight 0.
     #[error("there is no host that takes new requests")]
     NoHosts,
-    /// Hosts are there, and all of them are down.
+    /// Hosts are configured, but all of them are down.
     #[error("every host is down")]
     AllDown,
-    /// Too many hosts are down for the others to carry the load, and the balancer is configured to refuse then.
+    /// The panic threshold is crossed, and the balancer is configured with
+    /// [`Panic::Refuse`](super::Panic::Refuse).
     #[error("too many hosts are down")]
     Panic,
     /// The request has failed on every host that takes new requests.
     #[error("the request has failed on every host")]
     Tried,
-    /// Every host has as many requests as it may have, see [`Config::limit`](super::Config::limit).
-    #[error("every host has as many requests as it may have")]
+    /// Every host has reached [`Config::limit`](super::Config::limit).
+    #[error("every host is at its limit of requests in flight")]
     Full,
-    /// Too many requests were tried again, see [`Retries`](super::Retries).
-    #[error("too many requests are tried again")]
+    /// The retry budget is exhausted, see [`Retries`](super::Retries).
+    #[error("the retry budget is exhausted")]
     Spent,
 }
 
@@ -76,28 +77,28 @@ pub enum Refused {
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize, thiserror::Error,
 )]
 pub enum SkipReason {
-    /// Its weight is 0.
+    /// The host's weight is 0.
     #[error("its weight is 0")]
     Weightless,
-    /// It finishes what it has.
+    /// The host is draining: it only finishes its requests in flight.
     #[error("it is draining")]
     Draining,
-    /// Its health checks fail.
+    /// The host's health checks fail.
     #[error("its health checks fail")]
     Unhealthy,
-    /// It failed too many requests in a row.
+    /// The host failed too many consecutive requests.
     #[error("it is ejected for {ticks} more ticks")]
     Ejected {
-        /// The ticks until it returns.
+        /// The number of ticks until the host is readmitted.
         ticks: u32,
     },
-    /// It is available, but too many others are not.
+    /// The host is up, but so many others are down that the balancer refuses all requests.
     #[error("too many other hosts are down")]
     Panic,
-    /// It is available, and requests stay in another zone for now.
-    #[error("hosts of a nearer zone are up")]
+    /// The host is up, but requests currently stay in the preferred zone.
+    #[error("it is outside the preferred zone")]
     Far,
-    /// It is not among the configured hosts.
+    /// The host is not configured.
     #[error("it is not configured")]
     Unknown,
 }

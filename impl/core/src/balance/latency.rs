@@ -1,29 +1,30 @@
-//! The latency of a host, as peak EWMA sees it: a slow answer counts at once, and is forgotten slowly.
+//! Peak EWMA latency estimates: a slow response raises the estimate at once, and the estimate then decays
+//! slowly.
 //!
-//! Source: Finagle, `PeakEwma`. It forgets by an exponential function. Here that is a line from each half-life to the next, which
-//! needs no floating point, so that it gives the same on every machine.
+//! Source: Finagle, `PeakEwma`, which decays exponentially. Here the decay is interpolated linearly between
+//! half-lives. That needs no floating point, so every machine computes the same result.
 
 use super::message::Policy;
 use serde::{Deserialize, Serialize};
 use std::hint::cold_path;
 use std::num::NonZeroU64;
 
-/// An estimate, and when it was made. Both fit into one word, so that threads can share them.
+/// A latency estimate and its timestamp. Both fit into one `u64`, so that threads can share them atomically.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Latency {
     /// The latency in microseconds: 71 minutes at most.
     pub us: u32,
-    /// The user's clock in milliseconds. It may wrap, after 49 days.
+    /// The time of the estimate on the caller's clock, in milliseconds. It wraps after 49 days.
     pub at_ms: u32,
 }
 
-/// How fast latencies are forgotten: the part of a half-life that a millisecond is, times 2^59. To divide by the half-life would take
-/// as long as the rest of a pick.
+/// The decay rate of latency estimates: 2^59 divided by the half-life in milliseconds. The reciprocal is stored
+/// because a division would take as long as the rest of a pick.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Decay(NonZeroU64);
 
 impl Decay {
-    /// Half of a latency is forgotten after so many milliseconds. `None` for 0.
+    /// The decay with this half-life in milliseconds. `None` for 0.
     pub fn new(half_life_ms: u32) -> Option<Decay> {
         let each = (1_u64 << 59).checked_div(half_life_ms.into())?;
         NonZeroU64::new(each + u64::from(!half_life_ms.is_power_of_two())).map(Decay)
@@ -35,12 +36,12 @@ impl Decay {
         Decay::new(decay_ms)
     }
 
-    /// The decay as one word, which is not 0.
+    /// Packs the decay into a non-zero `u64`.
     pub(super) fn to_word(self) -> u64 {
         self.0.get()
     }
 
-    /// The decay that a word stands for.
+    /// The inverse of `to_word`.
     #[inline]
     pub(super) fn from_word(word: u64) -> Option<Decay> {
         NonZeroU64::new(word).map(Decay)
@@ -55,8 +56,8 @@ impl Latency {
         Latency { us: if is_peak { us } else { us + above }, at_ms: now_ms }
     }
 
-    /// The latency as it counts now: half of it after each half-life. A host that is not asked becomes attractive again, soon
-    /// enough even if its last request has failed.
+    /// The estimate decayed to `now_ms`: it halves with each half-life. A host that gets no requests thus
+    /// becomes attractive again, even if its last request failed.
     #[inline]
     pub fn at(self, now_ms: u32, Decay(each): Decay) -> u32 {
         // The upper five bits count the whole half-lives. After 32 of them nothing is left.
@@ -65,21 +66,23 @@ impl Latency {
             return 0;
         };
         let (whole, part) = (halves >> 59, halves << 5 >> 33);
-        // The loss is rounded up, since a part of a microsecond that is never forgotten adds up to all of it.
+        // Round the estimate down. Otherwise frequent updates would each lose less than 1 µs, and it would
+        // never decay.
         ((u64::from(self.us) * ((1 << 32) - part)) >> (32 + whole)) as u32
     }
 
-    /// The estimate as one word.
+    /// Packs the estimate into a `u64`.
     pub fn to_word(self) -> u64 {
         u64::from(self.us) << 32 | u64::from(self.at_ms)
     }
 
-    /// The estimate that a word stands for.
+    /// The inverse of [`Latency::to_word`].
     pub fn from_word(word: u64) -> Latency {
         Latency { us: (word >> 32) as u32, at_ms: word as u32 }
     }
 
-    /// The clocks of two threads may differ a little, so a time less than a minute ahead is now.
+    /// The age of the estimate. Threads' clocks may differ slightly, so a timestamp up to a minute ahead
+    /// counts as now.
     #[inline]
     fn age_ms(self, now_ms: u32) -> u32 {
         let age = now_ms.wrapping_sub(self.at_ms);
@@ -96,10 +99,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn half_of_it_is_left_after_each_half_life() {
+    fn the_estimate_halves_with_each_half_life() {
         let latency = Latency { us: 1 << 20, at_ms: u32::MAX };
         for half_life in [1, 3, 1_000, 10_000, 86_400_000] {
-            let decay = Decay::new(half_life).expect("more than 0");
+            let decay = Decay::new(half_life).expect("the half-life is positive");
             for halves in 0..20 {
                 let Some(age) = half_life.checked_mul(halves).filter(|age| *age < u32::MAX - 60_000) else {
                     continue;
@@ -112,20 +115,23 @@ mod tests {
                 );
             }
             let all: Vec<u32> = (0..200).map(|part| latency.at(half_life / 50 * part, decay)).collect();
-            assert!(all.is_sorted_by(|earlier, later| earlier >= later), "it never grows by itself");
+            assert!(
+                all.is_sorted_by(|earlier, later| earlier >= later),
+                "the estimate must not grow over time"
+            );
         }
         assert_eq!(Decay::new(0), None);
     }
 
     #[test]
-    fn a_busy_host_is_forgiven_a_slow_answer_too() {
-        let decay = Decay::new(10_000).expect("more than 0");
+    fn a_latency_peak_decays_under_frequent_updates() {
+        let decay = Decay::new(10_000).expect("the half-life is positive");
         let slow = Latency::default().after(20_000, 0, decay);
         let after = |latency: Latency, now_ms| latency.after(1_000, now_ms, decay);
         assert_eq!(
             (1..60_000).fold(slow, after).us,
             1_000,
-            "it answers within a millisecond, every millisecond"
+            "a minute of 1 ms responses must bring the estimate down to 1 ms"
         );
     }
 }

@@ -1,64 +1,63 @@
-//! The words between a balancer and its user: hosts, changes, outcomes and the configuration.
+//! The balancer's inputs: hosts, changes, outcomes and the configuration.
 
 use super::error::Invalid;
 use serde::{Deserialize, Serialize};
 
-/// The number of a host. The user knows its address.
+/// A host's id. The application maps it to an address.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct HostId(pub u64);
 
 /// A configured host.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Host {
-    /// Its number.
+    /// The host's id.
     pub id: HostId,
-    /// Its share of the requests, relative to the other hosts. 0: none.
+    /// The host's share of the requests, relative to the other hosts. With 0 it gets none.
     pub weight: u32,
-    /// The place where it stands, such as a data centre: any number. Only [`Config::near`] uses it.
+    /// An arbitrary id for the host's zone, such as a data centre. Only [`Config::near`] uses it.
     pub zone: u32,
 }
 
 impl Host {
-    /// A host with this number and weight, in zone 0.
+    /// A host with this id and weight, in zone 0.
     pub fn new(id: u64, weight: u32) -> Host {
         Host { id: HostId(id), weight, zone: 0 }
     }
 }
 
-/// Something new about the hosts.
+/// A change to the set of hosts or to their state.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Change {
-    /// These hosts are configured, and no others. Hosts that were there before keep their health, their ejection, their
-    /// slow start and their counters. New ones are healthy.
+    /// Replaces the set of hosts. Hosts that remain keep their health, ejection, slow start and counters. New
+    /// hosts start healthy.
     Hosts(Vec<Host>),
     /// The health checks of a host have a new result.
     Health {
         /// The host.
         host: HostId,
-        /// Its checks pass.
+        /// Whether the host's checks pass.
         is_healthy: bool,
     },
-    /// A host gets no new requests, or gets them again. Requests in flight are not concerned.
+    /// Starts or stops draining a host. Requests in flight are not affected.
     Drain {
         /// The host.
         host: HostId,
-        /// It gets none.
+        /// Whether the host stops getting new requests.
         is_draining: bool,
     },
-    /// One tick of the user's clock: slow starts go on, and ejected hosts come nearer to their return.
+    /// One tick of the application's clock, which advances slow starts and ejection times.
     Tick {
-        /// The hosts that failed as many requests in a row as [`Ejection::failures`] says, in the order of their
-        /// numbers.
+        /// The hosts that have reached [`Ejection::failures`] consecutive failures, sorted by id.
         failing: Vec<HostId>,
     },
 }
 
-/// The end of a request, as far as it concerns the host.
+/// How a request ended, which determines whether it counts as a failure of the host.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Outcome {
     /// The host answered in time.
     Answered,
-    /// The host refused the connection, broke it, or answered with an error that is its own.
+    /// The host refused or broke the connection, or answered with a server error.
     Failed,
     /// The host did not answer within the request's deadline.
     Late,
@@ -68,93 +67,101 @@ pub enum Outcome {
     Cancelled,
 }
 
-/// How a request finds its host among the eligible ones. The example `policies` compares the times that clients wait.
+/// How a host is chosen among the eligible ones. The example `policies` compares the resulting client
+/// latencies.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Policy {
-    /// By chance, in proportion to the weights. Reads no load.
+    /// Random choice in proportion to the weights. Ignores load.
     Random,
-    /// Each in turn; weights do not count, except that 0 means never.
+    /// Round robin. Weights are ignored, except that a host of weight 0 is never picked.
     RoundRobin,
-    /// Each in turn, as often as its weight says, and spread over the cycle. Every cycle gives exactly the weights.
-    /// Within a very long cycle a host may be a few requests ahead of its share: 5.3 for the weights 1 to 1,000.
+    /// Weighted round robin that spreads each host's picks over the cycle. Every cycle matches the weights
+    /// exactly. Within a very long cycle a host may be a few requests ahead of its share: 5.3 for the weights
+    /// 1 to 1,000.
     SmoothRoundRobin,
-    /// The host with the fewest requests for its weight. It compares all hosts up to [`Policy::EXACT`] of them, and
-    /// beyond that [`Policy::SAMPLE`] that are drawn by chance, and then says [`Why::Sampled`](super::PickReason::Sampled).
+    /// The host with the fewest requests in flight relative to its weight. With up to [`Policy::EXACT`]
+    /// hosts, all are compared. With more, [`Policy::SAMPLE`] random hosts are, and the reason is
+    /// [`PickReason::Sampled`](super::PickReason::Sampled).
     LeastRequests,
-    /// The one with fewer requests for its weight, of two that are drawn by chance.
+    /// Power of two choices: of two random hosts, the one with fewer requests in flight relative to its weight.
     TwoChoices,
-    /// As [`Policy::TwoChoices`], by requests times latency. A slow answer counts at once, and is forgotten slowly. A host of little
-    /// weight gets less than its share while the others have little to do.
+    /// Like [`Policy::TwoChoices`], but compares requests times latency. A slow response raises the latency
+    /// estimate at once, and the estimate decays slowly. A low-weight host gets less than its share while the
+    /// others are mostly idle.
     PeakEwma {
-        /// The milliseconds after which an old latency counts half.
+        /// The half-life of the latency estimate, in milliseconds.
         decay_ms: u32,
     },
-    /// The same host for the same key, as long as it is not too busy; then the next one on a ring.
+    /// Consistent hashing with bounded loads: a key maps to the same host, or to the next on the ring if that
+    /// is busy.
     Hash {
         /// The points of each host on the ring. More spread the keys more evenly, and cost 16 bytes each.
         points: u32,
-        /// The most requests that a host may have, in percent of its share of all requests in flight: 100 or more.
+        /// The maximum load of a host, in percent of its fair share of all requests in flight. At least 100.
         bound: u32,
     },
 }
 
 impl Policy {
-    /// The most hosts of which [`Policy::LeastRequests`] finds the least loaded one.
+    /// The maximum number of hosts for which [`Policy::LeastRequests`] compares all of them.
     pub const EXACT: usize = 64;
-    /// The hosts that it compares if there are more.
+    /// The number of hosts that [`Policy::LeastRequests`] samples when there are more than [`Policy::EXACT`].
     pub const SAMPLE: usize = 5;
-    /// The hosts of which a retry finds the least loaded one, if its policy gives one that has failed.
+    /// The number of other hosts that a retry compares if the policy picks a host that was already tried.
     pub const OTHERS: usize = 8;
-    /// The most points of a host on the ring of [`Policy::Hash`].
+    /// The maximum number of points per host on the ring of [`Policy::Hash`].
     pub const MAX_POINTS: u32 = 4_096;
 }
 
-/// The reaction while too many hosts are down for the others to carry the load.
+/// What to do in panic mode, when too many hosts are down for the rest to carry the load.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Panic {
-    /// Requests go to all hosts, also to those that are down: a check may be wrong, an overload is certain.
+    /// Requests go to all hosts, including those that are down: a health check may be wrong, but overload is
+    /// certain.
     Spread,
     /// Requests are refused.
     Refuse,
 }
 
-/// When a host is ejected because of the requests that it failed.
+/// Outlier ejection: when failed requests take a host out of rotation.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Ejection {
-    /// The failures in a row: errors, late answers and abandoned requests.
+    /// The number of consecutive failures that ejects a host. Errors, timeouts and abandoned requests count.
     pub failures: u32,
-    /// The ticks until it returns.
+    /// The number of ticks for which a host stays ejected.
     pub ticks: u32,
-    /// The most hosts that may be ejected at a time, in percent of all, rounded down.
+    /// The maximum share of hosts that may be ejected at a time, in percent, rounded down.
     pub percent: u32,
 }
 
-/// The budget of retries, which all requests share. When a whole service fails, retries without a bound multiply its load.
+/// The retry budget that all requests share. Without one, retries multiply the load on a service that is
+/// failing.
 ///
-/// Each request earns a part of a retry, and a retry costs a whole one. So at any time there have been at most `burst` retries
-/// since the start, and that part for each request.
+/// Each request earns a fraction of a retry, and each retry spends a whole one. So the number of retries
+/// never exceeds `burst` plus `percent` percent of the requests.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Retries {
-    /// The retries that are there at the start, and the most that are kept. 0: one is kept.
+    /// The initial budget and its maximum, in retries. With 0 the budget starts empty and holds at most one
+    /// retry.
     pub burst: u32,
-    /// The part of a retry that each request earns, in percent.
+    /// The fraction of a retry that each request earns, in percent.
     pub percent: u32,
 }
 
 impl Retries {
-    /// The retries at the start, in hundredths.
+    /// The initial budget, in hundredths of a retry.
     pub fn first(self) -> u64 {
         u64::from(self.burst) * 100
     }
 
-    /// Adds what so many requests have earned to what is `left`, in hundredths.
+    /// The budget `left` plus what `requests` requests earn, in hundredths of a retry.
     pub fn earn(self, left: u64, requests: u64) -> u64 {
         let earned = requests.saturating_mul(self.percent.into());
         left.saturating_add(earned).min(u64::from(self.burst.max(1)) * 100)
     }
 
-    /// Adds what so many requests have earned to what is `left`, in hundredths, and takes a retry if there is a whole one.
-    /// Returns what is left now, and whether a retry was taken.
+    /// Like [`Retries::earn`], and then spends one retry if the budget allows it. Returns the remaining
+    /// budget and whether a retry was spent.
     ///
     /// ```
     /// use quorate_core::balance::Retries;
@@ -173,10 +180,11 @@ impl Retries {
 /// A preference for the hosts of one zone.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct ZonePreference {
-    /// The zone, mostly that of the balancer.
+    /// The preferred zone, usually the balancer's own.
     pub zone: u32,
-    /// Requests stay there as long as so many percent of its hosts are up, and one at least. A new or returned host counts once it is
-    /// half as warm as the warmest. With fewer, they go everywhere.
+    /// Requests stay in the zone while at least this percentage of its hosts, and at least one, is up.
+    /// Otherwise they go to all zones. A host in slow start counts once it is half as far along as the
+    /// furthest host.
     pub threshold: u32,
 }
 
@@ -190,27 +198,28 @@ pub struct ZonePreference {
 /// ```
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Config {
-    /// How a request finds its host.
+    /// How hosts are chosen.
     pub policy: Policy,
-    /// The percentage of available hosts below which there is a panic. 0: never.
+    /// Panic mode starts when fewer than this percentage of the hosts are up. 0 disables it.
     pub panic_threshold: u32,
-    /// The reaction to a panic.
+    /// What to do in panic mode.
     pub panic: Panic,
-    /// The ticks until a host that joined or recovered has its whole weight. 0: it has it at once.
+    /// The number of ticks until a new or recovered host has its full weight. 0 disables slow start.
     pub slow_start: u32,
-    /// When failed requests eject a host. `None`: never.
+    /// When failed requests eject a host. `None` disables ejection.
     pub ejection: Option<Ejection>,
-    /// How often requests that have failed may be tried again.
+    /// The retry budget.
     pub retries: Retries,
-    /// The most requests that a host may have at a time. Others go elsewhere, or are refused. 0: no limit.
+    /// The maximum number of requests in flight per host. Further requests go elsewhere or are refused. 0
+    /// means no limit.
     pub limit: u32,
-    /// The zone whose hosts are preferred. `None`: they are all alike.
+    /// The preferred zone. With `None`, zones are ignored.
     pub near: Option<ZonePreference>,
 }
 
 impl Default for Config {
-    /// Two choices; a panic below half of the hosts, in which requests are spread; five failures eject a host for 30
-    /// ticks, and half of the hosts at most; ten retries, and another one for every five requests.
+    /// Two choices. Panic mode below 50 % healthy hosts, spreading requests over all. Five failures eject a
+    /// host for 30 ticks, up to 50 % of the hosts. A budget of ten retries, plus one for every five requests.
     fn default() -> Self {
         Config {
             policy: Policy::TwoChoices,
@@ -226,13 +235,15 @@ impl Default for Config {
 }
 
 impl Config {
-    /// The longest slow start, in ticks. Weights are multiplied by its steps, and their sum must fit into 64 bits.
+    /// The maximum slow start, in ticks. Weights are multiplied by its steps, and their sum must fit into 64
+    /// bits.
     pub const MAX_SLOW_START: u32 = 3_600;
 
     /// Checks the configuration.
     ///
     /// # Errors
-    /// If a part of the hosts or requests is more than all, a slow start is too long, or a policy could find no host.
+    /// If a percentage is above 100, the slow start is too long, or a policy or ejection setting is out of
+    /// range.
     pub fn validate(&self) -> Result<(), Invalid> {
         let percent = self.ejection.map_or(0, |ejection| ejection.percent);
         let parts = [

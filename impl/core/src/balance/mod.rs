@@ -1,8 +1,8 @@
 //! Load balancing: which host serves the next request.
 //!
-//! One thread has the [`Publisher`], and tells it what is new: hosts, results of health checks, ticks of a clock. Every
-//! other thread has a [`Picker`], and picks a host for each request. Addresses, connections and timers stay with the
-//! user.
+//! One thread owns the [`Publisher`] and feeds it changes: hosts, health check results and clock ticks. Every
+//! other thread has a [`Picker`] and picks a host for each request. The application keeps the addresses,
+//! connections and timers.
 //!
 //! ```
 //! use quorate_core::balance::{self, Change, Config, Host, HostId, Outcome, Policy, Refused};
@@ -12,8 +12,8 @@
 //!     let (mut publisher, mut picker) = balance::open(config)?;
 //!     publisher.publish(&[Change::Hosts(vec![Host::new(1, 1), Host::new(2, 1)])]);
 //!
-//!     // A request picks the less loaded host, and counts for it until it ends.
-//!     let random = 0x5EED; // from any generator, anew for each pick
+//!     // A pick takes the less loaded host, and counts as in flight there until it ends.
+//!     let random = 0x5EED; // in production, a fresh random number for each pick
 //!     let first = picker.pick(random)?;
 //!     let second = picker.pick(random)?;
 //!     assert_ne!(first.host(), second.host());
@@ -23,7 +23,7 @@
 //!     // A host whose checks fail gets no more requests.
 //!     publisher.publish(&[Change::Health { host: HostId(1), is_healthy: false }]);
 //!     assert_eq!(picker.peek(random)?, HostId(2));
-//!     let why = picker.snapshot().explain(HostId(1)).expect_err("it is down");
+//!     let why = picker.snapshot().explain(HostId(1)).expect_err("the host is down");
 //!     assert_eq!(why.to_string(), "its health checks fail");
 //!
 //!     publisher.publish(&[Change::Health { host: HostId(2), is_healthy: false }]);
@@ -32,18 +32,23 @@
 //! }
 //! ```
 //!
-//! # What it does about hosts in trouble
+//! # Handling failing hosts
 //!
-//! * **Ejection.** A host that fails [`Ejection::failures`] requests in a row gets none for some ticks. Late answers
-//!   and clients that give up count too: a host that accepts connections and never answers is found by them alone. At
-//!   most a part of the hosts is ejected, and never the last one that is up.
-//! * **Panic.** If too few hosts are up, the rest could not carry the load. [`Panic`] says what to do.
-//! * **Slow start.** A host that joins or recovers gets a small share first, and a larger one with each tick.
-//! * **Retries.** A request that fails on one host is tried on another one, within a budget that all requests share.
-//! * **Limits.** A host has at most [`Config::limit`] requests at a time; others go elsewhere, or are refused.
-//! * **Zones.** Requests stay in the zone of the balancer as long as enough of its hosts are up ([`ZonePreference`]).
-//! * **Reload.** [`Publisher::reload`] changes the policy and all bounds, and forgets nothing about the hosts.
-//! * **Draining.** A host gets no new requests, and [`Publisher::load`] says when the last one has ended.
+//! * **Ejection.** A host that fails [`Ejection::failures`] consecutive requests gets none for some ticks.
+//!   Timeouts and abandoned requests count too, because nothing else reveals a host that accepts connections
+//!   and never answers. Only a bounded share of the hosts is ejected, and never the last one that is up.
+//! * **Panic mode.** If too few hosts are up, they could not carry the load. [`Panic`] selects what happens
+//!   then.
+//! * **Slow start.** A new or recovered host starts with a small share, which grows with each tick.
+//! * **Retries.** A request that fails on one host is retried on another, within a budget that all requests
+//!   share.
+//! * **Limits.** A host has at most [`Config::limit`] requests in flight. Further requests go elsewhere or
+//!   are refused.
+//! * **Zones.** Requests stay in the balancer's zone as long as enough of its hosts are up
+//!   ([`ZonePreference`]).
+//! * **Reload.** [`Publisher::reload`] changes the policy and all limits, and keeps the state of the hosts.
+//! * **Draining.** A draining host gets no new requests, and [`Publisher::load`] shows when its last one has
+//!   ended.
 //!
 //! # Files
 //!
@@ -51,28 +56,28 @@
 //! |---|---|
 //! | `message.rs` | hosts, changes, outcomes, the configuration |
 //! | `error.rs` | the reasons for refusals |
-//! | `state.rs`, `step.rs` | what is known of the hosts, and what each change does to it |
-//! | `snapshot.rs` | the hosts that may be picked, with what the policy has prepared |
-//! | `turns.rs`, `ring.rs`, `latency.rs` | round robin, consistent hashing, peak EWMA |
-//! | `policy.rs`, `why.rs` | the decision of a pick, and its reason |
+//! | `state.rs`, `step.rs` | the state of the hosts, and the effect of each change |
+//! | `snapshot.rs` | the eligible hosts, with the policy's precomputed data |
+//! | `schedule.rs`, `ring.rs`, `latency.rs` | round robin, consistent hashing, peak EWMA |
+//! | `policy.rs`, `reason.rs` | choosing a host, and the reason for the choice |
 //! | `health/` | the health check of one instance |
-//! | `requests/` | the tries of one request |
-//! | `registry/` | the instances of all services, kept by a replicated log |
+//! | `requests/` | the attempts of one request |
+//! | `registry/` | the instances of all services, on a replicated log |
 //! | `reporter.rs` | connects a health check to the registry |
-//! | `filter/` | which of these instances a client wants |
-//! | `keys/` | keys with values, which sessions can hold |
-//! | `graves.rs` | when something of either was removed |
-//! | `store.rs` | both, on one log |
-//! | `queries/`, `watch.rs` | a server of both, and a client that knows the latest answer |
+//! | `filter/` | filter expressions that select instances |
+//! | `keys/` | a key-value store with session locks |
+//! | `tombstones.rs` | deletion indices for the registry and the keys |
+//! | `store.rs` | the registry and the keys on one log |
+//! | `queries/`, `watch.rs` | a server for blocking queries, and a client that follows one query |
 //! | `choose/` | what threads share: the published snapshot, the pickers, the counters |
 //!
-//! All but the last are plain values and pure functions. Randomness and time are arguments, so a decision can be
-//! repeated. A check ([`health`]) says when an instance is up, and the publisher is told with [`Change::Health`].
-//! A request that fails is tried on another host ([`requests`]).
+//! Everything except `choose/` consists of plain values and pure functions. Randomness and time are
+//! arguments, so every decision is reproducible. A [`health`] check decides whether an instance is up, and
+//! [`Change::Health`] passes that to the publisher. [`requests`] retries a failed request on another host.
 //!
-//! Sources: Envoy's documentation of load balancing; nginx's smooth weighted round robin; Mitzenmacher, *The Power of
-//! Two Choices in Randomized Load Balancing* (2001); Mirrokni et al., *Consistent Hashing with Bounded Loads*
-//! (SODA'18).
+//! Sources: Envoy's documentation of load balancing; nginx's smooth weighted round robin; Mitzenmacher, *The
+//! Power of Two Choices in Randomized Load Balancing* (2001); Mirrokni et al., *Consistent Hashing with
+//! Bounded Loads* (SODA'18).
 
 pub mod choose;
 mod error;

@@ -1,38 +1,37 @@
-//! The decision of a pick: a pure function of a snapshot, of the loads that it reads, and of chance.
+//! Choosing a host: a pure function of a snapshot, the hosts' loads and a random number.
 
 use super::latency::Decay;
 use super::message::{HostId, Policy};
-use super::reason::{Grounds, PickReason, shown};
+use super::reason::{LazyReason, PickReason, clamp_cost};
 use super::ring::Ring;
 use super::schedule::below;
 use super::snapshot::{Candidate, Comparison, Method, Snapshot};
 use serde::{Deserialize, Serialize};
 use std::hint::select_unpredictable;
 
-/// The inputs of a decision, beside the snapshot and the loads.
+/// The inputs of a decision other than the snapshot and the loads.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Draw {
     /// A random number. All its bits are used.
     pub random: u64,
-    /// The turn, below [`Snapshot::cycle`], for the policies that take turns.
+    /// The position in the schedule, below [`Snapshot::cycle`], for the round-robin policies.
     pub turn: u64,
-    /// The number of the client or the object, for [`Policy::Hash`](super::Policy::Hash).
+    /// The hash key, such as a client or object id, for [`Policy::Hash`](super::Policy::Hash).
     pub key: u64,
-    /// All requests in flight, for the same policy.
+    /// The total number of requests in flight, for [`Policy::Hash`](super::Policy::Hash).
     pub all: u64,
 }
 
 /// The decision of a pick.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Decision {
-    /// The place of the host in [`Snapshot::hosts`].
+    /// The index of the host in [`Snapshot::hosts`].
     pub index: usize,
     /// The reason.
     pub why: PickReason,
 }
 
-/// Picks a host. `cost` reads what a host costs now; it is asked only for the hosts that are compared, and once for
-/// each.
+/// Picks a host. `cost` returns a host's current cost, and is called once for each host that is compared.
 ///
 /// ```
 /// use quorate_core::balance::{Change, Config, Draw, Host, Members, Policy, Snapshot, decide};
@@ -48,34 +47,36 @@ pub struct Decision {
 /// ```
 ///
 /// # Panics
-/// May panic if [`Snapshot::hosts`] was changed after [`Snapshot::of`], or if the turn is not below [`Snapshot::cycle`].
+/// May panic if [`Snapshot::hosts`] was changed after [`Snapshot::of`], or if the turn is not below
+/// [`Snapshot::cycle`].
 #[inline]
 pub fn decide<L>(
     snapshot: &Snapshot<L>,
     draw: &Draw,
     cost: impl FnMut(&Candidate<L>) -> u64,
 ) -> Option<Decision> {
-    let (index, number) = choose(snapshot, draw.random, Given(draw, cost));
+    let (index, number) = choose(snapshot, draw.random, DrawInputs(draw, cost));
     let host = snapshot.hosts.get(index)?;
-    Some(Decision { index, why: Grounds::new(snapshot.why, number, host.factor).why() })
+    Some(Decision { index, why: LazyReason::new(snapshot.why, number, host.factor).why() })
 }
 
-/// The inputs of a decision, beside the snapshot and chance. A policy asks only for those that it needs.
+/// The inputs of a decision other than the snapshot and the random number. A policy reads only those that it
+/// needs.
 pub(super) trait Inputs<L> {
     /// See [`Draw::turn`].
     fn turn(self, snapshot: &Snapshot<L>) -> u64;
     /// [`Draw::key`] and [`Draw::all`].
     fn key(&self) -> (u64, u64);
-    /// Reads the requests that a host has.
+    /// A function that reads a host's number of requests in flight.
     fn requests(self) -> impl FnMut(&Candidate<L>) -> u64;
-    /// Reads the latency that a request can expect of a host.
+    /// A function that reads a host's expected latency.
     fn latencies(self, decay: Decay) -> impl FnMut(&Candidate<L>) -> u64;
 }
 
 /// The inputs of [`decide`].
-struct Given<'a, C>(&'a Draw, C);
+struct DrawInputs<'a, C>(&'a Draw, C);
 
-impl<L, C: FnMut(&Candidate<L>) -> u64> Inputs<L> for Given<'_, C> {
+impl<L, C: FnMut(&Candidate<L>) -> u64> Inputs<L> for DrawInputs<'_, C> {
     fn turn(self, _: &Snapshot<L>) -> u64 {
         self.0.turn
     }
@@ -93,9 +94,11 @@ impl<L, C: FnMut(&Candidate<L>) -> u64> Inputs<L> for Given<'_, C> {
     }
 }
 
-/// The place of the host, and the number of its [`Grounds`]. Without hosts, no host has the place.
+/// Returns the index of the chosen host and the number for its [`LazyReason`]. Without hosts, the index is
+/// out of range.
 ///
-/// Two numbers are returned in registers. A [`Decision`] would go through memory, which can take longer than to decide.
+/// Two integers are returned in registers. A [`Decision`] would go through memory, which can cost more than
+/// the choice.
 #[inline(always)]
 pub(super) fn choose<L>(snapshot: &Snapshot<L>, random: u64, inputs: impl Inputs<L>) -> (usize, u64) {
     let hosts = &snapshot.hosts;
@@ -103,7 +106,7 @@ pub(super) fn choose<L>(snapshot: &Snapshot<L>, random: u64, inputs: impl Inputs
         Method::Only => (0, 0),
         Method::Chance(shares) => (shares.draw(random), 0),
         Method::Round => (inputs.turn(snapshot) as usize, 0),
-        Method::Turns(turns) => (turns.host(inputs.turn(snapshot)), 0),
+        Method::Turns(schedule) => (schedule.host(inputs.turn(snapshot)), 0),
         Method::Two(rule) => least::<2, L>(hosts, rule, random, inputs.requests()),
         Method::Sample(rule) => least::<{ Policy::SAMPLE }, L>(hosts, rule, random, inputs.requests()),
         Method::All(rule) => least_of_all(hosts, rule, random, inputs.requests()),
@@ -116,8 +119,8 @@ pub(super) fn choose<L>(snapshot: &Snapshot<L>, random: u64, inputs: impl Inputs
     }
 }
 
-/// The host for a key, and the points that were passed. Like the other long ways to choose, it is not inlined: the short ones would
-/// pay for its registers.
+/// The host for a key, and the number of ring points skipped. Like the other slow methods it is not inlined,
+/// because the fast ones would pay for saving its registers.
 #[inline(never)]
 fn on_ring<L>(
     hosts: &[Candidate<L>],
@@ -129,8 +132,8 @@ fn on_ring<L>(
     (index, passed.into())
 }
 
-/// Picks a host for a request that has failed on the hosts in `tried`: none of these. If the policy gives one of them again, the
-/// least loaded of some others is picked.
+/// Picks a host that is not in `tried`, for a retry. If the policy picks a tried host, the least loaded of up
+/// to [`Policy::OTHERS`] other hosts is picked instead.
 pub fn decide_again<L>(
     snapshot: &Snapshot<L>,
     draw: &Draw,
@@ -141,24 +144,24 @@ pub fn decide_again<L>(
     let is_new = |index: &usize| !tried.contains(&hosts[*index].id);
     let first = decide(snapshot, draw, &mut cost).filter(|decision| is_new(&decision.index));
     first.or_else(|| {
-        let others = around(draw.random, hosts.len()).filter(is_new).take(Policy::OTHERS);
+        let others = rotated(draw.random, hosts.len()).filter(is_new).take(Policy::OTHERS);
         let mut of = 0;
         let (index, cost) =
             cheapest(hosts, others.inspect(|_| of += 1).map(|index| (index, cost(&hosts[index]))))?;
-        Some(Decision { index, why: PickReason::Sampled { of, cost: shown(cost) } })
+        Some(Decision { index, why: PickReason::Sampled { of, cost: clamp_cost(cost) } })
     })
 }
 
-/// All places below `count`, from one on that has little to do with what the policy makes of the same random number: the
-/// neighbours of a host that failed must not get all its requests.
-pub(super) fn around(random: u64, count: usize) -> impl Iterator<Item = usize> {
+/// All indices below `count`, rotated to a random start. `random` is rehashed, so that the start is
+/// independent of the policy's choice. Otherwise the neighbours of a failed host would get all its requests.
+pub(super) fn rotated(random: u64, count: usize) -> impl Iterator<Item = usize> {
     let mixed = random.wrapping_add(1).wrapping_mul(0x9E37_79B9_7F4A_7C15);
     let start = below(mixed, count as u64) as usize;
     (start..count).chain(0..start)
 }
 
 impl Comparison {
-    /// The place of the first of the hosts that are compared, among `count`. It takes the lower half of `random`.
+    /// The index of the first host to compare, among `count`. Uses the low 32 bits of `random`.
     #[inline(always)]
     fn start(&self, random: u64, count: usize) -> usize {
         match &self.first {
@@ -167,24 +170,24 @@ impl Comparison {
         }
     }
 
-    /// The places of `of` different hosts. They stand at equal distances, and chance gives the first place and the distance, so that
-    /// two are any two. If all are compared, they are neighbours.
+    /// The indices of `of` distinct hosts, evenly spaced with a random start and stride. For two hosts, every
+    /// pair is possible. If all hosts are compared, the stride is 1.
     #[inline(always)]
-    fn places(&self, random: u64, of: usize, count: usize) -> impl Iterator<Item = usize> {
+    fn indices(&self, random: u64, of: usize, count: usize) -> impl Iterator<Item = usize> {
         let mut next = self.start(random, count);
         let distance = 1 + (((random >> 32) * u64::from(self.distances)) >> 32) as usize;
         (0..of).map(move |_| {
-            let place = next;
+            let index = next;
             let (wrapped, is_within) = next.overflowing_sub(count - distance);
             next = select_unpredictable(is_within, next + distance, wrapped);
-            place
+            index
         })
     }
 }
 
-/// The host with the least cost for its weight, of `OF` different hosts; the first of several.
+/// The host with the lowest cost relative to its weight, among `OF` distinct hosts. Ties go to the first.
 ///
-/// No branch depends on the loads or on chance, because a processor would predict half of them wrongly.
+/// No branch depends on the loads or the random number, because half of them would be mispredicted.
 #[inline(never)]
 fn least<const OF: usize, L>(
     hosts: &[Candidate<L>],
@@ -192,13 +195,13 @@ fn least<const OF: usize, L>(
     random: u64,
     mut cost: impl FnMut(&Candidate<L>) -> u64,
 ) -> (usize, u64) {
-    let places = comparison.places(random, OF, hosts.len());
-    let loads = places.map(|index| (index, cost(&hosts[index]).saturating_mul(hosts[index].factor.into())));
+    let indices = comparison.indices(random, OF, hosts.len());
+    let loads = indices.map(|index| (index, cost(&hosts[index]).saturating_mul(hosts[index].factor.into())));
     let least = loads.reduce(|best, next| select_unpredictable(next.1 < best.1, next, best));
     least.unwrap_or_default()
 }
 
-/// As [`least`], for weights without a small common multiple.
+/// Like [`least`], for weights without a small common multiple.
 #[inline(never)]
 fn least_by_weights<L>(
     hosts: &[Candidate<L>],
@@ -207,20 +210,22 @@ fn least_by_weights<L>(
     mut cost: impl FnMut(&Candidate<L>) -> u64,
 ) -> (usize, u64) {
     let costs =
-        comparison.places(random, comparison.of, hosts.len()).map(|index| (index, cost(&hosts[index])));
+        comparison.indices(random, comparison.of, hosts.len()).map(|index| (index, cost(&hosts[index])));
     cheapest(hosts, costs).unwrap_or_default()
 }
 
-/// The first of the places with the least cost for the weight of its host.
+/// The first of these hosts with the lowest cost relative to its weight.
 fn cheapest<L>(hosts: &[Candidate<L>], costs: impl Iterator<Item = (usize, u64)>) -> Option<(usize, u64)> {
-    // A cost for its weight is less than another if it is less times the other's weight.
+    // Compare cost / weight by cross-multiplying.
     let times = |cost: u64, other: usize| u128::from(cost) * u128::from(hosts[other].weight);
     costs.min_by(|a, b| times(a.1, b.0).cmp(&times(b.1, a.0)))
 }
 
-/// As [`least`], where all are compared. One number holds the load of a host and its distance from the first one, so that the
-/// least of these numbers is all that is sought. The loop goes over all hosts from the beginning: a processor could not foresee
-/// where it ends if it began at a place of chance.
+/// Like [`least`], but compares all hosts.
+///
+/// Each host's load and its distance from the random start are packed into one integer, so a plain minimum
+/// finds the host and breaks ties. The loop starts at index 0, because its end would be mispredicted after a
+/// random start.
 #[inline(never)]
 fn least_of_all<L>(
     hosts: &[Candidate<L>],
@@ -228,10 +233,10 @@ fn least_of_all<L>(
     random: u64,
     mut cost: impl FnMut(&Candidate<L>) -> u64,
 ) -> (usize, u64) {
-    const { assert!(Policy::EXACT.is_power_of_two(), "distances wrap around with the numbers") };
+    const { assert!(Policy::EXACT.is_power_of_two(), "wrapping subtraction needs a power-of-two modulus") };
     let first = comparison.start(random, hosts.len());
     let rank = |(index, host): (usize, &Candidate<L>)| {
-        // A factor is at most 2^26, and has the bits of a distance free. No host has 2^37 requests.
+        // A factor is at most 2^26, and its low bits are free for the distance. No host has 2^37 requests.
         cost(host).min(1 << 37) * u64::from(host.factor) + (index.wrapping_sub(first) % Policy::EXACT) as u64
     };
     let least = hosts.iter().enumerate().map(rank).fold(u64::MAX, u64::min);

@@ -5,53 +5,53 @@ use serde::{Deserialize, Serialize};
 /// The reason why a host was picked.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum PickReason {
-    /// There was no other.
+    /// The host was the only eligible one.
     Only,
-    /// By chance.
+    /// The host was drawn at random.
     Chance,
-    /// It had the next turn.
+    /// The host was next in the round-robin schedule.
     Turn,
-    /// It had the least cost of all, for its weight.
+    /// The host had the lowest cost of all, relative to its weight.
     Least {
         /// Its cost, see [`Load::cost`](super::Load::cost); at most `u32::MAX`.
         cost: u32,
     },
-    /// It had the least cost for its weight, of so many that were drawn by chance.
+    /// The host had the lowest cost relative to its weight in a random sample.
     Sampled {
-        /// The hosts that were compared.
+        /// The size of the sample.
         of: u8,
         /// Its cost, see [`Load::cost`](super::Load::cost); at most `u32::MAX`.
         cost: u32,
     },
-    /// The others had as many requests as they may have.
+    /// The policy's choice was at its request limit, and this host was not.
     Room,
-    /// Its point on the ring is the next one after the key.
+    /// The host owns the next point on the ring after the key.
     Ring {
-        /// The points before it whose hosts had too much to do.
+        /// The number of points that were skipped because their hosts were overloaded.
         passed: u32,
     },
 }
 
-/// A [`PickReason`] before its number is worked out. That takes a division, and few callers ask.
+/// A [`PickReason`] whose number is computed on demand, because that takes a division and few callers need it.
 #[derive(Clone, Copy)]
-pub(super) struct Grounds {
-    /// The reason, without regard to its number.
+pub(super) struct LazyReason {
+    /// The reason, with a placeholder for its number.
     blank: PickReason,
-    /// The cost of the host, or the points that were passed on a ring; times `factor`, unless that is 0.
+    /// The host's cost or the number of skipped ring points, multiplied by `factor` unless that is 0.
     number: u64,
     factor: u32,
 }
 
-impl Grounds {
+impl LazyReason {
     /// The reason `blank` with the number `number / factor`, or `number` if the factor is 0.
     #[inline]
-    pub(super) fn new(blank: PickReason, number: u64, factor: u32) -> Grounds {
-        Grounds { blank, number, factor }
+    pub(super) fn new(blank: PickReason, number: u64, factor: u32) -> LazyReason {
+        LazyReason { blank, number, factor }
     }
 
     /// The reason with its number.
     pub(super) fn why(self) -> PickReason {
-        let number = shown(self.number / u64::from(self.factor.max(1)));
+        let number = clamp_cost(self.number / u64::from(self.factor.max(1)));
         match self.blank {
             PickReason::Least { .. } => PickReason::Least { cost: number },
             PickReason::Sampled { of, .. } => PickReason::Sampled { of, cost: number },
@@ -61,18 +61,18 @@ impl Grounds {
     }
 }
 
-impl From<PickReason> for Grounds {
-    fn from(why: PickReason) -> Grounds {
+impl From<PickReason> for LazyReason {
+    fn from(why: PickReason) -> LazyReason {
         let number = match why {
             PickReason::Least { cost } | PickReason::Sampled { cost, .. } => cost,
             PickReason::Ring { passed } => passed,
             PickReason::Only | PickReason::Chance | PickReason::Turn | PickReason::Room => 0,
         };
-        Grounds { blank: why, number: number.into(), factor: 0 }
+        LazyReason { blank: why, number: number.into(), factor: 0 }
     }
 }
 
-/// A cost as a reason tells it.
-pub(super) fn shown(cost: u64) -> u32 {
+/// A cost clamped to the `u32` of a [`PickReason`].
+pub(super) fn clamp_cost(cost: u64) -> u32 {
     cost.min(u32::MAX.into()) as u32
 }

@@ -1,4 +1,4 @@
-//! Connects a health check to the registry: notices become commands, and records become orders.
+//! Connects a health check to the registry: its notices become commands, and records become its requests.
 
 use super::{
     health::{HealthRequest, Incarnation, Notice},
@@ -41,9 +41,9 @@ use smol_str::SmolStr;
 pub struct Reporter {
     name: Name,
     check: SmolStr,
-    /// The registration in the last order.
+    /// The incarnation in the last request to the check.
     incarnation: Incarnation,
-    /// The greatest number of a result that it has sent, or seen in a record.
+    /// The highest result number that this reporter has sent or seen in a record.
     number: u64,
 }
 
@@ -53,10 +53,11 @@ impl Reporter {
         Reporter { name, check: check.into(), incarnation: Incarnation::default(), number: 0 }
     }
 
-    /// The order that tells the check what the registry has. `probe` is as in [`HealthRequest::Registered`].
+    /// The request that tells the check the registry's current state. `probe` is as in
+    /// [`HealthRequest::Registered`].
     ///
-    /// Call it when the check starts, when the record changes, and when one of this reporter's commands has ended or was lost. If the
-    /// registry has missed a status, the check then announces it again.
+    /// Call it when the check starts, when the record changes, and when one of this reporter's commands has
+    /// ended or was lost. If the registry has missed a status, the check then announces it again.
     pub fn order(&mut self, record: Option<&Record>, probe: u64) -> HealthRequest {
         let found = record.and_then(|record| {
             let at = record.instance.checks.iter().position(|check| *check == self.check)?;
@@ -70,9 +71,9 @@ impl Reporter {
 
     /// The command for a notice of the check; `None` if the notice does not concern the registry.
     ///
-    /// Commands may arrive late and in any order: none affects a later incarnation. A new description that adds no check keeps
-    /// the incarnation and its results. A removal is final, even if the instance recovers or gets such a description while the command
-    /// is under way. Its owner then has to register it again.
+    /// Commands may arrive late and in any order, because none affects a later incarnation. An update that
+    /// adds no check keeps the incarnation and its results. A removal is final, even if the instance recovers
+    /// or gets such an update while the command is in flight. Its owner must then register it again.
     pub fn command(&mut self, notice: &Notice) -> Option<Command> {
         match *notice {
             Notice::Became { incarnation, status } => {

@@ -1,61 +1,64 @@
 //! Consistent hashing with bounded loads.
 //!
-//! Each host has some points on a ring, and a key belongs to the host of the next point. If a host joins or leaves,
-//! only the keys next to its points move. A host that has more than its share of all requests passes new ones on to the
-//! next point. Source: Mirrokni, Thorup and Zadimoghaddam, *Consistent Hashing with Bounded Loads* (SODA'18).
+//! Each host has some points on a ring, and a key belongs to the host of the next point. If a host joins or
+//! leaves, only the keys next to its points move. A host that has more than its share of all requests passes
+//! new ones on to the next point. Source: Mirrokni, Thorup and Zadimoghaddam, *Consistent Hashing with
+//! Bounded Loads* (SODA'18).
 
 use super::message::HostId;
 use serde::{Deserialize, Serialize};
 
-/// The slots that a search compares at once. Few keys need more.
+/// The number of slots that a lookup compares at once. Few keys need more.
 const WINDOW: usize = 4;
 
-/// The parts of the ring for each point. With fewer, more points are pushed out of the slot of their part.
-const PARTS: usize = 2;
+/// The number of buckets per point. With fewer, more points are displaced from their bucket's slot.
+const BUCKETS_PER_POINT: usize = 2;
 
 /// The points of all hosts, in the order of the ring.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Ring {
-    /// The place of each point, with the index of its host. The ring has equal parts, and each part has a slot. A point stands in the
-    /// slot of its part, or in the next free one; a slot without a point repeats the next point. So a key finds its point with one look
-    /// at memory. The slots after the last point belong to the host of the first one.
+    /// The position of each point, with the index of its host.
+    ///
+    /// The ring is divided into equal buckets with one slot each. A point is stored in its bucket's slot or
+    /// the next free one, and an empty slot repeats the next point. A lookup therefore needs one memory
+    /// access. The slots after the last point wrap around to the host of the first one.
     slots: Vec<(u32, u32)>,
-    /// The number of parts.
+    /// The number of buckets.
     parts: usize,
     /// The number of slots up to the last point.
     used: usize,
     /// The sum of all weights, times 100.
     total: u64,
-    /// The most requests that a host may have, in percent of its share.
+    /// The maximum load of a host, in percent of its fair share.
     bound: u32,
 }
 
 impl Ring {
-    /// A ring with so many points for each host. Two points of a host at one place are one point.
+    /// A ring with `each` points per host. Points of one host that collide are merged.
     pub fn new(hosts: impl Iterator<Item = (HostId, u64)>, each: u32, bound: u32) -> Ring {
         let (mut points, mut total) = (Vec::new(), 0);
         for (index, (host, weight)) in (0..).zip(hosts) {
             total = weight.saturating_mul(100).saturating_add(total);
-            points.extend((0..u64::from(each)).map(|nth| (place(scatter(host.0) ^ nth), index)));
+            points.extend((0..u64::from(each)).map(|nth| (position(scatter(host.0) ^ nth), index)));
         }
         points.sort_unstable();
         points.dedup();
-        let parts = PARTS * points.len();
+        let parts = BUCKETS_PER_POINT * points.len();
         let mut slots = Vec::with_capacity(parts + 2 * WINDOW);
         for point in &points {
-            slots.resize(part(point.0, parts).max(slots.len()) + 1, *point);
+            slots.resize(bucket(point.0, parts).max(slots.len()) + 1, *point);
         }
         let (used, end) = (slots.len(), (u32::MAX, points.first().map_or(0, |(_, host)| *host)));
         slots.resize(used.max(parts) + WINDOW, end);
         Ring { slots, parts, used, total, bound }
     }
 
-    /// The host for a key, and how many points were passed because their hosts had too much to do. `all` is the number
-    /// of requests in flight; `load` reads those of one host, and its weight.
+    /// The host for a key, and the number of points skipped because their hosts were overloaded. `all` is the
+    /// total number of requests in flight. `load` returns a host's requests in flight and its weight.
     #[inline]
     pub fn host(&self, key: u64, all: u64, mut load: impl FnMut(usize) -> (u64, u64)) -> (usize, u32) {
-        let (first, host) = self.next_point(place(key));
-        // The bound holds with the new request: its host has at most its share, rounded up.
+        let (first, host) = self.next_point(position(key));
+        // The bound includes the new request: its host has at most its share, rounded up.
         let share = all.saturating_add(1).saturating_mul(self.bound.into());
         let mut has_room = move |host: usize| {
             let (own, weight) = load(host);
@@ -68,26 +71,26 @@ impl Ring {
         self.pass_on(first, has_room).unwrap_or((host, 0))
     }
 
-    /// The first slot whose point is not before `place`, and its host. The points of a window are counted without a branch, which a
-    /// processor could not predict.
+    /// The first slot whose point is at or after `place`, and its host. The points of a window are counted
+    /// without branching, because the branch would be unpredictable.
     #[inline]
-    fn next_point(&self, place: u32) -> (usize, usize) {
-        let mut at = part(place, self.parts);
+    fn next_point(&self, position: u32) -> (usize, usize) {
+        let mut at = bucket(position, self.parts);
         loop {
             let window = &self.slots[at..][..WINDOW];
             let (last, others) = (window[WINDOW - 1], &window[..WINDOW - 1]);
-            if place <= last.0 {
-                let before = others.iter().filter(|(point, _)| *point < place).count();
+            if position <= last.0 {
+                let before = others.iter().filter(|(point, _)| *point < position).count();
                 return (at + before, window[before % WINDOW].1 as usize);
             }
             at += WINDOW;
         }
     }
 
-    /// The hosts of all points, from the point of the slot `first` once around the ring.
-    fn around(&self, first: usize) -> impl Iterator<Item = usize> {
+    /// The hosts of all points, once around the ring, starting at slot `first`.
+    fn walk(&self, first: usize) -> impl Iterator<Item = usize> {
         let (before, after) = self.slots[..self.used].split_at(first.min(self.used));
-        // The point of `first` may begin in the slots before it.
+        // The slots just before `first` may repeat its point.
         let before = &before
             [..before.len() - before.iter().rev().take_while(|slot| after.first() == Some(slot)).count()];
         [after, before]
@@ -96,26 +99,27 @@ impl Ring {
             .map(|slots| slots[0].1 as usize)
     }
 
-    /// The host of the first point after `first` that has room, and the number of points before it.
+    /// The first host after slot `first` that is below its bound, and the number of points skipped.
     #[inline(never)]
     fn pass_on(&self, first: usize, mut has_room: impl FnMut(usize) -> bool) -> Option<(usize, u32)> {
-        self.around(first).zip(0..).skip(1).find(|(host, _)| has_room(*host))
+        self.walk(first).zip(0..).skip(1).find(|(host, _)| has_room(*host))
     }
 }
 
-/// The part of the ring in which a place lies, if the ring has `parts` equal ones.
+/// The bucket of a position, if the ring has `parts` equal buckets.
 #[inline]
-fn part(place: u32, parts: usize) -> usize {
-    ((u64::from(place) * parts as u64) >> u32::BITS) as usize
+fn bucket(position: u32, parts: usize) -> usize {
+    ((u64::from(position) * parts as u64) >> u32::BITS) as usize
 }
 
-/// The place of a number on the ring.
+/// The position of a number on the ring.
 #[inline]
-fn place(number: u64) -> u32 {
+fn position(number: u64) -> u32 {
     (scatter(number) >> u32::BITS) as u32
 }
 
-/// Spreads numbers that are close to each other: the last steps of SplitMix64 (Steele, Lea and Flood, OOPSLA'14).
+/// Spreads numbers that are close to each other: the last steps of SplitMix64 (Steele, Lea and Flood,
+/// OOPSLA'14).
 #[inline]
 fn scatter(number: u64) -> u64 {
     let mut mixed = number.wrapping_add(0x9E37_79B9_7F4A_7C15);
@@ -129,28 +133,28 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_key_goes_to_the_next_point_with_room_also_past_the_end_of_the_ring() {
-        // Two points of host 956 fall together.
+    fn a_key_maps_to_the_next_host_below_its_bound_with_wraparound() {
+        // Two points of host 956 collide.
         for (ids, each) in
             [(vec![0, 1], 1), (vec![0, 1, 2], 2), ((0..64).collect(), 16), (vec![1, 956], 1_024)]
         {
             let ring = Ring::new(ids.iter().map(|id| (HostId(*id), 1)), each, 100);
             let of = |(host, id): (u32, u64)| {
-                (0..u64::from(each)).map(move |nth| (place(scatter(id) ^ nth), host))
+                (0..u64::from(each)).map(move |nth| (position(scatter(id) ^ nth), host))
             };
             let mut points: Vec<_> = (0..).zip(ids).flat_map(of).collect();
             points.sort_unstable();
             points.dedup();
             for key in 0..20_000 {
                 let is_full = |host: usize| (host as u64 + key).is_multiple_of(2);
-                let next = points.partition_point(|(point, _)| *point < place(key));
-                let around = points.iter().cycle().skip(next).map(|(_, host)| *host as usize);
-                let expected = around.zip(0..).find(|(host, _)| !is_full(*host));
+                let next = points.partition_point(|(point, _)| *point < position(key));
+                let walk = points.iter().cycle().skip(next).map(|(_, host)| *host as usize);
+                let expected = walk.zip(0..).find(|(host, _)| !is_full(*host));
                 assert_eq!(Some(ring.host(key, 0, |host| (is_full(host).into(), 1))), expected, "key {key}");
                 if key < 200 {
-                    let around = points.iter().cycle().skip(next).map(|(_, host)| *host as usize);
+                    let walk = points.iter().cycle().skip(next).map(|(_, host)| *host as usize);
                     assert!(
-                        ring.around(ring.next_point(place(key)).0).eq(around.take(points.len())),
+                        ring.walk(ring.next_point(position(key)).0).eq(walk.take(points.len())),
                         "key {key}"
                     );
                 }

@@ -1,22 +1,22 @@
-//! Shares by weight, and the order in which hosts take turns. Both are built once for each snapshot.
+//! Weighted random choice and the round-robin schedule. Both are precomputed once per snapshot.
 
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The hosts on a line, each as long as its weight, divided by what all weights have in common.
+/// Cumulative weights: each host covers an interval as long as its weight, divided by the GCD of all weights.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Shares {
-    /// The place on the line at which each host ends.
+    /// The position at which each host's interval ends.
     ends: Vec<u64>,
-    /// The line in equal parts, at most four times as many as hosts: the host at the beginning of each. From there, a place is a step
-    /// or two away.
+    /// The host at the start of each equal-sized bucket. There are at most four buckets per host, and a
+    /// lookup scans a step or two from there.
     parts: Vec<u32>,
-    /// A part has 2^`shift` places.
+    /// Each bucket has 2^`shift` positions.
     shift: u32,
 }
 
 impl Shares {
-    /// The line of these weights, none of which is 0.
+    /// The intervals for these weights, which must not be 0.
     pub fn new(weights: &[u64]) -> Shares {
         let mut end = 0;
         let ends = reduced(weights).into_iter().map(|weight| {
@@ -36,13 +36,14 @@ impl Shares {
         Shares { parts: parts.collect(), ends, shift }
     }
 
-    /// The length of the line.
+    /// The total length of all intervals.
     #[inline]
     pub fn total(&self) -> u64 {
         self.ends.last().copied().unwrap_or(0)
     }
 
-    /// The host at a place of chance. Small weights need no search: each part is one place.
+    /// A random host, in proportion to the weights. Small weights need no scan, because each bucket is one
+    /// position.
     #[inline(always)]
     pub fn draw(&self, random: u64) -> usize {
         if self.shift == 0 {
@@ -51,49 +52,50 @@ impl Shares {
         self.host(below(random, self.total()))
     }
 
-    /// The host at this place, which is below the total.
+    /// The host whose interval contains `place`, which must be below [`Shares::total`].
     #[inline]
-    pub fn host(&self, place: u64) -> usize {
-        let first = self.parts[(place >> self.shift) as usize] as usize;
+    pub fn host(&self, position: u64) -> usize {
+        let first = self.parts[(position >> self.shift) as usize] as usize;
         if self.shift == 0 {
             return first;
         }
-        first + self.ends[first..].iter().take_while(|end| **end <= place).count()
+        first + self.ends[first..].iter().take_while(|end| **end <= position).count()
     }
 }
 
-/// The order of smooth weighted round robin. Each cycle gives every host exactly its weight, divided by what all
-/// weights have in common.
+/// The schedule of smooth weighted round robin. In each cycle a host gets as many turns as its weight,
+/// divided by the GCD of all weights.
 ///
 /// ```
 /// use quorate_core::balance::Schedule;
 ///
-/// let turns = Schedule::new(&[5, 1, 1]);
-/// let cycle: Vec<usize> = (0..turns.cycle()).map(|turn| turns.host(turn)).collect();
+/// let schedule = Schedule::new(&[5, 1, 1]);
+/// let cycle: Vec<usize> = (0..schedule.cycle()).map(|turn| schedule.host(turn)).collect();
 /// assert_eq!(cycle, [0, 0, 1, 0, 2, 0, 0]);
 /// ```
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Schedule {
     /// The host of each turn, by nginx's algorithm.
     Listed(Vec<u32>),
-    /// A cycle that is too long for a list. The turns walk along the line of shares with a step that has no divisor in
-    /// common with its length, so that they meet every place once. The step is the golden section of the line, which
-    /// spreads the turns of each host over the cycle.
+    /// A cycle that is too long to store. It steps through the hosts' intervals with a stride that is coprime
+    /// to their total length, so it visits every position once. The stride is the golden section of the
+    /// total, which spreads each host's turns over the cycle.
     Strided {
-        /// The line.
+        /// The hosts' intervals.
         shares: Shares,
-        /// The step.
+        /// The stride.
         step: u64,
     },
 }
 
 impl Schedule {
-    /// A cycle is listed if its turns times its hosts are at most this number.
+    /// A cycle is stored as a list if its length times the number of hosts is at most this.
     const WORK: u64 = 1 << 22;
-    /// A longer one is listed if that takes at most this number of additions for each host, like the rest of a snapshot.
+    /// A longer cycle is also stored if that takes at most this many additions per host, like the rest of a
+    /// snapshot.
     const WORK_EACH: u64 = 32;
 
-    /// The turns of hosts with these weights, none of which is 0.
+    /// The schedule for these weights, which must not be 0.
     pub fn new(weights: &[u64]) -> Schedule {
         let weights = reduced(weights);
         let shares = Shares::new(&weights);
@@ -112,7 +114,7 @@ impl Schedule {
         Schedule::Strided { shares, step }
     }
 
-    /// The number of different turns.
+    /// The length of the cycle.
     #[inline]
     pub fn cycle(&self) -> u64 {
         match self {
@@ -140,10 +142,10 @@ impl Schedule {
 }
 
 /// The hosts of one weight.
-struct Equals {
+struct WeightGroup {
     weight: i64,
     hosts: Vec<u32>,
-    /// The place in `hosts` of the one whose turn comes next.
+    /// The index in `hosts` of the host whose turn is next.
     next: usize,
     /// The credit of that host.
     credit: i64,
@@ -151,13 +153,14 @@ struct Equals {
 
 /// One cycle of smooth weighted round robin. Source: nginx, commit 52327e0627f49dbda1e8db695e63a4b0af4448b1.
 ///
-/// nginx adds its weight to the credit of every host, and the first host with the most credit pays the total. Hosts of equal weight
-/// thus follow each other in order, and only the next of them needs a credit.
+/// On each turn nginx adds every host's weight to its credit, picks the first host with the most credit, and
+/// subtracts the total from it. Hosts of equal weight therefore follow each other in order, so one credit per
+/// group is enough.
 fn smooth(weights: &[u64], total: u64) -> Vec<u32> {
-    let mut equals = BTreeMap::<u64, Vec<u32>>::new();
-    (0..).zip(weights).for_each(|(host, weight)| equals.entry(*weight).or_default().push(host));
-    let group = |(weight, hosts)| Equals { weight: weight as i64, hosts, next: 0, credit: 0 };
-    let mut groups: Vec<Equals> = equals.into_iter().map(group).collect();
+    let mut by_weight = BTreeMap::<u64, Vec<u32>>::new();
+    (0..).zip(weights).for_each(|(host, weight)| by_weight.entry(*weight).or_default().push(host));
+    let group = |(weight, hosts)| WeightGroup { weight: weight as i64, hosts, next: 0, credit: 0 };
+    let mut groups: Vec<WeightGroup> = by_weight.into_iter().map(group).collect();
     let turn = |_| {
         let mut best = (0, i64::MIN, u32::MAX);
         for (at, group) in groups.iter_mut().enumerate() {
@@ -177,7 +180,7 @@ fn smooth(weights: &[u64], total: u64) -> Vec<u32> {
     (0..total).map(turn).collect()
 }
 
-/// The weights, divided by what all of them have in common.
+/// The weights divided by their greatest common divisor.
 fn reduced(weights: &[u64]) -> Vec<u64> {
     let common = weights.iter().fold(0, |common, weight| divisor(common, *weight)).max(1);
     weights.iter().map(|weight| weight / common).collect()
@@ -191,9 +194,9 @@ pub(super) fn divisor(mut one: u64, mut other: u64) -> u64 {
     one
 }
 
-/// A number below `bound`, in proportion to `random`. Source: Lemire, *Fast Random Integer Generation in an Interval*
-/// (2019), without its last step: the probabilities differ by less than `bound` parts of 2^64, or of 2^32 where half
-/// the bits are used.
+/// A number below `bound`, in proportion to `random`. Source: Lemire, *Fast Random Integer Generation in an
+/// Interval* (2019), without its last step: the probabilities differ by less than `bound` parts of 2^64, or
+/// of 2^32 where half the bits are used.
 #[inline]
 pub fn below(random: u64, bound: u64) -> u64 {
     ((u128::from(random) * u128::from(bound)) >> 64) as u64

@@ -9,36 +9,36 @@ use super::schedule::{Schedule, Shares, divisor};
 use super::state::{Member, Members};
 use serde::{Deserialize, Serialize};
 
-/// The greatest common multiple of weights that is used. Times such a number, costs below 2^44 fit into 64 bits: for
-/// [`Policy::PeakEwma`], a million requests that take 17 seconds each.
-const MOST: u64 = 1 << 20;
+/// The largest common multiple of the weights that is used. Multiplied by it, costs below 2^44 fit into 64
+/// bits. For [`Policy::PeakEwma`] that is a million requests of 17 seconds each.
+const MAX_COMMON_MULTIPLE: u64 = 1 << 20;
 
-/// A host that may be picked. `L` is whatever counts its requests.
+/// An eligible host. `L` is the type of its load counter.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Candidate<L = ()> {
     /// The host.
     pub id: HostId,
-    /// Its weight, smaller during its slow start.
+    /// The host's effective weight, which is reduced during slow start.
     pub weight: u64,
-    /// A common multiple of all weights, divided by this one. Costs are compared times this number, which is faster than
-    /// to divide them by the weight. 0: the multiple is too great.
+    /// A common multiple of all weights, divided by this host's weight. Multiplying a cost by it is faster
+    /// than dividing by the weight. 0 if the common multiple is too large.
     pub(super) factor: u32,
-    /// The counter of its requests.
+    /// The host's load counter.
     pub load: L,
 }
 
-/// The data that the policy prepares for all picks from one snapshot. Each way to choose has a variant, and the variant has a byte of
-/// its own, so that a pick finds its way with one jump.
+/// The selection method with its precomputed data, shared by all picks from one snapshot. The explicit tag
+/// byte lets a pick dispatch with one jump.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[repr(u8)]
 pub enum Method {
     /// There is one host at most.
     Only,
-    /// A random place on the line of shares.
+    /// Weighted random choice.
     Chance(Shares),
-    /// One host after the other.
+    /// Unweighted round robin.
     Round,
-    /// One turn after the other.
+    /// Smooth weighted round robin.
     Turns(Schedule),
     /// The host with the fewest requests, of two.
     Two(Comparison),
@@ -55,7 +55,7 @@ pub enum Method {
 }
 
 impl Method {
-    /// The reason that this method gives among `count` hosts, with the number 0.
+    /// The reason that this method reports with `count` hosts, with 0 as a placeholder for its number.
     fn why(&self, count: usize) -> PickReason {
         match self {
             Method::Only => PickReason::Only,
@@ -77,27 +77,29 @@ impl Method {
 /// The rule that selects the hosts whose loads are compared.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Comparison {
-    /// The number of hosts that are compared: 2 at least.
+    /// The number of hosts that are compared, at least 2.
     pub(super) of: usize,
-    /// The number of distances from one to the next from which chance chooses.
+    /// The number of possible strides between compared hosts. One is chosen at random.
     pub(super) distances: u32,
-    /// Chance takes the first one from here, so that idle hosts get requests by their weights. `None`: all weights are equal.
+    /// The first host is drawn from these shares, so that idle hosts get requests by weight. `None` if all
+    /// weights are equal.
     pub(super) first: Option<Shares>,
 }
 
 /// The hosts as they were at one moment.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Snapshot<L = ()> {
-    /// The hosts that may be picked, in the order of their numbers.
+    /// The eligible hosts, sorted by id.
     pub hosts: Vec<Candidate<L>>,
-    /// The other ones, each with the reason.
+    /// The skipped hosts, each with the reason.
     pub passed: Vec<(HostId, SkipReason)>,
-    /// Too many hosts are down for the others to carry the load.
+    /// Panic mode: too many hosts are down for the others to carry the load.
     pub is_panic: bool,
-    /// The hosts of other zones, while requests stay in one: for those that have failed everywhere there, or find it full.
+    /// The hosts outside the preferred zone. They serve requests that have tried every host in the zone, or
+    /// find it full.
     pub far: Option<Box<Snapshot<L>>>,
     pub(super) method: Method,
-    /// The reason that the method gives, with the number 0.
+    /// The reason that the method reports, with 0 as a placeholder for its number.
     pub(super) why: PickReason,
 }
 
@@ -107,7 +109,8 @@ impl<L> Snapshot<L> {
         let (config, is_panic, near) = (members.config(), members.is_panic(), members.near());
         let (mut hosts, mut distant, mut passed) = (Vec::new(), Vec::new(), Vec::new());
         for (id, member) in members.iter() {
-            // In a panic, hosts that are down have made no step of a slow start, and must help all the same.
+            // Panic mode ignores slow start, because hosts that are down have made no progress but must take
+            // load.
             let weight = if is_panic { member.weight.into() } else { member.share() };
             let candidate = |load| Candidate { id, weight, factor: 0, load };
             match reason(member, is_panic.then_some(config.panic)) {
@@ -140,7 +143,7 @@ impl<L> Snapshot<L> {
         Err(at.map_or(SkipReason::Unknown, |at| self.passed[at].1))
     }
 
-    /// The reason why a request gets no host, if there is none.
+    /// Why requests get no host; `None` if there is an eligible host.
     pub fn refusal(&self) -> Option<Refused> {
         let takes = |(_, passed): &&(HostId, SkipReason)| {
             !matches!(passed, SkipReason::Weightless | SkipReason::Draining)
@@ -155,11 +158,11 @@ impl<L> Snapshot<L> {
         }
     }
 
-    /// The number of different turns, for the policies that take turns.
+    /// The length of the cycle, for the round-robin policies.
     #[inline]
     pub fn cycle(&self) -> u64 {
         match &self.method {
-            Method::Turns(turns) => turns.cycle(),
+            Method::Turns(schedule) => schedule.cycle(),
             _ => self.hosts.len() as u64,
         }
     }
@@ -168,7 +171,7 @@ impl<L> Snapshot<L> {
     #[inline]
     pub fn after(&self, turn: u64) -> u64 {
         match &self.method {
-            Method::Turns(turns) => turns.after(turn),
+            Method::Turns(schedule) => schedule.after(turn),
             _ if turn + 1 < self.cycle() => turn + 1,
             _ => 0,
         }
@@ -205,13 +208,13 @@ fn prepare<L>(policy: Policy, hosts: &mut [Candidate<L>]) -> Method {
     }
 }
 
-/// Prepares the hosts for comparisons of so many of them.
+/// Precomputes what is needed to compare `of` hosts per pick.
 fn compare<L>(of: usize, policy: Policy, hosts: &mut [Candidate<L>]) -> Method {
     let multiple = hosts.iter().try_fold(1_u64, |multiple, host| {
         let multiple = (host.weight / divisor(host.weight, multiple)).checked_mul(multiple);
-        multiple.filter(|multiple| *multiple <= MOST)
+        multiple.filter(|multiple| *multiple <= MAX_COMMON_MULTIPLE)
     });
-    // Where all hosts are compared, the lowest bits of a product hold the place of the host.
+    // When all hosts are compared, the lowest bits of a product hold the host's position.
     let scale = if of > 2 { Policy::EXACT as u64 } else { 1 };
     for host in hosts.iter_mut() {
         host.factor = multiple.map_or(0, |multiple| (multiple / host.weight * scale) as u32);

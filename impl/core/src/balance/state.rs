@@ -1,4 +1,4 @@
-//! The hosts, and what is known of each.
+//! The configured hosts and their state.
 
 use super::message::{Config, HostId};
 use serde::{Deserialize, Serialize};
@@ -7,32 +7,33 @@ use std::collections::BTreeMap;
 /// One host, with its health, ejection and slow start.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Member {
-    /// Its configured weight.
+    /// The configured weight.
     pub weight: u32,
-    /// Its zone.
+    /// The host's zone.
     pub zone: u32,
-    /// Its health checks pass.
+    /// Whether the host's health checks pass.
     pub is_healthy: bool,
-    /// It gets no new requests.
+    /// Whether the host is draining, and so gets no new requests.
     pub is_draining: bool,
-    /// The ticks until it returns; 0 if it is not ejected.
+    /// The number of ticks until the host is readmitted; 0 if it is not ejected.
     pub ejected: u32,
-    /// The ticks since it was last admitted, up to the length of the slow start; 0 while it is down.
+    /// Slow-start progress: the ticks since the host came up, capped at [`Config::slow_start`]. 0 while it is
+    /// down.
     pub warmth: u32,
 }
 
 impl Member {
-    /// Neither its health checks nor its requests speak against it.
+    /// Whether the host is healthy and not ejected.
     pub fn is_up(&self) -> bool {
         self.is_healthy && self.ejected == 0
     }
 
-    /// It may get new requests if it is up.
+    /// Whether the host has a weight and is not draining, so that it gets requests while it is up.
     pub fn takes_requests(&self) -> bool {
         self.weight > 0 && !self.is_draining
     }
 
-    /// Its weight, multiplied by the steps of its slow start that it has made. The first step counts from the beginning.
+    /// The effective weight: the configured weight times one more than the slow-start progress.
     pub fn share(&self) -> u64 {
         u64::from(self.weight) * (u64::from(self.warmth) + 1)
     }
@@ -61,12 +62,12 @@ impl Members {
         self.hosts.get(&host)
     }
 
-    /// All hosts, in the order of their numbers.
+    /// All hosts, sorted by id.
     pub fn iter(&self) -> impl Iterator<Item = (HostId, &Member)> {
         self.hosts.iter().map(|(id, member)| (*id, member))
     }
 
-    /// The most hosts that may be ejected at a time.
+    /// The maximum number of hosts that may be ejected at a time.
     pub fn most_ejected(&self) -> usize {
         self.config.ejection.map_or(0, |ejection| self.hosts.len() * ejection.percent as usize / 100)
     }
@@ -82,35 +83,41 @@ impl Members {
         (taking().count(), taking().filter(|member| member.is_up()).count())
     }
 
-    /// Fewer hosts are up than the threshold demands.
+    /// Whether the share of hosts that are up is below the panic threshold.
     pub fn is_panic(&self) -> bool {
         let (all, up) = self.available();
         up * 100 < all * self.config.panic_threshold as usize
     }
 
-    /// The zone in which requests stay now, if there is one.
+    /// The preferred zone, if requests currently stay in it.
     pub fn near(&self) -> Option<u32> {
         let near = self.config.near.filter(|_| !self.is_panic())?;
         let there = self.hosts.values().filter(|member| member.zone == near.zone && member.takes_requests());
-        // A host that has just returned counts once it is half as warm as any: it must not get all the requests of its zone while it
-        // starts slowly.
+        // A host in slow start counts only once it is half as far along as the furthest host. Otherwise it
+        // could get all of its zone's requests right after it returns.
         let warmest = self.hosts.values().map(|member| member.warmth).max().unwrap_or(0);
         let is_up = |member: &Member| member.is_up() && member.warmth >= warmest.div_ceil(2);
         let (all, up) = there.fold((0, 0), |(all, up), member| (all + 1, up + usize::from(is_up(member))));
         (up > 0 && up * 100 >= all * near.threshold as usize).then_some(near.zone)
     }
 
-    /// Panics if more hosts are ejected than may be, or all of them, or if a host is warm that is down.
+    /// Panics if too many hosts are ejected, if hosts are ejected while none is up, or if a host's slow-start
+    /// progress is out of range.
     ///
     /// # Panics
     /// With the numbers that contradict each other.
     pub fn check_invariants(&self) {
         let (ejected, most, (_, up)) = (self.ejected(), self.most_ejected(), self.available());
-        assert!(ejected <= most, "{ejected} hosts are ejected, and {most} may be");
+        assert!(ejected <= most, "{ejected} hosts are ejected, but the maximum is {most}");
         assert!(ejected == 0 || up > 0, "{ejected} hosts are ejected, and no other is up");
         for (id, member) in &self.hosts {
             let most = if member.is_up() { self.config.slow_start } else { 0 };
-            assert!(member.warmth <= most, "host {} has made {} steps of {most}", id.0, member.warmth);
+            assert!(
+                member.warmth <= most,
+                "host {} is at slow-start step {}, but the maximum is {most}",
+                id.0,
+                member.warmth
+            );
         }
     }
 }

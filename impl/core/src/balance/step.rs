@@ -5,13 +5,14 @@ use super::message::{Change, Config, Host, HostId};
 use super::state::{Member, Members};
 
 impl Members {
-    /// Takes note of a change. Returns whether it made any difference, so that a new snapshot is needed.
+    /// Applies a change. Returns whether anything changed, in which case a new snapshot is needed.
     pub fn apply(&mut self, change: &Change) -> bool {
         let is_new = self.note(change);
         self.settle() || is_new
     }
 
-    /// The same, but for the ejected hosts that may return early: [`Members::settle`] finds them, after any number of changes.
+    /// Like [`Members::apply`], but does not readmit ejected hosts early. Call [`Members::settle`] after a
+    /// batch of changes.
     pub(super) fn note(&mut self, change: &Change) -> bool {
         match change {
             Change::Hosts(hosts) => self.configure(hosts),
@@ -25,7 +26,7 @@ impl Members {
                 self.alter(*host, |member| member.is_draining = *is_draining)
             }
             Change::Tick { failing } => {
-                // A host that returns with this tick has failed before it was ejected.
+                // Filter before ageing: the failures of a host that returns on this tick predate its ejection.
                 let is_up = |host: &&HostId| self.hosts.get(host).is_some_and(Member::is_up);
                 let failing: Vec<HostId> = failing.iter().filter(is_up).copied().collect();
                 let is_aged = self.age();
@@ -36,11 +37,11 @@ impl Members {
 
     /// Replaces the configuration. Returns whether it differs from the old one.
     ///
-    /// A slow start keeps the part of its way that it has made, so a warm host stays warm. An ejection never becomes longer, and ends
-    /// early if the new bounds demand it.
+    /// A slow start keeps its relative progress, so a host at full weight stays there. An ejection is never
+    /// extended, and ends early if the new limits require it.
     ///
     /// # Errors
-    /// If the configuration makes no sense. The old one then stays.
+    /// If the configuration is invalid. The old one then stays in effect.
     pub fn reload(&mut self, config: Config) -> Result<bool, Invalid> {
         config.validate()?;
         let before = std::mem::replace(&mut self.config, config);
@@ -76,7 +77,7 @@ impl Members {
         self.hosts != before
     }
 
-    /// A tick for each host: it becomes warmer, or comes nearer to its return.
+    /// Advances every host's slow start or ejection by one tick.
     fn age(&mut self) -> bool {
         let slow_start = self.config.slow_start;
         let mut is_new = false;
@@ -108,8 +109,8 @@ impl Members {
         is_new
     }
 
-    /// Lets ejected hosts return early: all of them if no other host is up, and the first ones if hosts were removed
-    /// and the bound is lower now.
+    /// Readmits ejected hosts early: all of them if no host is up, or those with the lowest ids if more are
+    /// ejected than the limit now allows.
     pub(super) fn settle(&mut self) -> bool {
         let ejected = self.ejected();
         let most = if self.available().1 > 0 { self.most_ejected() } else { 0 };

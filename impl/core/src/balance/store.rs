@@ -28,7 +28,7 @@ use super::{
 use quorate_machine::{Replicated, Weigh};
 use serde::{Deserialize, Serialize};
 
-/// The registry and the keys: a function of the log. Cloning it copies nothing.
+/// The registry and the key-value store. The state is a pure function of the log, and clones share their pages.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Store {
     /// The instances of all services.
@@ -40,45 +40,45 @@ pub struct Store {
 /// One entry of the log.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Command {
-    /// To the registry.
+    /// A command to the registry.
     Registry(registry::Command),
-    /// To the keys.
+    /// A command to the key-value store.
     Keys(keys::Command),
-    /// Nothing changes. A server that has applied it has every command before it.
+    /// A no-op. A server that has applied it has applied every earlier command.
     Sync,
 }
 
 /// The output of a [`Command`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Output {
-    /// Of the registry.
+    /// The output of the registry.
     Registry(registry::Output),
-    /// Of the keys.
+    /// The output of the key-value store.
     Keys(keys::Output),
-    /// Of [`Command::Sync`].
+    /// The output of [`Command::Sync`].
     Synced,
 }
 
-/// Something that can be asked, and waited for.
+/// A read of the store. It can also be used in a blocking query.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Query {
-    /// About services.
+    /// A query of the registry.
     Registry(registry::Query),
-    /// About keys.
+    /// A query of the key-value store.
     Keys(keys::Query),
 }
 
 /// The answer to a [`Query`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Answer {
-    /// About services.
+    /// The registry's answer.
     Registry(registry::Answer),
-    /// About keys.
+    /// The key-value store's answer.
     Keys(keys::Answer),
 }
 
 impl Answer {
-    /// The index of the answer, from 1 on. It grows when the answer changes, and never goes back.
+    /// The index of the answer, at least 1. It grows when the answer changes, and never decreases.
     pub fn index(&self) -> u64 {
         match self {
             Answer::Registry(answer) => answer.index,
@@ -88,16 +88,17 @@ impl Answer {
 }
 
 impl Store {
-    /// The index of everything that the entry at this place of the log changes. 1 is the index of what never was.
-    pub(super) fn stamp(entry: u64) -> u64 {
+    /// The index that the log entry at this position gives to whatever it changes. Index 1 means "never
+    /// existed".
+    pub(super) fn index_of_entry(entry: u64) -> u64 {
         entry + 2
     }
 
-    /// The index of an answer, without the answer.
-    pub fn index(&self, question: &Query) -> u64 {
-        match question {
-            Query::Registry(question) => self.registry.index(question),
-            Query::Keys(question) => self.keys.index(question),
+    /// The index that the answer to a query would have.
+    pub fn index(&self, query: &Query) -> u64 {
+        match query {
+            Query::Registry(query) => self.registry.index(query),
+            Query::Keys(query) => self.keys.index(query),
         }
     }
 }
@@ -115,14 +116,14 @@ impl From<keys::Command> for Command {
 }
 
 impl From<registry::Query> for Query {
-    fn from(question: registry::Query) -> Query {
-        Query::Registry(question)
+    fn from(query: registry::Query) -> Query {
+        Query::Registry(query)
     }
 }
 
 impl From<keys::Query> for Query {
-    fn from(question: keys::Query) -> Query {
-        Query::Keys(question)
+    fn from(query: keys::Query) -> Query {
+        Query::Keys(query)
     }
 }
 
@@ -136,12 +137,12 @@ impl Weigh for Command {
     }
 }
 
-/// A part of a snapshot. Nothing is copied for it.
+/// A chunk of a snapshot. It shares a page with the store, so nothing is copied.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Chunk {
-    /// Of the registry.
+    /// A chunk of the registry.
     Registry(registry::Chunk),
-    /// Of the keys, after those of the registry.
+    /// A chunk of the key-value store. These follow the registry's chunks.
     Keys(keys::Chunk),
 }
 
@@ -176,10 +177,10 @@ impl Replicated for Store {
         }
     }
 
-    fn query(&self, question: &Query) -> Answer {
-        match question {
-            Query::Registry(question) => Answer::Registry(self.registry.answer(question)),
-            Query::Keys(question) => Answer::Keys(self.keys.answer(question)),
+    fn query(&self, query: &Query) -> Answer {
+        match query {
+            Query::Registry(query) => Answer::Registry(self.registry.answer(query)),
+            Query::Keys(query) => Answer::Keys(self.keys.answer(query)),
         }
     }
 

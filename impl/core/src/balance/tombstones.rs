@@ -1,31 +1,30 @@
-//! When something was removed, in memory that does not grow.
+//! Tombstones in bounded memory: the index at which a name was last deleted.
 //!
-//! A client that asks for a list that is gone must be told the index of its end, for ever: a smaller index would look like an earlier
-//! state.
-//! To keep an index for each name would need more memory with each service that ever was. So names share 4,096 places, and a place
-//! has the greatest index of all its names. An index is then right or too great. One that is too great costs a client one
-//! needless answer.
+//! A query for a deleted list must always return at least the index of the deletion, because a smaller index
+//! would look like an earlier state. One tombstone per name would grow with every service that ever existed.
+//! So names are hashed into 4,096 buckets, and each bucket stores the highest index of its names. The index
+//! is then exact or too high. An index that is too high costs a client one spurious wake-up.
 
 use crate::pages::{Page, Pages};
 use serde::{Deserialize, Serialize};
 
-/// The number of places.
-const PLACES: u64 = 4_096;
+/// The number of buckets.
+const BUCKETS: u64 = 4_096;
 
-/// For some thousand groups of names, the last entry that removed one of them.
+/// For each bucket of names, the index of the last entry that deleted one of them.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
-pub(super) struct Graves(Pages<u16, u64>);
+pub(super) struct Tombstones(Pages<u16, u64>);
 
-impl Graves {
-    /// Something with this name is removed by entry `now`.
-    pub(super) fn bury<'n>(&mut self, name: impl IntoIterator<Item = &'n str>, now: u64) {
-        let place = place(name);
-        self.0.insert(place, now);
+impl Tombstones {
+    /// Records that the entry with index `now` deleted this name.
+    pub(super) fn record<'n>(&mut self, name: impl IntoIterator<Item = &'n str>, now: u64) {
+        let bucket = bucket(name);
+        self.0.insert(bucket, now);
     }
 
     /// The last entry that may have removed something with this name; 0 if there is none.
     pub(super) fn last<'n>(&self, name: impl IntoIterator<Item = &'n str>) -> u64 {
-        self.0.get(&place(name)).copied().unwrap_or_default()
+        self.0.get(&bucket(name)).copied().unwrap_or_default()
     }
 
     pub(super) fn pages(&self) -> &Pages<u16, u64> {
@@ -33,19 +32,19 @@ impl Graves {
     }
 
     /// `None` if the pages are not in order.
-    pub(super) fn restore(pages: Vec<Page<u16, u64>>) -> Option<Graves> {
+    pub(super) fn restore(pages: Vec<Page<u16, u64>>) -> Option<Tombstones> {
         let pages = Pages::restore(pages)?;
-        let is_sound = Pages::iter(&pages).all(|(place, _): (&u16, &u64)| u64::from(*place) < PLACES);
-        is_sound.then_some(Graves(pages))
+        let is_sound = Pages::iter(&pages).all(|(bucket, _): (&u16, &u64)| u64::from(*bucket) < BUCKETS);
+        is_sound.then_some(Tombstones(pages))
     }
 }
 
-/// The place of a name in several parts. All replicas must agree on it, whatever they were built with, so it does not come from the
-/// standard library. Source: Fowler, Noll and Vo's hash, FNV-1a, with 64 bits.
-fn place<'n>(name: impl IntoIterator<Item = &'n str>) -> u16 {
+/// The bucket of a multi-part name, by 64-bit FNV-1a (Fowler, Noll and Vo). The standard library's hasher is
+/// not used, because replicas must agree on the bucket whatever compiler built them.
+fn bucket<'n>(name: impl IntoIterator<Item = &'n str>) -> u16 {
     let bytes = name.into_iter().flat_map(|part| part.bytes().chain([0xFF]));
     let hash = bytes.fold(0xCBF2_9CE4_8422_2325_u64, |hash, byte| {
         (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01B3)
     });
-    ((hash ^ hash >> 32) % PLACES) as u16
+    ((hash ^ hash >> 32) % BUCKETS) as u16
 }

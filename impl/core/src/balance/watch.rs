@@ -1,13 +1,13 @@
-//! A client that always knows the latest answer to one question: who serves now, or what a key holds.
+//! A client that follows one blocking query, such as a service's instances or a key's value.
 //!
-//! It asks a server, waits there for a change, and publishes each new [`Answer`]. If there is none for the whole time, it asks the
-//! next server: the first one may be cut off from the others, and never hear of a change.
+//! The client waits at a server for a change, and publishes each new [`Answer`]. If the wait times out, it
+//! moves to the next server, because the first may be partitioned from the others and never see a change.
 //!
-//! It never goes back. If the servers do, because they begin anew with a backup or without their disks, make another client: this
-//! one waits until the log is as long again.
+//! The client never accepts a lower index. If the servers are restored from a backup or lose their disks,
+//! create a new client: the old one would wait until the log has reached its previous length.
 //!
-//! A balancer needs the list of all instances, also of those that do not pass. Only then does it know when too many are down, and
-//! how many requests an instance still has that returns:
+//! A balancer should watch all instances, including those that are not passing. Only then can it tell that
+//! too many are down, and keep counting the requests of an instance that later recovers:
 //!
 //! ```
 //! use quorate_core::balance::{Change, Config, open, watch};
@@ -33,42 +33,43 @@ use std::{marker::PhantomData, sync::Arc};
 /// The settings of a client.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Config {
-    /// The servers, in the order in which it tries them. After the last it begins anew.
+    /// The servers, in the order in which the client tries them. After the last one it starts over.
     pub servers: Vec<NodeId>,
-    /// What it wants to know.
+    /// The query to follow.
     pub question: Query,
-    /// The time after which a server says that nothing has changed, in milliseconds. [`Timer::Silence`] should take
-    /// an eighth longer: servers spread the answers over a sixteenth.
+    /// The timeout of each blocking query, in milliseconds. Set [`Timer::Silence`] an eighth longer, because
+    /// servers add up to a sixteenth of jitter.
     pub wait_ms: u32,
-    /// The oldest state that it accepts when it asks, as in [`BlockingQuery::max_age_ms`].
+    /// The maximum staleness, as in [`BlockingQuery::max_age_ms`].
     pub max_age_ms: Option<u32>,
-    /// The answers in a row after which it asks again at once. Further questions wait for [`Timer::Refill`], so an answer that changes
-    /// all the time does not keep a server busy. Consul's documentation of blocking queries suggests 2. `None`: it never waits.
+    /// The burst size of the rate limit: how many answers in a row are followed by an immediate new query.
+    /// Further queries wait for [`Timer::Refill`], so that a rapidly changing answer does not keep a server
+    /// busy. Consul's documentation of blocking queries suggests 2. `None` disables the limit.
     pub burst: Option<u32>,
 }
 
 /// The timers of a client.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Timer {
-    /// To try the next server, after a pause.
+    /// The pause before trying the next server.
     Connect,
     /// The server should have answered by now.
     Silence,
-    /// One more question is allowed, up to [`Config::burst`]. The length of this timer sets the rate.
+    /// Allows one more query, up to [`Config::burst`]. The duration of this timer sets the rate.
     Refill,
 }
 
-/// A client. `M` is a message of the servers' log, which a client never sees.
+/// A client that follows one query. `M` is the message type of the servers' log, which a client never sees.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct Watch<M> {
     config: Config,
     on: Connection,
-    /// The index of the answer that it has; 0 if it has none.
+    /// The index of the latest answer; 0 before the first.
     known: u64,
-    /// The server of this connection has told of a change.
+    /// The current server has reported a change.
     is_heard: bool,
-    /// The questions that no refill has made up for yet. One more than the burst: the last of them waits.
+    /// The tokens used from the rate limit and not yet refilled. At `burst + 1`, the next query waits.
     owed: u32,
     line: PhantomData<fn() -> M>,
 }
@@ -112,7 +113,7 @@ impl<M: Plain + Ord> Machine for Watch<M> {
                 QueryMessage::Closed(_) => self.leave(effects),
                 QueryMessage::Log(_) | QueryMessage::Ask(..) | QueryMessage::Born => {}
             },
-            // Of a connection that it has given up.
+            // The message belongs to a connection that the client has abandoned.
             Input::Message { .. } | Input::Request { .. } => {}
         }
     }
@@ -121,22 +122,22 @@ impl<M: Plain + Ord> Machine for Watch<M> {
 }
 
 impl<M> Watch<M> {
-    /// The question whose answer it wants to know.
+    /// The query that the client follows.
     pub fn question(&self) -> &Query {
         &self.config.question
     }
 
-    /// The index of the answer that it has; 0 if it has none.
+    /// The index of the latest answer; 0 before the first.
     pub fn known(&self) -> u64 {
         self.known
     }
 
-    /// Whether its next question waits for [`Timer::Refill`].
+    /// Whether the next query is waiting for [`Timer::Refill`].
     pub fn is_paused(&self) -> bool {
         self.config.burst.is_some_and(|burst| self.owed > burst)
     }
 
-    /// Its connection.
+    /// The client's current connection.
     pub fn connection(&self) -> Connection {
         self.on
     }
@@ -151,7 +152,7 @@ impl<M: Plain + Ord> Watch<M> {
         effects.set_timer(Timer::Silence);
     }
 
-    /// Asks after an answer, as soon as the rate allows.
+    /// Sends the next query as soon as the rate limit allows.
     fn ask_again(&mut self, effects: &mut Effects<Self>) {
         if self.config.burst.is_some() && !self.is_paused() {
             if self.owed == 0 {
@@ -176,20 +177,20 @@ impl<M: Plain + Ord> Watch<M> {
         }
     }
 
-    /// To the server of this connection.
-    fn send(&self, line: QueryMessage<M>, effects: &mut Effects<Self>) {
+    /// Sends a message to the server of the current connection.
+    fn send(&self, message: QueryMessage<M>, effects: &mut Effects<Self>) {
         let servers = &self.config.servers;
         if let Some(server) = servers.get(self.on.number as usize % servers.len().max(1)) {
-            effects.send(*server, line);
+            effects.send(*server, message);
         }
     }
 
-    /// The connection is over. The next server is asked at once if this one has told of a change, and otherwise after a pause.
+    /// Moves to the next server: at once if the current one has reported a change, and otherwise after a pause.
     fn leave(&mut self, effects: &mut Effects<Self>) {
         self.on = self.on.next();
         effects.cancel_timer(Timer::Silence);
         match (std::mem::take(&mut self.is_heard), self.is_paused()) {
-            // The next refill asks.
+            // The next refill sends the query.
             (_, true) => {}
             (true, false) => self.ask(effects),
             (false, false) => effects.set_timer(Timer::Connect),
@@ -197,10 +198,11 @@ impl<M: Plain + Ord> Watch<M> {
     }
 }
 
-/// The changes for [`Publisher::publish`](super::Publisher::publish), if these are all instances of the service now.
+/// The changes to pass to [`Publisher::publish`](super::Publisher::publish), given all current instances of a
+/// service.
 ///
-/// Each registration is a host of its own, so nothing is left of an earlier one. An instance that is critical or out of service is
-/// down.
+/// Each incarnation is a separate host, so no state carries over from an earlier one. An instance that is
+/// critical or in maintenance is down.
 pub fn changes(members: &Members, instances: &[Record]) -> Vec<Change> {
     let host = |record: &Record| Host::new(record.incarnation.0, record.instance.weight);
     let hosts: Vec<Host> = instances.iter().map(host).collect();
@@ -209,8 +211,9 @@ pub fn changes(members: &Members, instances: &[Record]) -> Vec<Change> {
         let was_healthy = members.get(host.id).is_none_or(|member| member.is_healthy);
         (is_healthy != was_healthy).then_some((host.id, is_healthy))
     });
-    // Those that are well again come first: for a moment, all hosts would seem to be down.
-    let (well, ill): (Vec<_>, Vec<_>) = health.partition(|(_, is_healthy)| *is_healthy);
-    let health = well.into_iter().chain(ill).map(|(host, is_healthy)| Change::Health { host, is_healthy });
+    // Recoveries come first. Otherwise all hosts could briefly appear to be down.
+    let (recovered, failed): (Vec<_>, Vec<_>) = health.partition(|(_, is_healthy)| *is_healthy);
+    let health =
+        recovered.into_iter().chain(failed).map(|(host, is_healthy)| Change::Health { host, is_healthy });
     [Change::Hosts(hosts)].into_iter().chain(health).collect()
 }

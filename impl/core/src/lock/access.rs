@@ -8,7 +8,7 @@ use super::{
 };
 use std::collections::BTreeSet;
 
-/// May somebody of these identities do it?
+/// Checks that the access list grants `needed` to a caller with these identities.
 pub(super) fn permit(acl: &Acl, identities: &[String], needed: Permissions) -> Result<(), Error> {
     let is_caller = |holder: &Holder| match holder {
         Holder::Anyone => true,
@@ -19,16 +19,17 @@ pub(super) fn permit(acl: &Acl, identities: &[String], needed: Permissions) -> R
     acl.iter().any(allows).then_some(()).ok_or(Error::NoAuth)
 }
 
-/// The list as the node keeps it: each line once, and the caller under its names.
+/// The access list as a node stores it: without duplicates, and with `Holder::Caller` replaced by the caller's
+/// identities.
 pub(super) fn resolve(acl: &Acl, identities: &[String]) -> Result<Acl, Error> {
     if acl.len() == 1 && acl[0].to == Holder::Anyone {
         return Ok(acl.clone());
     }
-    let (mut lines, mut known) = (Vec::new(), BTreeSet::new());
-    let mut asked = BTreeSet::new();
-    for grant in acl.iter().filter(|grant| asked.insert(*grant)) {
+    let (mut grants, mut known) = (Vec::new(), BTreeSet::new());
+    let mut seen = BTreeSet::new();
+    for grant in acl.iter().filter(|grant| seen.insert(*grant)) {
         let named: Vec<Grant> = match &grant.to {
-            // A digest stands behind a name.
+            // A digest identity has the form `user:digest`.
             Holder::Digest(id) if id.split(':').count() != 2 => return Err(Error::InvalidAcl),
             Holder::Caller if identities.is_empty() => return Err(Error::InvalidAcl),
             Holder::Caller => {
@@ -37,17 +38,18 @@ pub(super) fn resolve(acl: &Acl, identities: &[String]) -> Result<Acl, Error> {
             }
             Holder::Anyone | Holder::Digest(_) => vec![grant.clone()],
         };
-        for line in named {
-            // A long list must not stop the server.
-            if known.insert(line.clone()) {
-                lines.push(line);
+        for grant in named {
+            // A set lookup, because a quadratic scan of a long list would stall the server.
+            if known.insert(grant.clone()) {
+                grants.push(grant);
             }
         }
     }
-    if lines.is_empty() { Err(Error::InvalidAcl) } else { Ok(lines.into()) }
+    if grants.is_empty() { Err(Error::InvalidAcl) } else { Ok(grants.into()) }
 }
 
-/// The list for somebody who may read it and not change it: without the digests, from which passwords can be guessed.
+/// The access list as shown to a caller without `ADMIN` permission. Digests are masked, because passwords can
+/// be guessed from them.
 pub(super) fn masked(acl: &Acl) -> Acl {
     let mask = |grant: &Grant| match &grant.to {
         Holder::Digest(id) => {

@@ -2,13 +2,13 @@
 
 use serde::{Deserialize, Serialize};
 
-/// A refusal, under ZooKeeper's name for it. Source: `KeeperException.Code` of ZooKeeper 3.8.
+/// Why a request was refused, named as in `KeeperException.Code` of ZooKeeper 3.8.
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize, thiserror::Error,
 )]
 pub enum Error {
-    /// The request cannot be written to the log or into a reply.
-    #[error("the answer is longer than a reply may be")]
+    /// The reply would exceed the size limit.
+    #[error("the reply exceeds the size limit")]
     MarshallingError,
     /// The path, the time to live or another argument is not valid.
     #[error("an argument is not valid")]
@@ -16,13 +16,13 @@ pub enum Error {
     /// There is no such node, or its parent does not exist.
     #[error("there is no such node")]
     NoNode,
-    /// The access list does not allow it.
-    #[error("the access list does not allow it")]
+    /// The node's access list does not grant the required permission.
+    #[error("the access list does not grant the required permission")]
     NoAuth,
-    /// The node has another version.
-    #[error("the node has another version")]
+    /// The node's version differs from the expected one.
+    #[error("the node's version differs from the expected version")]
     BadVersion,
-    /// An ephemeral node has no children.
+    /// An ephemeral node cannot have children.
     #[error("an ephemeral node cannot have children")]
     NoChildrenForEphemerals,
     /// The node exists already.
@@ -34,22 +34,22 @@ pub enum Error {
     /// The session has ended.
     #[error("the session has ended")]
     SessionExpired,
-    /// The access list is empty, or names nobody who can be known.
+    /// The access list is empty, has a malformed digest, or names a caller that has not authenticated.
     #[error("the access list is not valid")]
     InvalidAcl,
-    /// The password is not that of the session.
+    /// The session password is wrong, or the connection has too many or too long identities.
     #[error("the password is wrong")]
     AuthFailed,
     /// The session was taken over by a later connection.
     #[error("the session has moved to another connection")]
     SessionMoved,
-    /// The tree has as many nodes, sessions or bytes as it may have.
-    #[error("a limit is reached")]
+    /// A limit on nodes, sessions, watches or bytes would be exceeded.
+    #[error("a limit on nodes, sessions, watches or bytes would be exceeded")]
     QuotaExceeded,
 }
 
 impl Error {
-    /// The number under which ZooKeeper's clients know the error.
+    /// ZooKeeper's numeric code for the error.
     ///
     /// ```
     /// assert_eq!(quorate_core::lock::Error::NoNode.code(), -101);

@@ -1,19 +1,20 @@
-//! The leader's clock of sessions: who is heard, who is not, and when a session ends.
+//! Session expiry: the leader tracks heartbeats and decides when a session has timed out.
 //!
-//! A session ends through the log, so that all servers agree on it. One server decides *when*: the leader proposes the end of a
-//! session ([`Command::Expire`]) once it has heard nothing for the whole timeout.
+//! A session ends through the log, so that all servers agree on it. Only the leader decides *when*: it proposes
+//! [`Command::Expire`] once it has had no heartbeat for the whole timeout.
 //!
-//! * Time is counted in ticks. A sign of life falls somewhere between two ticks, so the leader waits for one tick more than the
-//!   timeout has: never less than the timeout, and at most one tick longer.
-//! * A new leader begins to count anew for every session. It has not heard what its predecessor heard.
-//! * From the proposal on the session is *closing*: the leader takes no sign of life for it, so nobody is told that a session
-//!   lives which is about to end. If the log shows a write of the session that the leader did not know, the proposal has no
-//!   effect, and the leader counts anew.
-//! * Other servers hand the signs of life of their clients on to the leader. A server that gets no word back for a third of a
-//!   session's timeout drops its client's connection, so that the client finds another server in time.
+//! * Time is counted in ticks. A heartbeat arrives somewhere between two ticks, so the leader waits one extra
+//!   tick: never less than the timeout, and at most one tick longer.
+//! * A new leader restarts the timeout of every session, because it has not seen its predecessor's heartbeats.
+//! * Once its expiry is proposed, a session is *closing*. The leader rejects its heartbeats, so that no
+//!   client is told that a session is alive when it is about to end. If the log contains a write of the
+//!   session that the leader had not seen, the proposal has no effect and the timeout restarts.
+//! * Followers forward their clients' heartbeats to the leader. A follower that gets no acknowledgement for a
+//!   third of the session timeout drops the client's connection, so that the client can find another server
+//!   in time.
 //!
-//! Sources: `SessionTrackerImpl` and `LearnerSessionTracker` of ZooKeeper 3.8; etcd#9888 (leases that never expire, or all at
-//! once, after a change of leader).
+//! Sources: `SessionTrackerImpl` and `LearnerSessionTracker` of ZooKeeper 3.8; etcd#9888 (leases that never
+//! expire, or all at once, after a change of leader).
 //!
 //! ```
 //! use quorate_core::lock::{Expiry, ExpiryConfig, Event, Notice, SessionId, ExpiryRequest, ExpiryTimer};
@@ -27,7 +28,7 @@
 //! }
 //! (0..2).for_each(|_| expiry.handle(Input::Timer(ExpiryTimer), &mut effects));
 //! let is_proposed = |effect: Effect<Expiry>| matches!(effect, Effect::Publish(Notice::Expire { .. }));
-//! assert!(!effects.drain().any(is_proposed), "two ticks may be less than two whole ones");
+//! assert!(!effects.drain().any(is_proposed), "two ticks may span less than the timeout");
 //! expiry.handle(Input::Timer(ExpiryTimer), &mut effects);
 //! assert!(effects.drain().any(is_proposed));
 //! ```
@@ -40,7 +41,7 @@ use quorate_machine::{Effects, Input, Machine, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// The settings of the clock.
+/// The settings of [`Expiry`].
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct ExpiryConfig {
     /// The time between two ticks, in milliseconds.
@@ -51,21 +52,21 @@ pub struct ExpiryConfig {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct ExpiryTimer;
 
-/// News for the clock, nearly always from the log that the server applies.
+/// An event that affects session expiry. All but [`Event::Alone`] come from applied log entries.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Event {
-    /// A session is open.
+    /// A session was opened.
     Opened {
         /// The session.
         session: SessionId,
-        /// Its timeout in milliseconds.
+        /// The session timeout in milliseconds.
         timeout_ms: u32,
     },
     /// The session has written.
     Wrote {
         /// The session.
         session: SessionId,
-        /// The number of its entries ([`super::Session::touches`]).
+        /// The number of log entries that the session has sent ([`super::Session::touches`]).
         touches: u64,
     },
     /// The session has ended.
@@ -73,11 +74,12 @@ pub enum Event {
         /// The session.
         session: SessionId,
     },
-    /// The server hears no quorum: whoever leads, this server does not know it. It then drops its clients in time.
+    /// The server has lost contact with a quorum and knows no leader. It will drop its clients before they
+    /// expire.
     Alone,
-    /// A leader begins its reign.
+    /// A leader starts its term.
     Led {
-        /// Its number.
+        /// The leader term.
         reign: u64,
         /// The leader.
         leader: NodeId,
@@ -85,7 +87,7 @@ pub enum Event {
 }
 
 impl Event {
-    /// The meaning of a command for the clock, if it has one. `tree` is the state after it.
+    /// The event that an applied command causes, if any. `tree` is the state after the command.
     pub fn of(command: &Command, output: &Output, tree: &Tree) -> Option<Event> {
         match (command, output) {
             (Command::Open { timeout_ms, .. }, Output::Opened(session)) => {
@@ -103,25 +105,26 @@ impl Event {
         }
     }
 
-    /// An entry of this session was applied. If it was not admitted, the number has not grown, and the clock ignores it.
+    /// The event for an applied entry of this session. A refused entry leaves `touches` unchanged and is
+    /// ignored.
     pub(super) fn wrote(session: SessionId, tree: &Tree) -> Option<Event> {
         tree.session(session).map(|open| Event::Wrote { session, touches: open.touches })
     }
 }
 
-/// An input from the server around the clock.
+/// A request to [`Expiry`] from the server that hosts it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum ExpiryRequest {
-    /// A client of this server has shown that it lives. It is answered.
+    /// A heartbeat from a client of this server. The response is a [`SessionStatus`].
     Life(SessionId),
-    /// The server has applied an entry of the log. Nothing is answered.
+    /// The server has applied a log entry. There is no response.
     Log(Event),
 }
 
-/// The answer to a sign of life.
+/// The response to a heartbeat.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum SessionStatus {
-    /// The session lives, as far as this server knows.
+    /// The session is alive, as far as this server knows.
     Lives,
     /// The session has ended, or is about to.
     Over,
@@ -130,37 +133,38 @@ pub enum SessionStatus {
 /// A message between servers.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum ExpiryMessage {
-    /// To the leader: a client has shown that it lives.
+    /// To the leader: a forwarded client heartbeat.
     Life {
         /// The session.
         session: SessionId,
-        /// The reign in which the sender believes.
+        /// The leader term that the sender believes to be current.
         reign: u64,
     },
-    /// From the leader: it has counted this sign of life.
+    /// From the leader: acknowledges a forwarded heartbeat.
     Counted {
         /// The session.
         session: SessionId,
-        /// Its reign.
+        /// The sender's leader term.
         reign: u64,
     },
 }
 
-/// A task for the server around the clock.
+/// An output of [`Expiry`] for the server that hosts it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Notice {
-    /// Propose the end of this session, by [`Notice::command`], until the log has it or another leader reigns.
+    /// Propose this session's expiry ([`Notice::command`]), and retry until it is applied or the leader
+    /// changes.
     Expire {
         /// The session.
         session: SessionId,
-        /// The reign.
+        /// The leader term.
         reign: u64,
-        /// The number of the session's entries that the leader knows.
+        /// The number of the session's log entries that the leader has seen.
         touches: u64,
     },
-    /// Drop the connection of this client: the leader does not hear of it.
+    /// Drop this session's connection, because its heartbeats are not reaching the leader.
     Drop(SessionId),
-    /// A sign of life has reached the leader, who counts anew for this session.
+    /// A heartbeat has reached the leader, which restarted this session's timeout.
     Counted(SessionId),
 }
 
@@ -179,19 +183,19 @@ impl Notice {
 /// A session, as one server sees it.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Watched {
-    /// Its timeout in ticks, rounded up.
+    /// The session timeout in ticks, rounded up.
     timeout: u32,
-    /// On the leader: ticks since it was last heard.
+    /// On the leader: ticks since the last heartbeat or write.
     silent: u32,
-    /// The number of its entries in the log.
+    /// The number of log entries that the session has sent.
     touches: u64,
-    /// The leader has proposed its end.
+    /// The leader has proposed the session's expiry.
     closing: bool,
-    /// On another server: ticks since the first sign of life that the leader has not confirmed.
+    /// On a follower: ticks since the oldest heartbeat that the leader has not acknowledged.
     unheard: Option<u32>,
 }
 
-/// The clock of sessions on one server. It has no disk: a server that restarts learns the sessions from its log.
+/// The session timers of one server. Nothing is persisted: a restarted server learns the sessions from its log.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Expiry {
     config: ExpiryConfig,
@@ -202,19 +206,21 @@ pub struct Expiry {
 }
 
 impl Expiry {
-    /// Does this server reign, as far as it knows?
+    /// Whether this server believes that it is the leader.
     pub fn leads(&self) -> bool {
         self.leader == Some(self.id)
     }
 
-    /// Has this server proposed the end of the session? It then refuses its requests.
+    /// Whether this server has proposed the session's expiry. If so, it refuses the session's requests.
     pub fn is_closing(&self, session: SessionId) -> bool {
         self.sessions.get(&session).is_some_and(|watched| watched.closing)
     }
 
-    /// The events of this state that the clock has missed. Give them to it, each as [`ExpiryRequest::Log`], after the server has started, has
-    /// installed a snapshot, or hears a quorum again after [`Event::Alone`]: the entries that the state stands for are never
-    /// announced.
+    /// The events that bring this machine up to date with `tree`.
+    ///
+    /// Pass each one as [`ExpiryRequest::Log`] after the server starts, installs a snapshot, or regains a
+    /// quorum after [`Event::Alone`]. In those cases the entries that produced `tree` are not announced one
+    /// by one.
     pub fn behind(&self, tree: &Tree) -> Vec<Event> {
         let mut events = Vec::new();
         if let Some(leader) = tree.leader().filter(|_| self.leader.is_none() || self.reign != tree.reign()) {
@@ -241,7 +247,7 @@ impl Expiry {
                 let watched = Watched { timeout, silent: 0, touches: 0, closing: false, unheard: None };
                 self.sessions.insert(session, watched);
             }
-            // A proposal that did not know of this write has no effect.
+            // An expiry that was proposed before this write has no effect, so the session is no longer closing.
             Event::Wrote { session, touches } => {
                 let watched = self.sessions.get_mut(&session);
                 if let Some(watched) = watched.filter(|watched| watched.touches < touches) {
@@ -253,7 +259,7 @@ impl Expiry {
             }
             Event::Alone => self.leader = None,
             Event::Led { reign, leader } => {
-                // In the same reign, a proposal to end a session may still take effect.
+                // Within the same term, a proposed expiry may still take effect.
                 let is_same = reign == self.reign;
                 (self.reign, self.leader) = (reign, Some(leader));
                 for watched in self.sessions.values_mut() {
@@ -264,8 +270,8 @@ impl Expiry {
         }
     }
 
-    /// A client of this server lives.
-    fn life(&mut self, session: SessionId, effects: &mut Effects<Self>) -> SessionStatus {
+    /// Handles a heartbeat: the leader restarts the timeout, and a follower forwards it.
+    fn heartbeat(&mut self, session: SessionId, effects: &mut Effects<Self>) -> SessionStatus {
         let (leads, leader, reign) = (self.leads(), self.leader, self.reign);
         let Some(watched) = self.sessions.get_mut(&session).filter(|watched| !watched.closing) else {
             return SessionStatus::Over;
@@ -282,11 +288,11 @@ impl Expiry {
         SessionStatus::Lives
     }
 
-    fn hear(&mut self, from: NodeId, word: ExpiryMessage, effects: &mut Effects<Self>) {
-        match word {
+    fn on_message(&mut self, from: NodeId, message: ExpiryMessage, effects: &mut Effects<Self>) {
+        match message {
             ExpiryMessage::Life { session, reign } if self.leads() && reign == self.reign => {
-                // The sender hears nothing of a session that is about to end, and drops the connection in time.
-                if self.life(session, effects) == SessionStatus::Lives {
+                // A closing session is not acknowledged, so the follower drops its connection in time.
+                if self.heartbeat(session, effects) == SessionStatus::Lives {
                     effects.send(from, ExpiryMessage::Counted { session, reign });
                 }
             }
@@ -295,7 +301,7 @@ impl Expiry {
                     watched.unheard = None;
                 }
             }
-            // Of another reign.
+            // The message is from another term, or this server is not the leader.
             ExpiryMessage::Life { .. } | ExpiryMessage::Counted { .. } => {}
         }
     }
@@ -339,11 +345,11 @@ impl Machine for Expiry {
         match input {
             Input::Start => effects.set_timer(ExpiryTimer),
             Input::Timer(ExpiryTimer) => self.tick(effects),
-            Input::Message { from, message } => self.hear(from, message, effects),
+            Input::Message { from, message } => self.on_message(from, message, effects),
             Input::Request { request: ExpiryRequest::Log(event), .. } => self.learn(event),
             Input::Request { id, request: ExpiryRequest::Life(session) } => {
-                let standing = self.life(session, effects);
-                effects.reply(id, standing);
+                let status = self.heartbeat(session, effects);
+                effects.reply(id, status);
             }
         }
     }
@@ -356,7 +362,7 @@ impl Machine for Expiry {
             let is_late = self.leads() && silent > timeout && !closing;
             assert!(
                 !is_late,
-                "{session:?} was silent for {silent} ticks of {timeout}, and nothing is proposed"
+                "{session:?} was silent for {silent} ticks (timeout {timeout}), but no expiry was proposed"
             );
         }
     }

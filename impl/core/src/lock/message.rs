@@ -1,4 +1,4 @@
-//! The commands that enter the log, their outputs, and the questions that change nothing.
+//! The commands that enter the log, their outputs, and read-only queries.
 
 mod access;
 mod answer;
@@ -13,25 +13,25 @@ use crate::pages::Key;
 use quorate_machine::{NodeId, Weigh};
 use serde::{Deserialize, Serialize};
 
-/// The name of a session: the place of its opening in the log, so that no two sessions share a name under any leader.
+/// A session's id: the zxid of the entry that opened it, which makes it unique across leaders.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct SessionId(pub u64);
 
-/// A point in the order of all writes, from 1. A write that a node shows by it is the only one of this number.
+/// A position in the total order of writes, starting at 1: the log index plus one.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Zxid(pub u64);
 
-/// The secret by which a client takes its session to another server.
+/// The secret with which a client resumes its session on a new connection.
 pub type Password = [u8; 16];
 
 /// The sender of a request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Caller {
-    /// Its session.
+    /// The caller's session.
     pub session: SessionId,
-    /// The connection of that session, counted from 0. A request that an earlier connection left behind is refused.
+    /// The session's connection number, starting at 0. A request from an earlier connection is refused.
     pub connection: u32,
-    /// The identities that it has proven, as `user:digest`.
+    /// The identities with which the caller has authenticated, as `user:digest`.
     pub identities: Vec<String>,
 }
 
@@ -40,16 +40,16 @@ pub struct Caller {
 pub enum Command {
     /// A client opens a session.
     Open {
-        /// The time without a sign of life after which the session may expire, in milliseconds.
+        /// The time without a heartbeat after which the session may expire, in milliseconds.
         timeout_ms: u32,
-        /// The secret with which the client comes back to it.
+        /// The secret with which the client resumes the session.
         password: Password,
     },
-    /// A client comes back to its session, on a new connection.
+    /// A client resumes its session on a new connection.
     Attach {
         /// The session.
         session: SessionId,
-        /// Its password.
+        /// The session password.
         password: Password,
     },
     /// A client ends its session.
@@ -61,38 +61,39 @@ pub enum Command {
     Write {
         /// The client.
         caller: Caller,
-        /// The leader's clock at the proposal, in milliseconds since 1970.
+        /// The proposing server's clock, in milliseconds since 1970.
         at_ms: u64,
-        /// The operations, in order. All but [`Output::Many`] of one operation is answered by [`Output::One`].
+        /// The operations. [`Operations::One`] yields [`Output::One`], and [`Operations::Many`] yields
+        /// [`Output::Many`].
         operations: Operations,
     },
-    /// The leader removes a container that is empty, or a node whose time is over.
+    /// The leader removes an empty container, or a node whose TTL has expired.
     Reap {
         /// The path.
         path: String,
         /// The leader's clock at the proposal, in milliseconds since 1970.
         at_ms: u64,
     },
-    /// A leader begins its reign. Its number is greater than that of any reign before.
+    /// A leader starts its term, which must be greater than every earlier term.
     Lead {
-        /// The reign.
+        /// The leader term.
         reign: u64,
-        /// The server that leads.
+        /// The leader.
         leader: NodeId,
     },
-    /// The leader has heard nothing from a session for its whole timeout.
+    /// The leader expires a session that sent no heartbeat for its whole timeout.
     Expire {
         /// The session.
         session: SessionId,
-        /// The reign in which the leader watched it. In a later one the entry has no effect.
+        /// The proposer's leader term. In any other term the entry has no effect.
         reign: u64,
-        /// How many entries of the session the leader knew ([`super::Session::touches`]). If there are more, the entry has
-        /// no effect.
+        /// The number of the session's entries that the leader had seen ([`super::Session::touches`]). If
+        /// there are more by now, the entry has no effect.
         touches: u64,
         /// The leader's clock at the proposal, in milliseconds since 1970. Lock-delays begin here.
         at_ms: u64,
     },
-    /// Other limits hold from here on.
+    /// Replaces the limits.
     Limit(Limits),
 }
 
@@ -101,30 +102,32 @@ pub enum Command {
 pub enum Operations {
     /// One operation.
     One(Operation),
-    /// Several that take effect together or not at all.
+    /// Several operations that take effect atomically.
     Many(Vec<Operation>),
 }
 
 /// Bounds on the state, the same on every replica because they change through the log.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Limits {
-    /// Bytes of a path. A longer one is refused with [`super::Error::BadArguments`].
+    /// The maximum length of a path in bytes. A longer one is refused with [`super::Error::BadArguments`].
     pub path_bytes: u32,
-    /// Bytes of data of one node. More are refused with [`super::Error::QuotaExceeded`], as is whatever goes beyond the
-    /// following three.
+    /// The maximum size of a node's data in bytes. Exceeding this limit, `nodes`, `sessions` or `ephemerals` is
+    /// refused with [`super::Error::QuotaExceeded`].
     pub data_bytes: u32,
-    /// Nodes in the tree.
+    /// The maximum number of nodes in the tree.
     pub nodes: u32,
-    /// Open sessions.
+    /// The maximum number of open sessions.
     pub sessions: u32,
-    /// Ephemeral nodes of one session.
+    /// The maximum number of ephemeral nodes per session.
     pub ephemerals: u32,
-    /// Bytes of an answer. A longer list of children is refused with [`super::Error::MarshallingError`].
+    /// The maximum size of a reply in bytes. A longer list of children is refused with
+    /// [`super::Error::MarshallingError`].
     pub answer_bytes: u32,
 }
 
 impl Default for Limits {
-    /// Data and answers of 1 MB, as ZooKeeper's `jute.maxbuffer`; ten million nodes, a hundred thousand sessions.
+    /// Data and answers of 1 MB, as ZooKeeper's `jute.maxbuffer`; ten million nodes, a hundred thousand
+    /// sessions.
     fn default() -> Self {
         Limits {
             path_bytes: 4096,

@@ -1,61 +1,63 @@
-//! Locks and coordination: a tree of nodes as ZooKeeper has it, kept by a replicated log.
+//! Locks and coordination: a ZooKeeper-style tree of nodes on a replicated log.
 //!
-//! [`Service`] is the state machine. It has two parts, which share their sessions. [`Locks`] has locks, read/write locks and
-//! semaphores that a client takes with one request. [`Tree`] is for the clients and recipes of ZooKeeper: nodes with
-//! versions and access lists, and the sessions to which ephemeral nodes belong. Both run on [`crate::paxos::server`], or on any
-//! other log, through [`quorate_machine::Replicated`].
+//! [`Service`] is the state machine. It has two parts, which share their sessions. [`Locks`] holds the
+//! *native* locks: mutexes, read/write locks and semaphores that a client acquires with one request. [`Tree`]
+//! holds ZooKeeper's data model: nodes with versions and access lists, and the sessions that own ephemeral
+//! nodes. Both run on [`crate::paxos::server`], or on any other log, through [`quorate_machine::Replicated`].
 //!
-//! A *session* here is the life of a client of this service. The log below has a table of clients of its own, which only says
-//! who gave which command.
+//! A *session* here is a client's session with this service. The log has a separate client table, which only
+//! identifies the sender of each command.
 //!
-//! # How a lock is taken with one request
+//! # Acquiring a native lock
 //!
-//! [`LockRequest::Acquire`] puts the session into the lock's queue and, if the lock is free, grants it. `service.rs` refuses
-//! a session that has ended. `Locks::acquire` in `native.rs` grants a lock that is free, and `Lock::grant` in `native/queue.rs` grants
-//! it later, to the first in the queue. `Locks::end` takes a session that ends out of both.
+//! [`LockRequest::Acquire`] grants the lock if it is free, and otherwise queues the session. `service.rs`
+//! refuses a session that has ended. `Locks::acquire` in `native.rs` grants a free lock. `Lock::grant` in
+//! `native/queue.rs` grants it later to the head of the queue. `Locks::end` removes an ended session from the
+//! holders and the queue.
 //!
-//! # How a lock is taken with the recipe
+//! # Acquiring a lock with ZooKeeper's recipe
 //!
-//! 1. A client opens a session: [`Command::Open`]. Its name is the place of that entry in the log.
-//! 2. It creates an ephemeral sequential child of the lock's node: [`Operation::Create`] in `write.rs`.
-//! 3. It lists the children (`client/recipe.rs`, `Recipe::look`). If its own is the first, it has the lock, and the
-//!    child's [`Stat::created`] is the fencing token: no later holder has a smaller one. Otherwise it waits until the child before its own is gone, and lists again.
-//! 4. It deletes its child, or its session ends and `session.rs` removes the child: [`Command::Close`] if the client says
-//!    so, [`Command::Expire`] if the leader has heard nothing from it.
+//! 1. A client opens a session with [`Command::Open`]. The session id is the zxid of that entry.
+//! 2. The client creates an ephemeral sequential child of the lock's node: [`Operation::Create`] in `write.rs`.
+//! 3. The client lists the children (`Recipe::look` in `client/recipe.rs`). If its child is the first, it
+//!    holds the lock, and the child's [`Stat::created`] is the fencing token: no later holder has a smaller
+//!    one. Otherwise it waits until the preceding child is deleted, and lists the children again.
+//! 4. The client deletes its child, or `session.rs` removes the child when the session ends: by
+//!    [`Command::Close`] from the client, or by [`Command::Expire`] from a leader that got no heartbeat.
 //!
 //! # Files
 //!
 //! | file | what it holds |
 //! |---|---|
-//! | `message.rs` | commands, outputs, questions, answers |
+//! | `message.rs` | commands, outputs, queries, answers |
 //! | `error.rs` | the reasons for a refusal, with ZooKeeper's codes |
-//! | `state.rs` | the tree: nodes, sessions, and what belongs to both |
-//! | `write.rs` | create, delete, set, check, and several of them at once |
+//! | `state.rs` | the tree: nodes, sessions and their indexes |
+//! | `write.rs` | create, delete, set, check, and atomic batches of them |
 //! | `session.rs` | sessions |
 //! | `access.rs` | access lists |
-//! | `read.rs` | questions |
-//! | `snapshot.rs` | the tree in parts |
+//! | `read.rs` | queries |
+//! | `snapshot.rs` | snapshot chunks of the tree |
 //! | `step.rs` | what each command does to the tree |
-//! | `native.rs` | the locks of one round trip |
+//! | `native.rs` | native locks |
 //! | `service.rs` | the tree and the locks on one log |
-//! | `expiry.rs` | the leader's clock of sessions |
-//! | `watches.rs` | the clients that are told of changes |
-//! | `door/` | what a server does for the clients that are connected to it |
+//! | `expiry.rs` | heartbeats and session timeouts |
+//! | `watches.rs` | watches |
+//! | `frontend/` | the part of a server that serves its connected clients |
 //! | `client/` | a client: its session, and the lock recipe |
 //!
 //! # Differences from ZooKeeper
 //!
 //! | here | in ZooKeeper 3.8 | why |
 //! |---|---|---|
-//! | a sequential node's number goes on to 9,999,999,999, and then creation is refused | it turns negative after 2,147,483,647 | a later waiter must not overtake an earlier one |
-//! | a limit that is exceeded refuses the request | a long request drops the connection | the client learns the reason, and keeps its session |
-//! | an access list holds for the next write | writes that are already under way are still judged by the list before | who has lost a right must not write |
-//! | access lists know `world`, `digest` and `auth` | also `ip`, `x509`, `sasl` | the others are refused as invalid |
-//! | a watch that lasts and any other one stand side by side on one node | the later one replaces the other (ZOOKEEPER-4466) | ZooKeeper 3.9 keeps both too |
-//! | data is never null | null data stays null | both are empty to every client but ZooKeeper's own |
+//! | sequence numbers run to 9,999,999,999, and then creation is refused | they turn negative after 2,147,483,647 | a later waiter must not overtake an earlier one |
+//! | a request that exceeds a limit is refused | an oversized request drops the connection | the client learns the reason, and keeps its session |
+//! | a new access list applies to the very next write | writes in flight are checked against the old list | a client that has lost a permission must not write |
+//! | access lists support `world`, `digest` and `auth` | also `ip`, `x509`, `sasl` | the others are refused as invalid |
+//! | a persistent watch and another watch can coexist on one node | the later one replaces the other (ZOOKEEPER-4466) | ZooKeeper 3.9 keeps both too |
+//! | data is never null | null data stays null | only ZooKeeper's own client distinguishes null from empty |
 //!
-//! Sources: Hunt et al., *ZooKeeper: Wait-free coordination for Internet-scale systems* (ATC'10); ZooKeeper's programmer's
-//! guide; the source of ZooKeeper 3.8 for the order of errors.
+//! Sources: Hunt et al., *ZooKeeper: Wait-free coordination for Internet-scale systems* (ATC'10); ZooKeeper's
+//! programmer's guide; the source of ZooKeeper 3.8 for the order of errors.
 
 mod access;
 pub mod client;

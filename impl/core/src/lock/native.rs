@@ -1,23 +1,24 @@
-//! Locks of one round trip: a queue for each name, kept by the state machine itself.
+//! Native locks: one queue per lock name, kept by the state machine itself.
 //!
-//! The recipe on the tree costs a client several requests for a lock. Here one request joins the queue and, if the lock is
-//! free, has it. One rule serves every kind of lock: a lock has a capacity, each request takes a share of it, and the first in
-//! the queue is granted as soon as its share is free.
+//! ZooKeeper's recipe needs several requests per acquisition. A native lock needs one, which joins the queue
+//! and gets the lock if it is free. One rule covers every kind of lock: a lock has a capacity, each request
+//! takes a share of it, and the head of the queue is granted as soon as its share is available.
 //!
 //! | kind | capacity | share |
 //! |---|---|---|
 //! | lock | 1 | 1 |
-//! | semaphore | the permits | as many as are asked for |
+//! | semaphore | the number of permits | the number requested |
 //! | read/write lock | [`EXCLUSIVE`] | a reader 1, a writer [`EXCLUSIVE`] |
 //!
-//! A client that ends its session gives its locks back at once. If its session *expires*, the client may only be slow, and
-//! requests that it sent while it held the lock may still be on their way. For those who cannot check tokens a lock has a
-//! *lock-delay*: the share of an expired holder stays taken until the delay of its [`Demand`] is over (Burrows, *The Chubby
-//! lock service*, §2.4).
+//! A client that closes its session releases its locks at once. If the session *expires*, the client may only
+//! be slow, and requests that it sent as the holder may still be in flight. For resources that cannot check
+//! tokens there is a *lock-delay*: an expired holder's share stays taken for the delay in its [`Demand`]
+//! (Burrows, *The Chubby lock service*, §2.4).
 //!
-//! A grant bears a *fencing token*, the place in the log of the entry that granted it. Whoever guards something with an
-//! exclusive lock refuses a smaller token than one it has seen. Readers and holders of a semaphore hold together, with tokens in
-//! any order; what they guard can be written through [`Entry::Guarded`](super::Entry::Guarded), which asks the lock itself.
+//! A grant carries a *fencing token*: the zxid of the entry that granted it. A resource under an exclusive
+//! lock must reject a token that is smaller than one it has seen. Readers and semaphore holders hold the lock
+//! concurrently, so their tokens arrive in any order. They can write with
+//! [`Entry::Guarded`](super::Entry::Guarded), which checks the lock itself.
 //!
 //! ```
 //! use quorate_core::lock::{LockRequest, Demand, Locks, SessionId, LockReply, Zxid};
@@ -29,7 +30,7 @@
 //! assert_eq!(locks.ask(Zxid(3), one, "printer", &acquire(), &mut granted), LockReply::Holds(Zxid(3)));
 //! assert_eq!(locks.ask(Zxid(4), two, "printer", &acquire(), &mut granted), LockReply::Waits);
 //!
-//! // The lock goes with the session, to the next in the queue.
+//! // When the holder's session ends, the next waiter gets the lock.
 //! locks.end(Zxid(5), one, None, &mut granted);
 //! assert_eq!(locks.holds(two, "printer"), Some(Zxid(5)));
 //! ```
@@ -47,23 +48,24 @@ use std::cmp::Ordering;
 /// The capacity of a read/write lock, and the share of a writer.
 pub const EXCLUSIVE: u32 = u32::MAX;
 
-/// The longest lock-delay: a minute, as in Chubby and Consul, so that a faulty client cannot take a lock away for long.
+/// The maximum lock-delay: one minute, as in Chubby and Consul, so that a faulty client cannot block a lock
+/// for long.
 pub const MAX_DELAY_MS: u32 = 60_000;
 
-/// The part of a lock that a client wants, and its patience.
+/// The share of a lock that a client requests, and how long it is willing to wait.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Demand {
-    /// The part of the capacity that it takes.
+    /// The part of the capacity that the client takes.
     pub share: u32,
-    /// The capacity of the lock. All who use a lock at a time must agree on it.
+    /// The capacity of the lock. All concurrent users of a lock must agree on it.
     pub capacity: u32,
-    /// The leader's clock at which it gives up, in milliseconds since 1970. A client that gives up at once passes 0.
+    /// The deadline for waiting, on the leader's clock in milliseconds since 1970. 0 means do not wait.
     pub until_ms: Option<u64>,
-    /// The lock-delay in milliseconds: how long the share stays taken if the session expires while it holds the lock. 0: not
-    /// at all. At most [`MAX_DELAY_MS`].
+    /// The lock-delay in milliseconds: how long the share stays taken after its holder's session expires. 0
+    /// disables it. At most [`MAX_DELAY_MS`].
     pub delay_ms: u32,
-    /// The leader's clock at the request, in milliseconds since 1970: so everybody can see who has waited for how long. A
-    /// [`Door`](super::frontend::Frontend) fills it in.
+    /// The time of the request in milliseconds since 1970, which shows how long a session has waited. The
+    /// [`Frontend`](super::frontend::Frontend) fills it in from its own clock.
     pub asked_ms: u64,
 }
 
@@ -72,38 +74,39 @@ pub struct Demand {
 pub enum LockRequest {
     /// Joins the queue, or does nothing if the session is in it or holds the lock.
     Acquire(Demand),
-    /// Gives the lock back, if the session holds it with this token.
+    /// Releases the lock, if the session holds it with this token.
     Release(Zxid),
-    /// Leaves the queue. A session that has the lock already keeps it, and is told so.
+    /// Leaves the queue. A session that already holds the lock keeps it, and gets [`LockReply::Holds`].
     Cancel,
 }
 
-/// The answer to an [`LockRequest`].
+/// The reply to a [`LockRequest`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum LockReply {
     /// The session holds the lock, with this token.
     Holds(Zxid),
-    /// The session is in the queue. It is told when it holds the lock.
+    /// The session is in the queue, and will be notified of the grant.
     Waits,
     /// The session neither holds the lock nor waits for it.
     Free,
-    /// The share is 0 or greater than the capacity, others use the lock with another capacity, the delay is too long, or there
-    /// are as many waits as there may be nodes.
+    /// The request is refused: the share is 0, exceeds the capacity or differs from the session's earlier
+    /// request; other sessions use a different capacity; the delay or the name is too long; or the holders
+    /// and waiters of all locks have reached [`Limits::nodes`](super::Limits::nodes).
     Unfit,
 }
 
-/// A session that was granted a lock it waited for, or that gave up. It is no part of the state.
+/// The end of a session's wait for a lock: a grant or a timeout. It is not part of the state.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct WaitOutcome {
     /// The session.
     pub session: SessionId,
     /// The name of the lock.
     pub name: String,
-    /// The token; `None` if the session's time was over.
+    /// The fencing token; `None` if the wait timed out.
     pub token: Option<Zxid>,
 }
 
-/// A lock in the list of a session that holds it or waits for it.
+/// An index entry: this session holds or waits for this lock.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 struct Use {
     session: SessionId,
@@ -122,16 +125,16 @@ impl Weigh for Use {
     }
 }
 
-/// Every lock that somebody uses, by name.
+/// All native locks that are in use, by name.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Locks {
     locks: Pages<String, Lock>,
-    /// The locks of each session, so that its end costs no more than the locks that it used.
+    /// The locks of each session, so that ending a session does not scan all locks.
     uses: Pages<Use, ()>,
 }
 
 impl Locks {
-    /// The locks of these pages; `None` if they are not in order.
+    /// Rebuilds the locks from snapshot pages; `None` if the pages are out of order or inconsistent.
     pub(super) fn restore(pages: Vec<Page<String, Lock>>) -> Option<Self> {
         let (locks, mut uses) = (Pages::restore(pages)?, Pages::default());
         for (name, lock) in Pages::<String, Lock>::iter(&locks) {
@@ -147,17 +150,17 @@ impl Locks {
         &self.locks
     }
 
-    /// How many sessions hold a lock or wait for one, each counted once for each lock.
+    /// The total number of holders and waiters over all locks.
     pub fn uses(&self) -> u64 {
         self.uses.len() as u64
     }
 
-    /// Every lock that somebody uses, by name.
+    /// All locks that are in use, by name.
     pub fn iter(&self) -> impl Iterator<Item = (&str, &Lock)> {
         self.locks.iter().map(|(name, lock)| (name.as_str(), lock))
     }
 
-    /// A lock that somebody uses.
+    /// The lock with this name, if it is in use.
     pub fn get(&self, name: &str) -> Option<&Lock> {
         self.locks.find(|other| other.as_str().cmp(name)).map(|(_, lock)| lock)
     }
@@ -168,9 +171,9 @@ impl Locks {
         hold.map(|hold| hold.token)
     }
 
-    /// The fate of a session that had to wait for a lock; `None` while it waits.
+    /// How the session's wait for the lock ended; `None` while it is still waiting.
     pub(super) fn settled(&self, session: SessionId, name: &str) -> Option<WaitOutcome> {
-        let token = match self.standing(session, name) {
+        let token = match self.status(session, name) {
             LockReply::Holds(token) => Some(token),
             LockReply::Waits => return None,
             LockReply::Free | LockReply::Unfit => None,
@@ -178,7 +181,8 @@ impl Locks {
         Some(WaitOutcome { session, name: name.to_owned(), token })
     }
 
-    /// Answers a session that is open. Sessions that are granted a lock they waited for are added to `settled`.
+    /// Handles a request of an open session. Waiters that are granted the lock as a result are added to
+    /// `settled`.
     pub fn ask(
         &mut self,
         now: Zxid,
@@ -187,27 +191,27 @@ impl Locks {
         ask: &LockRequest,
         settled: &mut Vec<WaitOutcome>,
     ) -> LockReply {
-        let standing = self.standing(session, name);
-        match (ask, standing) {
+        let status = self.status(session, name);
+        match (ask, status) {
             (LockRequest::Acquire(demand), LockReply::Free) => self.acquire(now, session, name, *demand),
-            // A reader that asks for everything must not believe that it has it.
+            // A reader that now requests the write share must not be told that it holds it.
             (LockRequest::Acquire(demand), _) if !self.is_as_asked(session, name, demand) => LockReply::Unfit,
-            (LockRequest::Acquire(_), _) => standing,
+            (LockRequest::Acquire(_), _) => status,
             (LockRequest::Release(token), LockReply::Holds(own)) if *token == own => {
                 self.leave(now, &[session], name, settled);
                 LockReply::Free
             }
-            (LockRequest::Release(_), _) => standing,
+            (LockRequest::Release(_), _) => status,
             (LockRequest::Cancel, LockReply::Waits) => {
                 self.leave(now, &[session], name, settled);
                 LockReply::Free
             }
-            (LockRequest::Cancel, _) => standing,
+            (LockRequest::Cancel, _) => status,
         }
     }
 
-    pub(super) fn standing(&self, session: SessionId, name: &str) -> LockReply {
-        // Most who ask are new, and need not be looked for in a long queue.
+    pub(super) fn status(&self, session: SessionId, name: &str) -> LockReply {
+        // Most requests come from new sessions, and the index avoids scanning a long queue for them.
         if !self.uses.contains(&Use { session, name: name.to_owned() }) {
             return LockReply::Free;
         }
@@ -219,7 +223,7 @@ impl Locks {
         }
     }
 
-    /// Does the session have, or wait for, just this share?
+    /// Whether the session holds or waits for exactly this share, with this capacity.
     fn is_as_asked(&self, session: SessionId, name: &str, demand: &Demand) -> bool {
         self.get(name).is_some_and(|lock| {
             let held = lock.holders.iter().filter(|hold| hold.session == session).map(|hold| hold.share);
@@ -250,20 +254,20 @@ impl Locks {
             }
         };
         let known = self.locks.update_at(|other| other.as_str().cmp(name), join);
-        let told = known.unwrap_or_else(|| {
+        let reply = known.unwrap_or_else(|| {
             let mut lock = Lock { capacity, ..Lock::default() };
-            let told = join(&mut lock);
+            let reply = join(&mut lock);
             self.locks.insert(name.to_owned(), lock);
-            told
+            reply
         });
-        if told != LockReply::Free {
+        if reply != LockReply::Free {
             self.uses.insert(Use { session, name: name.to_owned() }, ());
         }
-        told
+        reply
     }
 
-    /// The session has ended: whatever it held goes to the next, and it waits for nothing. If it has expired, `expired_ms` is
-    /// the leader's clock at that moment, and its lock-delays begin.
+    /// Releases the locks of an ended session and cancels its waits. If the session expired, `expired_ms` is
+    /// the leader's clock at that moment, and the lock-delays start then.
     pub fn end(
         &mut self,
         now: Zxid,
@@ -283,17 +287,17 @@ impl Locks {
         }
     }
 
-    /// The leader's clock shows `at_ms`: sessions whose time is over leave the queue of a lock, and so do its delays. The leader
-    /// proposes it.
+    /// Ends the waits and lock-delays of a lock that have run out at `at_ms` on the leader's clock. The
+    /// leader proposes this step.
     pub fn elapse(&mut self, now: Zxid, name: &str, at_ms: u64, settled: &mut Vec<WaitOutcome>) {
         let expire = |lock: &mut Lock| lock.delays.retain(|delay| !delay.is_over(at_ms));
         self.locks.update_at(|other| other.as_str().cmp(name), expire);
         let waits = self.get(name).map_or(&[][..], |lock| &lock.queue);
         let mut late: Vec<SessionId> =
             waits.iter().filter(|wait| wait.is_late(at_ms)).map(|wait| wait.session).collect();
-        let told =
+        let timeouts =
             late.iter().map(|session| WaitOutcome { session: *session, name: name.to_owned(), token: None });
-        settled.extend(told);
+        settled.extend(timeouts);
         late.sort();
         self.leave(now, &late, name, settled);
     }
@@ -303,8 +307,8 @@ impl Locks {
         self.locks.iter().filter(move |(_, lock)| lock.is_due(now_ms)).map(|(name, _)| name.as_str())
     }
 
-    /// The sessions, which are sorted, neither hold the lock nor wait for it any more. What became free is granted, and a lock
-    /// that nobody uses is dropped.
+    /// Removes the sorted `sessions` from the lock's holders and queue, and grants the freed capacity. Drops
+    /// the lock if it is unused afterwards.
     fn leave(&mut self, now: Zxid, sessions: &[SessionId], name: &str, settled: &mut Vec<WaitOutcome>) {
         let grant = |lock: &mut Lock| {
             lock.forget(sessions);
@@ -322,7 +326,8 @@ impl Locks {
         }
     }
 
-    /// Panics if a lock is shared out beyond its capacity, or kept although nobody uses it, or if its next could have it.
+    /// Panics if a lock is over capacity, is stored although unused, or has a first waiter that could be
+    /// granted.
     ///
     /// # Panics
     /// With the name of the lock.
@@ -332,7 +337,7 @@ impl Locks {
         }
     }
 
-    /// The first contradiction between the parts of the state.
+    /// Checks the invariants and describes the first violation.
     fn consistent(&self) -> Result<(), String> {
         let mut users = 0;
         for (name, lock) in self.locks.iter() {
@@ -340,13 +345,15 @@ impl Locks {
             let next = lock.queue.first().map_or(u64::MAX, |wait| u64::from(wait.demand.share));
             let is_used = taken > 0 && taken <= capacity && taken.saturating_add(next) > capacity;
             if !is_used {
-                return Err(format!("{name}: {taken} of {capacity} is taken, and the next wants {next}"));
+                return Err(format!(
+                    "lock {name} is unused, overfull or grantable: {taken} of {capacity} taken, next wants {next}"
+                ));
             }
             users += lock.users().count();
         }
         let listed = self.uses.len();
-        (users == listed)
-            .then_some(())
-            .ok_or_else(|| format!("{users} users of locks, of whom {listed} are listed"))
+        (users == listed).then_some(()).ok_or_else(|| {
+            format!("the locks have {users} holders and waiters, but the index lists {listed}")
+        })
     }
 }

@@ -1,4 +1,4 @@
-//! The questions that change nothing.
+//! Read-only queries on the tree.
 
 use super::{
     access::{masked, permit},
@@ -8,12 +8,12 @@ use super::{
 };
 
 impl Tree {
-    pub(super) fn answer(&self, question: &ReadRequest) -> Result<Answer, Error> {
+    pub(super) fn answer(&self, request: &ReadRequest) -> Result<Answer, Error> {
         let readable = |path: &str| -> Result<&Node, Error> {
             let node = self.node(path).ok_or(Error::NoNode)?;
-            permit(&node.acl, &question.identities, Permissions::READ).map(|()| node)
+            permit(&node.acl, &request.identities, Permissions::READ).map(|()| node)
         };
-        let answer = match &question.query {
+        let answer = match &request.query {
             Query::Exists(path) => Answer::Exists(self.node(path).ok_or(Error::NoNode)?.stat()),
             Query::Data(path) => {
                 let node = readable(path)?;
@@ -26,7 +26,7 @@ impl Tree {
             }
             Query::Acl(path) => {
                 let node = self.node(path).ok_or(Error::NoNode)?;
-                let may = |needed| permit(&node.acl, &question.identities, needed);
+                let may = |needed| permit(&node.acl, &request.identities, needed);
                 if may(Permissions::ADMIN).is_ok() {
                     Answer::Acl(node.acl.clone(), node.stat())
                 } else {
@@ -42,12 +42,12 @@ impl Tree {
         Ok(answer)
     }
 
-    /// The list, if it fits into an answer.
+    /// Collects the texts, or fails if they exceed `Limits::answer_bytes`.
     fn within_bounds<'t>(&self, texts: impl Iterator<Item = &'t str>) -> Result<Vec<String>, Error> {
         const LENGTH: usize = 4;
-        let (mut room, mut list) = (self.limits.answer_bytes as usize, Vec::new());
+        let (mut bytes_left, mut list) = (self.limits.answer_bytes as usize, Vec::new());
         for text in texts {
-            room = room.checked_sub(LENGTH + text.len()).ok_or(Error::MarshallingError)?;
+            bytes_left = bytes_left.checked_sub(LENGTH + text.len()).ok_or(Error::MarshallingError)?;
             list.push(text.to_owned());
         }
         Ok(list)

@@ -1,4 +1,4 @@
-//! The whole lock service on one log: the tree, and the locks of one round trip, which share their sessions.
+//! The whole lock service on one log: the tree and the native locks, which share their sessions.
 
 use super::{
     error::Error,
@@ -44,12 +44,12 @@ pub enum Entry {
         name: String,
         /// The token.
         token: Zxid,
-        /// The leader's clock at the proposal, in milliseconds since 1970.
+        /// The proposing server's clock, in milliseconds since 1970.
         at_ms: u64,
         /// The operations.
         operations: Operations,
     },
-    /// The leader's clock shows this time: somebody has waited for long enough, or a lock-delay is over.
+    /// The leader reports its time, so that waits and lock-delays that have run out can end.
     Elapsed {
         /// The name of the lock.
         name: String,
@@ -61,33 +61,33 @@ pub enum Entry {
 /// The output of an [`Entry`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum ServiceOutput {
-    /// Of the tree.
+    /// The output of a command to the tree.
     Tree(Output),
-    /// Of a lock.
+    /// The reply of a native lock.
     Lock(LockReply),
     /// The client does not hold the lock with that token, so nothing was written.
     NotHeld,
 }
 
-/// News for the clients of a server. They are no part of the state.
+/// An event for a server's clients. Events are not part of the state.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum ServiceEvent {
-    /// A node has changed. Whoever its access list does not let read is not told: the name of a node may be a secret, as
-    /// CVE-2024-23944 says of ZooKeeper.
+    /// A node has changed. Only clients that the access list allows to read it are notified, because a node's
+    /// name may be secret (see ZooKeeper's CVE-2024-23944).
     Node(Change, Acl),
-    /// A session waits no longer for a lock.
+    /// A session's wait for a lock has ended.
     Settled(WaitOutcome),
     /// A session has ended, or another connection has taken it over.
     Owned {
         /// The session.
         session: SessionId,
-        /// The number of the connection that has it now; `None` if it has ended.
+        /// The number of the connection that now owns the session; `None` if the session has ended.
         connection: Option<u32>,
     },
 }
 
 impl Service {
-    /// Performs an entry, and notes what changed.
+    /// Applies an entry and records what changed.
     fn perform(
         &mut self,
         index: u64,
@@ -105,11 +105,12 @@ impl Service {
                 ServiceOutput::Tree(output)
             }
             Entry::Lock { caller, name, ask } => match self.tree.admit(caller) {
-                // A session that has or wants the lock already is told so: it may have lost the first answer.
+                // The limits do not apply to a session that already holds or waits: it may be retrying after
+                // a lost reply.
                 Ok(())
                     if matches!(ask, LockRequest::Acquire(_))
-                        && self.locks.standing(caller.session, name) == LockReply::Free
-                        && !(self.tree.has_room_for_name(name)
+                        && self.locks.status(caller.session, name) == LockReply::Free
+                        && !(self.tree.name_fits(name)
                             && self.locks.uses() < self.tree.limits().nodes.into()) =>
                 {
                     ServiceOutput::Lock(LockReply::Unfit)
@@ -136,9 +137,9 @@ impl Service {
 }
 
 impl Entry {
-    /// The meaning of this entry for the clock of sessions, as [`Event::of`] has it for commands to the tree.
-    pub fn event(&self, said: &ServiceOutput, tree: &Tree) -> Option<Event> {
-        match (self, said) {
+    /// The session expiry event that this entry causes, if any. Extends [`Event::of`] to all entries.
+    pub fn event(&self, output: &ServiceOutput, tree: &Tree) -> Option<Event> {
+        match (self, output) {
             (Entry::Tree(command), ServiceOutput::Tree(output)) => Event::of(command, output, tree),
             (Entry::Lock { caller, .. } | Entry::Guarded { caller, .. }, _) => {
                 Event::wrote(caller.session, tree)
@@ -149,15 +150,15 @@ impl Entry {
 }
 
 impl Service {
-    /// Does the session live, on the connection with this number?
+    /// Whether the session is open and owned by the connection with this number.
     pub(super) fn has(&self, (session, connection): (SessionId, u32)) -> bool {
         self.tree.session(session).is_some_and(|now| now.connection == connection)
     }
 }
 
-/// The session that this entry took from a connection, and the connection that has it now.
-fn owned(entry: &Entry, said: &ServiceOutput) -> Option<ServiceEvent> {
-    let (Entry::Tree(command), ServiceOutput::Tree(output)) = (entry, said) else { return None };
+/// The `Owned` event, if this entry ended a session or moved it to another connection.
+fn owned(entry: &Entry, output: &ServiceOutput) -> Option<ServiceEvent> {
+    let (Entry::Tree(command), ServiceOutput::Tree(output)) = (entry, output) else { return None };
     match (command, output) {
         (Command::Attach { session, .. }, Output::Attached { connection, .. }) => {
             Some(ServiceEvent::Owned { session: *session, connection: Some(*connection) })
@@ -169,7 +170,7 @@ fn owned(entry: &Entry, said: &ServiceOutput) -> Option<ServiceEvent> {
     }
 }
 
-/// The session that the command ends, if it takes effect, and the time if it expires.
+/// The session that the command would end, and the time if it is an expiry.
 fn ended(command: &Command) -> Option<(SessionId, Option<u64>)> {
     match command {
         Command::Close { session } => Some((*session, None)),
@@ -195,12 +196,12 @@ impl Weigh for Entry {
     }
 }
 
-/// A part of a snapshot of the service.
+/// A chunk of a snapshot of the service.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum ServiceChunk {
-    /// Of the tree.
+    /// A chunk of the tree.
     Tree(Chunk),
-    /// Some of the locks.
+    /// A page of native locks.
     Locks(Page<String, Lock>),
 }
 
@@ -217,17 +218,17 @@ impl Replicated for Service {
         self.perform(index, entry, &mut Vec::new(), &mut Vec::new())
     }
 
-    fn apply_noting(&mut self, index: u64, entry: &Entry, news: &mut Vec<ServiceEvent>) -> ServiceOutput {
+    fn apply_noting(&mut self, index: u64, entry: &Entry, events: &mut Vec<ServiceEvent>) -> ServiceOutput {
         let (mut changes, mut settled) = (Vec::new(), Vec::new());
-        let said = self.perform(index, entry, &mut changes, &mut settled);
-        news.extend(changes.into_iter().map(|(change, acl)| ServiceEvent::Node(change, acl)));
-        news.extend(settled.into_iter().map(ServiceEvent::Settled));
-        news.extend(owned(entry, &said));
-        said
+        let output = self.perform(index, entry, &mut changes, &mut settled);
+        events.extend(changes.into_iter().map(|(change, acl)| ServiceEvent::Node(change, acl)));
+        events.extend(settled.into_iter().map(ServiceEvent::Settled));
+        events.extend(owned(entry, &output));
+        output
     }
 
-    fn query(&self, question: &ReadRequest) -> Answer {
-        self.tree.query(question)
+    fn query(&self, request: &ReadRequest) -> Answer {
+        self.tree.query(request)
     }
 
     fn view(&self) -> Service {

@@ -9,7 +9,7 @@ use super::{
 use quorate_machine::NodeId;
 
 impl Tree {
-    /// The session bears the number of the entry that opens it.
+    /// Opens a session, whose id is the zxid of this entry.
     pub(super) fn open(&mut self, now: Zxid, timeout_ms: u32, password: Password) -> Output {
         if self.sessions.len() >= self.limits.sessions as usize {
             return Output::Refused(Error::QuotaExceeded);
@@ -19,7 +19,7 @@ impl Tree {
         Output::Opened(id)
     }
 
-    /// The client that knows the password has the session from now on, and no connection before this one.
+    /// Moves the session to a new connection if the password matches. Earlier connections can no longer write.
     pub(super) fn attach(&mut self, id: SessionId, password: &Password) -> Output {
         let Some(session) = self.session(id) else { return Output::Refused(Error::SessionExpired) };
         if session.password != *password {
@@ -33,7 +33,7 @@ impl Tree {
         self.sessions.update(&id, take_over).unwrap_or(Output::Void)
     }
 
-    /// May the caller write? If so, it has shown a sign of life.
+    /// Checks that the caller's connection owns an open session, and counts the entry as a heartbeat.
     pub(super) fn admit(&mut self, caller: &Caller) -> Result<(), Error> {
         let session = self.session(caller.session).ok_or(Error::SessionExpired)?;
         (session.connection == caller.connection).then_some(()).ok_or(Error::SessionMoved)?;
@@ -41,7 +41,7 @@ impl Tree {
         Ok(())
     }
 
-    /// The session ends, and its ephemeral nodes go with it, in this one entry.
+    /// Ends the session and deletes its ephemeral nodes, atomically.
     pub(super) fn end(&mut self, now: Zxid, id: SessionId, changes: &mut Vec<Noted>) -> Output {
         if !self.sessions.contains(&id) {
             return Output::Void;
@@ -51,7 +51,7 @@ impl Tree {
         Output::Done
     }
 
-    /// A leader begins its reign. An older one has nothing to say any more.
+    /// Starts a leader term. A term that is not newer than the current one has no effect.
     pub(super) fn lead(&mut self, reign: u64, leader: NodeId) -> Output {
         if reign <= self.reign {
             return Output::Void;
@@ -60,7 +60,8 @@ impl Tree {
         Output::Done
     }
 
-    /// The session ends, if its watcher still reigns and nothing was heard of it since.
+    /// Ends the session, if the proposer's term is still current and the session has sent no entry since the
+    /// proposal.
     pub(super) fn expire(
         &mut self,
         now: Zxid,

@@ -1,4 +1,4 @@
-//! Snapshots: the pages of the tree as they stand.
+//! Snapshots of the tree, which share its pages.
 
 use super::{
     message::{Limits, SessionId},
@@ -8,21 +8,21 @@ use crate::pages::{Page, Pages};
 use quorate_machine::NodeId;
 use serde::{Deserialize, Serialize};
 
-/// A part of a snapshot. Nothing is copied for it.
+/// A chunk of a snapshot. It shares a page with the tree, so nothing is copied.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Chunk {
-    /// The first part.
+    /// The first chunk.
     Head {
-        /// The reign of the leader.
+        /// The leader term.
         reign: u64,
         /// The leader; `None` before the first one.
         leader: Option<NodeId>,
-        /// The bounds in force.
+        /// The current limits.
         limits: Limits,
     },
-    /// Some of the sessions.
+    /// A page of sessions.
     Sessions(Page<SessionId, Session>),
-    /// Some of the nodes.
+    /// A page of nodes.
     Nodes(Page<Path, Node>),
 }
 
@@ -42,8 +42,8 @@ impl Tree {
         })
     }
 
-    /// The tree that was cut into these parts. What follows from the nodes is computed, and the whole is tested: the parts
-    /// may come from a damaged disk.
+    /// Rebuilds a tree and its indexes from chunks. The result is validated, because the chunks may come from a
+    /// damaged disk.
     pub(super) fn join(parts: &[Chunk]) -> Option<Tree> {
         let Some((Chunk::Head { reign, leader, limits }, rest)) = parts.split_first() else { return None };
         let (mut sessions, mut nodes) = (Vec::new(), Vec::new());
@@ -61,7 +61,7 @@ impl Tree {
             if let Kind::Ephemeral(session) = node.kind {
                 ephemerals.insert(Held { session, path: path.clone() }, ());
             }
-            if node.kind.is_passing() {
+            if node.kind.is_reapable() {
                 passing.insert(Path::clone(path), ());
             }
         }

@@ -1,4 +1,4 @@
-//! The replicated state: nodes, sessions, and what belongs to both.
+//! The replicated state: nodes, sessions and their indexes.
 
 mod node;
 mod path;
@@ -16,15 +16,15 @@ use std::cmp::Ordering;
 /// An open session.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Session {
-    /// The time without a sign of life after which it may expire, in milliseconds.
+    /// The time without a heartbeat after which the session may expire, in milliseconds.
     pub timeout_ms: u32,
-    /// The connection that may write in its name. Each reattachment counts one up.
+    /// The number of the connection that may write for the session. Each reattachment increments it.
     pub connection: u32,
-    /// How many entries of the log it sent. An expiry that knew fewer has no effect.
+    /// The number of log entries that the session has sent. An expiry with a lower count has no effect.
     pub touches: u64,
-    /// How many ephemeral nodes it has.
+    /// The number of ephemeral nodes that the session owns.
     pub ephemerals: u32,
-    /// The secret with which a client comes back to it.
+    /// The secret with which a client resumes the session.
     pub password: Password,
 }
 
@@ -34,7 +34,7 @@ impl Weigh for Session {
     }
 }
 
-/// An ephemeral node in the list of its session.
+/// An index entry: this session owns this ephemeral node.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Held {
     pub(super) session: SessionId,
@@ -53,26 +53,26 @@ impl Weigh for Held {
     }
 }
 
-/// The data tree with its access lists, and the sessions: a function of the log.
+/// The data tree with its access lists, and the sessions. The state is a pure function of the log.
 ///
-/// Cloning it copies nothing, and neither does [`view`](quorate_machine::Replicated::view).
+/// Clones and [`view`](quorate_machine::Replicated::view) share their pages with the original.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Tree {
     pub(super) nodes: Pages<Path, Node>,
     pub(super) sessions: Pages<SessionId, Session>,
     /// Every ephemeral node, by session.
     pub(super) ephemerals: Pages<Held, ()>,
-    /// Every node that the leader removes by itself.
+    /// Every container and TTL node. The leader removes these automatically.
     pub(super) passing: Pages<Path, ()>,
-    /// The reign of the leader that proposed the newest entries.
+    /// The term of the leader that proposed the newest entries.
     pub(super) reign: u64,
-    /// That leader; `None` before the first one.
+    /// The leader of that term; `None` before the first one.
     pub(super) leader: Option<NodeId>,
     pub(super) limits: Limits,
 }
 
 impl Default for Tree {
-    /// The root, to which everybody has all rights, and no session.
+    /// A tree with no sessions and only the root, on which anyone has all permissions.
     fn default() -> Self {
         let root = Path::try_from("/".to_owned()).expect("the root is a valid path");
         let mut nodes = Pages::default();
@@ -89,7 +89,7 @@ impl Default for Tree {
     }
 }
 
-// To look at.
+// Accessors.
 impl Tree {
     /// The node at a path.
     pub fn node(&self, path: &str) -> Option<&Node> {
@@ -108,8 +108,8 @@ impl Tree {
         after.take_while(move |(path, _)| path.is_child_of(parent))
     }
 
-    /// May a lock have this name?
-    pub(super) fn has_room_for_name(&self, name: &str) -> bool {
+    /// Whether a lock name or a watched path is within `Limits::path_bytes`.
+    pub(super) fn name_fits(&self, name: &str) -> bool {
         name.len() <= self.limits.path_bytes as usize
     }
 
@@ -133,7 +133,7 @@ impl Tree {
         held.take_while(move |held| held.session == session).map(|held| &held.path)
     }
 
-    /// The reign of the leader that proposed the newest entries.
+    /// The term of the leader that proposed the newest entries.
     pub fn reign(&self) -> u64 {
         self.reign
     }
@@ -143,7 +143,7 @@ impl Tree {
         self.leader
     }
 
-    /// The bounds in force.
+    /// The current limits.
     pub fn limits(&self) -> &Limits {
         &self.limits
     }
@@ -154,17 +154,17 @@ impl Tree {
         paths.filter(move |path| self.node(path.as_str()).is_some_and(|node| is_due(node, now_ms)))
     }
 
-    /// Panics if the parts of the state contradict each other. Its cost is proportional to the size of the tree.
+    /// Panics if the state is inconsistent. The cost is proportional to the size of the tree.
     ///
     /// # Panics
-    /// With the path or the session where they do.
+    /// With the path or session that is inconsistent.
     pub fn check_invariants(&self) {
         if let Err(what) = self.consistent() {
             panic!("{what}");
         }
     }
 
-    /// The first contradiction between the parts of the state.
+    /// Checks the invariants and describes the first violation.
     pub(super) fn consistent(&self) -> Result<(), String> {
         let mut counted: Option<(&str, u32)> = None;
         let mut settled = 0_u64;
@@ -173,8 +173,8 @@ impl Tree {
                 settled += u64::from(children);
                 Ok(())
             }
-            Some(node) => Err(format!("{parent} counts {} children and has {children}", node.children)),
-            None => Err(format!("{parent} has children and does not exist")),
+            Some(node) => Err(format!("{parent} records {} children but has {children}", node.children)),
+            None => Err(format!("{parent} has children but does not exist")),
         };
         for (path, node) in self.nodes().filter(|(path, _)| path.as_str() != "/") {
             counted = match counted {
@@ -186,42 +186,44 @@ impl Tree {
                 let held = Held { session, path: path.clone() };
                 let is_held =
                     self.sessions.contains(&session) && self.ephemerals.contains(&held) && node.children == 0;
-                is_held.then_some(()).ok_or_else(|| format!("{path:?} belongs to no open session"))?;
+                is_held.then_some(()).ok_or_else(|| {
+                    format!("ephemeral node {path:?} has no open session, is not indexed or has children")
+                })?;
             }
-            let is_listed = node.kind.is_passing() == self.passing.contains(path);
+            let is_listed = node.kind.is_reapable() == self.passing.contains(path);
             is_listed
                 .then_some(())
-                .ok_or_else(|| format!("{path:?} is missing among those to be removed"))?;
+                .ok_or_else(|| format!("{path:?} disagrees with the index of container and TTL nodes"))?;
         }
         if let Some((parent, count)) = counted {
             settle(parent, count)?;
         }
         let counts: u64 = self.nodes().map(|(_, node)| u64::from(node.children)).sum();
-        (counts == settled).then_some(()).ok_or("a node counts children and has none")?;
+        (counts == settled).then_some(()).ok_or("a node records children but has none")?;
         for (id, session) in self.sessions() {
             let (held, counted) = (self.ephemerals(id).count(), session.ephemerals as usize);
-            let agree = held == counted && session.touches < MANY;
+            let agree = held == counted && session.touches < COUNTER_LIMIT;
             agree
                 .then_some(())
-                .ok_or_else(|| format!("{id:?} counts {counted} ephemeral nodes and has {held}"))?;
+                .ok_or_else(|| format!("{id:?} records {counted} ephemeral nodes but has {held}"))?;
         }
         let held: u64 = self.sessions().map(|(_, session)| u64::from(session.ephemerals)).sum();
         let ephemerals = self.nodes().filter(|(_, node)| matches!(node.kind, Kind::Ephemeral(_))).count();
         let agree = held == ephemerals as u64 && ephemerals == self.ephemerals.len();
         agree
             .then_some(())
-            .ok_or_else(|| format!("sessions count {held} ephemeral nodes of {ephemerals}"))?;
+            .ok_or_else(|| format!("sessions record {held} ephemeral nodes but the tree has {ephemerals}"))?;
         let is_root = |node: &Node| node.kind == Kind::Persistent;
         let is_sound =
-            self.node("/").is_some_and(is_root) && self.nodes().all(|(_, node)| node.births < MANY);
+            self.node("/").is_some_and(is_root) && self.nodes().all(|(_, node)| node.births < COUNTER_LIMIT);
         is_sound
             .then_some(())
-            .ok_or_else(|| "there is no lasting root, or a counter is about to overflow".to_owned())
+            .ok_or_else(|| "there is no persistent root, or a counter is about to overflow".to_owned())
     }
 }
 
-/// More than any counter of one by one reaches.
-const MANY: u64 = 1 << 62;
+/// A value that no counter reaches by increments of one. A larger counter indicates corruption.
+const COUNTER_LIMIT: u64 = 1 << 62;
 
 /// Should the leader remove the node?
 pub(super) fn is_due(node: &Node, now_ms: u64) -> bool {
@@ -233,7 +235,7 @@ pub(super) fn is_due(node: &Node, now_ms: u64) -> bool {
         }
 }
 
-/// The access list of a new node. A list equal to the parent's is shared with it, as nearly all are.
+/// The access list for a new node. If it equals the parent's, as most do, the two share their storage.
 pub(super) fn shared(acl: Acl, parent: &Node) -> Acl {
     if acl == parent.acl { parent.acl.clone() } else { acl }
 }

@@ -22,7 +22,7 @@ impl Replicated for Tree {
         self.apply_noting(index, command, &mut Vec::new())
     }
 
-    /// Applies the command chosen at `index`, and adds what those who watch must be told to `changes`, in order.
+    /// Applies the command chosen at `index`, and appends the changes for watchers to `changes`, in order.
     ///
     /// ```
     /// use quorate_machine::Replicated;
@@ -31,7 +31,7 @@ impl Replicated for Tree {
     /// let mut tree = Tree::default();
     /// let mut changes = Vec::new();
     /// let open = Command::Open { timeout_ms: 10_000, password: [7; 16] };
-    /// let Output::Opened(session) = tree.apply_noting(0, &open, &mut changes) else { panic!("there is room") };
+    /// let Output::Opened(session) = tree.apply_noting(0, &open, &mut changes) else { panic!("expected a session") };
     ///
     /// let lock = Create {
     ///     path: "/lock-".to_owned(),
@@ -45,7 +45,7 @@ impl Replicated for Tree {
     /// tree.apply_noting(1, &Command::Write { caller, at_ms: 0, operations }, &mut changes);
     /// assert_eq!(changes, [Change::Created("/lock-0000000000".to_owned()), Change::Children("/".to_owned())]);
     ///
-    /// // The lock goes with its session.
+    /// // Closing the session deletes its ephemeral node.
     /// tree.apply_noting(2, &Command::Close { session }, &mut changes);
     /// assert!(tree.node("/lock-0000000000").is_none());
     /// ```
@@ -56,8 +56,8 @@ impl Replicated for Tree {
         output
     }
 
-    fn query(&self, question: &ReadRequest) -> Answer {
-        self.answer(question).unwrap_or_else(Answer::Refused)
+    fn query(&self, request: &ReadRequest) -> Answer {
+        self.answer(request).unwrap_or_else(Answer::Refused)
     }
 
     fn view(&self) -> Tree {
@@ -78,7 +78,7 @@ impl Replicated for Tree {
 }
 
 impl Tree {
-    /// Applies a command, and notes each change with the access list of its node.
+    /// Applies a command, and records each change with the access list of its node.
     pub(super) fn perform_entry(
         &mut self,
         index: u64,

@@ -1,20 +1,21 @@
-//! The clients that are told of changes.
+//! Watches: which clients are notified of which changes.
 //!
-//! A client that reads may ask to be told when the answer is no longer true. Such a *watch* is over once it has told something.
-//! Others stay until they are removed, for one node or for all nodes below it.
+//! A read can set a *watch*, which fires once when the result changes. Persistent watches stay until they are
+//! removed, and cover one node or a whole subtree.
 //!
-//! | the client read | it watches | it is told |
+//! | the client read | kind of watch | fires when |
 //! |---|---|---|
-//! | a node's data or facts | [`Interest::Data`] | that the data was replaced, or the node deleted |
-//! | that there is no node | [`Interest::Birth`] | that it was created |
-//! | a node's children | [`Interest::Children`] | that one came or went, or that the node was deleted |
-//! | nothing | [`Interest::Lasting`], [`Interest::Below`] | all of that, for as long as it wants |
+//! | a node's data or metadata | [`Interest::Data`] | the data is replaced, or the node is deleted |
+//! | that a node does not exist | [`Interest::Birth`] | the node is created |
+//! | a node's children | [`Interest::Children`] | a child is created or deleted, or the node is deleted |
+//! | nothing | [`Interest::Lasting`], [`Interest::Below`] | any of these happens, until the watch is removed |
 //!
-//! A watch lives in the memory of the server that the client is connected to. When a client comes back to another server, or
-//! the server jumps to a later state, nobody there has seen the changes in between. [`missed`] finds them by the numbers that a
-//! node bears: every node knows its last writes.
+//! Watches are kept in the memory of the server that the client is connected to. When a client reconnects to
+//! another server, or the server installs a snapshot, the changes in between fire no watches. [`missed`]
+//! reconstructs them from the zxids of each node's last writes.
 //!
-//! Sources: `WatchManager`, `WatcherMode` and `DataTree.setWatches` of ZooKeeper 3.8; Hunt et al., *ZooKeeper* (ATC'10) §2.1.
+//! Sources: `WatchManager`, `WatcherMode` and `DataTree.setWatches` of ZooKeeper 3.8; Hunt et al.,
+//! *ZooKeeper* (ATC'10) §2.1.
 
 use super::{
     message::{Change, Zxid},
@@ -27,26 +28,26 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The changes that a watch waits for.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Interest {
-    /// The first change of a node's data, or its end.
+    /// The next change to a node's data, or its deletion.
     Data,
     /// The creation of a node.
     Birth,
-    /// The first child that comes or goes, or the end of the node.
+    /// The next creation or deletion of a child, or the deletion of the node.
     Children,
-    /// Every change of a node and of its list of children.
+    /// Every change to a node and to its list of children: a persistent watch.
     Lasting,
-    /// Every change of a node and of all nodes below it.
+    /// Every change to a node and to all its descendants: a persistent recursive watch.
     Below,
 }
 
 impl Interest {
-    /// Does it stay when it has told something?
+    /// Whether the watch stays after it has fired.
     pub fn is_lasting(self) -> bool {
         matches!(self, Interest::Lasting | Interest::Below)
     }
 
-    /// Is a watch of this kind, on the node that changed, told?
-    fn hears(self, change: &Change) -> bool {
+    /// Whether a watch of this kind on the changed node fires.
+    fn fires_on(self, change: &Change) -> bool {
         match self {
             Interest::Data => matches!(change, Change::Data(_) | Change::Deleted(_)),
             Interest::Birth => matches!(change, Change::Created(_)),
@@ -68,30 +69,30 @@ impl Interest {
 /// watches.arm(client, "/lock/a", Interest::Data);
 /// let deleted = Change::Deleted("/lock/a".to_owned());
 /// assert_eq!(watches.fire(&deleted), [client]);
-/// assert_eq!(watches.fire(&deleted), [], "a watch tells one change");
+/// assert_eq!(watches.fire(&deleted), [], "a one-shot watch fires once");
 /// ```
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Watches {
-    /// By path, what is waited for, and by whom.
+    /// The watches on each path.
     paths: BTreeMap<String, BTreeSet<(Interest, Connection)>>,
-    /// By connection, its watches.
+    /// The watches of each connection.
     own: BTreeMap<Connection, BTreeSet<(String, Interest)>>,
-    /// How many of them are [`Interest::Below`]. Without any, nobody looks above a node that changed.
+    /// The number of [`Interest::Below`] watches. If it is 0, `fire` skips the ancestors of a changed node.
     below: u32,
 }
 
 impl Watches {
-    /// How many there are.
+    /// The total number of watches.
     pub fn len(&self) -> usize {
         self.own.values().map(BTreeSet::len).sum()
     }
 
-    /// Is there none?
+    /// Whether there are no watches.
     pub fn is_empty(&self) -> bool {
         self.own.is_empty()
     }
 
-    /// How many one connection has.
+    /// The number of watches of one connection.
     pub fn count(&self, watcher: Connection) -> usize {
         self.own.get(&watcher).map_or(0, BTreeSet::len)
     }
@@ -107,7 +108,7 @@ impl Watches {
         self.own.keys().copied()
     }
 
-    /// `watcher` is told from now on. Twice the same watch is one.
+    /// Sets a watch. Setting the same watch twice has no further effect.
     pub fn arm(&mut self, watcher: Connection, path: &str, interest: Interest) {
         let own = self.own.entry(watcher).or_default();
         if own.insert((path.to_owned(), interest)) {
@@ -116,7 +117,7 @@ impl Watches {
         }
     }
 
-    /// Removes a watch, and says whether there was one.
+    /// Removes a watch, and returns whether it existed.
     pub fn disarm(&mut self, watcher: Connection, path: &str, interest: Interest) -> bool {
         let Some(own) = self.own.get_mut(&watcher) else { return false };
         let was_there = own.remove(&(path.to_owned(), interest));
@@ -141,25 +142,25 @@ impl Watches {
         }
     }
 
-    /// The connections that are told of a change, each once. Watches that do not last are over.
+    /// Returns the connections to notify of a change, each once, and removes the one-shot watches that fired.
     pub fn fire(&mut self, change: &Change) -> Vec<Connection> {
         let path = change.path();
         let here = self.paths.get(path).into_iter().flatten().copied();
-        let heard: Vec<(Interest, Connection)> =
-            here.filter(|(interest, _)| interest.hears(change)).collect();
-        let mut told: BTreeSet<Connection> = heard.iter().map(|(_, watcher)| *watcher).collect();
-        for (interest, watcher) in heard.into_iter().filter(|(interest, _)| !interest.is_lasting()) {
+        let fired: Vec<(Interest, Connection)> =
+            here.filter(|(interest, _)| interest.fires_on(change)).collect();
+        let mut notified: BTreeSet<Connection> = fired.iter().map(|(_, watcher)| *watcher).collect();
+        for (interest, watcher) in fired.into_iter().filter(|(interest, _)| !interest.is_lasting()) {
             self.disarm(watcher, path, interest);
         }
         let mut above = path;
-        while self.below > 0 && above != "/" && Interest::Below.hears(change) {
+        while self.below > 0 && above != "/" && Interest::Below.fires_on(change) {
             above = parent(above);
             let here = self.paths.get(above).into_iter().flatten();
-            told.extend(
+            notified.extend(
                 here.filter(|(interest, _)| *interest == Interest::Below).map(|(_, watcher)| watcher),
             );
         }
-        told.into_iter().collect()
+        notified.into_iter().collect()
     }
 
     /// Panics if the two indices differ.
@@ -168,13 +169,14 @@ impl Watches {
     /// With the number of watches in each.
     pub fn check_invariants(&self) {
         let (by_path, by_watcher) = (self.paths.values().map(BTreeSet::len).sum::<usize>(), self.len());
-        assert_eq!(by_path, by_watcher, "watches by path, and by connection");
+        assert_eq!(by_path, by_watcher, "the indexes by path and by connection must hold the same watches");
     }
 }
 
-/// The changes that a client with a view of the tree up to `since` was not told, as nobody watched for it in between. A node that was
-/// deleted and created again has changed. Nobody can say what happened below a node: who watches [`Interest::Below`] must read
-/// again.
+/// The changes that a watch missed after zxid `since`, while it was not set.
+///
+/// A node that was deleted and created again counts as changed. Changes in a subtree cannot be reconstructed,
+/// so a client with an [`Interest::Below`] watch must read the subtree again.
 pub fn missed(tree: &Tree, path: &str, interest: Interest, since: Zxid) -> Vec<Change> {
     let stat = tree.node(path).map(|node| node.stat());
     let was_absent = stat.is_none() && was_absent(tree, path, since);
@@ -188,12 +190,13 @@ pub fn missed(tree: &Tree, path: &str, interest: Interest, since: Zxid) -> Vec<C
         (Interest::Data | Interest::Children | Interest::Lasting, Some(stat)) => {
             let data = (stat.changed > since).then(|| Change::Data(path()));
             let children = (stat.children_changed > since).then(|| Change::Children(path()));
-            data.into_iter().chain(children).filter(|change| interest.hears(change)).collect()
+            data.into_iter().chain(children).filter(|change| interest.fires_on(change)).collect()
         }
     }
 }
 
-/// Is it certain that there was no such node at `since`? The nearest node above has neither got nor lost a child.
+/// Whether the node certainly did not exist at `since`: its nearest existing ancestor has had the same
+/// children since.
 fn was_absent(tree: &Tree, path: &str, since: Zxid) -> bool {
     let mut above = parent(path);
     while above != "/" && tree.node(above).is_none() {

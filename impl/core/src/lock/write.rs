@@ -1,6 +1,6 @@
-//! The writes: create, delete, set, and several of them at once.
+//! Writes: create, delete, set, and atomic batches of them.
 //!
-//! The order of the tests decides which error a request with several faults gets. It is that of ZooKeeper 3.8
+//! The order of the checks decides which error a request with several faults gets. It matches ZooKeeper 3.8
 //! (`PrepRequestProcessor.pRequest2Txn`).
 
 use super::{
@@ -14,26 +14,26 @@ use super::{
 };
 use quorate_machine::Weigh;
 
-/// A change, with the access list of its node: whoever may not read the node is not told.
+/// A change with the access list of its node, so that only clients that may read the node are notified.
 pub(super) type Noted = (Change, Acl);
 
-/// The place and the time of a write.
+/// The zxid and the time of a write.
 #[derive(Clone, Copy)]
 pub(super) struct Moment {
     pub(super) zxid: Zxid,
     pub(super) ms: u64,
 }
 
-/// The nodes that an operation may change, as they were.
+/// The previous state of the nodes that an operation may change.
 struct Undo {
     /// The parent, with its path.
-    family: Option<(String, Node)>,
+    parent_node: Option<(String, Node)>,
     path: String,
     node: Option<Node>,
 }
 
 impl Undo {
-    /// A sequential node got its path only now.
+    /// Records the path of a created node, which for a sequential node is known only after the operation.
     fn after(self, outcome: &Outcome) -> Undo {
         match outcome {
             Outcome::Created { path, .. } => Undo { path: path.clone(), node: None, ..self },
@@ -42,15 +42,15 @@ impl Undo {
     }
 }
 
-/// The longest time to live, as in ZooKeeper: 34 years.
-const LONGEST_TTL_MS: u64 = (1 << 40) - 1;
+/// The maximum time to live, as in ZooKeeper: 34 years.
+const MAX_TTL_MS: u64 = (1 << 40) - 1;
 
-/// The greatest number of a sequential node. It is the last one with ten digits, so that names sort as numbers do.
-/// ZooKeeper's counter turns negative after 2,147,483,647.
-const LAST_NUMBER: u64 = 9_999_999_999;
+/// The greatest number of a sequential node. It is the last one with ten digits, so that names sort as
+/// numbers do. ZooKeeper's counter turns negative after 2,147,483,647.
+const MAX_SEQUENCE_NUMBER: u64 = 9_999_999_999;
 
 impl Tree {
-    /// Performs the operations of a session that is open, together or not at all.
+    /// Applies the operations of an open session atomically.
     pub(super) fn write(
         &mut self,
         now: Moment,
@@ -85,7 +85,7 @@ impl Tree {
         }
     }
 
-    /// The nodes that the operation may change, as they are now.
+    /// Saves the nodes that the operation may change.
     fn before(&self, operation: &Operation) -> Undo {
         let path = match operation {
             Operation::Create(Create { path, .. })
@@ -95,16 +95,16 @@ impl Tree {
             | Operation::Check { path, .. } => path,
         };
         let above = parent(path).to_owned();
-        let family = self.node(&above).cloned().map(|node| (above, node));
-        Undo { family, path: path.clone(), node: self.node(path).cloned() }
+        let parent_node = self.node(&above).cloned().map(|node| (above, node));
+        Undo { parent_node, path: path.clone(), node: self.node(path).cloned() }
     }
 
     fn undo(&mut self, undo: Undo) {
         self.take(&undo.path);
         if let (Some(node), Ok(path)) = (undo.node, Path::try_from(undo.path)) {
-            self.place(path, node);
+            self.insert_node(path, node);
         }
-        if let Some((above, node)) = undo.family {
+        if let Some((above, node)) = undo.parent_node {
             self.nodes.update_at(|other| other.order(&above), |now| *now = node);
         }
     }
@@ -136,7 +136,7 @@ impl Tree {
             Operation::SetAcl { path, acl, expected } => {
                 let acl = resolve(acl, &caller.identities)?;
                 let node = self.named(path)?;
-                self.has_room_for(acl.iter())?;
+                self.check_acl_size(acl.iter())?;
                 permit(&node.acl, &caller.identities, Permissions::ADMIN)?;
                 is_version(node.acl_version, *expected)?;
                 let change = |node: &mut Node| {
@@ -163,14 +163,14 @@ impl Tree {
         changes: &mut Vec<Noted>,
     ) -> Result<Outcome, Error> {
         let is_valid = create.path.starts_with('/')
-            && !matches!(create.lifetime, Lifetime::Ttl(ms) if !(1..=LONGEST_TTL_MS).contains(&ms));
+            && !matches!(create.lifetime, Lifetime::Ttl(ms) if !(1..=MAX_TTL_MS).contains(&ms));
         is_valid.then_some(()).ok_or(Error::BadArguments)?;
         let over = parent(&create.path);
         let acl = resolve(&create.acl, &caller.identities)?;
         let above = self.node(over).ok_or(Error::NoNode)?;
         permit(&above.acl, &caller.identities, Permissions::CREATE)?;
         let path = match create.sequential {
-            true if above.births > LAST_NUMBER => return Err(Error::QuotaExceeded),
+            true if above.births > MAX_SEQUENCE_NUMBER => return Err(Error::QuotaExceeded),
             true => format!("{}{:010}", create.path, above.births),
             false => create.path.clone(),
         };
@@ -182,14 +182,14 @@ impl Tree {
             return Err(Error::NoChildrenForEphemerals);
         }
         let kind = Kind::of(create.lifetime, caller.session);
-        self.has_room_for(acl.iter())?;
+        self.check_acl_size(acl.iter())?;
         let acl = shared(acl, above);
-        self.has_room(&path, &create.data, kind)?;
+        self.check_limits(&path, &create.data, kind)?;
         let node = Node::new(create.data.clone(), acl, kind, now.zxid, now.ms);
         let outcome = Outcome::Created { path: path.as_str().to_owned(), stat: node.stat() };
         changes.push((Change::Created(path.as_str().to_owned()), node.acl.clone()));
-        self.place(path, node);
-        self.family(over, now.zxid, 1, changes);
+        self.insert_node(path, node);
+        self.update_parent(over, now.zxid, 1, changes);
         Ok(outcome)
     }
 
@@ -217,14 +217,14 @@ impl Tree {
         self.node(path).ok_or(Error::NoNode)
     }
 
-    /// An access list takes no more bytes than data may.
-    fn has_room_for<'a>(&self, lines: impl Iterator<Item = &'a Grant>) -> Result<(), Error> {
-        let bytes: u64 = lines.map(Weigh::weight).sum();
+    /// Checks the size of an access list, which has the same limit as a node's data.
+    fn check_acl_size<'a>(&self, grants: impl Iterator<Item = &'a Grant>) -> Result<(), Error> {
+        let bytes: u64 = grants.map(Weigh::weight).sum();
         (bytes <= self.limits.data_bytes.into()).then_some(()).ok_or(Error::QuotaExceeded)
     }
 
-    /// May this node be added?
-    fn has_room(&self, path: &Path, data: &Data, kind: Kind) -> Result<(), Error> {
+    /// Checks that a new node stays within the limits.
+    fn check_limits(&self, path: &Path, data: &Data, kind: Kind) -> Result<(), Error> {
         let limits = &self.limits;
         (path.as_str().len() <= limits.path_bytes as usize).then_some(()).ok_or(Error::BadArguments)?;
         let held = match kind {
@@ -237,21 +237,21 @@ impl Tree {
         fits.then_some(()).ok_or(Error::QuotaExceeded)
     }
 
-    fn place(&mut self, path: Path, node: Node) {
+    fn insert_node(&mut self, path: Path, node: Node) {
         if let Kind::Ephemeral(session) = node.kind {
             self.ephemerals.insert(Held { session, path: path.clone() }, ());
             self.sessions.update(&session, |session| session.ephemerals += 1);
         }
-        if node.kind.is_passing() {
+        if node.kind.is_reapable() {
             self.passing.insert(path.clone(), ());
         }
         self.nodes.insert(path, node);
     }
 
-    /// Removes a node, and whatever refers to it but its parent's count.
+    /// Removes a node and its index entries, but leaves its parent's child count unchanged.
     fn take(&mut self, path: &str) -> Option<Path> {
         let (path, node) = self.nodes.remove_at(|other| other.order(path))?;
-        if node.kind.is_passing() {
+        if node.kind.is_reapable() {
             self.passing.remove(&path);
         }
         if let Kind::Ephemeral(session) = node.kind {
@@ -266,11 +266,11 @@ impl Tree {
         let Some(acl) = self.node(path).map(|node| node.acl.clone()) else { return };
         let Some(path) = self.take(path) else { return };
         changes.push((Change::Deleted(path.as_str().to_owned()), acl));
-        self.family(path.parent(), now, 0, changes);
+        self.update_parent(path.parent(), now, 0, changes);
     }
 
-    /// A child of this node was born or is gone.
-    fn family(&mut self, above: &str, now: Zxid, born: u64, changes: &mut Vec<Noted>) {
+    /// Updates a parent after a child was created (`born` is 1) or deleted (`born` is 0).
+    fn update_parent(&mut self, above: &str, now: Zxid, born: u64, changes: &mut Vec<Noted>) {
         let change = |node: &mut Node| {
             node.births += born;
             node.children = if born > 0 { node.children + 1 } else { node.children - 1 };
@@ -281,7 +281,8 @@ impl Tree {
         changes.extend(acl.map(|acl| (Change::Children(above.to_owned()), acl)));
     }
 
-    /// The leader removes a node, if it is still due: a child may have been created since the leader looked.
+    /// Removes a container or TTL node if it is still due. A child may have been created since the leader
+    /// proposed it.
     pub(super) fn reap(&mut self, now: Moment, path: &str, changes: &mut Vec<Noted>) -> Output {
         if !self.node(path).is_some_and(|node| is_due(node, now.ms)) {
             return Output::Void;

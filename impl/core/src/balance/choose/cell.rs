@@ -1,4 +1,4 @@
-//! A value that one thread replaces while others use it.
+//! A snapshot cell: one thread replaces the value while others read it.
 
 use super::Discipline;
 use crate::sync::{Arc, AtomicU64, Mutex, Ordering};
@@ -6,27 +6,28 @@ use std::marker::PhantomData;
 
 const UNPOISONED: &str = "no thread panics while it holds the lock";
 
-/// The newest value, and its version.
+/// The newest value with a version counter, so that readers take the lock only after a change.
 #[derive(Debug)]
-pub(super) struct Board<T, D> {
+pub(super) struct SnapshotCell<T, D> {
     version: AtomicU64,
     slot: Mutex<Arc<T>>,
     of: PhantomData<D>,
 }
 
-/// The value that a reader uses, and the version at which it took it.
+/// A reader's cached reference to the value, and the version at which it was read.
 #[derive(Clone, Debug)]
 pub(super) struct Held<T> {
     pub(super) value: Arc<T>,
     version: u64,
 }
 
-impl<T, D: Discipline> Board<T, D> {
+impl<T, D: Discipline> SnapshotCell<T, D> {
     pub(super) fn new(value: T) -> Self {
-        Board { version: AtomicU64::new(0), slot: Mutex::new(Arc::new(value)), of: PhantomData }
+        SnapshotCell { version: AtomicU64::new(0), slot: Mutex::new(Arc::new(value)), of: PhantomData }
     }
 
-    /// Replaces the value. The version follows, so that whoever sees it also finds the value.
+    /// Replaces the value, then increments the version, so that a reader that sees the version also finds the
+    /// value.
     pub(super) fn publish(&self, value: T) {
         let announce = || self.version.fetch_add(1, Ordering::Release);
         if !D::SWAPS_FIRST {
@@ -36,7 +37,7 @@ impl<T, D: Discipline> Board<T, D> {
         if D::SWAPS_FIRST {
             announce();
         }
-        // This may free a large snapshot, and nobody should wait for that.
+        // Dropped outside the lock, because freeing a large snapshot takes time.
         drop(old);
     }
 
@@ -47,7 +48,7 @@ impl<T, D: Discipline> Board<T, D> {
         Held { value: Arc::clone(&self.slot.lock().expect(UNPOISONED)), version }
     }
 
-    /// Takes the newest value if the version has moved. Returns whether it has.
+    /// Updates `held` if the version has changed. Returns whether it has.
     #[inline]
     pub(super) fn refresh(&self, held: &mut Held<T>) -> bool {
         let is_old = self.version.load(Ordering::Acquire) != held.version;

@@ -1,4 +1,4 @@
-//! The counters of one host. They outlive snapshots, so that a new configuration forgets nothing.
+//! The counters of one host. They outlive snapshots, so a reconfiguration keeps them.
 
 use super::{Discipline, Sound};
 use crate::balance::latency::{Decay, Latency};
@@ -9,38 +9,40 @@ use std::hint::cold_path;
 use std::marker::PhantomData;
 
 /// A snapshot as pickers use it: each host with its counters.
-pub(super) type Shown<D> = Snapshot<Arc<Load<D>>>;
+pub(super) type LiveSnapshot<D> = Snapshot<Arc<Load<D>>>;
 
 /// The requests, failures and latency of one host.
 ///
-/// The counters need no order among each other: a pick may use loads that are out of date, and the models say so.
+/// The counters use relaxed ordering: a pick may read stale loads, and the models allow for that.
 #[derive(Debug)]
-// A comparison reads the first two fields, which so share a line of the cache.
+// A comparison reads the first two fields, so they should share a cache line.
 #[repr(C)]
 pub struct Load<D = Sound> {
-    /// The lower half counts the requests; the upper one may have [`IN_TOTAL`].
+    /// The low 32 bits count the requests in flight. The high bits hold the [`IN_TOTAL`] flag.
     in_flight: AtomicU64,
     latency: AtomicU64,
-    /// The failures since the last answer.
+    /// Consecutive failures since the last success.
     failures: AtomicU64,
-    /// The [`Decay`] of [`Policy::PeakEwma`] as a word. 0 for other policies.
+    /// The [`Decay`] of [`Policy::PeakEwma`], packed into a `u64`. 0 for other policies.
     decay: AtomicU64,
-    /// The most requests at a time. 0: no limit.
+    /// The maximum number of requests in flight. 0 means no limit.
     limit: AtomicU64,
-    /// The requests to all hosts together.
+    /// The total number of requests in flight over all hosts.
     all: Arc<AtomicU64>,
     of: PhantomData<D>,
 }
 
-/// The cost of a host with requests and without a latency: more than any that is known.
+/// The cost of a busy host whose latency is unknown. It exceeds every measured cost.
 const UNKNOWN: u64 = u64::MAX >> 1;
 
-/// The host's requests are part of the total of all hosts. All threads write there, so it is kept only for a ring. Shards would not help:
-/// the bound of a ring needs the exact total, so each pick would read every shard.
+/// Flag: this host's requests count towards the total of all hosts.
+///
+/// The total is contended by all threads, so it is maintained only for the hash ring. Sharding would not
+/// help: the ring's load bound needs the exact total, so each pick would read every shard.
 const IN_TOTAL: u64 = 1 << u32::BITS;
 
 impl<D: Discipline> Load<D> {
-    /// The counters of a new host. `all` counts the requests to all hosts, if the policy needs it.
+    /// The counters of a new host. `all` is the total over all hosts, which only some policies maintain.
     pub(super) fn new(config: &Config, all: Arc<AtomicU64>) -> Self {
         Load {
             failures: AtomicU64::new(0),
@@ -53,14 +55,15 @@ impl<D: Discipline> Load<D> {
         }
     }
 
-    /// Takes new settings and keeps the counters. The next snapshot makes the settings visible to all pickers.
+    /// Applies new settings and keeps the counters. The next snapshot makes the settings visible to all
+    /// pickers.
     pub(super) fn reload(&self, config: &Config) {
         self.decay.store(decay(config), Ordering::Relaxed);
         self.limit.store(config.limit.into(), Ordering::Relaxed);
     }
 
-    /// Adds the host's requests to the total, and all later ones. The mark and the count share a word, so a request that begins or ends
-    /// at this moment is counted exactly once.
+    /// Starts counting the host's current and future requests in the total. The flag and the count share one
+    /// atomic, so a request that starts or ends concurrently is counted exactly once.
     pub(super) fn join_total(&self) {
         let before = self.in_flight.fetch_or(IN_TOTAL, Ordering::Relaxed);
         if before < IN_TOTAL {
@@ -79,34 +82,34 @@ impl<D: Discipline> Load<D> {
         Decay::from_word(self.decay.load(Ordering::Relaxed))
     }
 
-    /// The requests that the host has now.
+    /// The number of requests in flight on this host.
     #[inline]
     pub fn in_flight(&self) -> u64 {
-        // No host has 2^32 requests. A product of 32 bits needs no test for overflow.
+        // No host has 2^32 requests. Truncating lets callers multiply without an overflow check.
         u64::from(self.in_flight.load(Ordering::Relaxed) as u32)
     }
 
-    /// The requests that it failed since its last answer.
+    /// The number of consecutive failures since the host's last success.
     pub fn failures(&self) -> u64 {
         self.failures.load(Ordering::Relaxed)
     }
 
-    /// The cost by which policies compare hosts: the requests in flight. An idle host costs nothing, whatever its weight,
-    /// so that every host has its turn.
+    /// The cost by which policies compare hosts: the number of requests in flight. An idle host costs 0
+    /// whatever its weight, so that every host gets traffic.
     ///
-    /// For [`Policy::PeakEwma`] it is the latency that the next request can expect: the requests with that one, times the
-    /// latency of one.
+    /// For [`Policy::PeakEwma`] the cost is the expected latency of the next request: the requests in flight
+    /// plus one, times the estimated latency.
     #[inline(always)]
     pub fn cost(&self, now_ms: u32) -> u64 {
         self.decay().map_or_else(|| self.in_flight(), |decay| self.expected(now_ms, decay))
     }
 
-    /// The latency that the next request can expect.
+    /// The expected latency of the next request.
     #[inline(always)]
     pub(super) fn expected(&self, now_ms: u32, decay: Decay) -> u64 {
         let in_flight = self.in_flight();
         let latency = Latency::from_word(self.latency.load(Ordering::Relaxed));
-        // A host that has never answered may be tried, but by one request at a time: it may hang.
+        // A host that has never answered may be hanging, so it should get one request at a time.
         if latency.us == 0 {
             cold_path();
             return if in_flight == 0 { 1 } else { UNKNOWN + in_flight };
@@ -114,13 +117,13 @@ impl<D: Discipline> Load<D> {
         (in_flight + 1) * (u64::from(latency.at(now_ms, decay)) + 1)
     }
 
-    /// A request goes to the host, unless that has as many as it may have.
+    /// Counts a new request for the host. Returns `None` if the host is at its limit.
     #[inline]
     pub fn begin(self: &Arc<Self>) -> Option<InFlight<D>> {
         let all = &*self.all;
         let before = match self.limit.load(Ordering::Relaxed) {
             0 => self.in_flight.fetch_add(1, Ordering::Relaxed),
-            limit => take_place::<D>(&self.in_flight, limit)?,
+            limit => try_increment::<D>(&self.in_flight, limit)?,
         };
         if before >= IN_TOTAL {
             all.fetch_add(1, Ordering::Relaxed);
@@ -128,14 +131,14 @@ impl<D: Discipline> Load<D> {
         Some(InFlight(Arc::clone(self)))
     }
 
-    /// The failures so far no longer count.
+    /// Resets the count of consecutive failures.
     pub fn forgive(&self) {
         self.failures.store(0, Ordering::Relaxed);
     }
 }
 
 impl<D: Discipline> Default for Load<D> {
-    /// The counters of a new host that may have any number of requests.
+    /// The counters of a new host without a request limit.
     fn default() -> Self {
         Load::new(&Config::default(), Arc::default())
     }
@@ -149,14 +152,14 @@ fn decay(config: &Config) -> u64 {
     Decay::of(config.policy).map_or(0, Decay::to_word)
 }
 
-/// Counts a request, if there are fewer than `limit`. Returns the word as it was before.
-fn take_place<D: Discipline>(places: &AtomicU64, limit: u64) -> Option<u64> {
+/// Increments the request count if it is below `limit`, and returns the previous value of the atomic.
+fn try_increment<D: Discipline>(counter: &AtomicU64, limit: u64) -> Option<u64> {
     let next = |taken: u64| (taken % IN_TOTAL < limit).then(|| taken + 1);
     if D::IS_ATOMIC {
-        return places.fetch_update(Ordering::Relaxed, Ordering::Relaxed, next).ok();
+        return counter.fetch_update(Ordering::Relaxed, Ordering::Relaxed, next).ok();
     }
-    let before = places.load(Ordering::Relaxed);
-    places.store(next(before)?, Ordering::Relaxed);
+    let before = counter.load(Ordering::Relaxed);
+    counter.store(next(before)?, Ordering::Relaxed);
     Some(before)
 }
 
@@ -165,12 +168,12 @@ fn take_place<D: Discipline>(places: &AtomicU64, limit: u64) -> Option<u64> {
 pub struct InFlight<D: Discipline = Sound>(Arc<Load<D>>);
 
 impl<D: Discipline> InFlight<D> {
-    /// The request has ended.
+    /// Ends the request and records its outcome.
     #[inline]
     pub fn end(self, outcome: Outcome) {
         let failures = &self.0.failures;
         match outcome {
-            // Most requests are answered, and most hosts have no failures: reading is cheaper than writing.
+            // The common case. A load is cheaper than a store to a shared cache line.
             Outcome::Answered if failures.load(Ordering::Relaxed) == 0 => {}
             Outcome::Answered => failures.store(0, Ordering::Relaxed),
             Outcome::Failed | Outcome::Late | Outcome::Abandoned => {
@@ -180,7 +183,7 @@ impl<D: Discipline> InFlight<D> {
         }
     }
 
-    /// Nobody has said how the request has ended.
+    /// Ends a request that was dropped without an outcome.
     #[cold]
     pub(super) fn abandon(self) {
         if !D::ENDS_WHEN_DROPPED {
@@ -192,11 +195,11 @@ impl<D: Discipline> InFlight<D> {
         }
     }
 
-    /// The host has answered within `us` microseconds.
+    /// Records a response time of `us` microseconds.
     pub(super) fn took(&self, us: u32, now_ms: u32) {
         if let Some(decay) = self.0.decay() {
             let after = |word| Some(Latency::from_word(word).after(us.max(1), now_ms, decay).to_word());
-            // It always succeeds, because `after` returns a value for every word.
+            // This cannot fail, because `after` always returns `Some`.
             let _ = self.0.latency.fetch_update(Ordering::Relaxed, Ordering::Relaxed, after);
         }
     }

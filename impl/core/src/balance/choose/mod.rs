@@ -1,21 +1,21 @@
-//! The balancer that threads share: one publishes what is known of the hosts, and each of the others has a picker.
+//! The thread-safe balancer: one thread publishes the state of the hosts, and every other thread has a picker.
 //!
 //! | file | what it holds |
 //! |---|---|
-//! | `board.rs` | the snapshot, and the version by which pickers notice a new one |
+//! | `cell.rs` | the current snapshot, and the version by which pickers notice a new one |
 //! | `load.rs` | the counters of one host |
 //! | `publisher.rs` | the hosts, and their changes |
-//! | `picker.rs` | a thread's own handle, and a request with its host |
-//! | `reserve.rs` | the retries that are left to all threads together |
+//! | `picker.rs` | a per-thread handle, and the guard for a picked request |
+//! | `budget.rs` | the retry budget that all threads share |
 //!
-//! A pick takes no lock unless something was published since the last pick of the same picker. An idle picker keeps one
-//! old snapshot in memory until its next pick.
+//! A pick takes no lock unless something was published since the last pick of the same picker. An idle picker
+//! keeps one old snapshot in memory until its next pick.
 
+mod budget;
 mod cell;
 mod load;
 mod picker;
 mod publisher;
-mod reserve;
 
 pub use load::{InFlight, Load};
 pub use picker::{Pick, PickRequest, Picker};
@@ -24,19 +24,20 @@ pub use publisher::Publisher;
 use super::error::Invalid;
 use super::message::Config;
 
-/// The choices on which the soundness of the shared parts rests. A test that replaces one must fail.
+/// Switches for planting concurrency defects. Production uses [`Sound`]; loom tests must fail if one is
+/// changed.
 pub trait Discipline: Send + Sync + 'static {
     /// The new snapshot is in place before its version is announced.
     const SWAPS_FIRST: bool;
-    /// A counter is changed in one step.
+    /// Counters are updated with one atomic read-modify-write.
     const IS_ATOMIC: bool;
-    /// The number by which the end of a request lowers the count of its host.
+    /// The amount by which the end of a request decrements its host's count.
     const RETURNS: u64;
     /// A request that is dropped counts as ended.
     const ENDS_WHEN_DROPPED: bool;
 }
 
-/// The choices that are right.
+/// The correct [`Discipline`], without planted defects.
 #[derive(Debug)]
 pub struct Sound;
 
@@ -47,18 +48,19 @@ impl Discipline for Sound {
     const ENDS_WHEN_DROPPED: bool = true;
 }
 
-/// A balancer without hosts: its publisher, and the first picker. Clone the picker for each thread.
+/// Creates a balancer without hosts, and returns its publisher and first picker. Clone the picker for each
+/// thread.
 ///
 /// # Errors
-/// If the configuration makes no sense.
+/// If the configuration is invalid.
 pub fn open(config: Config) -> Result<(Publisher, Picker), Invalid> {
     open_under(config)
 }
 
-/// As [`open`], under another discipline: for tests that must fail.
+/// Like [`open`], with a custom [`Discipline`]. For tests that plant a defect.
 ///
 /// # Errors
-/// If the configuration makes no sense.
+/// If the configuration is invalid.
 pub fn open_under<D: Discipline>(config: Config) -> Result<(Publisher<D>, Picker<D>), Invalid> {
     config.validate()?;
     let publisher = Publisher::new(config);

@@ -1,14 +1,14 @@
-//! A thread's own handle to the balancer, and a request with its host.
+//! A per-thread handle to the balancer, and the guard for a picked request.
 
-use super::cell::{Board, Held};
-use super::load::Shown;
-use super::reserve::Reserve;
+use super::budget::RetryBudget;
+use super::cell::{Held, SnapshotCell};
+use super::load::LiveSnapshot;
 use super::{Discipline, InFlight, Load, Sound};
 use crate::balance::error::Refused;
 use crate::balance::latency::Decay;
 use crate::balance::message::{HostId, Outcome};
-use crate::balance::policy::{Decision, Draw, Inputs, around, choose, decide_again};
-use crate::balance::reason::{Grounds, PickReason};
+use crate::balance::policy::{Decision, Draw, Inputs, choose, decide_again, rotated};
+use crate::balance::reason::{LazyReason, PickReason};
 use crate::balance::schedule::below;
 use crate::balance::snapshot::Candidate;
 use crate::sync::{Arc, AtomicU64, Ordering};
@@ -16,15 +16,15 @@ use std::fmt;
 
 /// Picks hosts for the requests of one thread.
 pub struct Picker<D: Discipline = Sound> {
-    board: Arc<Board<Shown<D>, D>>,
-    held: Held<Shown<D>>,
-    /// The last turn. Each picker begins each snapshot at a random turn, so that they do not all go to one host at
-    /// once, and so that frequent changes favour nobody.
+    cell: Arc<SnapshotCell<LiveSnapshot<D>, D>>,
+    held: Held<LiveSnapshot<D>>,
+    /// The position in the round-robin schedule. It starts at random for each picker and snapshot, so that
+    /// pickers do not all hit the same host at once, and frequent changes favour no host.
     turn: Option<u64>,
-    /// The requests to all hosts, if the policy needs to know.
+    /// The total number of requests in flight, if the policy needs it.
     all: Arc<AtomicU64>,
-    /// The retries that all pickers share.
-    reserve: Arc<Reserve<D>>,
+    /// The retry budget that all pickers share.
+    budget: Arc<RetryBudget<D>>,
 }
 
 /// The inputs of a pick. A random number is enough for most policies, and `picker.pick(random)` takes one.
@@ -32,9 +32,10 @@ pub struct Picker<D: Discipline = Sound> {
 pub struct PickRequest {
     /// A random number. All its bits are used.
     pub random: u64,
-    /// The number of the client or the object, for [`Policy::Hash`](crate::balance::Policy::Hash).
+    /// The hash key, such as a client or object id, for [`Policy::Hash`](crate::balance::Policy::Hash).
     pub key: u64,
-    /// The caller's clock in milliseconds, for [`Policy::PeakEwma`](crate::balance::Policy::PeakEwma). It may wrap.
+    /// The caller's clock in milliseconds, for [`Policy::PeakEwma`](crate::balance::Policy::PeakEwma). It may
+    /// wrap.
     pub now_ms: u32,
 }
 
@@ -45,125 +46,132 @@ impl From<u64> for PickRequest {
 }
 
 impl<D: Discipline> Picker<D> {
-    pub(super) fn new(board: Arc<Board<Shown<D>, D>>, all: Arc<AtomicU64>, reserve: Arc<Reserve<D>>) -> Self {
-        Picker { held: board.hold(), board, turn: None, all, reserve }
+    pub(super) fn new(
+        cell: Arc<SnapshotCell<LiveSnapshot<D>, D>>,
+        all: Arc<AtomicU64>,
+        budget: Arc<RetryBudget<D>>,
+    ) -> Self {
+        Picker { held: cell.hold(), cell, turn: None, all, budget }
     }
 
-    /// Picks a host for a request, which counts for the host from now on.
+    /// Picks a host for a request. The request counts as in flight on that host until the [`Pick`] ends.
     ///
     /// # Errors
     /// If no host takes new requests.
-    // Inlined, a pick stays in registers. Returned through memory, it takes twice as long.
+    // When inlined, the result stays in registers. Returning it through memory doubles the time of a pick.
     #[inline(always)]
-    pub fn pick(&mut self, ask: impl Into<PickRequest>) -> Result<Pick<D>, Refused> {
-        let ask = ask.into();
-        let (index, number) = self.choose(ask);
+    pub fn pick(&mut self, request: impl Into<PickRequest>) -> Result<Pick<D>, Refused> {
+        let request = request.into();
+        let (index, number) = self.choose(request);
         let from = &*self.held.value;
         let Some(host) = from.hosts.get(index) else { return Err(self.refusal()) };
-        // All reads come before the request is counted: on some processors a read waits for an atomic write to end.
-        let (id, grounds, can_earn) =
-            (host.id, Grounds::new(from.why, number, host.factor), self.reserve.can_earn());
+        // Do all reads before counting the request: on some processors a read waits for an earlier atomic
+        // write.
+        let (id, reason, can_earn) =
+            (host.id, LazyReason::new(from.why, number, host.factor), self.budget.can_earn());
         let earn = || {
             if can_earn {
-                self.reserve.earn();
+                self.budget.earn();
             }
         };
         let Some(running) = host.load.begin() else {
-            return self.find_room(ask.random, &[]).inspect(|_| earn());
+            return self.find_capacity(request.random, &[]).inspect(|_| earn());
         };
         earn();
-        Ok(Pick { host: id, grounds, running: Some(running) })
+        Ok(Pick { host: id, reason, running: Some(running) })
     }
 
-    /// Picks another host for a request that has failed on the hosts in `tried`; one of another zone, if it has failed on all that are
-    /// near. This uses up a part of the budget, see
-    /// [`Retries`](crate::balance::Retries).
+    /// Picks another host for a request that has failed on the hosts in `tried`. Falls back to other zones
+    /// once every host of the preferred zone has been tried. Each retry uses up part of the
+    /// [budget](crate::balance::Retries).
     ///
     /// # Errors
     /// If the request has failed on every host that takes new requests, or if the budget is spent.
-    pub fn retry(&mut self, ask: impl Into<PickRequest>, tried: &[HostId]) -> Result<Pick<D>, Refused> {
-        let ask = ask.into();
+    pub fn retry(&mut self, request: impl Into<PickRequest>, tried: &[HostId]) -> Result<Pick<D>, Refused> {
+        let request = request.into();
         self.refresh();
         let snapshot = &*self.held.value;
-        // A retry leaves the next turn alone. Otherwise the neighbour of a failing host would get all its requests, or lose its own.
-        let (turn, all) = (below(ask.random, snapshot.cycle()), self.all.load(Ordering::Relaxed));
-        let draw = Draw { random: ask.random, turn, key: ask.key, all };
-        let cost = |host: &Candidate<Arc<Load<D>>>| host.load.cost(ask.now_ms);
+        // A retry does not advance the schedule. Otherwise a failing host's neighbour would get all its
+        // requests, or lose its own.
+        let (turn, all) = (below(request.random, snapshot.cycle()), self.all.load(Ordering::Relaxed));
+        let draw = Draw { random: request.random, turn, key: request.key, all };
+        let cost = |host: &Candidate<Arc<Load<D>>>| host.load.cost(request.now_ms);
         let mut found = decide_again(snapshot, &draw, tried, cost).map(|decision| (snapshot, decision));
         if let (None, Some(far)) = (&found, snapshot.far.as_deref()) {
-            let draw = Draw { turn: below(ask.random, far.cycle()), ..draw };
+            let draw = Draw { turn: below(request.random, far.cycle()), ..draw };
             found = decide_again(far, &draw, tried, cost).map(|decision| (far, decision));
         }
         let (from, decision) = found.ok_or_else(|| snapshot.refusal().unwrap_or(Refused::Tried))?;
-        let pick = self.begin(from, decision, ask.random, tried)?;
-        if !self.reserve.take() {
+        let pick = self.begin(from, decision, request.random, tried)?;
+        if !self.budget.take() {
             pick.end(Outcome::Cancelled);
             return Err(Refused::Spent);
         }
         Ok(pick)
     }
 
-    /// Counts the request for its host; or for another one, if that has as many as it may have.
+    /// Counts the request for the chosen host, or for another one if that host is at its limit.
     fn begin(
         &self,
-        from: &Shown<D>,
+        from: &LiveSnapshot<D>,
         Decision { index, why }: Decision,
         random: u64,
         tried: &[HostId],
     ) -> Result<Pick<D>, Refused> {
         let host = &from.hosts[index];
-        let Some(running) = host.load.begin() else { return self.find_room(random, tried) };
-        Ok(Pick { host: host.id, grounds: why.into(), running: Some(running) })
+        let Some(running) = host.load.begin() else { return self.find_capacity(random, tried) };
+        Ok(Pick { host: host.id, reason: why.into(), running: Some(running) })
     }
 
-    /// The next host that has room, and counts the request: one that is near, or else any.
+    /// Counts the request for the next host that is below its limit, trying the preferred zone first.
     #[cold]
-    fn find_room(&self, random: u64, tried: &[HostId]) -> Result<Pick<D>, Refused> {
+    fn find_capacity(&self, random: u64, tried: &[HostId]) -> Result<Pick<D>, Refused> {
         let near = &*self.held.value;
         let hosts = [Some(near), near.far.as_deref()]
             .into_iter()
             .flatten()
-            .flat_map(|from| around(random, from.hosts.len()).map(move |index| &from.hosts[index]));
+            .flat_map(|from| rotated(random, from.hosts.len()).map(move |index| &from.hosts[index]));
         let mut others = hosts.filter(|host| !tried.contains(&host.id));
         let begin = |host: &Candidate<Arc<Load<D>>>| {
             host.load.begin().map(|running| Pick {
                 host: host.id,
-                grounds: PickReason::Room.into(),
+                reason: PickReason::Room.into(),
                 running: Some(running),
             })
         };
         others.find_map(begin).ok_or(Refused::Full)
     }
 
-    /// Names the host that a request would get, without counting the request.
+    /// Returns the host that a request would get, without counting the request.
     ///
     /// # Errors
     /// If no host takes new requests.
     #[inline(always)]
-    pub fn peek(&mut self, ask: impl Into<PickRequest>) -> Result<HostId, Refused> {
-        let (index, _) = self.choose(ask.into());
+    pub fn peek(&mut self, request: impl Into<PickRequest>) -> Result<HostId, Refused> {
+        let (index, _) = self.choose(request.into());
         let host = self.held.value.hosts.get(index);
         host.map(|host| host.id).ok_or_else(|| self.refusal())
     }
 
-    /// The newest snapshot. [`Snapshot::explain`](crate::balance::Snapshot::explain) says why a host gets no requests.
-    pub fn snapshot(&mut self) -> &Shown<D> {
+    /// The newest snapshot. [`Snapshot::explain`](crate::balance::Snapshot::explain) says why a host gets no
+    /// requests.
+    pub fn snapshot(&mut self) -> &LiveSnapshot<D> {
         self.refresh();
         &self.held.value
     }
 
     #[inline]
     fn refresh(&mut self) {
-        if self.board.refresh(&mut self.held) {
+        if self.cell.refresh(&mut self.held) {
             self.turn = None;
         }
     }
 
     /// Decides as [`choose`] does, from the newest snapshot.
     #[inline(always)]
-    fn choose(&mut self, ask: PickRequest) -> (usize, u64) {
+    fn choose(&mut self, request: PickRequest) -> (usize, u64) {
         self.refresh();
-        choose(&self.held.value, ask.random, Live { ask, turn: &mut self.turn, all: &self.all })
+        choose(&self.held.value, request.random, Live { request, turn: &mut self.turn, all: &self.all })
     }
 
     /// Why there is no host.
@@ -173,23 +181,23 @@ impl<D: Discipline> Picker<D> {
     }
 }
 
-/// The inputs of a picker's decision: its own turn, and the counters that all threads share.
+/// The inputs of a picker's decision: its position in the schedule, and the counters that all threads share.
 struct Live<'a> {
-    ask: PickRequest,
+    request: PickRequest,
     turn: &'a mut Option<u64>,
     all: &'a Arc<AtomicU64>,
 }
 
 impl<D: Discipline> Inputs<Arc<Load<D>>> for Live<'_> {
     #[inline(always)]
-    fn turn(self, snapshot: &Shown<D>) -> u64 {
-        let first = || below(self.ask.random, snapshot.cycle());
+    fn turn(self, snapshot: &LiveSnapshot<D>) -> u64 {
+        let first = || below(self.request.random, snapshot.cycle());
         *self.turn.insert(self.turn.map_or_else(first, |turn| snapshot.after(turn)))
     }
 
     #[inline(always)]
     fn key(&self) -> (u64, u64) {
-        (self.ask.key, self.all.load(Ordering::Relaxed))
+        (self.request.key, self.all.load(Ordering::Relaxed))
     }
 
     #[inline(always)]
@@ -199,17 +207,17 @@ impl<D: Discipline> Inputs<Arc<Load<D>>> for Live<'_> {
 
     #[inline(always)]
     fn latencies(self, decay: Decay) -> impl FnMut(&Candidate<Arc<Load<D>>>) -> u64 {
-        let now_ms = self.ask.now_ms;
+        let now_ms = self.request.now_ms;
         #[inline(always)]
         move |host| host.load.expected(now_ms, decay)
     }
 }
 
 impl<D: Discipline> Clone for Picker<D> {
-    /// A picker for another thread. It takes turns of its own.
+    /// A picker for another thread, with its own position in the round-robin schedule.
     fn clone(&self) -> Self {
-        let (board, held, reserve) = (Arc::clone(&self.board), self.held.clone(), Arc::clone(&self.reserve));
-        Picker { board, held, turn: None, all: Arc::clone(&self.all), reserve }
+        let (cell, held, budget) = (Arc::clone(&self.cell), self.held.clone(), Arc::clone(&self.budget));
+        Picker { cell, held, turn: None, all: Arc::clone(&self.all), budget }
     }
 }
 
@@ -219,15 +227,14 @@ impl<D: Discipline> fmt::Debug for Picker<D> {
     }
 }
 
-/// A request with its host. It counts for the host until it ends.
+/// A request that has been assigned a host. It counts as in flight on that host until it ends.
 ///
-/// Say how it ended with [`Pick::end`]. A pick that is dropped counts as [`Outcome::Abandoned`], because this is what
-/// happens to the request of a client that has waited too long. While its thread panics it counts as
-/// [`Outcome::Cancelled`].
+/// Report the outcome with [`Pick::end`]. A dropped pick counts as [`Outcome::Abandoned`], because a client
+/// that times out drops its request. A pick that is dropped during a panic counts as [`Outcome::Cancelled`].
 #[must_use = "a pick that is dropped at once counts as an abandoned request"]
 pub struct Pick<D: Discipline = Sound> {
     host: HostId,
-    grounds: Grounds,
+    reason: LazyReason,
     running: Option<InFlight<D>>,
 }
 
@@ -237,12 +244,12 @@ impl<D: Discipline> Pick<D> {
         self.host
     }
 
-    /// The reason why it was picked.
+    /// Why this host was picked.
     pub fn why(&self) -> PickReason {
-        self.grounds.why()
+        self.reason.why()
     }
 
-    /// The host took so many microseconds to answer, and the caller's clock shows `now_ms`. Only
+    /// Records a response time of `us` microseconds, at `now_ms` on the caller's clock. Only
     /// [`Policy::PeakEwma`](crate::balance::Policy::PeakEwma) uses it.
     pub fn took(&self, us: u32, now_ms: u32) {
         if let Some(running) = &self.running {
@@ -250,7 +257,7 @@ impl<D: Discipline> Pick<D> {
         }
     }
 
-    /// The request has ended.
+    /// Ends the request and records its outcome.
     #[inline]
     pub fn end(mut self, outcome: Outcome) {
         if let Some(running) = self.running.take() {

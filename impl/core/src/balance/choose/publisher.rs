@@ -1,8 +1,8 @@
-//! The thread that knows the hosts.
+//! The writer side of the balancer, which owns the state of the hosts.
 
-use super::cell::Board;
-use super::load::{Shown, needs_total};
-use super::reserve::Reserve;
+use super::budget::RetryBudget;
+use super::cell::SnapshotCell;
+use super::load::{LiveSnapshot, needs_total};
 use super::{Discipline, Load, Picker, Sound};
 use crate::balance::error::Invalid;
 use crate::balance::message::{Change, Config, HostId};
@@ -11,37 +11,37 @@ use crate::balance::state::Members;
 use crate::sync::{Arc, AtomicU64};
 use std::collections::BTreeMap;
 
-/// Takes note of changes, and publishes them to all pickers.
+/// Applies changes to the hosts and publishes the result to all pickers.
 #[derive(Debug)]
 pub struct Publisher<D = Sound> {
     members: Members,
     loads: BTreeMap<HostId, Arc<Load<D>>>,
-    /// The requests to all hosts, if the policy needs to know.
+    /// The total number of requests in flight, if the policy needs it.
     all: Arc<AtomicU64>,
-    board: Arc<Board<Shown<D>, D>>,
-    reserve: Arc<Reserve<D>>,
+    cell: Arc<SnapshotCell<LiveSnapshot<D>, D>>,
+    budget: Arc<RetryBudget<D>>,
 }
 
 impl<D: Discipline> Publisher<D> {
     pub(super) fn new(config: Config) -> Self {
         let members = Members::new(config);
         let empty = Snapshot::of(&members, |_| Arc::default());
-        let (board, reserve) = (Arc::new(Board::new(empty)), Arc::new(Reserve::new(config.retries)));
-        Publisher { members, loads: BTreeMap::new(), all: Arc::default(), board, reserve }
+        let (cell, budget) = (Arc::new(SnapshotCell::new(empty)), Arc::new(RetryBudget::new(config.retries)));
+        Publisher { members, loads: BTreeMap::new(), all: Arc::default(), cell, budget }
     }
 
-    /// Publishes changes, all of them in one snapshot. Returns whether they made any difference.
+    /// Applies the changes and publishes them in one snapshot. Returns whether anything changed.
     ///
-    /// A pick that begins after this uses the new snapshot. One that is under way may still use the old one.
+    /// A pick that starts after this call uses the new snapshot. A concurrent pick may still use the old one.
     pub fn publish(&mut self, changes: &[Change]) -> bool {
         let mut is_new = false;
-        self.forgive();
+        self.reset_failures_of_down_hosts();
         for change in changes {
             is_new |= self.members.note(change);
             match change {
                 Change::Hosts(_) => self.count_hosts(),
-                Change::Tick { .. } => self.forgive(),
-                // One at a time, and not all that are down: a whole site may fail at once.
+                Change::Tick { .. } => self.reset_failures_of_down_hosts(),
+                // Reset only this host. Scanning all hosts per change is quadratic when a whole site fails.
                 Change::Health { host, is_healthy: false } => {
                     self.loads.get(host).into_iter().for_each(|load| load.forgive());
                 }
@@ -50,15 +50,16 @@ impl<D: Discipline> Publisher<D> {
         }
         is_new |= self.members.settle();
         if is_new {
-            self.show();
+            self.publish_snapshot();
         }
         is_new
     }
 
-    /// Replaces the configuration for all pickers. Hosts keep their health, their latency and their counters, and spent retries stay
-    /// spent. [`Members::reload`] says what becomes of ejections and slow starts.
+    /// Replaces the configuration for all pickers. Hosts keep their health, latency and counters, and the
+    /// retry budget is not refilled. [`Members::reload`] describes the effect on ejections and slow starts.
     ///
-    /// Requests in flight go on, also above a lower limit. A larger burst of retries has to be earned by requests.
+    /// Requests in flight continue, even above a lowered limit. A larger retry burst must first be earned by
+    /// requests.
     ///
     /// ```
     /// use quorate_core::balance::{Change, Config, Host, Refused, open};
@@ -72,27 +73,27 @@ impl<D: Discipline> Publisher<D> {
     /// ```
     ///
     /// # Errors
-    /// If the configuration makes no sense. The old one then stays.
+    /// If the configuration is invalid. The old one then stays in effect.
     pub fn reload(&mut self, config: Config) -> Result<(), Invalid> {
         // An ejected host may return now.
-        self.forgive();
+        self.reset_failures_of_down_hosts();
         if self.members.reload(config)? {
             self.loads.values().for_each(|load| load.reload(&config));
-            self.reserve.reload(config.retries);
-            // A ring is published only while the total is kept.
+            self.budget.reload(config.retries);
+            // The total must be maintained for as long as a ring is published.
             if needs_total(&config) {
                 self.loads.values().for_each(|load| load.join_total());
-                self.show();
+                self.publish_snapshot();
             } else {
-                self.show();
+                self.publish_snapshot();
                 self.loads.values().for_each(|load| load.leave_total());
             }
         }
         Ok(())
     }
 
-    /// One tick of the clock: ejects the hosts that have failed too often, and lets others return. Call it at regular
-    /// intervals, for instance every second.
+    /// Advances the clock by one tick: ejects hosts that have failed too often, and readmits hosts whose
+    /// ejection has ended. Call it at regular intervals, such as once a second.
     pub fn tick(&mut self) -> bool {
         let failures = self.members.config().ejection.map_or(u64::MAX, |ejection| ejection.failures.into());
         let failing = self.loads.iter().filter(|(_, load)| load.failures() >= failures);
@@ -105,34 +106,34 @@ impl<D: Discipline> Publisher<D> {
         &self.members
     }
 
-    /// The counters of a host. A host that drains is free once nothing is in flight.
+    /// The counters of a host. A draining host can be shut down once it has no requests in flight.
     pub fn load(&self, host: HostId) -> Option<&Arc<Load<D>>> {
         self.loads.get(&host)
     }
 
-    /// Another picker.
+    /// Creates another picker.
     pub fn picker(&self) -> Picker<D> {
-        Picker::new(Arc::clone(&self.board), Arc::clone(&self.all), Arc::clone(&self.reserve))
+        Picker::new(Arc::clone(&self.cell), Arc::clone(&self.all), Arc::clone(&self.budget))
     }
 
     /// Publishes a snapshot of the hosts as they are now.
-    fn show(&self) {
-        // Both lists are in the order of the hosts' numbers.
+    fn publish_snapshot(&self) {
+        // Both maps are sorted by host id.
         let mut loads = self.loads.iter();
         let load = |id| {
             let (_, load) = loads.find(|(host, _)| **host == id).expect("every host has its counters");
             Arc::clone(load)
         };
-        self.board.publish(Snapshot::of(&self.members, load));
+        self.cell.publish(Snapshot::of(&self.members, load));
     }
 
-    /// The failures of a host do not count while it is down: they are those of earlier requests.
-    fn forgive(&self) {
+    /// Resets the failure counts of hosts that are down, because those failures come from earlier requests.
+    fn reset_failures_of_down_hosts(&self) {
         let down = self.members.iter().filter(|(_, member)| !member.is_up());
         down.filter_map(|(host, _)| self.loads.get(&host)).for_each(|load| load.forgive());
     }
 
-    /// New hosts get counters, and those of removed hosts are dropped with their last request.
+    /// Creates counters for new hosts. The counters of a removed host are freed when its last request ends.
     fn count_hosts(&mut self) {
         let members = &self.members;
         self.loads.retain(|host, _| members.get(*host).is_some());

@@ -10,38 +10,39 @@ use serde::{Deserialize, Serialize};
 /// The comparison of a selector with a value.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Comparison {
-    /// What it looks at.
+    /// The field that is compared.
     pub selector: Selector,
-    /// What must be true of it.
+    /// The condition on the field.
     pub operator: Operator,
-    /// The opposite must be true: `!=`, `not in`. Of several checks, the opposite must be true of one.
+    /// Negates the operator: `!=`, `not in`. For an instance with several checks, one check must meet the
+    /// negation.
     pub is_negated: bool,
 }
 
-/// What can be true of a value.
+/// A condition on a field.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Operator {
-    /// It is this one. A number is written in decimal.
+    /// The field equals this value. Numbers are written in decimal.
     Equals(String),
-    /// It has this tag, key or part.
+    /// The field contains this tag, key or substring.
     Contains(String),
-    /// A part of it matches a regular expression.
+    /// A substring of the field matches a regular expression.
     Matches(Pattern),
-    /// It has nothing in it.
+    /// The field is empty.
     IsEmpty,
 }
 
-/// The reason why there is no such filter.
+/// Why a filter is invalid.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Invalid {
-    /// A selector that is not known.
-    #[error("there is no selector {0}; the known ones are {KNOWN}")]
+    /// The selector is unknown.
+    #[error("unknown selector {0}; expected one of {KNOWN}")]
     Selector(String),
-    /// An operator that makes no sense for this selector.
-    #[error("{0} has no such operator; it has {1}")]
+    /// The selector does not support the operator. The text lists the supported ones.
+    #[error("{0} does not support this operator; it supports {1}")]
     Operator(Selector, &'static str),
-    /// A number is compared with this.
-    #[error("{0} is a whole number, and {1:?} is none")]
+    /// A numeric selector is compared with a value that is not an integer.
+    #[error("{0} expects an integer, got {1:?}")]
     Number(Selector, String),
     /// A value is too long.
     #[error("a value has more than 512 bytes")]
@@ -49,13 +50,13 @@ pub enum Invalid {
     /// There are too many comparisons.
     #[error("there are more than 64 comparisons")]
     Many,
-    /// An operator lacks an operand, or an operand its operator.
-    #[error("an operator lacks an operand, or an operand its operator")]
+    /// The parts do not form one postfix expression.
+    #[error("an operator is missing an operand, or two operands have no operator")]
     Operands,
 }
 
 impl Operator {
-    /// Is it true of this text?
+    /// Whether the condition holds for this text.
     pub fn holds(&self, text: &str) -> bool {
         match self {
             Operator::Equals(value) => text == value,
@@ -65,12 +66,12 @@ impl Operator {
         }
     }
 
-    /// Is it true of this number?
+    /// Whether the condition holds for this number.
     pub fn holds_for_number(&self, number: u32) -> bool {
         matches!(self, Operator::Equals(value) if value.parse() == Ok(i64::from(number)))
     }
 
-    /// The value that it compares with.
+    /// The operator's argument.
     fn value(&self) -> &str {
         match self {
             Operator::Equals(value) | Operator::Contains(value) => value,
@@ -81,10 +82,11 @@ impl Operator {
 }
 
 impl Comparison {
-    /// Does it make sense?
+    /// Checks that the comparison is valid.
     ///
     /// # Errors
-    /// If the selector does not have this operator, or if the value is too long, or not a number where one is needed.
+    /// If the selector does not support the operator, the value is too long, or a numeric selector gets a
+    /// non-integer.
     pub fn validate(&self) -> Result<(), Invalid> {
         use Operator::{Contains, Equals, IsEmpty};
         let Comparison { selector, operator, .. } = self;

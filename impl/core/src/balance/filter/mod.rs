@@ -1,8 +1,8 @@
-//! Filters for the instances of the registry, as Consul has them: `Service.Meta.env == prod and v2 in Service.Tags`.
+//! Consul's filter expressions for registry instances: `Service.Meta.env == prod and v2 in Service.Tags`.
 //!
-//! A [`Filter`] is plain data. It travels in a [question](super::registry::Query::Filtered), and a server
-//! evaluates it. The package `quorate-filter` reads one from text, and `to_string` gives the text back. In a filter
-//! that is built by hand, operands stand before their operator:
+//! A [`Filter`] is plain data. A client sends it in a [query](super::registry::Query::Filtered), and a server
+//! evaluates it. The crate `quorate-filter` parses one from text, and `to_string` prints it. To build a
+//! filter by hand, list its parts in postfix order:
 //!
 //! ```
 //! use quorate_core::balance::filter::{Comparison, Filter, Operator, Part, Selector};
@@ -20,7 +20,7 @@
 //!
 //! # Selectors
 //!
-//! A selector has two names: that of Consul's `/health/service`, and that of `/catalog/service`.
+//! Most selectors have two names: one from Consul's `/health/service` and one from `/catalog/service`.
 //!
 //! | selector | in the catalog | operators |
 //! |---|---|---|
@@ -34,21 +34,23 @@
 //! | `Checks` | | `is empty` |
 //! | `Checks.CheckID`, `Checks.Status` | | `==`, `!=`, `in`, `contains`, `matches` |
 //!
-//! Each operator but `==` and `!=` also has a negated form: `not in`, `is not empty`. On a text, `in` and `contains`
-//! look for a part of it.
+//! Every operator has a negated form, such as `!=`, `not in` and `is not empty`. On a string, `in` and
+//! `contains` test for a substring.
 //!
-//! * **An instance has several checks**, and one that meets the comparison is enough. So `Checks.Status != critical`
-//!   holds if any check is not critical, and `not Checks.Status == critical` if none is.
-//! * **An instance that is out of service** has one more check, which is critical: `_service_maintenance:` with the
-//!   instance's id.
-//! * **A key that an instance lacks** equals nothing and contains nothing.
+//! * **An instance can have several checks.** A comparison holds if any of them matches. So
+//!   `Checks.Status != critical` holds if any check is not critical, and `not Checks.Status == critical` if
+//!   none is.
+//! * **An instance in maintenance** has an additional critical check, named `_service_maintenance:` followed
+//!   by the instance's id.
+//! * **A missing metadata key** equals nothing and contains nothing.
 //!
 //! # Limits
 //!
-//! A filter has at most 64 comparisons, and a value at most 512 bytes. Filters also arrive in messages, so the data
-//! is a list and not a tree: no filter, however deep, can exhaust the stack.
+//! A filter has at most 64 comparisons, and a value at most 512 bytes. Filters arrive in network messages, so
+//! they are stored as a flat list and not as a tree: deep nesting cannot overflow the stack.
 //!
-//! Sources: Consul's documentation of filtering and of the health and catalog endpoints; the grammar of `go-bexpr`.
+//! Sources: Consul's documentation of filtering and of the health and catalog endpoints; the grammar of
+//! `go-bexpr`.
 
 mod comparison;
 mod pattern;
@@ -62,38 +64,37 @@ pub use selector::Selector;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// The most comparisons of a filter. So many results fit into a word.
+/// The maximum number of comparisons in a filter, so that their results fit into a `u64`.
 pub const MAX_COMPARISONS: usize = 64;
 
-/// The longest value that something is compared with, in bytes. No word of the registry is longer.
+/// The maximum length of a compared value, in bytes. No string in the registry is longer.
 pub const MAX_VALUE_BYTES: usize = 512;
 
-/// A part of a filter.
+/// One element of a filter in postfix order.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Part {
     /// An operand.
     Test(Comparison),
-    /// The operand before it does not hold.
+    /// Negates the preceding operand.
     Not,
-    /// Both operands before it hold.
+    /// Both preceding operands hold.
     And,
-    /// One of the two operands before it holds.
+    /// At least one of the two preceding operands holds.
     Or,
 }
 
-/// An expression that holds for some instances and not for others. The default has no parts, and holds for all.
+/// A predicate on instances. The default filter is empty and matches every instance.
 ///
-/// Cloning it copies nothing.
+/// Clones share their data.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 #[serde(try_from = "Vec<Part>")]
 pub struct Filter(Arc<[Part]>);
 
 impl Filter {
-    /// A filter with these parts, in which operands stand before their operator. A double negation is left out.
+    /// Builds a filter from parts in postfix order. Double negations are removed.
     ///
     /// # Errors
-    /// If an operator lacks an operand or an operand its operator, if there are more than 64 comparisons, or if one
-    /// of them makes no sense.
+    /// If the parts do not form one expression, there are more than 64 comparisons, or a comparison is invalid.
     pub fn new(parts: impl IntoIterator<Item = Part>) -> Result<Filter, Invalid> {
         let mut kept = Vec::new();
         let (mut comparisons, mut operands) = (0, 0_usize);
@@ -120,14 +121,15 @@ impl Filter {
         if operands > 1 { Err(Invalid::Operands) } else { Ok(Filter(kept.into())) }
     }
 
-    /// The parts, in which operands stand before their operator.
+    /// The parts, in postfix order.
     pub fn parts(&self) -> &[Part] {
         &self.0
     }
 
-    /// Does it hold where `meets` says which comparisons do?
+    /// Evaluates the filter, calling `meets` to evaluate each comparison.
     pub fn holds(&self, mut meets: impl FnMut(&Comparison) -> bool) -> bool {
-        // The results that wait for their operator, the last one in the lowest bit. `new` has counted them.
+        // The operand stack, with its top in the lowest bit. `new` has checked that it cannot overflow or
+        // underflow.
         let mut results = 0_u64;
         for part in self.parts() {
             results = match part {

@@ -1,18 +1,18 @@
-//! Regular expressions, as tables.
+//! Regular expressions, compiled to transition tables.
 
 use serde::{Deserialize, Serialize};
 
-/// The state in which no match can follow.
+/// The dead state, from which no match is possible.
 const NONE: u16 = 0;
 /// The state after a match.
 const MATCH: u16 = 1;
-/// The state before the first byte. It has the first row.
+/// The start state, which has the first row of the table.
 const FIRST: u16 = 2;
 
-/// A regular expression, ready to be evaluated: a deterministic automaton.
+/// A regular expression, compiled to a deterministic automaton.
 ///
-/// A core reads no syntax of regular expressions. `quorate-filter` does so once for each question, and a server only
-/// walks through the table: its time depends on the length of the text, whatever the expression is.
+/// The core does not parse regular expressions. `quorate-filter` compiles one once per query, and a server only
+/// follows the table, in time linear in the length of the text.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Pattern {
     text: String,
@@ -21,21 +21,22 @@ pub struct Pattern {
 }
 
 impl Pattern {
-    /// The expression that is written `text`.
+    /// A pattern with the source `text` and this transition table.
     ///
-    /// `columns` has a column for each byte. `rows` has a row for each state: the state after a byte of each column,
-    /// and last the state after the end of the text. State 0 stands for no match and state 1 for a match, and neither
-    /// has a row. State 2 is the first, and has the first row. What the table lacks is no match.
+    /// `columns` maps each byte to a column. `rows` has one row per state, with the next state for each
+    /// column followed by the next state at the end of the text. State 0 means no match and state 1 a match;
+    /// neither has a row. State 2 is the start state and has the first row. A missing table entry means no
+    /// match.
     pub fn new(text: String, columns: Vec<u8>, rows: Vec<Vec<u16>>) -> Pattern {
         Pattern { text, columns, rows }
     }
 
-    /// The expression as it is written.
+    /// The source text of the expression.
     pub fn text(&self) -> &str {
         &self.text
     }
 
-    /// Does it match a part of `text`?
+    /// Whether the expression matches a substring of `text`.
     pub fn is_match(&self, text: &str) -> bool {
         let after = |state: u16, byte: Option<u8>| {
             let Some(row) = state.checked_sub(FIRST) else { return state };

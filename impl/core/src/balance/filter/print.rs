@@ -1,4 +1,4 @@
-//! The text of a filter.
+//! Printing a filter in Consul's syntax.
 
 use super::{
     Filter, Part,
@@ -7,7 +7,7 @@ use super::{
 };
 use std::fmt::{self, Display, Formatter, Write};
 
-/// A text in quotes.
+/// Displays a string as a quoted literal.
 struct Quoted<'t>(&'t str);
 
 impl Display for Quoted<'_> {
@@ -17,7 +17,7 @@ impl Display for Quoted<'_> {
             match letter {
                 '\\' => f.write_str(r"\\"),
                 '\n' => f.write_str(r"\n"),
-                // Consul ends a text at the first quotation mark, even behind a backslash.
+                // Consul ends a string at the first quotation mark, even after a backslash.
                 '"' => f.write_str(r"\x22"),
                 _ => f.write_char(letter),
             }?;
@@ -48,7 +48,7 @@ impl Display for Selector {
     }
 }
 
-/// Can it stand behind a dot?
+/// Whether the key is an identifier, which can follow a dot without quotes.
 fn is_name(key: &str) -> bool {
     key.starts_with(|first: char| first.is_ascii_alphabetic())
         && key.chars().all(|letter| letter.is_ascii_alphanumeric() || letter == '_')
@@ -69,7 +69,7 @@ impl Display for Comparison {
     }
 }
 
-/// How closely the last operator of a text binds.
+/// The precedence of an expression's outermost operator.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Binding {
     Or,
@@ -78,7 +78,7 @@ enum Binding {
     Nothing,
 }
 
-/// The text, in parentheses unless it binds at least so closely.
+/// The text, in parentheses if its precedence is below `least`.
 fn enclosed((text, binding): (String, Binding), least: Binding) -> String {
     if binding < least { format!("({text})") } else { text }
 }
@@ -89,7 +89,7 @@ impl Display for Filter {
         for part in self.parts() {
             let last = if let Part::Test(_) = part { None } else { texts.pop() };
             let both = |own, closer, word, first: Option<_>, last| {
-                // Operators of one kind are taken from the left.
+                // Binary operators are left-associative.
                 let first = first.map(|first| enclosed(first, own)).unwrap_or_default();
                 (format!("{first} {word} {}", enclosed(last, closer)), own)
             };

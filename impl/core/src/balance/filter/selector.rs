@@ -1,8 +1,8 @@
-//! The selectors: what a comparison can look at.
+//! Selectors: the fields that a comparison can test.
 
 use serde::{Deserialize, Serialize};
 
-/// A part of an instance, or of its health checks.
+/// A field of an instance or of its health checks.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Selector {
     /// `Service.Service`: the name of the service.
@@ -13,7 +13,7 @@ pub enum Selector {
     Address,
     /// `Service.Port`: its port.
     Port,
-    /// `Service.Weights.Passing`: its share of the requests.
+    /// `Service.Weights.Passing`: its load-balancing weight.
     Weight,
     /// `Service.Tags`: its tags.
     Tags,
@@ -29,14 +29,13 @@ pub enum Selector {
     CheckStatus,
 }
 
-/// The names that an error lists.
+/// The selector names that the error for an unknown selector lists.
 pub(super) const KNOWN: &str = "\
     Service.Service, Service.ID, Service.Address, Service.Port, Service.Weights.Passing, Service.Tags, Service.Meta, \
     Service.Meta.<key>, Checks, Checks.CheckID and Checks.Status";
 
 impl Selector {
-    /// The selector with this name, which is given in parts: `Service.Port` is `["Service", "Port"]`. `None` if there
-    /// is none.
+    /// Looks up a selector by the components of its name: `Service.Port` is `["Service", "Port"]`.
     pub fn named(path: &[&str]) -> Option<Selector> {
         Some(match path {
             ["Service", "Service"] | ["ServiceName"] => Selector::Service,

@@ -1,32 +1,34 @@
-//! The words between a health check, its instance, and the server that has it.
+//! The settings of a health check, and its messages to and from the instance and the hosting server.
 
 use quorate_machine::NodeId;
 use serde::{Deserialize, Serialize};
 
-/// The instance that is checked, as the other party of the probes.
+/// The node id of the checked instance, to which probes are sent.
 pub const INSTANCE: NodeId = NodeId(1);
 
-/// One registration of an instance. A later one has a greater number, for example its place in the log.
+/// Identifies one registration of an instance. Later registrations have greater numbers, such as their log
+/// index.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Incarnation(pub u64);
 
 /// The health of an instance, and the result of one probe.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Status {
-    /// It is well.
+    /// The instance is healthy.
     Passing,
-    /// It works, and somebody should look at it.
+    /// The instance works, but needs attention.
     Warning,
-    /// It does not work. It gets no requests.
+    /// The instance does not work and gets no requests.
     Critical,
 }
 
-/// The way in which a check learns about its instance.
+/// Where a check gets its results.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Source {
-    /// It probes the instance, by HTTP, TCP or gRPC: the shell knows how.
+    /// The check probes the instance. The I/O shell chooses the transport: HTTP, TCP or gRPC.
     Probes,
-    /// The instance reports by itself, before a time is over. A report is taken at its word: thresholds do not apply.
+    /// The instance reports its own status before a deadline, as in a TTL check. Thresholds do not apply to
+    /// reports.
     Reports,
 }
 
@@ -35,26 +37,28 @@ pub enum Source {
 pub struct Config {
     /// Where results come from.
     pub source: Source,
-    /// Failures in a row after which an instance is critical.
+    /// The number of consecutive failures after which an instance is critical.
     pub failures: u8,
-    /// Failures in a row after which an instance that was passing is in warning. Not less than `failures`: never.
+    /// The number of consecutive failures after which a passing instance is in warning. No effect unless
+    /// below `failures`.
     pub warnings: u8,
-    /// Good results in a row after which an instance is no longer critical.
+    /// The number of consecutive successes after which an instance is no longer critical.
     pub successes: u8,
-    /// An instance that has become critical so often is held there until it has not failed for `calm_ms`. 0: never.
+    /// Flap damping: an instance that has become critical this many times stays critical until it has had no
+    /// failure for `calm_ms`. 0 disables it.
     pub falls: u8,
     /// The time between two probes.
     pub interval_ms: u32,
-    /// The time that a probe may take; with [`Source::Reports`], the time in which the next report must come.
+    /// The probe timeout. With [`Source::Reports`], the deadline for the next report.
     pub timeout_ms: u32,
-    /// The time without a failure after which earlier falls are forgotten.
+    /// The time without a failure after which the flap count is reset.
     pub calm_ms: u32,
-    /// The time after which an instance that stays critical is to be removed. 0: it stays.
+    /// The time after which an instance that stays critical is deregistered. 0 means never.
     pub reap_ms: u32,
 }
 
 impl Default for Config {
-    /// A probe every 10 seconds, which may take 5. Two failures, or two good results, decide, and a single failure changes nothing.
+    /// A probe every 10 seconds with a timeout of 5. Two consecutive failures or successes change the status.
     fn default() -> Config {
         Config {
             source: Source::Probes,
@@ -70,66 +74,69 @@ impl Default for Config {
     }
 }
 
-/// Names a probe. A later one has a greater number.
+/// A probe's id. Later probes have greater ids.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Probe(pub u64);
 
 /// A message between the check and its instance.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum ProbeMessage {
-    /// To the instance.
+    /// To the instance: a probe.
     Probe(Probe),
-    /// The result of this probe. The shell makes one of whatever it got: a response, or a refused connection.
+    /// The result of this probe. The I/O shell derives the status from the response or the connection error.
     Answer(Probe, Status),
 }
 
-/// News for the check.
+/// A request to a health check.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum HealthRequest {
-    /// The registry has the instance. A check is told so when it begins, also after a restart of its server, at every later
-    /// registration, and whenever the registry has another status. If that is not what the check knows, it says again what it
-    /// knows: a report of an earlier life may have arrived late. Otherwise, to be told twice changes nothing.
+    /// The instance is registered with this status.
     ///
-    /// A check that begins knows of no registration that has ended. So its first order has to say what the registry has now, and
-    /// no earlier order may follow it.
+    /// Send this when the check starts (also after a server restart), on every later registration, and
+    /// whenever the status in the registry changes. If that status differs from the check's own, the check
+    /// announces its own again, because a report from before a restart may have arrived late. Otherwise a
+    /// repetition has no effect.
+    ///
+    /// A new check does not know which registrations have ended. So its first request must reflect the
+    /// registry's current state, and no older request may follow.
     Registered {
         /// The registration.
         incarnation: Incarnation,
         /// The status that the registry has.
         status: Status,
-        /// Greater than the number of any probe in an earlier life of this server: the time in milliseconds will do.
+        /// Must exceed every probe id used before this server restarted. The time in milliseconds will do.
         probe: u64,
     },
     /// The registry no longer has the instance.
     Removed(Incarnation),
-    /// The instance has reported. This is answered.
+    /// The instance has reported its status. The response is a [`ReportReply`].
     Report(Incarnation, Status),
 }
 
 /// The answer to a report.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum ReportReply {
-    /// It counts.
+    /// The report was accepted.
     Counted,
-    /// There is no such registration, or its check does not wait for reports.
+    /// There is no such registration, or its check uses probes.
     Unknown,
 }
 
-/// An announcement of the check.
+/// An output of a health check.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Notice {
-    /// A result has counted. `None`: the instance was silent for too long.
+    /// A result was counted. `None` means a timeout.
     Counted(Option<Status>),
-    /// The instance has another status now, which the registry should have.
+    /// The instance's status has changed and should be reported to the registry.
     Became {
         /// The registration.
         incarnation: Incarnation,
         /// The status.
         status: Status,
     },
-    /// Earlier falls are forgotten.
+    /// The flap count was reset.
     Calm,
-    /// The instance was critical for the whole time: the registry should remove this registration.
+    /// The instance has been critical for [`Config::reap_ms`], so the registry should remove this registration.
     Reap(Incarnation),
 }
 
@@ -138,10 +145,10 @@ pub enum Notice {
 pub enum Timer {
     /// The next probe is due.
     Next,
-    /// The probe has taken too long, or a report did not come in time.
+    /// The timeout of a probe, or the deadline for the next report.
     Deadline,
-    /// The instance has not failed for a while.
+    /// The instance has had no failure for [`Config::calm_ms`].
     Calm,
-    /// The instance was critical for too long.
+    /// The instance has been critical for [`Config::reap_ms`].
     Reap,
 }

@@ -1,21 +1,23 @@
-//! One health check: it probes an instance, or waits for its reports, and says when the instance is up.
+//! One health check, which probes an instance or waits for its reports, and decides its status.
 //!
-//! A registry keeps the status of every instance, so that all servers agree on it. One server has the check. It is told what
-//! the registry knows ([`HealthRequest::Registered`]), and says what the registry should know ([`Notice::Became`]). A
-//! [`Reporter`](super::Reporter) translates in both directions.
+//! The registry stores every instance's status, so that all servers agree on it. One server runs the check.
+//! The check receives the registry's state ([`HealthRequest::Registered`]) and announces status changes
+//! ([`Notice::Became`]). A [`Reporter`](super::Reporter) translates in both directions.
 //!
-//! * **Thresholds.** An instance is critical after some failures in a row, and leaves that after some good results in a row.
-//!   This holds from the first result on: a new instance is critical until it has passed.
-//! * **Flaps.** An instance that falls again and again is held critical until it has not failed for a while.
-//! * **Late answers.** A result counts only if it answers the probe under way. One of an earlier probe, an earlier
-//!   registration or an earlier life of the server is ignored.
-//! * **Removal.** An instance that stays critical for the whole time that is configured is to be removed ([`Notice::Reap`]).
-//! * **A crowd.** Checks that begin together spread over a whole interval ([`Health::delay_ms`]).
-//! * **Memory.** A check with its driver takes at most 200 bytes if [`Driver::shrink_to_fit`](quorate_machine::Driver::shrink_to_fit)
-//!   is called after each input, and at most 400 otherwise.
+//! * **Thresholds.** Consecutive failures make an instance critical, and consecutive successes make it
+//!   recover. The thresholds apply from the first result: a new instance is critical until it has passed.
+//! * **Flapping.** An instance that repeatedly becomes critical is held critical until it stops failing for a
+//!   while.
+//! * **Late results.** A result counts only if it answers the probe in flight. Results of an earlier probe,
+//!   of an earlier registration, or from before a server restart are ignored.
+//! * **Removal.** An instance that stays critical for [`Config::reap_ms`] is deregistered ([`Notice::Reap`]).
+//! * **Jitter.** Checks that start together spread their first probes over one interval ([`Health::delay_ms`]).
+//! * **Memory.** A check with its driver takes at most 200 bytes if
+//!   [`Driver::shrink_to_fit`](quorate_machine::Driver::shrink_to_fit) is called after each input, and at
+//!   most 400 otherwise.
 //!
-//! Sources: Consul's documentation of health checks; consul#10256 and consul-esm#315 (thresholds that do not hold for the
-//! first result, or count twice); consul#2890 (flapping); envoy#4132 (first probes all at once).
+//! Sources: Consul's documentation of health checks; consul#10256 and consul-esm#315 (thresholds that do not
+//! hold for the first result, or count twice); consul#2890 (flapping); envoy#4132 (first probes all at once).
 //!
 //! ```
 //! use quorate_core::balance::health::{Config, Health, INSTANCE, Incarnation, Notice, HealthRequest, Status, Timer, ProbeMessage};
@@ -27,7 +29,7 @@
 //! let registered = HealthRequest::Registered { incarnation: Incarnation(1), status: Status::Critical, probe: 0 };
 //! check.request(RequestId(0), registered, &mut out);
 //!
-//! // The shell probes the instance when it is asked to, and hands the result back.
+//! // The I/O shell sends the probe and passes the result back.
 //! check.timer(Timer::Next, &mut out);
 //! let Some(Output::Send { to: INSTANCE, message: ProbeMessage::Probe(probe) }) =
 //!     out.iter().find(|output| matches!(output, Output::Send { .. }))
@@ -50,26 +52,27 @@ pub use message::{
 use quorate_machine::{Effects, Input, Machine, NodeId};
 use serde::{Deserialize, Serialize};
 
-/// The check of one instance. It has no disk: the registry has the status, and a check that starts anew counts from 0.
+/// The health check of one instance. Nothing is persisted: the registry has the status, and counters restart
+/// at 0.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Health {
     config: Config,
-    /// The latest registration that it was told of.
+    /// The latest registration that the check knows of.
     incarnation: Incarnation,
-    /// `None`: the instance is not registered.
+    /// `None` if the instance is not registered.
     status: Option<Status>,
     /// The last probe.
     probe: Probe,
     /// The last probe has no result yet.
     is_awaited: bool,
-    /// The instance was not probed since it was registered.
+    /// The instance has not been probed since it was registered.
     is_new: bool,
-    /// Good results in a row, and failures in a row. One of them is 0.
+    /// Consecutive successes and consecutive failures. At least one of the two is 0.
     good: u8,
     failed: u8,
-    /// How often it became critical since the last calm.
+    /// The flap count: how often the instance has become critical since the last reset.
     falls: u8,
-    /// A time of calm was over while it failed. The next one begins with its first good result.
+    /// [`Timer::Calm`] fired while the instance was failing. The next result restarts the timer.
     is_restless: bool,
 }
 
@@ -79,15 +82,16 @@ impl Health {
         self.status
     }
 
-    /// Is the instance held critical because it has fallen too often?
+    /// Whether the instance is held critical because it has flapped too often.
     pub fn is_held(&self) -> bool {
         self.config.falls > 0 && self.falls >= self.config.falls && self.status == Some(Status::Critical)
     }
 
-    /// The time that `timer` has to run from now on, in milliseconds. `random` is any number, anew each time.
+    /// The duration to set for `timer`, in milliseconds. Pass a fresh random number each time.
     ///
-    /// The first probe comes at any moment of the first interval, and each later one up to an eighth of an interval earlier or
-    /// later. An instance that stays critical is probed up to four times more rarely.
+    /// The first probe comes at a random point of the first interval. Later probes have a jitter of an eighth
+    /// of the interval in either direction. The interval grows up to fourfold while an instance stays
+    /// critical.
     pub fn delay_ms(&self, timer: Timer, random: u64) -> u64 {
         let interval = u64::from(self.config.interval_ms.max(1));
         match timer {
@@ -167,7 +171,7 @@ impl Health {
         }
     }
 
-    /// Takes a result; `None` if there is none in time.
+    /// Counts a result; `None` is a timeout.
     fn count(&mut self, result: Option<Status>, effects: &mut Effects<Self>) {
         let Some(before) = self.status else { return };
         effects.publish(Notice::Counted(result));
@@ -207,8 +211,9 @@ impl Health {
         }
     }
 
-    /// Has it had as many good results in a row as it needs? If it is critical all the same, it is held.
-    fn is_well(&self) -> bool {
+    /// Whether the success threshold is met. An instance that meets it and is still critical is held for
+    /// flapping.
+    fn has_recovered(&self) -> bool {
         let reports = self.config.source == Source::Reports;
         self.good >= if reports { 1 } else { self.config.successes.max(1) }
     }
@@ -228,16 +233,17 @@ impl Health {
                     effects.set_timer(Timer::Next);
                 }
             }
-            // It has failed last, and was silent since then. The next good result starts the timer again.
+            // The last result was a failure, so the instance is not stable yet. The next result restarts the
+            // timer.
             Timer::Calm if self.failed > 0 => self.is_restless = true,
             Timer::Calm => {
                 self.falls = 0;
                 effects.publish(Notice::Calm);
             }
-            // Asked again after another such time, until the registry has removed it. An instance that is well again, and only
-            // held, stays.
+            // The notice repeats until the registry removes the instance. An instance that has recovered, and
+            // is only held for flapping, is not removed.
             Timer::Reap if self.status == Some(Status::Critical) => {
-                if !self.is_well() {
+                if !self.has_recovered() {
                     effects.publish(Notice::Reap(self.incarnation));
                 }
                 self.begin_to_reap(effects);
@@ -299,8 +305,11 @@ impl Machine for Health {
 
     fn check_invariants(&self) {
         let Health { good, failed, is_awaited, status, .. } = self;
-        assert!(*good == 0 || *failed == 0, "{good} good results and {failed} failures, both in a row");
-        assert!(!is_awaited || status.is_some(), "a probe of an instance that is not registered is awaited");
+        assert!(
+            *good == 0 || *failed == 0,
+            "{good} consecutive successes and {failed} consecutive failures at once"
+        );
+        assert!(!is_awaited || status.is_some(), "a probe is in flight for an unregistered instance");
     }
 }
 

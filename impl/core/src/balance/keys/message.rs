@@ -1,11 +1,11 @@
-//! The commands that enter the log, their outputs, and the questions that change nothing.
+//! The commands that enter the log, their outputs, and read-only queries.
 
 use crate::pages::Key;
 use quorate_machine::Weigh;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// Names a session: the entry that opened it.
+/// A session's id: the index of the entry that opened it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct SessionId(pub u64);
 
@@ -22,52 +22,53 @@ impl Weigh for SessionId {}
 pub enum Command {
     /// Opens a session.
     Open {
-        /// How long its keys rest after its end; at most [`LONGEST_DELAY_MS`](super::MAX_DELAY_MS).
+        /// The lock-delay: how long the session's keys cannot be acquired after it ends. Capped at
+        /// [`MAX_DELAY_MS`](super::MAX_DELAY_MS).
         delay_ms: u32,
-        /// Its keys are deleted when it ends, and not only free.
+        /// Whether the session's keys are deleted when it ends, instead of only being released.
         deletes: bool,
     },
-    /// Ends a session: its client wishes so, or nothing was heard of it, or its health check fails.
+    /// Ends a session: on its client's request, after a timeout, or because its health check fails.
     End {
         /// The session.
         session: SessionId,
         /// The time.
         at_ms: u64,
     },
-    /// Writes a value. If the key is held, it stays so.
+    /// Writes a value. A key that is held stays held.
     Set {
         /// The key.
         key: String,
         /// The value.
         value: Arc<[u8]>,
-        /// Only if this is the index of the key; 0 if there is no such key.
+        /// Check-and-set: write only if this is the key's index. 0 requires that the key does not exist.
         seen: Option<u64>,
     },
     /// Deletes a key, held or not.
     Delete {
         /// The key.
         key: String,
-        /// Only if this is the index of the key.
+        /// Check-and-set: delete only if this is the key's index.
         seen: Option<u64>,
     },
-    /// Takes a key that is free, and writes a value. The holder may write in this way as well.
+    /// Acquires a free key and writes a value. The current holder can also write this way.
     Acquire {
         /// The key.
         key: String,
         /// The value.
         value: Arc<[u8]>,
-        /// The session that takes it.
+        /// The session that acquires the key.
         session: SessionId,
         /// The time.
         at_ms: u64,
     },
-    /// Gives a key back, and writes a value.
+    /// Releases a key and writes a value.
     Release {
         /// The key.
         key: String,
         /// The value.
         value: Arc<[u8]>,
-        /// Its holder.
+        /// The session that holds the key.
         session: SessionId,
     },
 }
@@ -89,14 +90,14 @@ impl Weigh for Command {
 pub enum Output {
     /// The session is open.
     Opened(SessionId),
-    /// It is done. The number is the token of the holder after [`Command::Acquire`], and the index of the key or the session's
-    /// end after all others.
+    /// The command succeeded. The number is the fencing token after [`Command::Acquire`], the entry's index
+    /// after [`Command::End`], and otherwise the key's index.
     Done(u64),
     /// Nothing has changed.
     Refused(Refused),
 }
 
-/// The reason why a command has changed nothing.
+/// Why a command was refused.
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize, thiserror::Error,
 )]
@@ -107,32 +108,32 @@ pub enum Refused {
     /// There is no such key.
     #[error("there is no such key")]
     Unknown,
-    /// The key has changed since: this is its index.
-    #[error("the key has index {0} now")]
+    /// The check-and-set failed. The number is the key's current index.
+    #[error("the key has changed; its index is now {0}")]
     Changed(u64),
-    /// This session has the key.
-    #[error("session {} has the key", .0.0)]
+    /// This other session holds the key.
+    #[error("the key is held by session {}", .0.0)]
     Taken(SessionId),
     /// The session of the last holder has ended, and its lock-delay is not over.
     #[error("the lock-delay of the last holder is not over")]
     Delayed,
-    /// The session does not have the key.
-    #[error("the session does not have the key")]
+    /// The session does not hold the key.
+    #[error("the session does not hold the key")]
     NotHeld,
     /// The key is empty or longer than 512 bytes, or the value is longer than 512 KiB.
     #[error("the key must have 1 to 512 bytes, and the value at most 512 KiB")]
     Long,
-    /// There are as many keys or sessions as there may be.
+    /// A limit on the number of keys or sessions, or on their total size, is reached.
     #[error("there are too many keys or sessions")]
     Full,
 }
 
-/// Something that can be asked, and waited for.
+/// A read of the key-value store. It can also be used in a blocking query.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Query {
     /// One key.
     Key(String),
-    /// All keys that begin so. If that is a folder, and so ends in `/`, its index grows with a change of one of them only. Otherwise
-    /// it also grows when another key of the same folder is deleted.
+    /// All keys with this prefix. If the prefix ends in `/`, the answer's index grows only when one of these
+    /// keys changes. Otherwise it also grows when another key in the same folder is deleted.
     Below(String),
 }

@@ -1,8 +1,8 @@
-//! Keys with values, which sessions can hold: leader election for services, as Consul has it.
+//! A Consul-style key-value store whose keys can be locked by sessions, for leader election among services.
 //!
-//! [`Keys`] is a function of a replicated log. A process opens a session and acquires a key; the one that has it leads, and the
-//! others wait for the key to change. When the session ends, because its process or its health check has failed, the key is free
-//! again.
+//! [`Keys`] is a state machine on a replicated log. A process opens a session and acquires a key. The holder
+//! is the leader, and the others wait for the key to change. When the session ends, because its process or
+//! its health check has failed, the key is released.
 //!
 //! ```
 //! use quorate_core::balance::keys::{Command, Keys, Output, Refused};
@@ -10,10 +10,10 @@
 //!
 //! let mut keys = Keys::default();
 //! let mut next = 0..;
-//! let mut apply = |keys: &mut Keys, command| keys.apply(next.next().expect("it has no end"), &command);
+//! let mut apply = |keys: &mut Keys, command| keys.apply(next.next().expect("the range is unbounded"), &command);
 //! let open = || Command::Open { delay_ms: 15_000, deletes: false };
 //! let (Output::Opened(one), Output::Opened(two)) = (apply(&mut keys, open()), apply(&mut keys, open())) else {
-//!     panic!("there is room for two sessions")
+//!     panic!("expected two sessions")
 //! };
 //! let acquire = |session, at_ms| Command::Acquire {
 //!     key: "leader".to_owned(),
@@ -21,36 +21,38 @@
 //!     session,
 //!     at_ms,
 //! };
-//! let Output::Done(first) = apply(&mut keys, acquire(one, 0)) else { panic!("it is free") };
+//! let Output::Done(first) = apply(&mut keys, acquire(one, 0)) else { panic!("the key is free") };
 //! assert_eq!(apply(&mut keys, acquire(two, 0)), Output::Refused(Refused::Taken(one)));
 //!
-//! // The holder may only be slow, and requests that it has sent may still be on their way. So the key rests for a while.
+//! // The holder may only be slow, with requests still in flight. So the key is blocked for the lock-delay.
 //! apply(&mut keys, Command::End { session: one, at_ms: 1_000 });
 //! assert_eq!(apply(&mut keys, acquire(two, 2_000)), Output::Refused(Refused::Delayed));
 //! let Output::Done(second) = apply(&mut keys, acquire(two, 16_000)) else { panic!("the delay is over") };
 //! assert!(first < second);
 //! ```
 //!
-//! # What its users may rely on
+//! # Guarantees
 //!
-//! * **One holder.** At most one session has a key, and it is open.
-//! * **Tokens.** Each grant has a greater number than any before, even if the key was deleted in between. Whoever guards something
-//!   refuses a smaller number than one that it has seen.
-//! * **Lock-delay.** A key whose session has *ended* is free for nobody until the session's delay is over. A key that was
-//!   released is free at once. Time is that of the server which proposed the end: a delay is shorter by the time that the command
-//!   took, and by what another clock is ahead. So tokens are what to rely on.
-//! * **Indices.** Every answer has an index, the entry of the log that changed it last. It never goes back.
-//! * **Values are not guarded.** Anybody may write or delete a key that is held, as in Consul. [`Command::Set`] can say which
-//!   version it replaces.
+//! * **One holder.** At most one session holds a key, and that session is open.
+//! * **Fencing tokens.** Each grant has a greater token than any earlier one, even if the key was deleted in
+//!   between. The protected resource must reject a token that is smaller than one it has seen.
+//! * **Lock-delay.** After a holder's session *ends*, no session can acquire the key until the delay is over.
+//!   A key that is released is free at once. The delay starts on the clock of the server that proposed the
+//!   end, so it is shortened by the command's latency and by clock skew. Rely on tokens for safety.
+//! * **Indices.** Every answer carries the index of the log entry that last changed it. The index never
+//!   decreases.
+//! * **Locks are advisory.** Any client may write or delete a held key, as in Consul. [`Command::Set`] supports
+//!   check-and-set.
 //!
 //! | file | what it holds |
 //! |---|---|
-//! | `message.rs` | commands, outputs, questions |
+//! | `message.rs` | commands, outputs, queries |
 //! | `state.rs` | entries, sessions, answers |
 //! | `step.rs` | what each command does |
-//! | `snapshot.rs` | the state in parts |
+//! | `snapshot.rs` | snapshot chunks |
 //!
-//! Sources: Consul's documentation of sessions and of its key-value store; Burrows, *The Chubby lock service* (OSDI'06) §2.4.
+//! Sources: Consul's documentation of sessions and of its key-value store; Burrows, *The Chubby lock service*
+//! (OSDI'06) §2.4.
 
 mod message;
 mod snapshot;

@@ -1,33 +1,33 @@
-//! Snapshots: the pages of the state as they stand.
+//! Snapshots of the key-value store, which share its pages.
 
 use super::{
     message::{Command, Output, Query, SessionId},
     state::{Answer, Entry, Keys, Session},
 };
 use crate::{
-    balance::tombstones::Graves,
+    balance::tombstones::Tombstones,
     pages::{Page, Pages},
 };
 use quorate_machine::Replicated;
 use serde::{Deserialize, Serialize};
 
-/// A part of a snapshot. Nothing is copied for it.
+/// A chunk of a snapshot. It shares a page with the state, so nothing is copied.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Chunk {
-    /// The first part.
+    /// The first chunk.
     Head {
-        /// How many keys rested after the last sweep.
+        /// The number of lock-delays that remained after the last sweep.
         swept: u64,
-        /// The number of entries of each other kind of part, in order.
+        /// The total number of entries in each of the other kinds of chunk, in order.
         lengths: [u64; 4],
     },
-    /// Some of the sessions.
+    /// A page of sessions.
     Sessions(Page<SessionId, Session>),
-    /// Some of the keys.
+    /// A page of keys.
     Entries(Page<String, Entry>),
-    /// Some of the keys that rest.
+    /// A page of lock-delays: each key with the time at which its delay ends.
     Resting(Page<String, u64>),
-    /// When keys were deleted, and when something in each folder was.
+    /// A page of tombstones for deleted keys and their folders.
     Deleted(Page<u16, u64>),
 }
 
@@ -59,8 +59,8 @@ impl Replicated for Keys {
         self.perform(index, command, changed)
     }
 
-    fn query(&self, question: &Query) -> Answer {
-        self.answer(question)
+    fn query(&self, query: &Query) -> Answer {
+        self.answer(query)
     }
 
     fn view(&self) -> Keys {
@@ -83,7 +83,7 @@ impl Replicated for Keys {
         page.unwrap_or_else(|| Chunk::Head { swept: view.swept, lengths: view.lengths() })
     }
 
-    /// The whole is tested: the parts may come from a damaged disk.
+    /// Validates the result, because the chunks may come from a damaged disk.
     fn restore(chunks: &[Chunk]) -> Option<Keys> {
         let Some((Chunk::Head { swept, lengths }, rest)) = chunks.split_first() else { return None };
         let (mut sessions, mut entries) = (Vec::new(), Vec::new());
@@ -101,7 +101,7 @@ impl Replicated for Keys {
             entries: Pages::restore(entries)?,
             sessions: Pages::restore(sessions)?,
             resting: Pages::restore(resting)?,
-            deleted: Graves::restore(deleted)?,
+            deleted: Tombstones::restore(deleted)?,
             swept: *swept,
         };
         (keys.lengths() == *lengths && keys.consistent().is_ok()).then_some(keys)

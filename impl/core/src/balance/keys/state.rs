@@ -1,7 +1,7 @@
 //! The replicated state: keys, and the sessions that hold them.
 
 use super::message::{Query, SessionId};
-use crate::{balance::tombstones::Graves, pages::Pages};
+use crate::{balance::tombstones::Tombstones, pages::Pages};
 use quorate_machine::Weigh;
 use serde::{Deserialize, Serialize};
 use std::{cmp::Ordering, collections::BTreeSet, sync::Arc};
@@ -11,20 +11,20 @@ use std::{cmp::Ordering, collections::BTreeSet, sync::Arc};
 pub struct Holder {
     /// The session.
     pub session: SessionId,
-    /// The entry that granted the key: greater than that of any earlier holder.
+    /// The fencing token: the index of the entry that granted the key. It exceeds every earlier holder's token.
     pub token: u64,
 }
 
-/// A key that exists.
+/// The value and metadata of a key.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Entry {
-    /// Its value.
+    /// The value.
     pub value: Arc<[u8]>,
-    /// The entry that created it.
+    /// The index of the log entry that created the key.
     pub created: u64,
-    /// The entry that changed it last.
+    /// The index of the log entry that last changed the key.
     pub modified: u64,
-    /// Its holder.
+    /// The holder, if the key is locked.
     pub holder: Option<Holder>,
 }
 
@@ -37,11 +37,11 @@ impl Weigh for Entry {
 /// An open session.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Session {
-    /// How long its keys rest after its end.
+    /// The lock-delay: how long the session's keys cannot be acquired after it ends.
     pub delay_ms: u32,
-    /// Its keys are deleted when it ends.
+    /// Whether the session's keys are deleted when it ends.
     pub deletes: bool,
-    /// The keys that it has.
+    /// The keys that the session holds.
     pub keys: BTreeSet<String>,
 }
 
@@ -54,7 +54,7 @@ impl Weigh for Session {
 /// The answer to a [`Query`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Answer {
-    /// It grows whenever the answer changes, and never goes back. 1: there never was anything.
+    /// The index grows whenever the answer changes, and never decreases. 1 means that nothing ever existed.
     pub index: u64,
     /// The content.
     pub found: Found,
@@ -69,27 +69,27 @@ pub enum Found {
     Keys(Vec<(String, Entry)>),
 }
 
-/// All keys and sessions: a function of the log. Cloning it copies nothing.
+/// All keys and sessions. The state is a pure function of the log, and clones share their pages.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Keys {
     pub(super) entries: Pages<String, Entry>,
     pub(super) sessions: Pages<SessionId, Session>,
-    /// Keys that rest, and until when.
+    /// Keys under a lock-delay, each with the time at which it ends.
     pub(super) resting: Pages<String, u64>,
-    /// How many keys rested after the last sweep.
+    /// The number of lock-delays that remained after the last sweep.
     pub(super) swept: u64,
-    /// When keys were deleted, and when something in each folder was.
-    pub(super) deleted: Graves,
+    /// Tombstones for deleted keys and their folders.
+    pub(super) deleted: Tombstones,
 }
 
-// To look at.
+// Accessors.
 impl Keys {
-    /// A key that exists.
+    /// The entry for a key, if it exists.
     pub fn entry(&self, key: &str) -> Option<&Entry> {
         self.entries.find(named(key)).map(|(_, entry)| entry)
     }
 
-    /// A session that is open.
+    /// The session with this id, if it is open.
     pub fn session(&self, session: SessionId) -> Option<&Session> {
         self.sessions.get(&session)
     }
@@ -99,21 +99,21 @@ impl Keys {
         self.sessions.iter().map(|(id, session)| (*id, session))
     }
 
-    /// Does a lock-delay hold for the key, whatever the time is?
+    /// Whether a lock-delay is recorded for the key. It may already have run out.
     pub fn is_resting(&self, key: &str) -> bool {
         self.resting.find(named(key)).is_some()
     }
 
-    /// All keys that begin so, in order.
+    /// All keys with this prefix, in order.
     fn below<'k>(&'k self, start: &'k str) -> impl Iterator<Item = (&'k String, &'k Entry)> {
         self.entries
             .from(move |key| key.as_str().cmp(start))
             .take_while(move |(key, _)| key.starts_with(start))
     }
 
-    /// The index of an answer, without the answer. For [`Query::Below`] this costs as much as the answer.
-    pub fn index(&self, question: &Query) -> u64 {
-        let index = match question {
+    /// The index that the answer to a query would have. For [`Query::Below`] this scans all matching keys.
+    pub fn index(&self, query: &Query) -> u64 {
+        let index = match query {
             Query::Key(key) => {
                 self.entry(key).map_or_else(|| self.deleted.last([&**key]), |entry| entry.modified)
             }
@@ -125,16 +125,16 @@ impl Keys {
         index.max(1)
     }
 
-    /// The answer to a question.
-    pub fn answer(&self, question: &Query) -> Answer {
-        let found = match question {
+    /// Answers a query.
+    pub fn answer(&self, query: &Query) -> Answer {
+        let found = match query {
             Query::Key(key) => Found::Key(self.entry(key).cloned()),
             Query::Below(start) => {
                 let below = self.below(start);
                 Found::Keys(below.map(|(key, entry)| (key.clone(), entry.clone())).collect())
             }
         };
-        Answer { index: self.index(question), found }
+        Answer { index: self.index(query), found }
     }
 
     /// Panics if keys and sessions contradict each other. Its cost is proportional to the number of keys.
@@ -147,21 +147,21 @@ impl Keys {
         }
     }
 
-    /// The first contradiction between the parts of the state.
+    /// Checks the invariants and describes the first violation.
     pub(super) fn consistent(&self) -> Result<(), String> {
         let has =
             |session: SessionId, key: &str| self.session(session).is_some_and(|own| own.keys.contains(key));
         let orphan =
             self.entries.iter().find(|(key, entry)| entry.holder.is_some_and(|by| !has(by.session, key)));
         if let Some((key, entry)) = orphan {
-            return Err(format!("{key:?} is held by {:?}, which does not know it", entry.holder));
+            return Err(format!("{key:?} is held by {:?}, whose session does not list it", entry.holder));
         }
         let holds = |session: SessionId, key: &String| {
             self.entry(key).and_then(|entry| entry.holder).is_some_and(|holder| holder.session == session)
         };
         let sessions = self.sessions.iter().flat_map(|(id, own)| own.keys.iter().map(move |key| (*id, key)));
         let stray = sessions.into_iter().find(|(session, key)| !holds(*session, key));
-        stray.map_or(Ok(()), |(session, key)| Err(format!("{session:?} believes that it has {key:?}")))
+        stray.map_or(Ok(()), |(session, key)| Err(format!("{session:?} lists {key:?} but does not hold it")))
     }
 }
 
@@ -170,8 +170,8 @@ fn named(key: &str) -> impl Fn(&String) -> Ordering {
     move |other| other.as_str().cmp(key)
 }
 
-/// The folders that a key is in, from the outermost: `""`, `"a/"` and `"a/b/"` for `"a/b/c"`. Below the 16th, folders are not told
-/// apart.
+/// The folders that contain a key, outermost first: `""`, `"a/"` and `"a/b/"` for `"a/b/c"`. Only the first
+/// 16 are returned.
 pub(super) fn folders(key: &str) -> impl Iterator<Item = &str> {
     let ends = key.match_indices('/').map(|(at, _)| at + 1);
     std::iter::once(0).chain(ends).take(16).map(|end| &key[..end])

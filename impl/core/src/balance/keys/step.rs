@@ -6,23 +6,25 @@ use super::{
 };
 use std::{collections::BTreeSet, sync::Arc};
 
-/// The longest lock-delay: a minute, as in Chubby and Consul, so that a faulty client cannot take a key away for long.
+/// The maximum lock-delay: one minute, as in Chubby and Consul, so that a faulty client cannot block a key
+/// for long.
 pub const MAX_DELAY_MS: u32 = 60_000;
-/// The longest key, in bytes.
-const LONGEST_KEY: usize = 512;
-/// The longest value, in bytes: as in Consul.
-const LONGEST_VALUE: usize = 512 << 10;
-/// The most keys, and the most sessions, so that a client that names new ones at each start does no harm for ever.
-const MOST: usize = 1_000_000;
-/// The most bytes of all keys and values: every server has them in memory.
-const HEAVIEST: u64 = 4 << 30;
-/// The most keys that a session has.
-const MOST_HELD: usize = 1_000;
+/// The maximum length of a key, in bytes.
+const MAX_KEY_BYTES: usize = 512;
+/// The maximum size of a value, in bytes, as in Consul.
+const MAX_VALUE_BYTES: usize = 512 << 10;
+/// The maximum number of keys, and of sessions. Bounds the damage from a client that creates new ones on
+/// every start.
+const MAX_ENTRIES: usize = 1_000_000;
+/// The maximum total size of keys and values, which every server keeps in memory.
+const MAX_TOTAL_BYTES: u64 = 4 << 30;
+/// The maximum number of keys that one session may hold.
+const MAX_HELD_KEYS: usize = 1_000;
 
 impl Keys {
     /// Performs a command, and adds every key that it changes to `changed`.
     pub(super) fn perform(&mut self, index: u64, command: &Command, changed: &mut Vec<Query>) -> Output {
-        // 1 is the index of a key that never was, so the first entry must have a greater one.
+        // Index 1 is reserved for keys that never existed, so the first entry gets index 2.
         let now = index + 2;
         let done = match command {
             Command::Open { delay_ms, deletes } => return self.open(now, *delay_ms, *deletes),
@@ -48,7 +50,7 @@ impl Keys {
     }
 
     fn open(&mut self, now: u64, delay_ms: u32, deletes: bool) -> Output {
-        if self.sessions.len() >= MOST {
+        if self.sessions.len() >= MAX_ENTRIES {
             return Output::Refused(Refused::Full);
         }
         let session = Session { delay_ms: delay_ms.min(MAX_DELAY_MS), deletes, keys: BTreeSet::new() };
@@ -75,7 +77,7 @@ impl Keys {
         Ok(now)
     }
 
-    /// Forgets lock-delays that are over.
+    /// Removes lock-delays that have ended.
     fn sweep(&mut self, at_ms: u64) {
         let over = self.resting.iter().filter(|(_, until)| is_over(**until, at_ms));
         let over: Vec<String> = over.map(|(key, _)| key.clone()).collect();
@@ -85,7 +87,7 @@ impl Keys {
         self.swept = self.resting.len() as u64;
     }
 
-    /// The key, if `seen` is its index; 0 stands for one that does not exist.
+    /// Looks up a key, and fails if `seen` is set and differs from its index. A missing key has index 0.
     fn seen(&self, key: &String, seen: Option<u64>) -> Result<Option<&Entry>, Refused> {
         let entry = self.entries.get(key);
         let known = entry.map_or(0, |entry| entry.modified);
@@ -106,11 +108,11 @@ impl Keys {
         Ok(now)
     }
 
-    /// Removes a key, and notes when, for itself and for its folders.
+    /// Removes a key, and records tombstones for it and its folders.
     fn remove(&mut self, now: u64, key: &String) {
         self.entries.remove(key);
-        self.deleted.bury([&**key], now);
-        folders(key).for_each(|folder| self.deleted.bury([folder, ""], now));
+        self.deleted.record([&**key], now);
+        folders(key).for_each(|folder| self.deleted.record([folder, ""], now));
     }
 
     fn acquire(
@@ -127,7 +129,7 @@ impl Keys {
             None if self.resting.get(key).is_some_and(|until| !is_over(*until, at_ms)) => {
                 return Err(Refused::Delayed);
             }
-            None if held >= MOST_HELD || self.resting.len() >= MOST => return Err(Refused::Full),
+            None if held >= MAX_HELD_KEYS || self.resting.len() >= MAX_ENTRIES => return Err(Refused::Full),
             None => Holder { session, token: now },
         };
         self.write(now, (key, value), Some(holder))?;
@@ -155,19 +157,19 @@ impl Keys {
         (key, value): (&String, &Arc<[u8]>),
         holder: Option<Holder>,
     ) -> Result<u64, Refused> {
-        if key.is_empty() || key.len() > LONGEST_KEY || value.len() > LONGEST_VALUE {
+        if key.is_empty() || key.len() > MAX_KEY_BYTES || value.len() > MAX_VALUE_BYTES {
             return Err(Refused::Long);
         }
         let before = self.entries.get(key);
-        // Those who wait for a change are not woken for nothing.
+        // A write that changes nothing must not wake blocking queries.
         if let Some(same) = before.filter(|entry| entry.value == *value && entry.holder == holder) {
             return Ok(same.modified);
         }
         let created = before.map(|entry| entry.created);
-        // To give a key back with the value that it has is always possible.
+        // Only growth is limited, so releasing a key with its current value always succeeds.
         let grows = before.is_none_or(|entry| entry.value.len() < value.len());
-        let is_full = grows && self.entries.weight() + value.len() as u64 > HEAVIEST;
-        if is_full || (created.is_none() && self.entries.len() >= MOST) {
+        let is_full = grows && self.entries.weight() + value.len() as u64 > MAX_TOTAL_BYTES;
+        if is_full || (created.is_none() && self.entries.len() >= MAX_ENTRIES) {
             return Err(Refused::Full);
         }
         let entry =
@@ -177,16 +179,18 @@ impl Keys {
     }
 }
 
-/// Is a delay over that lasts until `until_ms`? Clocks of servers differ a little, and a command may have waited for a leader since
-/// `at_ms`. A delay that would last ten times as long as any was set by a clock that was wrong.
+/// Whether a lock-delay that lasts until `until_ms` has ended at `at_ms`.
+///
+/// A deadline more than ten maximum delays ahead was set by a wrong clock, and counts as ended. The margin
+/// allows for clock skew, and for a command that has waited for a leader since `at_ms`.
 fn is_over(until_ms: u64, at_ms: u64) -> bool {
     until_ms <= at_ms || until_ms > at_ms.saturating_add(10 * u64::from(MAX_DELAY_MS))
 }
 
-/// Is it time to look for lock-delays that are over? To do so seldom costs little for each key that rests. With too many of them,
-/// nobody could acquire a key.
+/// Whether to sweep ended lock-delays now. Sweeping when their number has doubled keeps the amortised cost
+/// constant. A sweep must also come before the limit is reached, at which no key could be acquired.
 fn is_time_to_sweep(resting: u64, swept: u64) -> bool {
-    resting > 64 + 2 * swept || resting >= (swept + MOST as u64) / 2
+    resting > 64 + 2 * swept || resting >= (swept + MAX_ENTRIES as u64) / 2
 }
 
 #[cfg(test)]
@@ -206,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn the_longest_delay_holds_for_a_clock_that_is_behind() {
+    fn the_maximum_lock_delay_holds_against_a_slow_clock() {
         let mut keys = Keys::default();
         let (one, two) = (open(&mut keys, 0), open(&mut keys, 1));
         keys.apply(2, &acquire("leader", one, 1_000));
@@ -216,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn delays_that_are_over_are_forgotten() {
+    fn ended_lock_delays_are_swept() {
         let mut keys = Keys::default();
         for number in 0..1_000 {
             let (index, at_ms) = (3 * number, number * 1_000);
@@ -224,20 +228,24 @@ mod tests {
             keys.apply(index + 1, &acquire(&number.to_string(), session, at_ms));
             keys.apply(index + 2, &Command::End { session, at_ms });
             keys.check_invariants();
-            // 60 of them last at a time.
-            assert!(keys.resting.len() <= 64 + 2 * 61 + 1, "{} keys rest", keys.resting.len());
+            // 60 lock-delays are active at a time.
+            assert!(
+                keys.resting.len() <= 64 + 2 * 61 + 1,
+                "{} lock-delays are still stored",
+                keys.resting.len()
+            );
         }
     }
 
     /// Pseudo-random writes and removals in three folders.
     #[test]
-    fn the_index_of_an_answer_grows_when_it_changes_and_at_no_other_time() {
+    fn an_answers_index_grows_exactly_when_the_answer_changes() {
         let mut keys = Keys::default();
         let names = ["a", "b", "x/a", "x/b", "x/y/a", "z/a"];
         let folders = ["", "x/", "x/y/", "z/", "none/"].map(|folder| Query::Below(folder.to_owned()));
         let parts = ["x/y", "x/a"].map(|start| Query::Below(start.to_owned()));
-        let questions = names.map(|key| Query::Key(key.to_owned())).into_iter().chain(folders);
-        let exact: Vec<Query> = questions.collect();
+        let queries = names.map(|key| Query::Key(key.to_owned())).into_iter().chain(folders);
+        let exact: Vec<Query> = queries.collect();
         let (mut random, mut changes) = (7_u64, 0);
         for index in 0..2_000 {
             random = random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
@@ -246,8 +254,8 @@ mod tests {
                 0..8 => Command::Delete { key, seen: None },
                 bits => Command::Set { key, value: [bits as u8 % 2].as_slice().into(), seen: None },
             };
-            let answers = |keys: &Keys, questions: &[Query]| -> Vec<_> {
-                questions.iter().map(|question| keys.answer(question)).collect()
+            let answers = |keys: &Keys, queries: &[Query]| -> Vec<_> {
+                queries.iter().map(|query| keys.answer(query)).collect()
             };
             let before = (answers(&keys, &exact), answers(&keys, &parts));
             keys.apply(index, &command);
@@ -261,11 +269,11 @@ mod tests {
                 assert!(after.index == index + 2 || *before == after, "{command:?} at {index}: {before:?}");
             }
         }
-        assert!(changes > 2_000, "{changes} changes");
+        assert!(changes > 2_000, "expected more than 2,000 changes, got {changes}");
     }
 
     #[test]
-    fn a_write_that_changes_nothing_wakes_nobody() {
+    fn a_write_that_changes_nothing_reports_no_change() {
         let mut keys = Keys::default();
         let session = open(&mut keys, 0);
         let mut changed = Vec::new();
@@ -275,9 +283,9 @@ mod tests {
     }
 
     #[test]
-    fn keys_that_rest_never_keep_all_others_from_being_held_for_ever() {
+    fn a_sweep_is_always_due_at_the_limit_on_lock_delays() {
         assert!([0, 60, 1_000].iter().all(|count| !is_time_to_sweep(*count, *count)));
-        let most = MOST as u64;
+        let most = MAX_ENTRIES as u64;
         assert!((0..=most + 1_000).step_by(997).all(|swept| is_time_to_sweep(swept.max(most), swept)));
     }
 }

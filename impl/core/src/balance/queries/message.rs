@@ -5,53 +5,55 @@ use quorate_machine::Connection;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// A message. `M` is one of the servers' log.
+/// A message to or from a [`Queries`](super::Queries) server. `M` is the message type of the log.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum QueryMessage<M> {
     /// Between servers.
     Log(M),
-    /// To a server. Another question on the same connection takes the place of one that waits.
+    /// To a server. A new query replaces the one that is waiting on the same connection.
     Ask(Connection, BlockingQuery),
     /// To a client.
     Reply(Connection, Reply),
     /// The connection is gone.
     Closed(Connection),
-    /// From a server to itself: the number of its life is on disk.
+    /// From a server to itself: its incarnation number is durable.
     Born,
 }
 
-/// A question that waits for a change.
+/// A query that waits until its answer changes.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct BlockingQuery {
-    /// The question.
+    /// What to read.
     pub question: Query,
-    /// The index that the client has. It is answered once the answer has a greater one; for 0, at once.
+    /// The index that the client already has. The server replies once the answer has a greater one; for 0, at
+    /// once.
     pub after: u64,
-    /// The time that it waits, in milliseconds. `None`: as long as it takes.
+    /// The timeout in milliseconds. `None` waits indefinitely.
     pub wait_ms: Option<u32>,
-    /// The oldest state that it accepts, in milliseconds before the question: 0 for one that has every command that was answered
-    /// before, and `None` for any.
+    /// The maximum staleness in milliseconds. With 0 the answer includes every command that was acknowledged
+    /// before the query. `None` accepts any state.
     pub max_age_ms: Option<u32>,
 }
 
-/// The end of a wait.
+/// The reply to a [`BlockingQuery`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Reply {
-    /// The answer has changed. All who waited for it share it.
+    /// The answer has changed. All clients that waited for it share one allocation.
     Changed {
         /// The answer.
         answer: Arc<Answer>,
-        /// Every command that was answered longer ago than this is in it, in milliseconds. `None`: the server cannot tell.
+        /// The maximum staleness in milliseconds: the answer includes every command that was acknowledged
+        /// earlier than that. `None` if the server cannot tell.
         age_ms: Option<u64>,
     },
-    /// The time is over. The server knows of nothing newer than what the client has.
+    /// The query timed out, and the server has nothing newer than the client.
     Unchanged,
-    /// The time is over, and the server could not find out whether its state is new enough. Another one may know.
+    /// The server could not confirm in time that its state is fresh enough. Try another server.
     Behind,
 }
 
 impl<M> QueryMessage<M> {
-    /// The connection over which it travels; `None` between servers.
+    /// The client connection that carries the message; `None` between servers.
     pub fn connection(&self) -> Option<Connection> {
         match self {
             QueryMessage::Log(_) | QueryMessage::Born => None,

@@ -1,45 +1,46 @@
-//! One server of the registry and the keys, with the clients that wait for a change.
+//! One server of the registry and the key-value store, with blocking queries.
 //!
-//! A [`Queries`] contains the server's log and stands between it and the connections. Commands go to the log. Questions are answered
-//! from the state that this server has, so they cost no message between servers.
+//! [`Queries`] wraps the server's log and sits between it and the client connections. Commands go to the log.
+//! Queries are answered from the server's local state, so they cost no message between servers.
 //!
-//! # What a client may rely on
+//! # Guarantees to a client
 //!
-//! * It is answered when the services or keys that it asked for have changed, and not for a change of any other. With a filter, it is
-//!   answered for a change of the whole list, as in Consul.
-//! * It misses no change. If its server is brought forward by a snapshot, all who wait are looked at again.
-//! * It never sees an earlier answer than before, not even from a server that lags: that one waits until it knows more.
-//! * A command takes effect once. The server proposes it again, under the same name, until it knows its output.
+//! * A client is woken only when the services or keys that it queried change. With a filter, any change to the
+//!   unfiltered list wakes it, as in Consul.
+//! * A client misses no change. When its server installs a snapshot, all waiting queries are re-evaluated.
+//! * A client never sees an older answer than before. A lagging server holds the query until it has caught up.
+//! * A command takes effect once. The server retries it under the same request id until it has the output.
 //!
-//! # How new an answer is
+//! # Consistency modes
 //!
-//! | Consul | here | what it has |
+//! | Consul | here | the answer includes |
 //! |---|---|---|
-//! | `consistent` | `max_age_ms: Some(0)` | every command that was answered before the question |
+//! | `consistent` | `max_age_ms: Some(0)` | every command that was acknowledged before the query |
 //! | `default` | `max_age_ms: Some(0)` | the same, which is more than Consul promises |
-//! | `max_stale` | `max_age_ms: Some(n)` | every command that was answered more than `n` ms before the question |
-//! | `stale` | `max_age_ms: None` | anything; the answer says how old it may be |
+//! | `max_stale` | `max_age_ms: Some(n)` | every command that was acknowledged more than `n` ms before the query |
+//! | `stale` | `max_age_ms: None` | any prefix of the log; the reply reports how stale it may be |
 //!
-//! Consul's `default` is answered by the leader under a lease, and may be stale for a moment after a change of leader. There are no
-//! leases here. A consistent answer costs an entry of the log, which all who ask at the same time share. A small bound on the age avoids
-//! most of these entries.
+//! Consul's leader answers `default` under a lease, and may be briefly stale after a leader change. There are
+//! no leases here. A consistent read costs one log entry, which concurrent queries share. Allowing a small
+//! staleness avoids most of these entries.
 //!
-//! Whatever the age, `after` keeps a client from going back: with the index of its last answer less one, it is told the same answer
-//! or a later one, by any server. An age may be too low by the time between two notes of [`ServerRequest::Time`].
+//! In every mode, `after` gives monotonic reads: a client that passes its last index minus one gets the same
+//! answer or a later one from any server. A reported staleness may be too low by the interval between two
+//! [`ServerRequest::Time`] requests.
 //!
-//! The memory for a client that waits is its question. [`crate::balance::watch`] is a client.
+//! A waiting client costs only the memory of its query. [`crate::balance::watch`] implements a client.
 //!
 //! | file | what it holds |
 //! |---|---|
-//! | `line.rs` | the messages |
-//! | `given.rs` | the answers that many share |
-//! | `freshness.rs` | the age of the state, and the clients that accept no older one |
-//! | `waits.rs` | the clients that wait |
+//! | `message.rs` | the messages |
+//! | `cache.rs` | answers that are shared between clients |
+//! | `freshness.rs` | the staleness of the state, and the queries that wait for fresher state |
+//! | `waits.rs` | the queries that wait for a change |
 //!
 //! Sources: Consul's documentation of blocking queries; consul#3890, consul#5358 and consul#7939.
 
+mod cache;
 mod freshness;
-mod given;
 mod message;
 mod waits;
 
@@ -51,8 +52,8 @@ use super::{
     keys,
     store::{Answer, Command, Output, Query, Store},
 };
-use freshness::{Asked, Freshness};
-use given::Given;
+use cache::AnswerCache;
+use freshness::{Freshness, PendingQuery};
 use quorate_machine::{
     Agreed, Connected, Connection, Effect, Effects, Input, LogEvent, Machine, NodeId, Outcome, Replicated,
     RequestId, Weigh, release,
@@ -61,54 +62,55 @@ use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, sync::Arc};
 use waits::Waits;
 
-/// The most commands under way at a server, and the weight at which it takes no more.
-const MOST_UNDER_WAY: usize = 10_000;
-const HEAVIEST: u64 = 64 << 20;
+/// The limits on a server's in-flight commands: their number, and their total size in bytes.
+const MAX_IN_FLIGHT: usize = 10_000;
+const MAX_TOTAL_BYTES: u64 = 64 << 20;
 
-/// A request of the process around the server.
+/// A request from the process that hosts the server.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum ServerRequest {
-    /// To execute a command, once. The response is its output. It is `None` if nobody can say whether the command took effect, because the
-    /// log has forgotten this server, or if 10,000 others or 64 MiB are under way, as may happen while there is no leader.
+    /// Executes a command once, and responds with its output. The response is `None` if the outcome is unknown
+    /// because the log has evicted this server from its client table, or if 10,000 commands or 64 MiB are
+    /// already in flight, as can happen while there is no leader.
     Execute(Command),
-    /// To note the time, in milliseconds since any moment. Clients that have waited for long enough are answered. There is no response.
-    /// Ages of answers are as exact as these notes are frequent; before the first, a server knows none.
+    /// Reports the time, in milliseconds since any epoch, and times out overdue queries. There is no response.
+    /// Staleness is only as precise as the interval between these requests, and is unknown before the first.
     Time(u64),
 }
 
-/// A command under way.
+/// An in-flight command.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Pending {
-    /// The request that waits for its output; `None` if clients want to know how new the state is.
+    /// The request that waits for the output; `None` for a no-op that confirms freshness.
     id: Option<RequestId>,
     command: Command,
-    /// The time at which it was first proposed.
+    /// When the command was first proposed.
     at_ms: u64,
 }
 
-/// One server, with its log and the clients that wait.
+/// One server, with its log and its waiting queries.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Queries<L> {
     log: L,
     id: NodeId,
-    /// The number of this life, from 1.
+    /// The incarnation number, starting at 1.
     life: u32,
-    /// The life is on disk. Before that nothing is proposed, for the next life could use the same names.
+    /// The incarnation number is durable. Proposing earlier would let the next incarnation reuse request ids.
     is_born: bool,
-    /// The number of its next command.
+    /// The sequence number of the next command.
     next: u64,
-    /// The commands under way.
+    /// The in-flight commands, by sequence number.
     under_way: BTreeMap<u64, Pending>,
-    /// Their weight.
+    /// The total size of the in-flight commands.
     weight: u64,
     freshness: Freshness,
-    /// The sum of all steps forward of the clock. It never goes back.
+    /// A monotonic clock: the sum of all forward steps of the reported time.
     now_ms: u64,
-    /// The last time that was noted.
+    /// The last reported time.
     clock_ms: u64,
     waits: Waits,
     #[serde(skip)]
-    given: Given,
+    cache: AnswerCache,
 }
 
 impl<L: Agreed<State = Store>> Machine for Queries<L> {
@@ -134,7 +136,7 @@ impl<L: Agreed<State = Store>> Machine for Queries<L> {
             now_ms: 0,
             clock_ms: 0,
             waits: Waits::default(),
-            given: Given::default(),
+            cache: AnswerCache::default(),
         }
     }
 
@@ -158,8 +160,8 @@ impl<L: Agreed<State = Store>> Machine for Queries<L> {
 }
 
 impl<L: Agreed<State = Store>> Connected for Queries<L> {
-    fn connection(line: &Self::Message) -> Option<Connection> {
-        line.connection()
+    fn connection(message: &Self::Message) -> Option<Connection> {
+        message.connection()
     }
 
     fn closed(connection: Connection) -> Self::Message {
@@ -167,20 +169,20 @@ impl<L: Agreed<State = Store>> Connected for Queries<L> {
     }
 }
 
-// To look at.
+// Accessors.
 impl<L: Agreed<State = Store>> Queries<L> {
-    /// The log, with the state that this server has.
+    /// The log, with this server's state.
     pub fn log(&self) -> &L {
         &self.log
     }
 
-    /// The clients that wait for a change, each with its question and the index that it has.
+    /// The connections that wait for a change, each with its query and the index that its client already has.
     pub fn waiting(&self) -> impl Iterator<Item = (Connection, &Query, u64)> {
         self.waits.iter()
     }
 }
 
-// The log below.
+// Driving the log.
 impl<L: Agreed<State = Store>> Queries<L> {
     fn take(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
         match input {
@@ -203,13 +205,13 @@ impl<L: Agreed<State = Store>> Queries<L> {
             Input::Message { from, message: QueryMessage::Log(message) } => {
                 self.drive(Input::Message { from, message }, effects);
             }
-            Input::Message { message: QueryMessage::Ask(on, ask), .. } => self.ask(on, ask, effects),
+            Input::Message { message: QueryMessage::Ask(on, ask), .. } => self.on_query(on, ask, effects),
             Input::Message { message: QueryMessage::Closed(on), .. } => self.forget(on),
-            // These are for clients, or from a stranger.
+            // These messages are meant for clients, or are another server's `Born`.
             Input::Message { message: QueryMessage::Reply(..) | QueryMessage::Born, .. } => {}
-            // Without a leader they pile up, and are all executed once there is one.
+            // Without a leader, commands would pile up without bound and all run once there is one.
             Input::Request { id, request: ServerRequest::Execute(_) }
-                if self.under_way.len() >= MOST_UNDER_WAY || self.weight >= HEAVIEST =>
+                if self.under_way.len() >= MAX_IN_FLIGHT || self.weight >= MAX_TOTAL_BYTES =>
             {
                 effects.reply(id, None);
             }
@@ -220,7 +222,7 @@ impl<L: Agreed<State = Store>> Queries<L> {
         }
     }
 
-    /// Names a command, and proposes it.
+    /// Assigns a command its sequence number and proposes it.
     fn begin(&mut self, id: Option<RequestId>, command: Command, effects: &mut Effects<Self>) {
         let number = self.next;
         self.next += 1;
@@ -229,7 +231,7 @@ impl<L: Agreed<State = Store>> Queries<L> {
         self.propose(number, effects);
     }
 
-    /// Proposes a command that is under way, for the first time or again.
+    /// Submits an in-flight command to the log, for the first time or as a retry.
     fn propose(&mut self, number: u64, effects: &mut Effects<Self>) {
         if let Some(Pending { command, .. }) = self.under_way.get(&number).filter(|_| self.is_born) {
             let name = name(self.log.disk(), self.life, self.id);
@@ -238,8 +240,8 @@ impl<L: Agreed<State = Store>> Queries<L> {
         }
     }
 
-    /// Gives the log an input, and does what it wants done. Whatever comes of a command that is settled begins when all of that is
-    /// done: the log may have stopped a timer, or written something that has to be on disk first.
+    /// Feeds an input to the log and passes on its effects. Commands are settled after all other effects,
+    /// because the log may have cancelled a timer, or written something that must be durable first.
     fn drive(&mut self, input: Input<L>, effects: &mut Effects<Self>) {
         let mut wanted = Effects::default();
         self.log.handle(input, &mut wanted);
@@ -252,8 +254,8 @@ impl<L: Agreed<State = Store>> Queries<L> {
                 Effect::SetTimer(kind) => effects.set_timer(kind),
                 Effect::CancelTimer(kind) => effects.cancel_timer(kind),
                 Effect::Publish(notice) => {
-                    if let Some(news) = L::news(&notice) {
-                        self.tell(news, effects);
+                    if let Some(event) = L::news(&notice) {
+                        self.notify(event, effects);
                     }
                     effects.publish(notice);
                 }
@@ -271,61 +273,62 @@ impl<L: Agreed<State = Store>> Queries<L> {
         }
     }
 
-    /// A command is settled. `None`: nobody will ever know what became of it.
+    /// Completes an in-flight command. An `output` of `None` means that the outcome will never be known.
     fn settle(&mut self, number: u64, output: Option<Output>, effects: &mut Effects<Self>) {
         let Some(Pending { id, at_ms, command }) = self.under_way.remove(&number) else { return };
         self.weight -= command.weight();
-        // Nobody knows how long ago the first note of the time was.
+        // A command that was proposed before the first `Time` request has no known age.
         if output.is_some() && at_ms > 0 {
             self.freshness.has_all_before(at_ms);
         }
         if let Some(id) = id {
             return effects.reply(id, output);
         }
-        for (on, asked) in self.freshness.end() {
+        for (on, pending) in self.freshness.end() {
             match output {
-                Some(_) => self.look(on, asked, effects),
+                Some(_) => self.answer_or_wait(on, pending, effects),
                 None => effects.send(on.client, QueryMessage::Reply(on, Reply::Behind)),
             }
         }
-        self.find_out(effects);
+        self.confirm_freshness(effects);
     }
 }
 
-// The clients.
+// Serving clients.
 impl<L: Agreed<State = Store>> Queries<L> {
-    /// A client asks. Another question on the same connection takes the place of one that waits.
-    fn ask(&mut self, on: Connection, ask: BlockingQuery, effects: &mut Effects<Self>) {
+    /// Handles a client's query, which replaces any that is waiting on the same connection.
+    fn on_query(&mut self, on: Connection, ask: BlockingQuery, effects: &mut Effects<Self>) {
         self.forget(on);
-        // Clients that were told of one change at once wait up to a sixteenth longer, so that they do not all leave at once.
+        // Up to a sixteenth of jitter keeps clients that were woken together from timing out together.
         let spread = |wait: u32| u64::from(wait) + u64::from(wait / 16) * u64::from(on.client.0 % 64) / 64;
         let until_ms = ask.wait_ms.map(|wait| self.now_ms.saturating_add(spread(wait)));
-        // A server that has nothing yet, such as one with a new disk, must not say that there is nothing.
+        // A server with an empty log, such as one with a new disk, must not report that nothing exists.
         let is_enough = self.log.applied() > 0 && self.freshness.is_enough(&ask, self.now_ms);
-        let asked = Asked { ask, until_ms };
+        let pending = PendingQuery { ask, until_ms };
         if is_enough {
-            self.look(on, asked, effects);
+            self.answer_or_wait(on, pending, effects);
         } else {
-            self.freshness.add(on, asked);
-            self.find_out(effects);
+            self.freshness.add(on, pending);
+            self.confirm_freshness(effects);
         }
     }
 
-    /// Nobody asks on this connection any more.
+    /// Drops this connection's query.
     fn forget(&mut self, on: Connection) {
         self.waits.remove(on);
         self.freshness.remove(on);
     }
 
-    /// Proposes a command that changes nothing, if somebody has to know how new the state is.
-    fn find_out(&mut self, effects: &mut Effects<Self>) {
+    /// Proposes a no-op if queries are waiting for proof that the state is fresh.
+    fn confirm_freshness(&mut self, effects: &mut Effects<Self>) {
         if self.freshness.begin(self.next) {
             self.begin(None, Command::Sync, effects);
         }
     }
 
-    /// Answers a question if there is something new, and otherwise lets it wait.
-    fn look(&mut self, on: Connection, Asked { ask, until_ms }: Asked, effects: &mut Effects<Self>) {
+    /// Answers a query if its result is newer than the client's, and otherwise lets it wait.
+    fn answer_or_wait(&mut self, on: Connection, pending: PendingQuery, effects: &mut Effects<Self>) {
+        let PendingQuery { ask, until_ms } = pending;
         if self.log.state().index(&ask.question) > ask.after {
             let answer = self.answer(&ask.question);
             effects.send(on.client, QueryMessage::Reply(on, self.changed(answer)));
@@ -336,19 +339,19 @@ impl<L: Agreed<State = Store>> Queries<L> {
         }
     }
 
-    /// The answer to a question now. All who ask the same before the next entry share it.
+    /// The current answer to a query, cached until the next log entry.
     fn answer(&mut self, question: &Query) -> Arc<Answer> {
         let query = || self.log.state().query(question);
-        self.given.answer(self.log.applied(), question, query)
+        self.cache.answer(self.log.applied(), question, query)
     }
 
     fn changed(&self, answer: Arc<Answer>) -> Reply {
         Reply::Changed { answer, age_ms: self.freshness.age_ms(self.now_ms) }
     }
 
-    /// Answers those whom a change concerns.
-    fn tell(&mut self, news: LogEvent<'_, Query>, effects: &mut Effects<Self>) {
-        let (questions, entry): (Vec<Query>, _) = match news {
+    /// Answers the waiting queries that a log event affects.
+    fn notify(&mut self, event: LogEvent<'_, Query>, effects: &mut Effects<Self>) {
+        let (questions, entry): (Vec<Query>, _) = match event {
             LogEvent::Applied { index, changes } => (self.waits.concerned(changes), Some(index)),
             // The changes in between were never announced.
             LogEvent::Installed { .. } => (self.waits.questions(), None),
@@ -356,11 +359,11 @@ impl<L: Agreed<State = Store>> Queries<L> {
         questions.iter().for_each(|question| self.wake(question, entry, effects));
     }
 
-    /// Answers everybody who waits for this and has an earlier answer. `entry` has changed it, if that is known.
+    /// Answers the clients that wait on this query with an older index. `entry` made the change, if known.
     fn wake(&mut self, question: &Query, entry: Option<u64>, effects: &mut Effects<Self>) {
         let index = || match (question, entry) {
-            // To find the index of all keys below a start, the state looks at each of them.
-            (Query::Keys(keys::Query::Below(_)), Some(entry)) => Store::stamp(entry),
+            // Use the entry's index directly, because computing a prefix's index scans all its keys.
+            (Query::Keys(keys::Query::Below(_)), Some(entry)) => Store::index_of_entry(entry),
             _ => self.log.state().index(question),
         };
         let woken = self.waits.with_less(question, index);
@@ -375,8 +378,8 @@ impl<L: Agreed<State = Store>> Queries<L> {
     }
 
     fn elapse(&mut self, ms: u64, effects: &mut Effects<Self>) {
-        self.given.forget();
-        // A clock that is put back, after it was ahead, delays nobody. The first note says nothing of how long anybody has waited.
+        self.cache.forget();
+        // A clock that is set back must not delay timeouts. The first report says nothing about elapsed time.
         let passed = match std::mem::replace(&mut self.clock_ms, ms) {
             0 => ms.min(1),
             before => ms.saturating_sub(before),

@@ -1,4 +1,4 @@
-//! The clients that wait for a change, by connection, by question and by time.
+//! The queries that wait for a change, indexed by connection, by query and by deadline.
 
 use super::{BlockingQuery, Query};
 use crate::balance::{filter::Filter, keys, registry};
@@ -9,7 +9,7 @@ use std::{
     ops::Bound,
 };
 
-/// A question that waits.
+/// A waiting query.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Wait {
     question: Query,
@@ -17,29 +17,29 @@ struct Wait {
     until_ms: Option<u64>,
 }
 
-/// Everybody who waits, at most once on each connection.
+/// All waiting queries, at most one per connection.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Waits {
     waits: BTreeMap<Connection, Wait>,
-    /// The clients that wait for each answer.
+    /// The connections that wait on each query.
     by_question: BTreeMap<Query, BTreeSet<Connection>>,
-    /// The clients whose wait has an end, by that time.
+    /// The connections whose query has a timeout, by deadline.
     by_time: BTreeSet<(u64, Connection)>,
 }
 
 impl Waits {
-    /// The clients, each with its question and the index that it has.
+    /// The waiting connections, each with its query and the index that its client already has.
     pub(super) fn iter(&self) -> impl Iterator<Item = (Connection, &Query, u64)> {
         self.waits.iter().map(|(on, wait)| (*on, &wait.question, wait.after))
     }
 
-    /// Every question for whose answer somebody waits.
+    /// All distinct waiting queries.
     pub(super) fn questions(&self) -> Vec<Query> {
         self.by_question.keys().cloned().collect()
     }
 
-    /// The waiting questions that these changes affect. Each is listed once, although the end
-    /// of a session may change thousands of keys in one folder.
+    /// The waiting queries that these changes affect. Each is listed once, even if the end of a session changes
+    /// thousands of keys in one folder.
     pub(super) fn concerned(&self, changes: &[Query]) -> Vec<Query> {
         if let [changed] = changes {
             return self.touched(changed);
@@ -49,7 +49,7 @@ impl Waits {
         touched.filter(|question| listed.insert(question.clone())).collect()
     }
 
-    /// As [`Waits::concerned`], for one change.
+    /// The waiting queries that one change affects.
     fn touched(&self, changed: &Query) -> Vec<Query> {
         let (mut touched, folders) = match changed {
             Query::Keys(keys::Query::Key(key)) => (Vec::new(), self.folders(key)),
@@ -60,8 +60,8 @@ impl Waits {
         touched
     }
 
-    /// Every question about keys that begin as this one does, the longest beginning first. The questions in between are passed over, and so are the beginnings
-    /// for which nobody waits.
+    /// The waiting prefix queries that match this key, longest prefix first. The search skips unrelated
+    /// queries, and prefixes on which no client waits.
     fn folders(&self, key: &str) -> Vec<Query> {
         let below = |start: &str| Query::Keys(keys::Query::Below(start.to_owned()));
         let (first, mut last, mut found) = (below(""), Bound::Included(below(key)), Vec::new());
@@ -81,16 +81,16 @@ impl Waits {
         found
     }
 
-    /// Every question about a part of this list for whose answer somebody waits.
+    /// The waiting filtered queries on this list of instances.
     fn filtered(&self, list: &Query) -> Vec<Query> {
         let Query::Registry(registry::Query::Instances(set)) = list else { return Vec::new() };
-        // The default is the least filter.
+        // The default filter sorts first.
         let from = Query::Registry(registry::Query::Filtered(set.clone(), Filter::default()));
         let is_part = |question: &&Query| matches!(question, Query::Registry(registry::Query::Filtered(of, _)) if of == set);
         self.by_question.range(from..).map(|(question, _)| question).take_while(is_part).cloned().collect()
     }
 
-    /// The clients that wait for this answer and have an earlier one than `index()`.
+    /// The connections that wait on this query with an index below `index()`.
     pub(super) fn with_less(&self, question: &Query, index: impl FnOnce() -> u64) -> Vec<Connection> {
         let Some(all) = self.by_question.get(question) else { return Vec::new() };
         let index = index();
@@ -98,12 +98,12 @@ impl Waits {
         all.iter().filter(has_less).copied().collect()
     }
 
-    /// Somebody whose time is over.
+    /// A connection whose query has timed out, if there is one.
     pub(super) fn overdue(&self, now_ms: u64) -> Option<Connection> {
         self.by_time.first().filter(|(until, _)| *until <= now_ms).map(|(_, on)| *on)
     }
 
-    /// A client waits, on a connection on which nobody does.
+    /// Adds a waiting query. The connection must not have one already.
     pub(super) fn add(&mut self, on: Connection, ask: BlockingQuery, until_ms: Option<u64>) {
         let BlockingQuery { question, after, .. } = ask;
         self.by_question.entry(question.clone()).or_default().insert(on);
@@ -111,7 +111,7 @@ impl Waits {
         self.waits.insert(on, Wait { question, after, until_ms });
     }
 
-    /// Nobody waits on this connection any more.
+    /// Removes this connection's waiting query, if it has one.
     pub(super) fn remove(&mut self, on: Connection) {
         let Some(Wait { question, until_ms, .. }) = self.waits.remove(&on) else { return };
         if let Some(until) = until_ms {
@@ -125,16 +125,20 @@ impl Waits {
         }
     }
 
-    /// Panics if somebody waits and is not listed, or is listed and does not wait.
+    /// Panics if the indexes disagree with the waiting queries.
     pub(super) fn check_invariants(&self) {
         for (on, wait) in &self.waits {
             let is_listed = self.by_question.get(&wait.question).is_some_and(|all| all.contains(on));
             let is_timed = wait.until_ms.is_none_or(|until| self.by_time.contains(&(until, *on)));
-            assert!(is_listed && is_timed, "{on} waits and is not listed");
+            assert!(is_listed && is_timed, "the waiting query of {on} is missing from an index");
         }
         let listed: usize = self.by_question.values().map(BTreeSet::len).sum();
         let timed = self.waits.values().filter(|wait| wait.until_ms.is_some()).count();
-        assert_eq!((listed, self.by_time.len()), (self.waits.len(), timed), "somebody is listed for nothing");
+        assert_eq!(
+            (listed, self.by_time.len()),
+            (self.waits.len(), timed),
+            "an index has an entry without a waiting query"
+        );
     }
 }
 

@@ -1,30 +1,32 @@
-//! An instance as a record holds it: shared, and with its tags close at hand.
+//! A shared instance with an inline copy of its tags.
 
 use super::message::Instance;
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 use std::{borrow::Cow, fmt, ops::Deref, sync::Arc};
 
-/// The most bytes of tags that are packed. Up to 23 lie in the record itself, and more are one cache miss away.
+/// The maximum size of the packed tags in bytes. Up to 23 are stored inline; more cost one cache miss.
 const PACKED: usize = 256;
 
-/// A shared [`Instance`]. It dereferences to the instance, and is printed and serialised as one. `into()` makes it.
+/// A shared [`Instance`]. It dereferences to the instance, and is printed and serialised as one. Create it
+/// with `into()`.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(from = "Arc<Instance>", into = "Arc<Instance>")]
 pub struct Description {
     instance: Arc<Instance>,
-    /// The tags, each followed by a comma, if they fit and contain none. Every change of health needs the tags, and in a large registry
-    /// the way through the instance costs up to three cache misses in a row.
+    /// The tags, each followed by a comma; `None` if they are too long or contain a comma. Every health
+    /// change needs the tags, and in a large registry reading them from the instance costs up to three
+    /// dependent cache misses.
     packed: Option<SmolStr>,
 }
 
 impl Description {
-    /// The first byte of the packed tags. Reading it makes the processor load them.
+    /// The first byte of the packed tags. Reading it prefetches them.
     pub(super) fn first_byte(&self) -> Option<u8> {
         self.packed.as_ref()?.bytes().next()
     }
 
-    /// The tags in order, if possible without a look at the instance.
+    /// The sorted tags, read from the packed copy if there is one.
     pub(super) fn sorted_tags(&self) -> Cow<'_, [SmolStr]> {
         match &self.packed {
             Some(packed) => packed.split_terminator(',').map(SmolStr::new).collect(),
@@ -74,7 +76,7 @@ mod tests {
     use super::{super::message::Name, *};
 
     #[test]
-    fn the_tags_are_those_of_the_instance_whether_they_fit_or_not() {
+    fn sorted_tags_match_the_instance_whether_packed_or_not() {
         let words =
             ["", ",", "a", "a,b", "ü", &"x".repeat(20), &"y".repeat(22), &"z".repeat(24), &"w".repeat(230)];
         for chosen in 0..1 << words.len() {

@@ -1,4 +1,4 @@
-//! The commands that enter the log, their outputs, and the questions that change nothing.
+//! The commands that enter the log, their outputs, and read-only queries.
 
 use crate::{
     balance::{
@@ -12,17 +12,17 @@ use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 use std::sync::Arc;
 
-/// The longest name, tag, address or fact, in bytes.
-const LONGEST: usize = 512;
-/// The most tags, facts or checks of an instance.
-const MOST: usize = 64;
+/// The maximum length of a name, tag, address, or metadata key or value, in bytes.
+const MAX_STRING_BYTES: usize = 512;
+/// The maximum number of tags, of metadata entries and of checks per instance.
+const MAX_ITEMS: usize = 64;
 
-/// Names an instance.
+/// Identifies an instance.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Name {
-    /// The service that it belongs to.
+    /// The name of the service.
     pub service: SmolStr,
-    /// Its own name, which no other instance of the service has.
+    /// The instance's id, unique within the service.
     pub id: SmolStr,
 }
 
@@ -48,19 +48,19 @@ impl Weigh for Name {
 /// An instance of a service, as its owner describes it.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Instance {
-    /// Its name.
+    /// The instance's service and id.
     pub name: Name,
-    /// The name or the address of its host.
+    /// The host name or IP address.
     pub address: SmolStr,
-    /// Its port.
+    /// The port.
     pub port: u16,
-    /// Marks by which clients can ask for some instances of the service.
+    /// Tags, by which clients can select instances of the service.
     pub tags: quorate_flat::Set<SmolStr>,
-    /// Further facts about it, by name.
+    /// Metadata as key-value pairs.
     pub meta: quorate_flat::Map<SmolStr, SmolStr>,
-    /// Its share of the requests, compared with the other instances.
+    /// The instance's share of the requests, relative to the other instances.
     pub weight: u32,
-    /// The names of its health checks. An instance without any is taken to be well.
+    /// The names of the instance's health checks. An instance without checks counts as passing.
     pub checks: quorate_flat::Set<SmolStr>,
 }
 
@@ -69,14 +69,14 @@ pub struct Instance {
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize, thiserror::Error,
 )]
 pub enum Invalid {
-    /// The service or the instance has no name.
-    #[error("the service and the instance need a name")]
+    /// The service name or the instance id is empty.
+    #[error("the service name and the instance id must not be empty")]
     Nameless,
-    /// A name, tag, address or fact is longer than 512 bytes.
-    #[error("a name, a tag, the address or a fact is longer than 512 bytes")]
+    /// A name, tag, address, or metadata key or value is longer than 512 bytes.
+    #[error("a name, tag, address, or metadata key or value is longer than 512 bytes")]
     Long,
-    /// It has more than 64 tags, facts or checks.
-    #[error("it has more than 64 tags, facts or checks")]
+    /// The instance has more than 64 tags, metadata entries or checks.
+    #[error("the instance has more than 64 tags, metadata entries or checks")]
     Many,
 }
 
@@ -108,22 +108,22 @@ impl Instance {
         self
     }
 
-    fn words(&self) -> impl Iterator<Item = &SmolStr> {
+    fn strings(&self) -> impl Iterator<Item = &SmolStr> {
         let own = [&self.name.service, &self.name.id, &self.address];
-        let facts = self.meta.iter().flat_map(|(name, fact)| [name, fact]);
-        own.into_iter().chain(self.tags.iter()).chain(self.checks.iter()).chain(facts)
+        let metadata = self.meta.iter().flat_map(|(name, value)| [name, value]);
+        own.into_iter().chain(self.tags.iter()).chain(self.checks.iter()).chain(metadata)
     }
 
-    /// Can it be registered?
+    /// Checks that the instance can be registered.
     ///
     /// # Errors
-    /// The reason why not.
+    /// If a name is empty or a size limit is exceeded.
     pub fn validate(&self) -> Result<(), Invalid> {
         if self.name.service.is_empty() || self.name.id.is_empty() {
             Err(Invalid::Nameless)
-        } else if self.tags.len().max(self.meta.len()).max(self.checks.len()) > MOST {
+        } else if self.tags.len().max(self.meta.len()).max(self.checks.len()) > MAX_ITEMS {
             Err(Invalid::Many)
-        } else if self.words().any(|word| word.len() > LONGEST) {
+        } else if self.strings().any(|string| string.len() > MAX_STRING_BYTES) {
             Err(Invalid::Long)
         } else {
             Ok(())
@@ -133,30 +133,31 @@ impl Instance {
 
 impl Weigh for Instance {
     fn weight(&self) -> u64 {
-        64 + self.words().map(|word| word.len() as u64).sum::<u64>()
+        64 + self.strings().map(|string| string.len() as u64).sum::<u64>()
     }
 }
 
 /// One entry of the log.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Command {
-    /// Registers an instance, or describes it anew. A check that it had before keeps its status, and a new one is critical. With
-    /// a new check, a new registration begins.
+    /// Registers an instance or updates it. Existing checks keep their status, and new ones start as
+    /// critical. Adding a check starts a new incarnation.
     Register {
         /// The instance.
         instance: Arc<Instance>,
-        /// The newest index that the sender has seen; 0 if none. The command has no effect if the instance was removed or
-        /// described anew since then, because the sender did not know.
+        /// The newest index that the sender has seen, or 0. If the instance was removed or updated after that
+        /// index, the command is stale and has no effect.
         seen: u64,
     },
     /// Removes an instance.
     Deregister {
         /// The instance.
         name: Name,
-        /// Only this registration of it. `None`: whatever there is, and every registration that is under way.
+        /// Removes only this incarnation. `None` removes any, and also invalidates registrations that are in
+        /// flight.
         incarnation: Option<Incarnation>,
     },
-    /// A health check has a result.
+    /// Records the result of a health check.
     Report {
         /// The instance.
         name: Name,
@@ -166,14 +167,15 @@ pub enum Command {
         check: SmolStr,
         /// The result.
         status: Status,
-        /// Greater than that of any earlier result of this check: a counter, or the time in milliseconds.
+        /// Must exceed the number of every earlier result of this check. Use a counter or the time in
+        /// milliseconds.
         number: u64,
     },
-    /// Takes an instance out of service, or puts it back. Meanwhile it counts as critical.
+    /// Turns maintenance mode on or off. An instance in maintenance counts as critical.
     Maintain {
         /// The instance.
         name: Name,
-        /// Out of service.
+        /// Whether maintenance mode is on.
         is_on: bool,
     },
 }
@@ -193,25 +195,25 @@ impl Weigh for Command {
 pub enum Output {
     /// The instance is registered.
     Registered {
-        /// The registration, which reports about it must name.
+        /// The incarnation, which health reports must carry.
         incarnation: Incarnation,
-        /// The entry that described it last, which the next registration must have seen.
+        /// The index of the last update. The next registration must pass at least this as `seen`.
         described: u64,
     },
-    /// It is done.
+    /// The command succeeded.
     Done,
     /// There is no such instance, registration or check.
     Unknown,
-    /// Something newer is known: an entry that the sender of a registration had not seen, or a result with this number. A sender
-    /// that still wants to register the instance asks again, and says that it has seen this.
+    /// The command is out of date. For a registration, the number is the index that the sender had not seen;
+    /// retry with it as `seen` to register anyway. For a report, it is the number of the stored result.
     Stale(u64),
-    /// Nobody could register this.
+    /// The instance is invalid.
     Invalid(Invalid),
-    /// There are as many instances as there may be.
+    /// The limit on the number or total size of instances is reached.
     Full,
 }
 
-/// A list of instances, with an index of its own.
+/// Selects a list of instances. Each list has its own index.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Set {
     /// The service.
@@ -234,14 +236,14 @@ impl Weigh for Set {
     }
 }
 
-/// Something that can be asked, and waited for.
+/// A read of the registry. It can also be used in a blocking query.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Query {
     /// The names of all services, each with its tags.
     Services,
     /// The instances in this list.
     Instances(Set),
-    /// The instances in this list for which a filter holds. The index is that of the whole list, as in Consul: it also grows with a
-    /// change of an instance that the filter leaves out.
+    /// The instances in this list that match a filter. As in Consul, the index is that of the whole list, so
+    /// it also grows when an instance that does not match changes.
     Filtered(Set, Filter),
 }

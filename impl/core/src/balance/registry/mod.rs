@@ -1,7 +1,8 @@
-//! The registry: the instances of each service, and how each of them is.
+//! The service registry: the instances of each service, and their health.
 //!
-//! [`Registry`] is a function of a replicated log, so all servers agree on it. An owner registers an instance, its health checks
-//! report, and clients ask for a list of instances: all of a service, those with a tag, those that pass.
+//! [`Registry`] is a state machine on a replicated log, so all servers agree on it. An owner registers an
+//! instance, health checks report on it, and clients query lists of instances: by service, by tag, or only
+//! the passing ones.
 //!
 //! ```
 //! use quorate_core::balance::{
@@ -15,9 +16,9 @@
 //! let name = Name::new("web", "web-1");
 //! let instance = Arc::new(Instance::new(name.clone(), "10.0.0.7", 80).check("http"));
 //! let output = registry.apply(0, &Command::Register { instance, seen: 0 });
-//! let Output::Registered { incarnation, .. } = output else { panic!("it is new") };
+//! let Output::Registered { incarnation, .. } = output else { panic!("expected a registration") };
 //!
-//! // Nobody is sent to it before its check has passed.
+//! // The instance is not listed as passing until its check has passed.
 //! let passing = Query::Instances(Set { service: "web".into(), tag: None, is_passing: true });
 //! assert_eq!(registry.query(&passing).found, Found::Instances(Vec::new()));
 //! let report = |status, number| Command::Report {
@@ -36,30 +37,31 @@
 //! assert_eq!(registry.query(&passing).index, answer.index);
 //! ```
 //!
-//! # What its users may rely on
+//! # Guarantees
 //!
-//! * **Late requests.** An instance that was removed does not come back because an earlier registration, or a repetition of one,
-//!   arrives late. Each registration says what its sender had seen ([`Command::Register`]).
-//! * **Late results.** A result counts only for the registration that was checked, and only if it is newer than the last one.
-//! * **Indices.** Every list has an index, the entry of the log that changed it last. It never goes back, neither when the list
-//!   becomes empty nor when another server answers.
-//! * **Filters.** A question can have a [filter](super::filter) as in Consul, and then only some instances of the list are answered
-//!   ([`Query::Filtered`]). A command costs nothing for it.
-//! * **Cost.** A command costs as much as the instance that it concerns, whatever the size of the registry. A snapshot copies
-//!   nothing.
+//! * **Late registrations.** A delayed or repeated registration does not bring back a removed instance. Each
+//!   registration carries the index that its sender had seen ([`Command::Register`]).
+//! * **Late results.** A result counts only for the incarnation that was checked, and only if it is the newest.
+//! * **Indices.** Every list has the index of the log entry that last changed it. The index never decreases,
+//!   even when the list becomes empty or another server answers.
+//! * **Filters.** A query can have a Consul [filter](super::filter), which selects part of the list
+//!   ([`Query::Filtered`]). Filters add no cost to commands.
+//! * **Cost.** The cost of a command depends on the size of its instance, not of the registry. A snapshot
+//!   copies nothing.
 //!
-//! An instance that is gone needs no memory of its own: see `graves.rs` beside this folder.
+//! A removed instance needs no memory of its own: see `../tombstones.rs`.
 //!
 //! | file | what it holds |
 //! |---|---|
-//! | `message.rs` | instances, commands, questions |
+//! | `message.rs` | instances, commands, queries |
+//! | `description.rs` | a shared instance with an inline copy of its tags |
 //! | `state.rs` | records, lists, answers |
 //! | `step.rs` | what each command does |
-//! | `select.rs` | which instances a filter lets through |
-//! | `snapshot.rs` | the registry in parts |
+//! | `select.rs` | evaluating a filter on an instance |
+//! | `snapshot.rs` | snapshot chunks |
 //!
-//! Sources: Consul's documentation of services, health checks and blocking queries; consul#3890, consul#5358 and consul#7939 (indices
-//! that go back, or grow without a change).
+//! Sources: Consul's documentation of services, health checks and blocking queries; consul#3890, consul#5358
+//! and consul#7939 (indices that go back, or grow without a change).
 
 mod description;
 mod message;

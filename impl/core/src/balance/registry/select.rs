@@ -8,7 +8,7 @@ use crate::balance::{
 use std::borrow::Cow;
 
 impl Record {
-    /// Does the filter hold for it?
+    /// Whether this instance matches the filter.
     pub fn satisfies(&self, filter: &Filter) -> bool {
         filter.holds(|comparison| self.meets(comparison))
     }
@@ -32,14 +32,14 @@ impl Record {
                 Operator::Contains(key) => meta.contains_key(key.as_str()),
                 _ => meta.is_empty(),
             }),
-            Selector::Fact(key) => meta.get(key.as_str()).map_or(is(false), |fact| text(fact)),
+            Selector::Fact(key) => meta.get(key.as_str()).map_or(is(false), |value| text(value)),
             Selector::Checks => is(self.checked().next().is_none()),
             Selector::CheckId => self.checked().any(|(check, _)| text(&check)),
-            Selector::CheckStatus => self.checked().any(|(_, status)| text(word(status))),
+            Selector::CheckStatus => self.checked().any(|(_, status)| text(status_name(status))),
         }
     }
 
-    /// Its checks as Consul lists them: maintenance is one of them.
+    /// The instance's checks as Consul lists them, with maintenance mode as an extra check.
     fn checked(&self) -> impl Iterator<Item = (Cow<'_, str>, Status)> {
         let names = self.instance.checks.iter().map(|check| Cow::from(check.as_str()));
         let maintenance = self.is_maintained.then(|| {
@@ -50,7 +50,7 @@ impl Record {
     }
 }
 
-fn word(status: Status) -> &'static str {
+fn status_name(status: Status) -> &'static str {
     match status {
         Status::Passing => "passing",
         Status::Warning => "warning",

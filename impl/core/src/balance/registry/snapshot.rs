@@ -1,39 +1,40 @@
-//! Snapshots: the pages of the registry as they stand.
+//! Snapshots of the registry, which share its pages.
 
 use super::{
     message::{Command, Name, Output, Query, Set},
     state::{Answer, List, Record, Registry},
 };
 use crate::{
-    balance::tombstones::Graves,
+    balance::tombstones::Tombstones,
     pages::{Page, Pages},
 };
 use quorate_machine::Replicated;
 use serde::{Deserialize, Serialize};
 
-/// A part of a snapshot. Nothing is copied for it.
+/// A chunk of a snapshot. It shares a page with the registry, so nothing is copied.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Chunk {
-    /// The first part.
+    /// The first chunk.
     Head {
-        /// The entry that changed the names of services last.
+        /// The index of the entry that last changed the names or tags of services.
         services: u64,
-        /// The number of entries in all parts of the last two kinds, which nothing else tells.
+        /// The number of tombstones in all `Removed` and all `Emptied` chunks, so that a missing chunk is
+        /// detected.
         graves: [u32; 2],
     },
-    /// Some of the instances.
+    /// A page of instances.
     Instances(Page<Name, Record>),
-    /// Some of the lists.
+    /// A page of lists.
     Lists(Page<Set, List>),
-    /// When some of the instances were removed.
+    /// A page of tombstones for removed instances.
     Removed(Page<u16, u64>),
-    /// When some of the lists became empty.
+    /// A page of tombstones for lists that became empty.
     Emptied(Page<u16, u64>),
 }
 
 impl Registry {
-    fn graves(&self) -> [u32; 2] {
-        [&self.removed, &self.emptied].map(|graves| graves.pages().len() as u32)
+    fn tombstone_counts(&self) -> [u32; 2] {
+        [&self.removed, &self.emptied].map(|tombstones| tombstones.pages().len() as u32)
     }
 }
 
@@ -54,8 +55,8 @@ impl Replicated for Registry {
         self.perform(index, command, changed)
     }
 
-    fn query(&self, question: &Query) -> Answer {
-        self.answer(question)
+    fn query(&self, query: &Query) -> Answer {
+        self.answer(query)
     }
 
     fn view(&self) -> Registry {
@@ -63,12 +64,12 @@ impl Replicated for Registry {
     }
 
     fn chunks(view: &Registry) -> u32 {
-        let graves = view.removed.pages().pages() + view.emptied.pages().pages();
-        (1 + view.instances.pages() + view.lists.pages() + graves) as u32
+        let tombstones = view.removed.pages().pages() + view.emptied.pages().pages();
+        (1 + view.instances.pages() + view.lists.pages() + tombstones) as u32
     }
 
     fn chunk(view: &Registry, at: u32) -> Chunk {
-        let head = || Chunk::Head { services: view.services, graves: view.graves() };
+        let head = || Chunk::Head { services: view.services, graves: view.tombstone_counts() };
         let Some(at) = (at as usize).checked_sub(1) else { return head() };
         let lists = at.checked_sub(view.instances.pages());
         let removed = lists.and_then(|at| at.checked_sub(view.lists.pages()));
@@ -80,7 +81,7 @@ impl Replicated for Registry {
         instances.or(lists).or(removed).or(emptied).unwrap_or_else(head)
     }
 
-    /// The whole is tested: the parts may come from a damaged disk.
+    /// Validates the result, because the chunks may come from a damaged disk.
     fn restore(chunks: &[Chunk]) -> Option<Registry> {
         let Some((Chunk::Head { services, graves }, rest)) = chunks.split_first() else { return None };
         let (mut instances, mut lists) = (Vec::new(), Vec::new());
@@ -98,9 +99,9 @@ impl Replicated for Registry {
             instances: Pages::restore(instances)?,
             lists: Pages::restore(lists)?,
             services: *services,
-            removed: Graves::restore(removed)?,
-            emptied: Graves::restore(emptied)?,
+            removed: Tombstones::restore(removed)?,
+            emptied: Tombstones::restore(emptied)?,
         };
-        (registry.graves() == *graves && registry.consistent().is_ok()).then_some(registry)
+        (registry.tombstone_counts() == *graves && registry.consistent().is_ok()).then_some(registry)
     }
 }

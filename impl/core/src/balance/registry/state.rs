@@ -5,7 +5,7 @@ use super::message::{Instance, Name, Query, Set};
 use crate::{
     balance::{
         health::{Incarnation, Status},
-        tombstones::Graves,
+        tombstones::Tombstones,
     },
     pages::Pages,
 };
@@ -26,30 +26,30 @@ pub struct Checked {
     pub number: u64,
 }
 
-/// An instance that is registered.
+/// A registered instance with its health.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Record {
-    /// The instance, as its owner described it last.
+    /// The instance as last registered.
     pub instance: Description,
-    /// The entry that registered it.
+    /// The index of the entry that started this registration.
     pub incarnation: Incarnation,
-    /// The entry that described it last.
+    /// The index of the entry that last updated the instance.
     pub described: u64,
-    /// It is out of service.
+    /// Whether the instance is in maintenance mode.
     pub is_maintained: bool,
-    /// The last results of its checks, in the order of [`Instance::checks`].
+    /// The last result of each check, in the order of [`Instance::checks`].
     pub checks: Vec<Checked>,
 }
 
 impl Record {
-    /// The worst status of its checks.
+    /// The worst status among the instance's checks. Maintenance mode counts as critical.
     pub fn status(&self) -> Status {
         let checks = self.checks.iter().map(|checked| checked.status);
         let maintenance = self.is_maintained.then_some(Status::Critical);
         checks.chain(maintenance).max().unwrap_or(Status::Passing)
     }
 
-    /// Every list that it is in, in their order.
+    /// All lists that contain the instance, sorted.
     pub(super) fn sets(&self) -> Vec<Set> {
         let Instance { name, tags, .. } = &*self.instance;
         let is_passing = self.status() == Status::Passing;
@@ -72,13 +72,13 @@ impl Weigh for Record {
 /// The answer to a [`Query`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Answer {
-    /// The index of the list, from 1 on. It grows when the list changes, and never goes back.
+    /// The index of the list, at least 1. It grows when the list changes, and never decreases.
     pub index: u64,
     /// The list.
     pub found: Found,
 }
 
-/// A list, in the order of names.
+/// The content of an [`Answer`], sorted by name.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Found {
     /// Services, each with its tags.
@@ -87,42 +87,43 @@ pub enum Found {
     Instances(Vec<Record>),
 }
 
-/// A list that is not empty.
+/// The index and size of a non-empty list of instances.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct List {
-    /// The entry that changed it last.
+    /// The index of the entry that last changed the list.
     pub index: u64,
-    /// The number of its instances.
+    /// The number of instances in the list.
     pub members: u32,
 }
 
 impl Weigh for List {}
 
-/// All instances of all services: a function of the log.
+/// All instances of all services. The state is a pure function of the log.
 ///
-/// Cloning it copies nothing, and neither does [`view`](quorate_machine::Replicated::view).
+/// Clones and [`view`](quorate_machine::Replicated::view) share their pages with the original.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Registry {
     pub(super) instances: Pages<Name, Record>,
     pub(super) lists: Pages<Set, List>,
-    /// The entry that changed the names or tags of services last.
+    /// The index of the entry that last changed the names or tags of services.
     pub(super) services: u64,
-    /// When instances were removed.
-    pub(super) removed: Graves,
-    /// When lists became empty.
-    pub(super) emptied: Graves,
+    /// Tombstones for removed instances.
+    pub(super) removed: Tombstones,
+    /// Tombstones for lists that became empty.
+    pub(super) emptied: Tombstones,
 }
 
-// To look at.
+// Accessors.
 impl Registry {
-    /// An instance that is registered.
+    /// The record of an instance, if it is registered.
     pub fn instance(&self, name: &Name) -> Option<&Record> {
         self.instances.get(name)
     }
 
-    /// The index that the next registration of an instance must have seen: that of its last description, or of its removal.
+    /// The minimum `seen` for the next registration of an instance: the index of its last update or its
+    /// removal.
     pub fn known(&self, name: &Name) -> u64 {
-        self.instance(name).map_or_else(|| self.removed.last(name.words()), |record| record.described)
+        self.instance(name).map_or_else(|| self.removed.last(name.tombstone_key()), |record| record.described)
     }
 
     /// The number of instances.
@@ -130,7 +131,7 @@ impl Registry {
         self.instances.len()
     }
 
-    /// Are there none?
+    /// Whether there are no instances.
     pub fn is_empty(&self) -> bool {
         self.instances.is_empty()
     }
@@ -146,20 +147,20 @@ impl Registry {
             .filter(|record| !set.is_passing || record.status() == Status::Passing)
     }
 
-    /// The index of what is asked, from 1 on.
-    pub fn index(&self, question: &Query) -> u64 {
-        let index = match question {
+    /// The index that the answer to a query would have, at least 1.
+    pub fn index(&self, query: &Query) -> u64 {
+        let index = match query {
             Query::Services => self.services,
             Query::Instances(set) | Query::Filtered(set, _) => {
-                self.lists.get(set).map_or_else(|| self.emptied.last(set.words()), |list| list.index)
+                self.lists.get(set).map_or_else(|| self.emptied.last(set.tombstone_key()), |list| list.index)
             }
         };
         index.max(1)
     }
 
-    /// The answer to a question, as [`Replicated::query`](quorate_machine::Replicated::query) gives it.
-    pub fn answer(&self, question: &Query) -> Answer {
-        let found = match question {
+    /// Answers a query, like [`Replicated::query`](quorate_machine::Replicated::query).
+    pub fn answer(&self, query: &Query) -> Answer {
+        let found = match query {
             Query::Instances(set) => Found::Instances(self.members(set).cloned().collect()),
             Query::Filtered(set, filter) => {
                 let members = self.members(set).filter(|record| record.satisfies(filter));
@@ -173,7 +174,7 @@ impl Registry {
                 Found::Services(services)
             }
         };
-        Answer { index: self.index(question), found }
+        Answer { index: self.index(query), found }
     }
 
     /// Panics if the lists contradict the instances. Its cost is proportional to the size of the registry.
@@ -186,14 +187,16 @@ impl Registry {
         }
     }
 
-    /// The first contradiction between the parts of the state.
+    /// Checks the invariants and describes the first violation.
     pub(super) fn consistent(&self) -> Result<(), String> {
         let mut counted: BTreeMap<Set, u32> = BTreeMap::new();
         for (name, record) in self.instances.iter() {
             let is_whole = record.instance.name == *name
                 && record.instance.validate().is_ok()
                 && record.checks.len() == record.instance.checks.len();
-            is_whole.then_some(()).ok_or_else(|| format!("{name:?} has a record that is not its own"))?;
+            is_whole.then_some(()).ok_or_else(|| {
+                format!("the record of {name:?} has the wrong name, invalid fields or mismatched checks")
+            })?;
             record.sets().into_iter().for_each(|set| *counted.entry(set).or_default() += 1);
         }
         for (set, list) in self.lists.iter() {
@@ -201,9 +204,9 @@ impl Registry {
             let agree = members == list.members && members > 0;
             agree
                 .then_some(())
-                .ok_or_else(|| format!("{set:?} counts {} instances and has {members}", list.members))?;
+                .ok_or_else(|| format!("{set:?} records {} instances but has {members}", list.members))?;
         }
         let unlisted = counted.keys().next();
-        unlisted.map_or(Ok(()), |set| Err(format!("{set:?} has instances and is not listed")))
+        unlisted.map_or(Ok(()), |set| Err(format!("{set:?} has instances but no stored list")))
     }
 }

@@ -12,32 +12,33 @@ use quorate_machine::Weigh;
 use smol_str::SmolStr;
 use std::sync::Arc;
 
-/// The most instances. Somebody who registers a new one at each start must not fill the memory of every server.
-const MOST_INSTANCES: usize = 1_000_000;
+/// The maximum number of instances, so that a client that registers a new one on every start cannot exhaust
+/// memory.
+const MAX_INSTANCES: usize = 1_000_000;
 
-/// The most bytes of all descriptions.
-const HEAVIEST: u64 = 4 << 30;
+/// The maximum total size of all instances, in bytes.
+const MAX_TOTAL_BYTES: u64 = 4 << 30;
 
-/// The lists of a service that are loaded ahead: those of an instance with one tag.
+/// The number of a service's lists to prefetch. An instance with one tag is in four.
 const LISTS: usize = 4;
 
-/// The place of an instance, and a place from which the lists of its service are soon found.
+/// A cursor at an instance, and a cursor just before the lists of its service.
 #[derive(Clone, Copy)]
-struct Spots {
+struct Cursors {
     record: Cursor,
     lists: Cursor,
 }
 
 impl Set {
-    /// Its name in parts. A list of passing instances is another one.
-    pub(super) fn words(&self) -> [&str; 3] {
+    /// The components of the list's tombstone key. The passing-only list has a key of its own.
+    pub(super) fn tombstone_key(&self) -> [&str; 3] {
         [&self.service, self.tag.as_deref().unwrap_or(""), if self.is_passing { "passing" } else { "" }]
     }
 }
 
 impl Name {
-    /// Its two parts.
-    pub(super) fn words(&self) -> [&str; 2] {
+    /// The components of the instance's tombstone key.
+    pub(super) fn tombstone_key(&self) -> [&str; 2] {
         [&self.service, &self.id]
     }
 }
@@ -45,19 +46,19 @@ impl Name {
 impl Registry {
     /// Performs a command, and adds every list that it changes to `changed`.
     pub(super) fn perform(&mut self, index: u64, command: &Command, changed: &mut Vec<Query>) -> Output {
-        // 1 is the index of a list that never was, so the first entry must have a greater one.
+        // Index 1 is reserved for lists that never existed, so the first entry gets index 2.
         let now = index + 2;
         match command {
             Command::Register { instance, seen } => self.register(now, instance, *seen, changed),
             Command::Deregister { name, incarnation } => {
-                let spot = self.seek(name);
-                let record = self.instances.at(spot.record);
+                let cursor = self.seek(name);
+                let record = self.instances.at(cursor.record);
                 if incarnation.is_some_and(|wanted| record.map(|own| own.incarnation) != Some(wanted)) {
                     return Output::Unknown;
                 }
                 let output = if record.is_some() { Output::Done } else { Output::Unknown };
-                self.removed.bury(name.words(), now);
-                self.replace(now, (name, spot), None, changed);
+                self.removed.record(name.tombstone_key(), now);
+                self.replace(now, (name, cursor), None, changed);
                 output
             }
             Command::Report { name, incarnation, check, status, number } => {
@@ -65,18 +66,18 @@ impl Registry {
                 self.report(now, (name, *incarnation), check, result, changed)
             }
             Command::Maintain { name, is_on } => {
-                let spot = self.seek(name);
-                let Some(record) = self.instances.at(spot.record) else { return Output::Unknown };
+                let cursor = self.seek(name);
+                let Some(record) = self.instances.at(cursor.record) else { return Output::Unknown };
                 if record.is_maintained != *is_on {
-                    self.revise(now, (name, spot), |record| record.is_maintained = *is_on, changed);
+                    self.revise(now, (name, cursor), |record| record.is_maintained = *is_on, changed);
                 }
                 Output::Done
             }
         }
     }
 
-    /// Finds an instance, and the lists of its service. Both are loaded from memory at the same time.
-    fn seek(&self, name: &Name) -> Spots {
+    /// Finds an instance and the lists of its service, overlapping the cache misses of the two lookups.
+    fn seek(&self, name: &Name) -> Cursors {
         let all = Set { service: name.service.clone(), tag: None, is_passing: false };
         let (record, lists) = guess_both((&self.instances, name), (&self.lists, &all));
         self.instances.touch(record, 1, |name, record| {
@@ -84,7 +85,7 @@ impl Registry {
         });
         let tag = |set: &Set| set.tag.as_ref()?.bytes().next();
         self.lists.touch(lists, LISTS, |set, list| (set.service.is_heap_allocated(), list.members, tag(set)));
-        Spots { record: self.instances.seek_after(record.before(), name), lists: lists.before() }
+        Cursors { record: self.instances.seek_after(record.before(), name), lists: lists.before() }
     }
 
     fn register(
@@ -98,8 +99,8 @@ impl Registry {
             return Output::Invalid(invalid);
         }
         let name = &instance.name;
-        let spot = self.seek(name);
-        let before = self.instances.at(spot.record);
+        let cursor = self.seek(name);
+        let before = self.instances.at(cursor.record);
         if let Some(record) = before.filter(|record| *record.instance == **instance) {
             return registered(record);
         }
@@ -109,8 +110,8 @@ impl Registry {
         }
         let weight = |instance: &Instance| instance.weight() + 16 * instance.checks.len() as u64;
         let grows = before.is_none_or(|record| weight(&record.instance) < weight(instance));
-        let is_full = grows && self.instances.weight() + weight(instance) > HEAVIEST;
-        if is_full || (before.is_none() && self.instances.len() >= MOST_INSTANCES) {
+        let is_full = grows && self.instances.weight() + weight(instance) > MAX_TOTAL_BYTES;
+        if is_full || (before.is_none() && self.instances.len() >= MAX_INSTANCES) {
             return Output::Full;
         }
         let old = |check: &SmolStr| {
@@ -119,7 +120,8 @@ impl Registry {
             record.checks.get(at).copied()
         };
         let new = Checked { status: Status::Critical, number: 0 };
-        // A check may be new under an old name. Late results of the old one name an earlier registration.
+        // A new check may reuse an old name. A new incarnation keeps late results of the old check from
+        // counting.
         let is_kept = instance.checks.iter().all(|check| old(check).is_some());
         let incarnation = before.filter(|_| is_kept).map_or(Incarnation(now), |record| record.incarnation);
         let record = Record {
@@ -130,7 +132,7 @@ impl Registry {
             checks: instance.checks.iter().map(|check| old(check).unwrap_or(new)).collect(),
         };
         let output = registered(&record);
-        self.replace(now, (name, spot), Some(record), changed);
+        self.replace(now, (name, cursor), Some(record), changed);
         output
     }
 
@@ -142,8 +144,8 @@ impl Registry {
         result: Checked,
         changed: &mut Vec<Query>,
     ) -> Output {
-        let spot = self.seek(name);
-        let record = self.instances.at(spot.record).filter(|record| record.incarnation == incarnation);
+        let cursor = self.seek(name);
+        let record = self.instances.at(cursor.record).filter(|record| record.incarnation == incarnation);
         let Some(record) = record else { return Output::Unknown };
         let Some(at) = record.instance.checks.iter().position(|other| other == check) else {
             return Output::Unknown;
@@ -152,9 +154,9 @@ impl Registry {
             return Output::Stale(record.checks[at].number);
         }
         if result.status == record.checks[at].status {
-            self.instances.edit(spot.record, |record| record.checks[at] = result);
+            self.instances.edit(cursor.record, |record| record.checks[at] = result);
         } else {
-            self.revise(now, (name, spot), |record| record.checks[at] = result, changed);
+            self.revise(now, (name, cursor), |record| record.checks[at] = result, changed);
         }
         Output::Done
     }
@@ -163,50 +165,50 @@ impl Registry {
     fn replace(
         &mut self,
         now: u64,
-        (name, spot): (&Name, Spots),
+        (name, cursor): (&Name, Cursors),
         after: Option<Record>,
         changed: &mut Vec<Query>,
     ) {
-        let before = self.instances.at(spot.record);
+        let before = self.instances.at(cursor.record);
         let touched = Listed::of(before).touched(&name.service, Listed::of(after.as_ref()));
         match after {
-            Some(record) => _ = self.instances.put(spot.record, name.clone(), record),
+            Some(record) => _ = self.instances.put(cursor.record, name.clone(), record),
             None => _ = self.instances.remove(name),
         }
-        self.note(now, spot.lists, touched, changed);
+        self.note(now, cursor.lists, touched, changed);
     }
 
-    /// Changes what is known of an instance, but not its description.
+    /// Updates an instance's health or maintenance mode, but not its description.
     fn revise(
         &mut self,
         now: u64,
-        (name, spot): (&Name, Spots),
+        (name, cursor): (&Name, Cursors),
         change: impl FnOnce(&mut Record),
         changed: &mut Vec<Query>,
     ) {
-        let was_well = self.instances.at(spot.record).is_some_and(is_well);
-        self.instances.edit(spot.record, change);
-        let Some(record) = self.instances.at(spot.record) else { return };
+        let was_healthy = self.instances.at(cursor.record).is_some_and(is_healthy);
+        self.instances.edit(cursor.record, change);
+        let Some(record) = self.instances.at(cursor.record) else { return };
         let tags = record.instance.sorted_tags();
-        let after = Listed { is_there: true, is_well: is_well(record), tags: &tags };
-        let before = Listed { is_well: was_well, ..after };
+        let after = Listed { is_there: true, is_healthy: is_healthy(record), tags: &tags };
+        let before = Listed { is_healthy: was_healthy, ..after };
         let touched = before.touched(&name.service, after);
-        self.note(now, spot.lists, touched, changed);
+        self.note(now, cursor.lists, touched, changed);
     }
 
-    /// The index of every list that looks different now is `now`.
-    fn note(&mut self, now: u64, mut spot: Cursor, touched: Vec<Touched>, changed: &mut Vec<Query>) {
+    /// Updates the member count of every touched list, and sets its index to `now`.
+    fn note(&mut self, now: u64, mut cursor: Cursor, touched: Vec<Touched>, changed: &mut Vec<Query>) {
         let mut is_new_name = false;
         for Touched { set, had, has } in touched {
-            // These lists mostly stand side by side.
-            spot = self.lists.seek_after(spot, &set);
-            let members = self.lists.at(spot).map_or(0, |list| list.members);
+            // These lists are usually adjacent.
+            cursor = self.lists.seek_after(cursor, &set);
+            let members = self.lists.at(cursor).map_or(0, |list| list.members);
             let after = members + u32::from(has) - u32::from(had);
             if after == 0 {
                 self.lists.remove(&set);
-                self.emptied.bury(set.words(), now);
+                self.emptied.record(set.tombstone_key(), now);
             } else {
-                self.lists.put(spot, set.clone(), List { index: now, members: after });
+                self.lists.put(cursor, set.clone(), List { index: now, members: after });
             }
             is_new_name |= !set.is_passing && (members == 0 || after == 0);
             changed.push(Query::Instances(set));
@@ -218,30 +220,30 @@ impl Registry {
     }
 }
 
-fn is_well(record: &Record) -> bool {
+fn is_healthy(record: &Record) -> bool {
     record.status() == Status::Passing
 }
 
-/// A list that a change touches: was the instance in it, and is it?
+/// A list that a change affects, and whether it contained the instance before (`had`) and after (`has`).
 struct Touched {
     set: Set,
     had: bool,
     has: bool,
 }
 
-/// The facts that decide in which lists an instance is.
+/// The properties that determine which lists contain an instance.
 #[derive(Clone, Copy)]
 struct Listed<'r> {
     is_there: bool,
-    is_well: bool,
+    is_healthy: bool,
     tags: &'r [SmolStr],
 }
 
 impl<'r> Listed<'r> {
     fn of(record: Option<&'r Record>) -> Self {
-        let is_well = record.is_some_and(is_well);
+        let is_healthy = record.is_some_and(is_healthy);
         let tags = record.map_or(&[][..], |record| record.instance.tags.iter().as_slice());
-        Listed { is_there: record.is_some(), is_well, tags }
+        Listed { is_there: record.is_some(), is_healthy, tags }
     }
 
     /// Every list that an instance was in before a change or is in after it, in order.
@@ -250,7 +252,7 @@ impl<'r> Listed<'r> {
         let mut touch = |tag: Option<&SmolStr>, had, has| {
             let set = |is_passing| Set { service: service.clone(), tag: tag.cloned(), is_passing };
             touched.extend((had || has).then(|| Touched { set: set(false), had, has }));
-            let (had, has) = (had && self.is_well, has && after.is_well);
+            let (had, has) = (had && self.is_healthy, has && after.is_healthy);
             touched.extend((had || has).then(|| Touched { set: set(true), had, has }));
         };
         touch(None, self.is_there, after.is_there);

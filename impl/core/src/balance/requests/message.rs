@@ -1,25 +1,25 @@
-//! The words between a request, its client, and the balancer that sends it to hosts.
+//! The settings of a request, and its messages to and from its client and the balancer.
 
 use crate::balance::{HostId, Outcome, Refused};
 use quorate_machine::NodeId;
 use serde::{Deserialize, Serialize};
 
-/// The balancer, as the other party of a request.
+/// The node id of the balancer, with which a request exchanges messages.
 pub const BALANCER: NodeId = NodeId(0);
 
-/// The bounds of a request.
+/// The attempt limit and timeouts of a request.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Config {
-    /// The most tries, the first included. 0 counts as 1.
+    /// The maximum number of attempts, including the first. 0 counts as 1.
     pub tries: u8,
-    /// The time that one try may take.
+    /// The timeout of one attempt.
     pub try_ms: u32,
-    /// The time for all tries together. 0: no bound but the others.
+    /// The timeout of all attempts together. 0 disables it.
     pub total_ms: u32,
 }
 
 impl Default for Config {
-    /// Three tries of at most 5 seconds, and 10 seconds in all.
+    /// Three attempts of at most 5 seconds each, and 10 seconds in total.
     fn default() -> Config {
         Config { tries: 3, try_ms: 5_000, total_ms: 10_000 }
     }
@@ -28,39 +28,39 @@ impl Default for Config {
 /// Whether a request may be executed twice.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Repeat {
-    /// It may: it only reads, or it is idempotent. It is tried again after every failure.
+    /// The request is read-only or idempotent, so it is retried after any failure.
     Safe,
-    /// It must not. It is tried again only if it has not reached its host.
+    /// The request is not idempotent, so it is retried only if it did not reach its host.
     Unsafe,
 }
 
-/// News from the client. Only the first [`ClientInput::Begin`] is answered.
+/// An input from the client. Only the first [`ClientInput::Begin`] is answered.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum ClientInput {
-    /// The request.
+    /// Starts the request.
     Begin(Repeat),
     /// The client has gone away.
     Leave,
 }
 
-/// One try, on its host.
+/// One attempt of a request, and its host.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Attempt {
-    /// Its number, from 1.
+    /// The attempt number, starting at 1.
     pub number: u8,
     /// The host.
     pub host: HostId,
 }
 
-/// The way in which a try has failed.
+/// How an attempt failed.
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize, thiserror::Error,
 )]
 pub enum Failure {
-    /// The request has not reached the host: the connection was refused, for instance.
+    /// The request did not reach the host, for example because the connection was refused.
     #[error("the host could not be reached")]
     Unreached,
-    /// The host failed after it was sent the request: it broke the connection, or answered that it is in trouble.
+    /// The host failed after the request was sent: it broke the connection or answered with a server error.
     #[error("the host failed")]
     Broken,
     /// The host did not answer in time.
@@ -71,27 +71,27 @@ pub enum Failure {
 /// A message between a request and the balancer.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum AttemptMessage {
-    /// To the balancer: send the request to a host that is none of these. Answered with [`AttemptMessage::Sent`] or [`AttemptMessage::Refused`],
-    /// at once.
+    /// To the balancer: send the request to a host that is not in `tried`. The balancer replies at once with
+    /// [`AttemptMessage::Sent`] or [`AttemptMessage::Refused`].
     Try {
-        /// The number of the try, from 1.
+        /// The attempt number, starting at 1.
         number: u8,
         /// The hosts on which the request has failed.
         tried: Vec<HostId>,
     },
-    /// To the balancer: a try is over. Its [`Pick`](crate::balance::Pick) ends with this outcome, and a call that is still under
-    /// way is given up.
+    /// To the balancer: an attempt has ended. End its [`Pick`](crate::balance::Pick) with this outcome, and
+    /// cancel the call if it is still in flight.
     Over {
-        /// The number of the try.
+        /// The attempt number.
         number: u8,
-        /// The end, as far as it concerns the host.
+        /// The outcome to record for the host.
         outcome: Outcome,
     },
-    /// The request is on its way to a host.
+    /// From the balancer: the request was sent to a host.
     Sent(Attempt),
-    /// The request goes to no host.
+    /// From the balancer: no host is available for the request.
     Refused {
-        /// The number of the try.
+        /// The attempt number.
         number: u8,
         /// The reason.
         why: Refused,
@@ -105,41 +105,41 @@ pub enum AttemptMessage {
 /// The answer to the client.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Reply {
-    /// The client gets the answer of this host.
+    /// The client gets the response of this attempt.
     Served(Attempt),
     /// The client gets a failure.
     Failed {
-        /// The last failure; `None` if the request has reached no host.
+        /// The last failure; `None` if no host was picked.
         last: Option<(Attempt, Failure)>,
-        /// The reason why it is not tried again.
+        /// Why the request is not retried.
         why: Stop,
     },
 }
 
-/// The reason why a request is not tried again.
+/// Why a request is not retried.
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize, thiserror::Error,
 )]
 pub enum Stop {
-    /// It has had all its tries.
-    #[error("it was tried often enough")]
+    /// The request has used all its attempts.
+    #[error("the attempt limit is reached")]
     Tries,
-    /// It may have been executed, and must not be executed twice.
-    #[error("it must not be executed twice")]
+    /// The request may have been executed, and must not be executed twice.
+    #[error("the request is not safe to repeat")]
     Unsafe,
-    /// The time for all tries is over.
-    #[error("its time is over")]
+    /// The total timeout has expired.
+    #[error("the total timeout has expired")]
     Time,
-    /// The balancer has no host for it.
+    /// The balancer has no host for the request.
     #[error("{0}")]
     Refused(Refused),
 }
 
-/// The timers. [`Tries::delay_ms`](super::Attempts::delay_ms) says how long each runs.
+/// The timers. [`Attempts::delay_ms`](super::Attempts::delay_ms) gives their durations.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Timer {
-    /// The try has taken too long.
+    /// The timeout of the current attempt.
     Try,
-    /// All tries together have taken too long.
+    /// The timeout of all attempts together.
     Total,
 }

@@ -1,13 +1,15 @@
-//! The tries of one request: another host if one has failed, and an answer for the client in any case.
+//! The attempts of one request: retry on another host after a failure, and always reply to the client.
 //!
-//! * **Elsewhere.** A retry goes to a host that this request has not tried.
-//! * **Once.** A request that must not be executed twice is tried again only if it has not reached its host.
-//! * **In time.** A host that does not answer costs one deadline, and the client hears of the last failure.
-//! * **Within a budget.** The balancer refuses retries when too many requests fail, see [`Retries`](super::Retries).
-//! * **Nothing left behind.** Each try ends once, also when its client goes away, so the counters of hosts are right.
+//! * **Another host.** A retry goes to a host that this request has not tried.
+//! * **At most once.** A non-idempotent request is retried only if it did not reach its host.
+//! * **Timeouts.** A host that does not answer costs one attempt timeout. The client gets the last failure.
+//! * **Retry budget.** The balancer refuses retries when too many requests fail, see
+//!   [`Retries`](super::Retries).
+//! * **No leaks.** Each attempt ends exactly once, even if its client goes away, so the hosts' counters stay
+//!   correct.
 //!
-//! Sources: Envoy's documentation of retries and of host predicates; finagle's documentation of retry budgets; RFC 9110,
-//! section 9.2.2.
+//! Sources: Envoy's documentation of retries and of host predicates; finagle's documentation of retry
+//! budgets; RFC 9110, section 9.2.2.
 //!
 //! ```
 //! use quorate_core::balance::{HostId, requests::{BALANCER, Config, Failure, ClientInput, Repeat, Reply, Attempts, Attempt, AttemptMessage}};
@@ -19,7 +21,7 @@
 //! let wanted = AttemptMessage::Try { number: 1, tried: vec![] };
 //! assert!(out.contains(&Output::Send { to: BALANCER, message: wanted }));
 //!
-//! // The shell picks a host, and says so. The host breaks the connection.
+//! // The I/O shell picks a host and reports it. The host then breaks the connection.
 //! let first = Attempt { number: 1, host: HostId(7) };
 //! request.message(BALANCER, AttemptMessage::Sent(first), &mut out);
 //! request.message(BALANCER, AttemptMessage::Failed(first, Failure::Broken), &mut out);
@@ -43,24 +45,24 @@ use super::{HostId, Outcome};
 use quorate_machine::{Effects, Input, Machine, NodeId, RequestId};
 use serde::{Deserialize, Serialize};
 
-/// One request. It has no disk: a request does not outlive its process.
+/// The retry state of one request. Nothing is persisted, because a request does not outlive its process.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Attempts {
     config: Config,
     /// The client that waits, and whether its request may be executed twice.
     client: Option<(RequestId, Repeat)>,
-    /// The number of the last try; 0: there was none.
+    /// The number of the last attempt; 0 before the first.
     number: u8,
-    /// The last try has no end yet.
+    /// The last attempt is in flight.
     is_running: bool,
-    /// The hosts so far.
+    /// The hosts tried so far.
     tried: Vec<HostId>,
     /// The last failure.
     last: Option<(Attempt, Failure)>,
 }
 
 impl Attempts {
-    /// The time that `timer` has to run from now on, in milliseconds.
+    /// The duration to set for `timer`, in milliseconds.
     pub fn delay_ms(&self, timer: Timer) -> u64 {
         match timer {
             Timer::Try => self.config.try_ms.into(),
@@ -79,19 +81,19 @@ impl Attempts {
             if self.config.total_ms > 0 {
                 effects.set_timer(Timer::Total);
             }
-            self.go_on(effects);
+            self.start_attempt(effects);
         }
     }
 
-    /// Asks for the next host.
-    fn go_on(&mut self, effects: &mut Effects<Self>) {
+    /// Starts the next attempt by asking the balancer for a host.
+    fn start_attempt(&mut self, effects: &mut Effects<Self>) {
         self.number += 1;
         self.is_running = true;
         effects.send(BALANCER, AttemptMessage::Try { number: self.number, tried: self.tried.clone() });
     }
 
-    /// The host of the running try is known. This is said again with its end, which may be heard first. Returns whether it is
-    /// new.
+    /// Records the host of the current attempt, and returns whether it was unknown. Both `Sent` and `Failed`
+    /// name the host, and either may arrive first.
     fn note(&mut self, host: HostId) -> bool {
         let is_new = self.tried.len() < usize::from(self.number);
         if is_new {
@@ -100,14 +102,14 @@ impl Attempts {
         is_new
     }
 
-    /// The running try, if its host is known.
+    /// The current attempt, if its host is known.
     fn running(&self) -> Option<Attempt> {
         let is_known = self.is_running && self.tried.len() == usize::from(self.number);
         let host = self.tried.last().filter(|_| is_known)?;
         Some(Attempt { number: self.number, host: *host })
     }
 
-    /// The running try ends.
+    /// Ends the current attempt.
     fn end(&mut self, outcome: Outcome, effects: &mut Effects<Self>) {
         if std::mem::take(&mut self.is_running) {
             effects.cancel_timer(Timer::Try);
@@ -115,7 +117,7 @@ impl Attempts {
         }
     }
 
-    /// The running try has failed: another one, or the end.
+    /// Handles a failure of the current attempt: retries or gives up.
     fn fail(&mut self, failure: Failure, effects: &mut Effects<Self>) {
         let Some(running) = self.running() else { return };
         self.last = Some((running, failure));
@@ -127,7 +129,7 @@ impl Attempts {
         } else if self.number >= self.config.tries.max(1) {
             self.give_up(Stop::Tries, effects);
         } else {
-            self.go_on(effects);
+            self.start_attempt(effects);
         }
     }
 
@@ -142,19 +144,19 @@ impl Attempts {
         }
     }
 
-    /// Takes a word about the running try. One about an earlier try changes nothing.
-    fn hear(&mut self, word: &AttemptMessage, effects: &mut Effects<Self>) {
+    /// Handles a message about the current attempt. Messages about earlier attempts are ignored.
+    fn on_message(&mut self, message: &AttemptMessage, effects: &mut Effects<Self>) {
         let (AttemptMessage::Sent(Attempt { number, .. })
         | AttemptMessage::Refused { number, .. }
         | AttemptMessage::Answered(Attempt { number, .. })
-        | AttemptMessage::Failed(Attempt { number, .. }, _)) = word
+        | AttemptMessage::Failed(Attempt { number, .. }, _)) = message
         else {
             return;
         };
         if !self.is_running || *number != self.number {
             return;
         }
-        match *word {
+        match *message {
             AttemptMessage::Sent(Attempt { host, .. }) => {
                 if self.note(host) {
                     effects.set_timer(Timer::Try);
@@ -201,7 +203,7 @@ impl Machine for Attempts {
                     self.end(Outcome::Abandoned, effects);
                 }
             }
-            Input::Message { message, .. } => self.hear(&message, effects),
+            Input::Message { message, .. } => self.on_message(&message, effects),
             Input::Timer(Timer::Try) => self.fail(Failure::Late, effects),
             Input::Timer(Timer::Total) => {
                 self.last = self.running().map(|running| (running, Failure::Late)).or(self.last);
@@ -216,8 +218,8 @@ impl Machine for Attempts {
 
     fn check_invariants(&self) {
         let Attempts { client, is_running, tried, number, .. } = self;
-        assert!(client.is_some() || !is_running, "try {number} runs on without a client");
-        assert!(tried.len() <= usize::from(*number), "{} hosts were tried in {number} tries", tried.len());
+        assert!(client.is_some() || !is_running, "attempt {number} is in flight without a client");
+        assert!(tried.len() <= usize::from(*number), "{} hosts were tried in {number} attempts", tried.len());
     }
 }
 

@@ -1,4 +1,4 @@
-//! The lock that a client takes, and the way in which it does.
+//! The kinds of lock that a client can take, and the dispatch to the strategy for each.
 
 use super::{Step, recipe::Recipe, share::Share};
 use crate::lock::{
@@ -17,19 +17,23 @@ use serde::{Deserialize, Serialize};
 /// let one_of_five = Lock::permit("licences", 5);
 /// let (reader, writer) = (Lock::reader("catalogue"), Lock::writer("catalogue"));
 ///
-/// // Shared with the clients of ZooKeeper. Whoever reads the first node below `/leader` sees who leads.
+/// // A leader election. The data of the first node below `/leader` is the leader's address.
 /// let leads = Lock::Queue { folder: "/leader".to_owned(), data: b"10.0.0.7:80".to_vec().into() };
 /// ```
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Lock {
-    /// The recipe of ZooKeeper: the queue consists of nodes. Kazoo's `Lock` and `Election` on the same folder take part.
+    /// ZooKeeper's lock recipe: the queue consists of nodes. Nodes are named as Kazoo names them, so Kazoo's
+    /// `Lock` and `Election` on the same folder share the queue.
+    ///
+    /// This lock does **not** exclude Curator's `InterProcessMutex` on the same path: Curator orders nodes by
+    /// the text after `lock-`, which these names lack.
     Queue {
         /// The node whose children are the queue. It must exist.
         folder: String,
-        /// The data of the client's own node, for everybody to read: an address, a name.
+        /// The data of the client's own node, such as its address or name. Every client can read it.
         data: Data,
     },
-    /// A share of a lock of one round trip.
+    /// A share of a native lock, which is acquired in one round trip.
     Share {
         /// The name of the lock.
         name: String,
@@ -37,7 +41,7 @@ pub enum Lock {
         share: u32,
         /// The capacity. All clients of a lock must agree on it.
         capacity: u32,
-        /// The lock-delay in milliseconds: how long the share stays taken if the session expires with it.
+        /// The lock-delay in milliseconds: how long the share stays taken after its holder's session expires.
         delay_ms: u32,
     },
 }
@@ -57,113 +61,114 @@ impl Lock {
         Lock::share(name, 1, permits)
     }
 
-    /// A read/write lock, to read.
+    /// The read side of a read/write lock.
     pub fn reader(name: &str) -> Self {
         Lock::share(name, 1, EXCLUSIVE)
     }
 
-    /// A read/write lock, to write.
+    /// The write side of a read/write lock.
     pub fn writer(name: &str) -> Self {
         Lock::share(name, EXCLUSIVE, EXCLUSIVE)
     }
 }
 
-/// A client on its way to a lock.
+/// The client's state machine for acquiring and releasing its kind of lock.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-pub(super) enum Way {
+pub(super) enum Strategy {
     Queue(Recipe),
     Share(Share),
 }
 
-impl Way {
+impl Strategy {
     pub(super) fn new(lock: Lock) -> Self {
         match lock {
-            Lock::Queue { folder, data } => Way::Queue(Recipe::new(folder, data)),
+            Lock::Queue { folder, data } => Strategy::Queue(Recipe::new(folder, data)),
             Lock::Share { name, share, capacity, delay_ms } => {
-                // The server fills in the time.
+                // The server fills in `asked_ms`.
                 let demand = Demand { share, capacity, until_ms: None, delay_ms, asked_ms: 0 };
-                Way::Share(Share::new(name, demand))
+                Strategy::Share(Share::new(name, demand))
             }
         }
     }
 
     pub(super) fn token(&self) -> Option<Zxid> {
         match self {
-            Way::Queue(recipe) => recipe.token(),
-            Way::Share(share) => share.token(),
+            Strategy::Queue(recipe) => recipe.token(),
+            Strategy::Share(share) => share.token(),
         }
     }
 
     pub(super) fn waits(&self) -> bool {
         match self {
-            Way::Queue(recipe) => recipe.waits(),
-            Way::Share(share) => share.waits(),
+            Strategy::Queue(recipe) => recipe.waits(),
+            Strategy::Share(share) => share.waits(),
         }
     }
 
     pub(super) fn is_idle(&self) -> bool {
         match self {
-            Way::Queue(recipe) => recipe.is_idle(),
-            Way::Share(share) => share.is_idle(),
+            Strategy::Queue(recipe) => recipe.is_idle(),
+            Strategy::Share(share) => share.is_idle(),
         }
     }
 
     pub(super) fn acquire(&mut self, session: SessionId) -> Step {
         match self {
-            Way::Queue(recipe) => recipe.acquire(session),
-            Way::Share(share) => share.acquire(),
+            Strategy::Queue(recipe) => recipe.acquire(session),
+            Strategy::Share(share) => share.acquire(),
         }
     }
 
     pub(super) fn release(&mut self) -> Step {
         match self {
-            Way::Queue(recipe) => recipe.release(),
-            Way::Share(share) => share.release(),
+            Strategy::Queue(recipe) => recipe.release(),
+            Strategy::Share(share) => share.release(),
         }
     }
 
-    /// The request to perform these operations if the client still holds the lock then. `None` if it does not now.
+    /// A request that performs `operations` only if the client still holds the lock when they are applied.
+    /// `None` if the client does not hold the lock now.
     pub(super) fn guard(&self, operations: Operations) -> Option<ClientRequest> {
         match self {
-            Way::Queue(recipe) => recipe.guard(operations),
-            Way::Share(share) => share.guard(operations),
+            Strategy::Queue(recipe) => recipe.guard(operations),
+            Strategy::Share(share) => share.guard(operations),
         }
     }
 
     pub(super) fn forget(&mut self) {
         match self {
-            Way::Queue(recipe) => recipe.forget(),
-            Way::Share(share) => share.forget(),
+            Strategy::Queue(recipe) => recipe.forget(),
+            Strategy::Share(share) => share.forget(),
         }
     }
 
     pub(super) fn resume(&mut self, seen: Zxid, wants: bool) -> Step {
         match self {
-            Way::Queue(recipe) => recipe.resume(seen),
-            Way::Share(share) => share.resume(wants),
+            Strategy::Queue(recipe) => recipe.resume(seen),
+            Strategy::Share(share) => share.resume(wants),
         }
     }
 
-    pub(super) fn hear(&mut self, body: Body) -> Step {
+    pub(super) fn on_reply(&mut self, body: Body) -> Step {
         match self {
-            Way::Queue(recipe) => recipe.hear(body),
-            Way::Share(share) => share.hear(body),
+            Strategy::Queue(recipe) => recipe.on_reply(body),
+            Strategy::Share(share) => share.on_reply(body),
         }
     }
 
-    /// A watched node has changed.
-    pub(super) fn notice(&mut self, change: &Change) -> Step {
+    /// Handles a watch event.
+    pub(super) fn on_change(&mut self, change: &Change) -> Step {
         match self {
-            Way::Queue(recipe) => recipe.notice(change),
-            Way::Share(_) => Step::Nothing,
+            Strategy::Queue(recipe) => recipe.on_change(change),
+            Strategy::Share(_) => Step::Nothing,
         }
     }
 
-    /// The wait for a lock of one round trip is over.
-    pub(super) fn settle(&mut self, settled: &WaitOutcome) -> Step {
+    /// Handles the end of a wait for a native lock.
+    pub(super) fn on_wait_outcome(&mut self, settled: &WaitOutcome) -> Step {
         match self {
-            Way::Queue(_) => Step::Nothing,
-            Way::Share(share) => share.settle(settled),
+            Strategy::Queue(_) => Step::Nothing,
+            Strategy::Share(share) => share.on_wait_outcome(settled),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The requests of a client's user, and the news for it.
+//! The client's interface to the application: settings, requests, responses and notices.
 
 use super::lock::Lock;
 use crate::lock::{
@@ -11,44 +11,45 @@ use serde::{Deserialize, Serialize};
 /// The settings of a client.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Config {
-    /// The servers, in the order in which it tries them. After the last it begins anew.
+    /// The servers, in the order in which the client tries them. After the last one it starts over.
     pub servers: Vec<NodeId>,
-    /// The timeout of its session, in milliseconds.
+    /// The session timeout, in milliseconds.
     pub timeout_ms: u32,
-    /// The secret of its session, drawn at random.
+    /// The session password. Choose it at random.
     pub password: Password,
-    /// The lock that it takes.
+    /// The lock that the client takes.
     pub lock: Lock,
 }
 
-/// A wish of its user.
+/// A request from the application to the client.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Request {
-    /// To have the lock, once it is free. Opens a session if there is none.
+    /// Acquires the lock as soon as it is free. Opens a session if there is none.
     Acquire,
-    /// To give it back, or to stop waiting for it.
+    /// Releases the lock, or stops waiting for it.
     Release,
-    /// To open a session if there is none, without the lock.
+    /// Opens a session if there is none, without acquiring the lock.
     Connect,
-    /// To read, from the state of the server to which the client is connected.
+    /// Reads from the local state of the server to which the client is connected.
     Read(Query),
-    /// To write, whoever holds the lock.
+    /// Writes, regardless of who holds the lock.
     Write(Operations),
-    /// To write only if the client still holds the lock when the write takes effect. With [`Lock::Queue`] the first of the outcomes
-    /// is that of the check.
+    /// Writes only if the client still holds the lock when the write is applied. With [`Lock::Queue`], the
+    /// first outcome in the response belongs to the check that the client's node exists.
     Guarded(Operations),
-    /// To see, from here on, everything that was answered to anybody before.
+    /// Makes later reads see every write that was acknowledged to any client before this request.
     Sync,
 }
 
 /// The answer to a [`Request`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Response {
-    /// The client sees to it. A [`Notice`] says what comes of it.
+    /// The request was accepted. Its result arrives as a [`Notice`].
     Noted,
     /// The server's answer.
     Answer(Body),
-    /// The connection broke before the answer came. A write took effect, or will, or never does.
+    /// The connection broke before the reply arrived. A write may have taken effect, may still do so, or may
+    /// be lost.
     Unknown,
     /// The client has no connection now, so nothing was sent.
     Suspended,
@@ -56,31 +57,35 @@ pub enum Response {
     NotHeld,
 }
 
-/// News for its user.
+/// An event that the client reports to the application.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Notice {
-    /// The client has its session.
+    /// The client is connected and has a session.
     Connected,
-    /// The connection is gone.
+    /// The connection is lost. The session may still be alive.
     Suspended,
-    /// The session has ended, and whatever it held with it.
+    /// The session has ended, and any lock that it held is released.
     Lost,
-    /// The client holds the lock, with this token. A holder that was suspended is told again once it is known to hold it still.
+    /// The client holds the lock with this fencing token. Repeated after a reconnection if it still holds the
+    /// lock.
     Holds(Zxid),
-    /// The client neither holds the lock nor waits for it. This answers a [`Request::Release`]. Without one it means that
-    /// somebody has deleted the client's node: its wish is over.
+    /// The client neither holds the lock nor waits for it. Follows a [`Request::Release`]. Without a release,
+    /// it means that another client deleted this client's node; the client does not try to acquire the lock
+    /// again.
     Free,
-    /// The lock cannot be had: there is no such folder, others use it with another capacity, or a limit is reached.
+    /// The lock cannot be acquired: the folder does not exist, other clients use a different capacity, or a
+    /// limit is reached.
     Failed,
 }
 
 /// The timers of a client.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Timer {
-    /// To connect again, after a pause.
+    /// The pause before the next connection attempt.
     Connect,
-    /// A server that does not welcome the client has had long enough.
+    /// The handshake timeout.
     Welcome,
-    /// A third of the session's timeout is over: to show that it lives, and to see that the server does.
+    /// The heartbeat interval, a third of the session timeout. A ping keeps the session alive and detects a
+    /// dead server.
     Ping,
 }

@@ -1,32 +1,34 @@
-//! A client of the lock service: it keeps a session, and takes a lock.
+//! A client of the lock service, which maintains a session and takes one lock.
 //!
-//! # What its user must know
+//! # Notices that the application must handle
 //!
-//! * [`Notice::Suspended`]: the connection is gone. The client may still hold the lock, or its session may be about to end. Stop what
-//!   needs the lock, or go on only where the fencing token is checked.
-//! * [`Notice::Connected`]: it is back, in the same session. If it held the lock, [`Notice::Holds`] or [`Notice::Free`] follows.
-//! * [`Notice::Lost`]: the session has ended. The lock is somebody else's.
+//! * [`Notice::Suspended`]: the connection is lost. The client may still hold the lock, or its session may be
+//!   about to expire. Stop work that needs the lock, or continue only where the fencing token is checked.
+//! * [`Notice::Connected`]: the client has reconnected to the same session. If it held the lock,
+//!   [`Notice::Holds`] or [`Notice::Free`] follows.
+//! * [`Notice::Lost`]: the session has ended, and another client may hold the lock.
 //!
-//! [`Notice::Holds`] bears the fencing token. Whatever the lock guards must refuse a smaller token than one that it has seen: a
-//! client can be paused at any moment, and learn of its loss only after its next write.
+//! [`Notice::Holds`] carries the fencing token. The protected resource must reject a token that is smaller
+//! than one it has seen, because a client can be paused at any moment and write again before it learns that
+//! it lost the lock.
 //!
 //! # Recipes
 //!
-//! | what it is for | how |
+//! | purpose | how |
 //! |---|---|
-//! | one at a time | [`Lock::exclusive`] |
-//! | a limited number at a time | [`Lock::permit`] |
-//! | many who read, or one who writes | [`Lock::reader`], [`Lock::writer`] |
-//! | an election, also with clients of ZooKeeper | [`Lock::Queue`], with the address as data |
-//! | a barrier | whoever keeps it closed holds [`Lock::writer`]; whoever waits takes [`Lock::reader`], and passes once it has it |
-//! | a queue of work | the tasks are nodes; a worker takes them as holder of a lock, with [`Request::Guarded`]: see the example `queue` |
+//! | mutex | [`Lock::exclusive`] |
+//! | semaphore | [`Lock::permit`] |
+//! | read/write lock | [`Lock::reader`], [`Lock::writer`] |
+//! | leader election | [`Lock::Queue`], with the address as data. Kazoo clients can take part; Curator clients cannot |
+//! | barrier | one client holds [`Lock::writer`] to keep it closed; the others pass when they acquire [`Lock::reader`] |
+//! | work queue | tasks are nodes; a worker holds a lock and claims them with [`Request::Guarded`] (see the example `queue`) |
 //!
 //! | file | what it holds |
 //! |---|---|
-//! | `message.rs` | what its user asks for, and is told |
-//! | `lock.rs` | the lock that it takes: exclusive, shared, one of several permits |
-//! | `share.rs` | the way to a lock of one round trip |
-//! | `recipe.rs` | the way to a lock of the recipe |
+//! | `message.rs` | requests, responses and notices |
+//! | `lock.rs` | the kinds of lock |
+//! | `share.rs` | acquiring and releasing a native lock |
+//! | `recipe.rs` | acquiring and releasing a lock with ZooKeeper's recipe |
 //!
 //! Sources: ZooKeeper's programmer's guide, *ZooKeeper Sessions*; Curator's connection states.
 
@@ -42,20 +44,20 @@ use super::{
     frontend::{Call, ClientRequest, ConnectRequest, ConnectResponse, Event, FrontendMessage, Reply},
     message::{SessionId, Zxid},
 };
-use lock::Way;
+use lock::Strategy;
 use quorate_machine::{Connection, Effects, Input, Machine, NodeId, Plain, RequestId};
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, marker::PhantomData};
 
-/// The next thing to do for the lock.
+/// What the lock's state machine wants the client to do next.
 enum Step {
     Nothing,
     Call(ClientRequest),
     Holds(Zxid),
     Free,
-    /// Somebody has deleted its node.
+    /// The client lost its node or its position in the queue without releasing it.
     Gone,
-    /// It may not read the queue or leave it, so it cannot wait in it. This request takes its node out.
+    /// The client lacks permission to read or leave the queue. The request removes its node.
     Abandon(ClientRequest),
     Failed,
 }
@@ -63,18 +65,18 @@ enum Step {
 /// The state of the session, as the client knows it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum SessionState {
-    /// It waits for its session.
+    /// The client is waiting for the handshake to complete.
     Connecting,
-    /// It has its session.
+    /// The client is connected and has a session.
     Connected,
-    /// The session has ended. The next wish opens another.
+    /// There is no session. The next [`Request::Acquire`] or [`Request::Connect`] opens one.
     Lost,
 }
 
-/// The number of a ping, as in ZooKeeper.
+/// The xid of a ping, as in ZooKeeper.
 const PING: i32 = -2;
 
-/// A client with one lock. `M` is a message of the servers' log, which a client never sees.
+/// A client with one lock. `M` is the message type of the servers' log, which a client never sees.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct Client<M> {
@@ -82,20 +84,20 @@ pub struct Client<M> {
     on: Connection,
     standing: SessionState,
     session: Option<SessionId>,
-    /// The newest state that it has seen.
+    /// The highest zxid that the client has seen.
     seen: Zxid,
-    way: Way,
-    /// Its user wants the lock.
+    way: Strategy,
+    /// The application wants the lock.
     wants: bool,
-    /// Its user has given the lock back, and is to be told when that is done.
+    /// The application has released the lock and is owed a [`Notice::Free`].
     owes: bool,
-    /// The number of its last call on this connection.
+    /// The xid of the last call on this connection.
     xid: i32,
-    /// The last call for the lock. Answers to earlier ones are of no interest any more.
+    /// The xid of the last call for the lock. Replies to earlier calls for the lock are ignored.
     asked: i32,
-    /// The calls of its user that are not answered.
+    /// The application's unanswered requests, by xid.
     calls: BTreeMap<i32, RequestId>,
-    /// The server owes it the answer to a ping.
+    /// The last ping is unanswered.
     is_unheard: bool,
     timeout_ms: u32,
     line: PhantomData<fn() -> M>,
@@ -118,7 +120,7 @@ impl<M: Plain + Ord> Machine for Client<M> {
             standing: SessionState::Lost,
             session: None,
             seen: Zxid(0),
-            way: Way::new(config.lock.clone()),
+            way: Strategy::new(config.lock.clone()),
             wants: false,
             owes: false,
             xid: 0,
@@ -142,9 +144,9 @@ impl<M: Plain + Ord> Machine for Client<M> {
             Input::Timer(Timer::Ping) => self.ping(effects),
             Input::Request { id, request } => self.serve(id, request, effects),
             Input::Message { message, .. } if message.connection() == Some(self.on) => {
-                self.hear(message, effects);
+                self.on_message(message, effects);
             }
-            // Of a connection that it has given up.
+            // The message belongs to a connection that the client has abandoned.
             Input::Message { .. } => {}
         }
     }
@@ -152,9 +154,9 @@ impl<M: Plain + Ord> Machine for Client<M> {
     fn persist((): &mut (), (): &()) {}
 }
 
-// To look at.
+// Accessors.
 impl<M> Client<M> {
-    /// Its session, if it has one.
+    /// The client's session, if it has one.
     pub fn session(&self) -> Option<SessionId> {
         self.session
     }
@@ -164,22 +166,22 @@ impl<M> Client<M> {
         self.standing
     }
 
-    /// The token with which it holds the lock, as far as it knows.
+    /// The fencing token, if the client believes that it holds the lock.
     pub fn token(&self) -> Option<Zxid> {
         self.way.token()
     }
 
-    /// Is it in the queue, and was it told so?
+    /// Whether the client knows that it is waiting in the lock's queue.
     pub fn waits(&self) -> bool {
         self.way.waits()
     }
 
-    /// The timeout of its session, in milliseconds. [`Timer::Ping`] should fire after a third of it.
+    /// The session timeout, in milliseconds. [`Timer::Ping`] should fire after a third of it.
     pub fn timeout_ms(&self) -> u32 {
         self.timeout_ms
     }
 
-    /// The newest state that it has seen.
+    /// The highest zxid that the client has seen.
     pub fn seen(&self) -> Zxid {
         self.seen
     }
@@ -187,7 +189,7 @@ impl<M> Client<M> {
 
 impl<M: Plain + Ord> Client<M> {
     fn serve(&mut self, id: RequestId, request: Request, effects: &mut Effects<Self>) {
-        let wish = match request {
+        let request = match request {
             Request::Acquire | Request::Release => {
                 effects.reply(id, Response::Noted);
                 return self.want(request == Request::Acquire, effects);
@@ -203,11 +205,11 @@ impl<M: Plain + Ord> Client<M> {
             Request::Guarded(operations) => self.way.guard(operations),
             Request::Sync => Some(ClientRequest::Sync),
         };
-        match wish {
+        match request {
             None => effects.reply(id, Response::NotHeld),
             Some(_) if self.standing != SessionState::Connected => effects.reply(id, Response::Suspended),
-            Some(wish) => {
-                self.call(wish, effects);
+            Some(request) => {
+                self.call(request, effects);
                 self.calls.insert(self.xid, id);
             }
         }
@@ -218,7 +220,7 @@ impl<M: Plain + Ord> Client<M> {
         if !wants && self.way.is_idle() {
             return effects.publish(Notice::Free);
         }
-        // To want the lock again ends the wait for the answer to the last release.
+        // An acquire during a release reports the release as complete, without waiting for its reply.
         if std::mem::replace(&mut self.owes, !wants) && wants {
             effects.publish(Notice::Free);
         }
@@ -241,15 +243,15 @@ impl<M: Plain + Ord> Client<M> {
         effects.set_timer(Timer::Welcome);
     }
 
-    /// To the server of this connection.
-    fn send(&self, line: FrontendMessage<M>, effects: &mut Effects<Self>) {
+    /// Sends a message to the server of the current connection.
+    fn send(&self, message: FrontendMessage<M>, effects: &mut Effects<Self>) {
         let servers = &self.config.servers;
         if let Some(server) = servers.get(self.on.number as usize % servers.len().max(1)) {
-            effects.send(*server, line);
+            effects.send(*server, message);
         }
     }
 
-    /// A server that has not answered the last ping is given up.
+    /// Sends a ping, or drops the connection if the previous ping is unanswered.
     fn ping(&mut self, effects: &mut Effects<Self>) {
         if self.standing != SessionState::Connected {
             return;
@@ -263,7 +265,7 @@ impl<M: Plain + Ord> Client<M> {
         effects.set_timer(Timer::Ping);
     }
 
-    /// The connection is gone. The first attempt to get another follows at once, and each later one after a pause.
+    /// Handles a lost connection. The first reconnection attempt is immediate; each later one follows a pause.
     fn suspend(&mut self, effects: &mut Effects<Self>) {
         self.on = self.on.next();
         for id in std::mem::take(&mut self.calls).into_values() {
@@ -279,8 +281,8 @@ impl<M: Plain + Ord> Client<M> {
         }
     }
 
-    fn hear(&mut self, line: FrontendMessage<M>, effects: &mut Effects<Self>) {
-        match line {
+    fn on_message(&mut self, message: FrontendMessage<M>, effects: &mut Effects<Self>) {
+        match message {
             FrontendMessage::Welcome(_, ConnectResponse::Open { session, timeout_ms }) => {
                 (self.standing, self.timeout_ms) = (SessionState::Connected, timeout_ms);
                 effects.cancel_timer(Timer::Welcome);
@@ -304,17 +306,17 @@ impl<M: Plain + Ord> Client<M> {
                 if let Some(id) = self.calls.remove(&xid) {
                     effects.reply(id, Response::Answer(body));
                 } else if xid == self.asked {
-                    let step = self.way.hear(body);
+                    let step = self.way.on_reply(body);
                     self.take(step, effects);
                 }
             }
             FrontendMessage::Event(_, Event::Changed(change)) => {
-                let step = self.way.notice(&change);
+                let step = self.way.on_change(&change);
                 self.take(step, effects);
             }
             FrontendMessage::Closed(_) => self.suspend(effects),
             FrontendMessage::Event(_, Event::Settled(settled)) => {
-                let step = self.way.settle(&settled);
+                let step = self.way.on_wait_outcome(&settled);
                 self.take(step, effects);
             }
             FrontendMessage::Log(_)
@@ -325,11 +327,11 @@ impl<M: Plain + Ord> Client<M> {
     }
 
     fn take(&mut self, step: Step, effects: &mut Effects<Self>) {
-        // The user may have changed its mind while something was under way.
+        // The application may have released the lock while a request was in flight.
         let given_up = if self.wants { Step::Nothing } else { self.way.release() };
         let call = match if matches!(given_up, Step::Nothing) { step } else { given_up } {
             Step::Nothing => None,
-            Step::Call(wish) => Some(wish),
+            Step::Call(request) => Some(request),
             Step::Holds(token) => {
                 effects.publish(Notice::Holds(token));
                 None
@@ -348,24 +350,25 @@ impl<M: Plain + Ord> Client<M> {
                 self.give_up(Notice::Failed, effects);
                 None
             }
-            Step::Abandon(wish) => {
+            Step::Abandon(request) => {
                 self.give_up(Notice::Failed, effects);
-                Some(wish)
+                Some(request)
             }
         };
         let again = || Some((self.wants, self.session?)).filter(|(wants, _)| *wants);
         match (call, again()) {
-            (Some(wish), _) => self.call_for_lock(wish, effects),
+            (Some(request), _) => self.call_for_lock(request, effects),
             (None, Some((_, session))) => {
-                if let Step::Call(wish) = self.way.acquire(session) {
-                    self.call_for_lock(wish, effects);
+                if let Step::Call(request) = self.way.acquire(session) {
+                    self.call_for_lock(request, effects);
                 }
             }
             (None, None) => {}
         }
     }
 
-    /// The lock cannot be had, for this reason. A user that has given it back anyway is told that it is free.
+    /// Stops acquiring and publishes `reason`, or [`Notice::Free`] if the application has already released
+    /// the lock.
     fn give_up(&mut self, reason: Notice, effects: &mut Effects<Self>) {
         if std::mem::take(&mut self.owes) {
             effects.publish(Notice::Free);
@@ -374,15 +377,15 @@ impl<M: Plain + Ord> Client<M> {
         }
     }
 
-    fn call_for_lock(&mut self, wish: ClientRequest, effects: &mut Effects<Self>) {
-        self.call(wish, effects);
+    fn call_for_lock(&mut self, request: ClientRequest, effects: &mut Effects<Self>) {
+        self.call(request, effects);
         self.asked = self.xid;
     }
 
-    fn call(&mut self, wish: ClientRequest, effects: &mut Effects<Self>) {
-        // Negative numbers have a meaning of their own.
+    fn call(&mut self, request: ClientRequest, effects: &mut Effects<Self>) {
+        // Negative xids are reserved.
         self.xid = self.xid.checked_add(1).unwrap_or(1);
-        self.send(FrontendMessage::Call(self.on, Call { xid: self.xid, wish }), effects);
+        self.send(FrontendMessage::Call(self.on, Call { xid: self.xid, wish: request }), effects);
     }
 }
 

@@ -1,12 +1,15 @@
-//! The lock recipe, as one client follows it: one request at a time, and what to do with each answer.
+//! The client side of ZooKeeper's lock recipe, as a state machine with one request in flight at a time.
 //!
-//! The client puts an ephemeral node at the end of a queue. If its node is the first, it holds the lock; otherwise it watches the
-//! node before its own, and looks again when that is gone. So a release wakes one client, and not all.
+//! The client appends an ephemeral sequential node to a queue. If its node is the first, it holds the lock.
+//! Otherwise it watches its predecessor, and lists the queue again when that node is deleted. A release
+//! therefore wakes only one client.
 //!
-//! An answer that is lost leaves a question: is there a node? The name of a node begins with a word that no other attempt uses,
-//! so the client finds its own again and never creates a second one.
+//! If the reply to the create is lost, the client does not know whether its node exists. Each attempt therefore
+//! names its node with a unique prefix, so that the client can find the node and never creates a second one.
 //!
-//! The names are those of Kazoo, so its clients and these can queue for one lock.
+//! Nodes are named as Kazoo names them, so Kazoo clients can queue for the same lock. Curator's
+//! `InterProcessMutex` cannot: it orders nodes by the text after `lock-`, which these names lack, so both
+//! could hold the lock at once.
 //!
 //! Sources: ZooKeeper's recipes, *Locks*; Curator's `LockInternals`, and its protection mode (CURATOR-45).
 
@@ -23,41 +26,41 @@ use crate::lock::{
 };
 use serde::{Deserialize, Serialize};
 
-/// The part of a node's name by which Kazoo's `Lock` finds the number behind it.
+/// The marker that Kazoo's `Lock` expects before the sequence number in a node's name.
 const KAZOO: &str = "__lock__";
 
-/// One client at one lock.
+/// One client's state for one recipe lock.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Recipe {
     /// The node whose children are the queue.
     folder: String,
-    /// The data of its node.
+    /// The data of the client's node.
     data: Data,
-    /// How often this client has asked for the lock.
+    /// How many times this client has tried to acquire the lock.
     attempts: u32,
     phase: Phase,
 }
 
-/// How far it is.
+/// The client's position in the recipe.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 enum Phase {
-    /// It neither has the lock nor wants it.
+    /// Neither holding the lock nor waiting for it.
     Idle,
-    /// It creates its node. Its name begins with this word.
+    /// Creating the client's node, whose name starts with this prefix.
     Creating(String),
-    /// The answer to that was lost: it looks for a node with this word.
+    /// The reply to the create was lost; searching for a node with this prefix.
     Finding(String),
-    /// It has found its node, and asks for its number.
+    /// The node was found at this path; reading its creation zxid.
     Examining(String),
-    /// It looks at the queue.
+    /// Listing the queue.
     Looking(Own),
-    /// It watches the node before its own.
+    /// Watching the predecessor, `before`.
     Waiting { own: Own, before: String },
-    /// It holds the lock.
+    /// Holding the lock.
     Holding(Own),
-    /// It deletes its node.
+    /// Deleting the client's node.
     Releasing(Own),
-    /// It may have a node that it cannot find or delete. That goes with its session, which it ends.
+    /// Closing the session, to remove a node that the client cannot find or delete.
     Ending,
 }
 
@@ -65,7 +68,7 @@ enum Phase {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Own {
     path: String,
-    /// The entry that created it: the fencing token.
+    /// The zxid that created the node, which is the fencing token.
     token: Zxid,
 }
 
@@ -74,7 +77,7 @@ impl Recipe {
         Recipe { folder, data, attempts: 0, phase: Phase::Idle }
     }
 
-    /// The token with which it holds the lock.
+    /// The fencing token, if the client holds the lock.
     pub(super) fn token(&self) -> Option<Zxid> {
         match &self.phase {
             Phase::Holding(own) => Some(own.token),
@@ -82,12 +85,12 @@ impl Recipe {
         }
     }
 
-    /// Does it watch the node before its own?
+    /// Whether the client is watching its predecessor.
     pub(super) fn waits(&self) -> bool {
         matches!(self.phase, Phase::Waiting { .. })
     }
 
-    /// Does it neither have the lock nor want it?
+    /// Whether the client neither holds the lock nor waits for it.
     pub(super) fn is_idle(&self) -> bool {
         self.phase == Phase::Idle
     }
@@ -102,7 +105,7 @@ impl Recipe {
         self.request()
     }
 
-    /// Gives the lock back, or stops waiting for it. What is under way must be answered first.
+    /// Releases the lock, or stops waiting for it. Does nothing while a create or a listing is in flight.
     pub(super) fn release(&mut self) -> Step {
         match &self.phase {
             Phase::Holding(own) | Phase::Waiting { own, .. } => {
@@ -113,7 +116,7 @@ impl Recipe {
         }
     }
 
-    /// These operations, together with a look whether its node is still there: no other client holds the lock as long as it is.
+    /// Prepends a check that the client's node exists. No other client can hold the lock while it does.
     pub(super) fn guard(&self, operations: Operations) -> Option<ClientRequest> {
         let Phase::Holding(own) = &self.phase else { return None };
         let check = Operation::Check { path: own.path.clone(), expected: None };
@@ -124,16 +127,16 @@ impl Recipe {
         Some(ClientRequest::Write(Operations::Many([check].into_iter().chain(operations).collect())))
     }
 
-    /// The session is gone, and the node with it.
+    /// Resets the state after the session has ended, which deletes the node.
     pub(super) fn forget(&mut self) {
         self.phase = Phase::Idle;
     }
 
-    /// The client is back after its connection broke. Answers that were under way never come.
+    /// Continues after a reconnection. Replies that were in flight are lost.
     pub(super) fn resume(&mut self, seen: Zxid) -> Step {
         match &self.phase {
-            Phase::Creating(word) => self.phase = Phase::Finding(word.clone()),
-            // Somebody may have deleted its node.
+            Phase::Creating(prefix) => self.phase = Phase::Finding(prefix.clone()),
+            // Another client may have deleted the node.
             Phase::Holding(own) => {
                 return Step::Call(ClientRequest::Read {
                     query: Query::Exists(own.path.clone()),
@@ -151,14 +154,14 @@ impl Recipe {
         self.request()
     }
 
-    /// The request that belongs to the phase.
+    /// The request to send in the current phase.
     fn request(&self) -> Step {
         let read = |query, watch| Step::Call(ClientRequest::Read { query, watch });
         match &self.phase {
             Phase::Idle | Phase::Holding(_) => Step::Nothing,
-            Phase::Creating(word) => {
+            Phase::Creating(prefix) => {
                 let create = Create {
-                    path: self.below(word),
+                    path: self.below(prefix),
                     data: self.data.clone(),
                     acl: Grant::open(),
                     lifetime: Lifetime::Ephemeral,
@@ -177,18 +180,18 @@ impl Recipe {
         }
     }
 
-    /// The answer to the last request.
-    pub(super) fn hear(&mut self, body: Body) -> Step {
+    /// Handles the reply to the last request.
+    pub(super) fn on_reply(&mut self, body: Body) -> Step {
         let phase = std::mem::replace(&mut self.phase, Phase::Idle);
         self.phase = match (phase, body) {
             (
                 Phase::Creating(_),
                 Body::Said(ServiceOutput::Tree(Output::One(Outcome::Created { path, stat }))),
             ) => Phase::Looking(Own { path, token: stat.created }),
-            (Phase::Finding(word), Body::Answer(Answer::Children(names, _))) => {
-                match names.into_iter().find(|name| name.starts_with(&word)) {
+            (Phase::Finding(prefix), Body::Answer(Answer::Children(names, _))) => {
+                match names.into_iter().find(|name| name.starts_with(&prefix)) {
                     Some(name) => Phase::Examining(self.below(&name)),
-                    None => Phase::Creating(word),
+                    None => Phase::Creating(prefix),
                 }
             }
             (Phase::Examining(path), Body::Answer(Answer::Exists(stat))) => {
@@ -198,16 +201,16 @@ impl Recipe {
             (holding @ Phase::Holding(_), Body::Answer(Answer::Exists(_))) => holding,
             (Phase::Holding(_), _) => Phase::Idle,
             (Phase::Looking(own), Body::Answer(Answer::Children(names, _))) => self.look(own, &names),
-            // The node before was gone before it could be watched.
+            // The predecessor was deleted before the watch could be set.
             (Phase::Waiting { own, .. }, Body::Answer(Answer::Refused(Error::NoNode))) => Phase::Looking(own),
             (Phase::Waiting { own, .. }, Body::Answer(Answer::Refused(_))) => return self.abandon(own),
             (waiting @ Phase::Waiting { .. }, _) => {
                 self.phase = waiting;
                 return Step::Nothing;
             }
-            (Phase::Releasing(_), Body::Said(said)) if is_deleted(&said) => return Step::Free,
+            (Phase::Releasing(_), Body::Said(output)) if is_deleted(&output) => return Step::Free,
             (Phase::Looking(own), _) => return self.abandon(own),
-            // The answer to the end of its session.
+            // The reply to closing the session.
             (Phase::Idle, _) => return Step::Nothing,
             (Phase::Finding(_) | Phase::Releasing(_), _) => {
                 self.phase = Phase::Ending;
@@ -217,34 +220,34 @@ impl Recipe {
                 self.phase = Phase::Ending;
                 return Step::Nothing;
             }
-            // The lock cannot be had: its folder is missing, or a limit is reached.
+            // The lock cannot be acquired: its folder is missing, or a limit is reached.
             (_, _) => return Step::Failed,
         };
         match &self.phase {
             Phase::Holding(own) => Step::Holds(own.token),
-            // Somebody has deleted its node.
+            // Another client has deleted the node.
             Phase::Idle => Step::Gone,
             _ => self.request(),
         }
     }
 
-    /// It may not read the queue.
+    /// Leaves the queue, because the client lacks permission to read it.
     fn abandon(&mut self, own: Own) -> Step {
         self.phase = Phase::Releasing(own);
         match self.request() {
-            Step::Call(wish) => Step::Abandon(wish),
+            Step::Call(request) => Step::Abandon(request),
             step => step,
         }
     }
 
-    /// A watched node has changed.
-    pub(super) fn notice(&mut self, change: &Change) -> Step {
+    /// Handles a watch event.
+    pub(super) fn on_change(&mut self, change: &Change) -> Step {
         match &self.phase {
             Phase::Waiting { own, before } if change.path() == before => {
                 if matches!(change, Change::Deleted(_)) {
                     self.phase = Phase::Looking(own.clone());
                 }
-                // The watch is over. If the node is still there, another one is needed.
+                // The watch has fired. If the predecessor still exists, it must be watched again.
                 self.request()
             }
             _ => Step::Nothing,
@@ -256,7 +259,8 @@ impl Recipe {
         format!("{}/{name}", self.folder.trim_end_matches('/'))
     }
 
-    /// The first in the queue holds the lock, and each other client watches the one before it.
+    /// The phase that follows from a listing: the first client holds the lock, and the others watch their
+    /// predecessors.
     fn look(&self, own: Own, names: &[String]) -> Phase {
         let mine = own.path.rsplit('/').next().unwrap_or_default();
         let before = names.iter().filter(|name| number(name).is_some_and(|other| Some(other) < number(mine)));
@@ -269,10 +273,10 @@ impl Recipe {
     }
 }
 
-/// Is the node gone, whoever has deleted it?
-fn is_deleted(said: &ServiceOutput) -> bool {
+/// Whether the reply to a delete shows that the node is gone, regardless of who deleted it.
+fn is_deleted(output: &ServiceOutput) -> bool {
     matches!(
-        said,
+        output,
         ServiceOutput::Tree(
             Output::One(Outcome::Deleted)
                 | Output::Refused(Error::NoNode | Error::SessionExpired | Error::SessionMoved)
@@ -280,8 +284,8 @@ fn is_deleted(said: &ServiceOutput) -> bool {
     )
 }
 
-/// The number at the end of a sequential node's name, in ten digits, which sort as numbers do. Other nodes have none, and do not
-/// queue.
+/// The ten-digit suffix of a sequential node's name, which sorts numerically. Nodes without one are not part of
+/// the queue.
 fn number(name: &str) -> Option<&str> {
     let digits = name.get(name.len().checked_sub(10)?..)?;
     digits.bytes().all(|byte| byte.is_ascii_digit()).then_some(digits)

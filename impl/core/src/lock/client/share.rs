@@ -1,7 +1,7 @@
-//! A share of a lock of one round trip, as one client takes it and gives it back.
+//! The client side of a native lock: acquiring and releasing a share.
 //!
-//! The lock's queue is part of the replicated state, so there is nothing to look for after a lost answer: the same request again is
-//! answered with what the session has.
+//! The lock's queue is part of the replicated state, and requests are idempotent. After a lost reply the client
+//! repeats its request, and the reply reports the session's current status.
 
 use super::Step;
 use crate::lock::{
@@ -12,7 +12,7 @@ use crate::lock::{
 };
 use serde::{Deserialize, Serialize};
 
-/// One client at one lock.
+/// One client's state for one native lock.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Share {
     name: String,
@@ -20,20 +20,20 @@ pub(super) struct Share {
     phase: Phase,
 }
 
-/// How far it is.
+/// The client's progress in acquiring or releasing the lock.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 enum Phase {
-    /// It neither has the lock nor wants it.
+    /// Neither holding the lock nor waiting for it.
     Idle,
-    /// It has asked for the lock.
+    /// An acquire request is in flight.
     Asking,
-    /// It is in the queue.
+    /// Waiting in the queue.
     Waiting,
-    /// It holds the lock.
+    /// Holding the lock.
     Holding(Zxid),
-    /// It leaves the queue.
+    /// A cancel request is in flight.
     Leaving,
-    /// It gives the lock back.
+    /// A release request is in flight.
     Releasing(Zxid),
 }
 
@@ -42,7 +42,7 @@ impl Share {
         Share { name, demand, phase: Phase::Idle }
     }
 
-    /// The token with which it holds the lock.
+    /// The fencing token, if the client holds the lock.
     pub(super) fn token(&self) -> Option<Zxid> {
         match self.phase {
             Phase::Holding(token) => Some(token),
@@ -50,17 +50,17 @@ impl Share {
         }
     }
 
-    /// Is it in the queue?
+    /// Whether the client is waiting in the queue.
     pub(super) fn waits(&self) -> bool {
         self.phase == Phase::Waiting
     }
 
-    /// Does it neither have the lock nor want it?
+    /// Whether the client neither holds the lock nor waits for it.
     pub(super) fn is_idle(&self) -> bool {
         self.phase == Phase::Idle
     }
 
-    /// Asks for the lock.
+    /// Requests the lock.
     pub(super) fn acquire(&mut self) -> Step {
         if self.phase != Phase::Idle {
             return Step::Nothing;
@@ -68,7 +68,7 @@ impl Share {
         self.enter(Phase::Asking)
     }
 
-    /// Gives the lock back, or leaves the queue. What is under way must be answered first.
+    /// Releases the lock, or leaves the queue. Does nothing until the request in flight is answered.
     pub(super) fn release(&mut self) -> Step {
         match self.phase {
             Phase::Holding(token) => self.enter(Phase::Releasing(token)),
@@ -77,17 +77,17 @@ impl Share {
         }
     }
 
-    /// These operations, which the server performs only for the holder of the lock.
+    /// A write that the server applies only if the client holds the lock.
     pub(super) fn guard(&self, operations: Operations) -> Option<ClientRequest> {
         Some(ClientRequest::Guarded { name: self.name.clone(), token: self.token()?, operations })
     }
 
-    /// The session is gone, and the lock with it.
+    /// Resets the state after the session has ended, which releases the lock.
     pub(super) fn forget(&mut self) {
         self.phase = Phase::Idle;
     }
 
-    /// The client is back after its connection broke. It may have been granted the lock meanwhile.
+    /// Continues after a reconnection. The lock may have been granted in the meantime.
     pub(super) fn resume(&mut self, wants: bool) -> Step {
         match self.phase {
             Phase::Holding(token) => Step::Holds(token),
@@ -96,7 +96,7 @@ impl Share {
         }
     }
 
-    /// Enters a phase, with the request that belongs to it.
+    /// Enters a phase and returns its request.
     fn enter(&mut self, phase: Phase) -> Step {
         self.phase = phase;
         let ask = match phase {
@@ -108,20 +108,20 @@ impl Share {
         Step::Call(ClientRequest::Lock { name: self.name.clone(), ask })
     }
 
-    /// The answer to the last request.
-    pub(super) fn hear(&mut self, body: Body) -> Step {
-        let told = match body {
-            Body::Said(ServiceOutput::Lock(told)) => told,
-            // Its session has moved or ended, which the server says next.
+    /// Handles the reply to the last request.
+    pub(super) fn on_reply(&mut self, body: Body) -> Step {
+        let reply = match body {
+            Body::Said(ServiceOutput::Lock(reply)) => reply,
+            // The session has moved or ended. The server closes the connection next.
             _ => return Step::Nothing,
         };
-        match (self.phase, told) {
+        match (self.phase, reply) {
             (Phase::Asking | Phase::Waiting, LockReply::Holds(token)) => self.hold(token),
             (Phase::Asking, LockReply::Waits) => {
                 self.phase = Phase::Waiting;
                 Step::Nothing
             }
-            // It was granted the lock before it could leave the queue.
+            // The lock was granted before the cancel was applied.
             (Phase::Leaving, LockReply::Holds(token)) => self.enter(Phase::Releasing(token)),
             (Phase::Leaving | Phase::Releasing(_), LockReply::Free) => {
                 self.phase = Phase::Idle;
@@ -139,8 +139,8 @@ impl Share {
         }
     }
 
-    /// The wait of a session is over.
-    pub(super) fn settle(&mut self, settled: &WaitOutcome) -> Step {
+    /// Handles the end of the session's wait: a grant or a timeout.
+    pub(super) fn on_wait_outcome(&mut self, settled: &WaitOutcome) -> Step {
         match (self.phase, settled.token) {
             _ if settled.name != self.name => Step::Nothing,
             (Phase::Asking | Phase::Waiting, Some(token)) => self.hold(token),
@@ -148,7 +148,7 @@ impl Share {
                 self.phase = Phase::Idle;
                 Step::Gone
             }
-            // The answer to a request that is under way says the same.
+            // The reply to the request in flight carries the same information.
             _ => Step::Nothing,
         }
     }

@@ -1,33 +1,33 @@
-//! One connection: the session of its client, and the requests that wait.
+//! The state of one client connection: its session and its queued requests.
 
 use super::Call;
 use crate::lock::message::{Caller, SessionId};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
-/// A client that is connected.
+/// The server's state for one client connection.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
-pub(super) struct Guest {
-    /// Its session, and the number that the log gave to this connection. `None` before it has one.
+pub(super) struct ClientConnection {
+    /// The session, and the connection number that the log assigned. `None` until the handshake completes.
     pub(super) session: Option<(SessionId, u32)>,
-    /// The `user:digest` pairs that it has proven to be.
+    /// The `user:digest` identities with which the client has authenticated.
     pub(super) identities: Vec<String>,
-    /// Requests that are not begun, the oldest first.
+    /// Requests that have not started, oldest first.
     pub(super) queue: VecDeque<Call>,
-    /// A command of this client is under way. Nothing that it asked later is begun before that is settled.
+    /// A command of this client is in flight. Later requests do not start until it completes.
     pub(super) is_waiting: bool,
-    /// It has asked for the end of its session, and hears that before its connection is closed.
+    /// The client has asked to close its session. It gets the reply before the connection is closed.
     pub(super) is_leaving: bool,
-    /// The lock that it wants, until it is told whether it has to wait.
+    /// The name of the lock whose acquire request is in flight.
     pub(super) acquires: Option<String>,
-    /// The log has decided about its place in the queue of that lock, and it has not been told.
+    /// The wait for that lock ended before the acquire was answered, so the event must follow the reply.
     pub(super) is_owed: bool,
-    /// It may be in the queue of a lock, and must hear when it has it.
+    /// The client may be queued for a lock, and must be notified of the grant.
     pub(super) waits_for_lock: bool,
 }
 
-impl Guest {
-    /// The sender of its next write; `None` before it has a session.
+impl ClientConnection {
+    /// The caller for this connection's writes; `None` until it has a session.
     pub(super) fn caller(&self) -> Option<Caller> {
         let (session, connection) = self.session?;
         Some(Caller { session, connection, identities: self.identities.clone() })

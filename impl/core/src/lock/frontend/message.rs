@@ -1,6 +1,6 @@
 //! The messages between a server and its clients, and between servers.
 //!
-//! They say what ZooKeeper's frames say; the bytes are made elsewhere.
+//! They correspond to ZooKeeper's frames. Encoding is left to `quorate-wire`.
 
 use crate::lock::{
     message::{Answer, Change, Operations, Password, Query, SessionId, Zxid},
@@ -11,29 +11,29 @@ use crate::lock::{
 use quorate_machine::Connection;
 use serde::{Deserialize, Serialize};
 
-/// One message. `M` is a message of the log.
+/// A message to or from a [`Frontend`](super::Frontend). `M` is the message type of the log.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum FrontendMessage<M> {
-    /// Between servers.
+    /// Between servers: a message of the replicated log.
     Log(M),
-    /// From a client: the first on a connection.
+    /// From a client: the handshake, which is the first message on a connection.
     Hello(Connection, ConnectRequest),
     /// To a client: the answer to [`FrontendMessage::Hello`].
     Welcome(Connection, ConnectResponse),
-    /// From a client.
+    /// From a client: a request.
     Call(Connection, Call),
     /// To a client: the answer to a [`FrontendMessage::Call`]. Answers come in the order of the calls.
     Reply(Connection, Reply),
-    /// To a client: something that it waits for has happened. It comes before any reply that shows it.
+    /// To a client: a watch or lock event. It precedes any reply that reflects the change.
     Event(Connection, Event),
     /// The connection is gone.
     Closed(Connection),
-    /// From a server to itself: the number of its life is on disk.
+    /// From a server to itself: its incarnation number is durable.
     Born,
 }
 
 impl<M> FrontendMessage<M> {
-    /// Does a server say this to a client?
+    /// Whether a server sends this message to a client.
     pub(super) fn is_for_clients(&self) -> bool {
         matches!(
             self,
@@ -58,12 +58,12 @@ impl<M> FrontendMessage<M> {
     }
 }
 
-/// A client wants a session.
+/// A client's handshake, which opens a session or resumes one.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct ConnectRequest {
-    /// Its session; `None` for a new one.
+    /// The session to resume; `None` opens a new one.
     pub session: Option<SessionId>,
-    /// The secret of the session. For a new one it is drawn at random by whoever reads the client's frames.
+    /// The session password. For a new session, the code that decodes the client's frames chooses it at random.
     pub password: Password,
     /// The timeout of a new session, in milliseconds.
     pub timeout_ms: u32,
@@ -72,21 +72,21 @@ pub struct ConnectRequest {
 /// The answer to [`ConnectRequest`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum ConnectResponse {
-    /// The client has this session.
+    /// The session is open.
     Open {
         /// The session.
         session: SessionId,
-        /// Its timeout in milliseconds. The client should be heard every third of it.
+        /// The negotiated timeout in milliseconds. The client should send a heartbeat after each third of it.
         timeout_ms: u32,
     },
     /// The session has ended, or the password is wrong. The connection is closed.
     Over,
 }
 
-/// A request of a client, with the client's number for it.
+/// A client request with its xid.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Call {
-    /// The number.
+    /// The client's id for the request, echoed in the reply.
     pub xid: i32,
     /// The request.
     pub wish: ClientRequest,
@@ -95,23 +95,23 @@ pub struct Call {
 /// A request of a client.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum ClientRequest {
-    /// To write to the tree.
+    /// Writes to the tree.
     Write(Operations),
-    /// To read, from the state that this server has. With `watch` the client is told when the answer is no longer true.
+    /// Reads from this server's local state. With `watch`, the client is notified when the result changes.
     Read {
-        /// The question.
+        /// What to read.
         query: Query,
-        /// Arm a watch.
+        /// Whether to set a watch.
         watch: bool,
     },
-    /// To use a lock of one round trip.
+    /// Acquires, releases or stops waiting for a native lock.
     Lock {
         /// The name of the lock.
         name: String,
-        /// The request to it.
+        /// The request to the lock.
         ask: LockRequest,
     },
-    /// To write to the tree, if the client holds a lock with this token.
+    /// Writes to the tree only if the client holds the lock with this token.
     Guarded {
         /// The name of the lock.
         name: String,
@@ -120,41 +120,41 @@ pub enum ClientRequest {
         /// The operations.
         operations: Operations,
     },
-    /// To see, from here on, everything that was answered to anybody before.
+    /// Makes later reads see every write that was acknowledged to any client before this request.
     Sync,
-    /// To show that the client lives.
+    /// A heartbeat.
     Ping,
-    /// To be known as this `user:digest` too, on this connection.
+    /// Adds this `user:digest` identity to the connection.
     Identify(String),
-    /// To watch a path from now on, whether or not there is a node.
+    /// Sets a watch on a path, whether or not a node exists there.
     Arm {
         /// The path.
         path: String,
         /// The kind of watch.
         interest: Interest,
     },
-    /// To watch again after a reconnection. The client is told at once what it has missed.
+    /// Restores watches after a reconnection. The client is notified at once of the changes that it missed.
     Rearm {
-        /// The newest state that it has seen.
+        /// The highest zxid that the client has seen.
         seen: Zxid,
-        /// Its watches.
+        /// The client's watches.
         watches: Vec<(String, Interest)>,
     },
-    /// To remove a watch.
+    /// Removes a watch.
     Disarm {
         /// The path.
         path: String,
-        /// Its kind.
+        /// The kind of watch.
         interest: Interest,
     },
-    /// To end the session.
+    /// Closes the session.
     Close,
 }
 
 /// The answer to a [`Call`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Reply {
-    /// The client's number.
+    /// The xid of the request.
     pub xid: i32,
     /// The newest entry whose effects the answer can show.
     pub zxid: Zxid,
@@ -165,21 +165,21 @@ pub struct Reply {
 /// The contents of an answer.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Body {
-    /// The output of the log.
+    /// The output of a request that went through the log.
     Said(ServiceOutput),
-    /// The answer to a question.
+    /// The result of a read, or the refusal of a request that is handled locally.
     Answer(Answer),
-    /// It is done.
+    /// The request succeeded and has no result.
     Done,
     /// There was no such watch.
     NoWatch,
 }
 
-/// Something that a client waits for.
+/// A notification that a server pushes to a client.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Event {
     /// A watched node has changed.
     Changed(Change),
-    /// A lock that was waited for is granted, or the client's time for it is over.
+    /// A wait for a lock has ended, with a grant or a timeout.
     Settled(WaitOutcome),
 }

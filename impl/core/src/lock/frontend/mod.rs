@@ -1,22 +1,25 @@
-//! One server's work for the clients that are connected to it.
+//! The session front end: the part of a server that serves its connected clients.
 //!
-//! A [`Frontend`] contains the server's log and stands between it and the connections. Writes go to the log; in production that is a [`crate::paxos::forwarder::Forwarder`], which passes
-//! them on to the leader. Reads are answered from
-//! the state that this server has, so they cost no message between servers.
+//! A [`Frontend`] wraps the server's log and sits between it and the client connections. Writes go to the
+//! log. In production that is a [`crate::paxos::forwarder::Forwarder`], which forwards them to the leader.
+//! Reads are answered from the server's local state, so they cost no message between servers.
 //!
-//! # What a client may rely on
+//! # Guarantees to a client
 //!
-//! * Its requests take effect, and are answered, in the order in which it sent them. A read waits for the writes before it.
-//! * It hears of a change that it watches before it gets any answer that shows that change.
-//! * Its reads never go back, not even when it moves to another server: its session is taken over through the log, so the
-//!   new server has by then applied everything that the client can have seen.
-//! * Once a connection has taken a session over, no request of an earlier connection takes effect, however late it arrives. (A
-//!   greeting that a client has given up can still take the session over, if it was under way for long. The client is then told
-//!   that its connection is gone, and comes again. And the wish to end a session holds from wherever it comes, as in ZooKeeper.)
-//! * A change of leader costs it nothing. The door proposes a write again, under the same name, until it knows what became of it;
-//!   ZooKeeper's clients get `ConnectionLoss` then, and have to find out for themselves.
+//! * A client's requests take effect, and are answered, in the order in which it sent them. A read waits for
+//!   the writes before it.
+//! * A client receives a watch event before any reply that reflects the change.
+//! * Reads are monotonic, even when the client moves to another server. The session is taken over through the
+//!   log, so the new server has by then applied everything that the client can have seen.
+//! * Once a connection has taken over a session, no request of an earlier connection takes effect, however
+//!   late it arrives. There are two exceptions. A long-delayed handshake that the client has abandoned can
+//!   still take over the session; the client's current connection is then closed, and it reconnects. And a
+//!   request to close the session is accepted from any connection, as in ZooKeeper.
+//! * A leader change is invisible to the client. The front end proposes a write again, under the same request
+//!   id, until it knows the outcome. ZooKeeper's clients get `ConnectionLoss` and must find out the outcome
+//!   themselves.
 //!
-//! # The way of a request
+//! # The path of a request
 //!
 //! ```text
 //!   client ── Call ──► queue of its connection ──► write: the log ──► settle ──► Reply
@@ -26,12 +29,13 @@
 //!
 //! | file | what it holds |
 //! |---|---|
-//! | `line.rs` | the messages |
-//! | `guest.rs` | one connection: its session and its queue |
-//! | `serve.rs` | the way of a request |
-//! | `tell.rs` | news for the clients |
+//! | `message.rs` | the messages |
+//! | `connection.rs` | one connection: its session and its request queue |
+//! | `serve.rs` | handshakes and requests |
+//! | `notify.rs` | events for the clients |
 //!
-//! Sources: Hunt et al., *ZooKeeper* (ATC'10) §2.3 and §4.4; `FollowerRequestProcessor` and `CommitProcessor` of ZooKeeper 3.8.
+//! Sources: Hunt et al., *ZooKeeper* (ATC'10) §2.3 and §4.4; `FollowerRequestProcessor` and `CommitProcessor`
+//! of ZooKeeper 3.8.
 
 mod connection;
 mod message;
@@ -49,61 +53,62 @@ use super::{
     service::{Entry, Service, ServiceOutput},
     watches::Watches,
 };
-use connection::Guest;
+use connection::ClientConnection;
 use quorate_machine::{
     Agreed, Connected, Connection, Effect, Effects, Input, Machine, NodeId, Outcome, RequestId, release,
 };
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The settings of a door.
+/// The settings of a [`Frontend`].
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Config<L> {
-    /// Those of the log.
+    /// The settings of the log.
     pub log: L,
-    /// Requests that one connection may have waiting. One more closes it.
+    /// The maximum number of queued requests per connection. One more closes the connection.
     pub queue: u32,
-    /// Clients that may wait for their session at a time, also if they have given up meanwhile. One more is turned away: while there
-    /// is no leader, each client comes again and again.
+    /// The maximum number of pending handshakes, including abandoned ones. Further clients are disconnected.
+    /// This bounds memory while there is no leader and clients keep reconnecting.
     pub greetings: u32,
-    /// The shortest and the longest timeout of a session, in milliseconds. A client that wants another one gets the next best.
+    /// The minimum and maximum session timeout, in milliseconds. A requested timeout is clamped to this range.
     pub timeouts_ms: (u32, u32),
 }
 
-/// A request of the process around the door.
+/// A request from the process that hosts the front end.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum FrontendRequest {
-    /// To propose an entry, until the log has it: the end of a session, of a node or of a wait.
+    /// Proposes an entry, and retries until it is applied. Used to expire a session, a node or a wait for a
+    /// lock.
     Propose(Entry),
-    /// To note the time of day, in milliseconds since 1970. Writes bear it.
+    /// Sets the wall-clock time, in milliseconds since 1970, with which writes are timestamped.
     Time(u64),
 }
 
-/// An announcement to the process around the door. `N` is one of the log.
+/// A notice to the process that hosts the front end. `N` is the notice type of the log.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Notice<N> {
-    /// The log has announced this.
+    /// A notice of the log, passed through.
     Log(N),
-    /// The client of this session has shown that it lives.
+    /// The client of this session has sent a request or a ping, which counts as a heartbeat.
     Alive(SessionId),
 }
 
-/// A session that holds a lock of one round trip, or waits for it.
+/// A session that holds a native lock or waits for it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct User<'d> {
     /// The name of the lock.
     pub name: &'d str,
     /// The session.
     pub session: SessionId,
-    /// Its fencing token, if it holds the lock.
+    /// The fencing token, if the session holds the lock.
     pub token: Option<Zxid>,
-    /// The time at which it asked for the lock, in milliseconds since 1970.
+    /// When the session requested the lock, in milliseconds since 1970.
     pub asked_ms: u64,
-    /// Its client is connected to this server.
+    /// Whether the session's client is connected to this server.
     pub is_connected: bool,
 }
 
-/// A command under way, and who waits for its output.
+/// An in-flight command, and the recipient of its output.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Pending {
     entry: Entry,
@@ -113,11 +118,11 @@ struct Pending {
 /// The origin of a command.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 enum Source {
-    /// The process around the door.
+    /// The process that hosts the front end.
     Process(RequestId),
-    /// A client that wants its session.
+    /// A client's handshake.
     Hello(Connection),
-    /// A request, with the client's number for it.
+    /// A client's request, with its xid.
     Call(Connection, i32),
 }
 
@@ -126,24 +131,25 @@ enum Source {
 pub struct Frontend<L> {
     log: L,
     id: NodeId,
-    /// The number of this life, from 1.
+    /// The incarnation number, starting at 1.
     life: u32,
-    /// The life is on disk. Before that nothing is proposed, for the next life could use the same names.
+    /// The incarnation number is durable. Nothing is proposed before, or the next incarnation could reuse
+    /// request ids.
     is_born: bool,
-    /// The number of its next command.
+    /// The sequence number of the next command.
     next: u64,
     now_ms: u64,
     queue: u32,
     greetings: u32,
-    /// The clients that wait for their session, also those that have given up.
+    /// The number of pending handshakes, including abandoned ones.
     greeted: u32,
     timeouts_ms: (u32, u32),
     under_way: BTreeMap<u64, Pending>,
-    guests: BTreeMap<Connection, Guest>,
+    guests: BTreeMap<Connection, ClientConnection>,
     /// The connection of each session that has one here.
     owners: BTreeMap<SessionId, Connection>,
     watches: Watches,
-    /// The state whose changes the clients have been told.
+    /// The number of log entries whose changes have been sent to the clients.
     told: u64,
 }
 
@@ -194,29 +200,36 @@ impl<L: Agreed<State = Service>> Machine for Frontend<L> {
     fn check_invariants(&self) {
         self.log.check_invariants();
         self.watches.check_invariants();
-        assert_eq!(self.told, self.log.applied(), "clients were told of every change");
-        let is_greeting = |pending: &&Pending| matches!(pending.from, Source::Hello(_));
-        assert_eq!(self.greeted as usize, self.under_way.values().filter(is_greeting).count());
-        let stranger = self.watches.watchers().find(|on| !self.guests.contains_key(on));
-        assert_eq!(stranger, None, "a connection that is gone watches");
+        assert_eq!(self.told, self.log.applied(), "clients must be notified of every applied entry");
+        let is_handshake = |pending: &&Pending| matches!(pending.from, Source::Hello(_));
+        assert_eq!(self.greeted as usize, self.under_way.values().filter(is_handshake).count());
+        let orphan = self.watches.watchers().find(|on| !self.guests.contains_key(on));
+        assert_eq!(orphan, None, "a closed connection still has watches");
         let is_known = |(session, on): (&SessionId, &Connection)| {
-            self.guests.get(on).and_then(|guest| guest.session).map(|own| own.0) == Some(*session)
+            self.guests.get(on).and_then(|client| client.session).map(|own| own.0) == Some(*session)
         };
-        assert!(self.owners.iter().all(is_known), "a session belongs to a connection that does not have it");
-        for (on, guest) in &self.guests {
-            let is_under_way = |pending: &Pending| match pending.from {
+        assert!(
+            self.owners.iter().all(is_known),
+            "`owners` maps a session to a connection without that session"
+        );
+        for (on, client) in &self.guests {
+            let is_in_flight = |pending: &Pending| match pending.from {
                 Source::Hello(other) | Source::Call(other, _) => other == *on,
                 Source::Process(_) => false,
             };
-            let under_way = self.under_way.values().filter(|pending| is_under_way(pending)).count();
-            assert_eq!(under_way, usize::from(guest.is_waiting), "{on} waits for one command at a time");
+            let in_flight = self.under_way.values().filter(|pending| is_in_flight(pending)).count();
+            assert_eq!(
+                in_flight,
+                usize::from(client.is_waiting),
+                "{on} must have one command in flight if it is waiting, else none"
+            );
         }
     }
 }
 
 impl<L: Agreed<State = Service>> Connected for Frontend<L> {
-    fn connection(line: &Self::Message) -> Option<Connection> {
-        line.connection()
+    fn connection(message: &Self::Message) -> Option<Connection> {
+        message.connection()
     }
 
     fn closed(connection: Connection) -> Self::Message {
@@ -224,7 +237,7 @@ impl<L: Agreed<State = Service>> Connected for Frontend<L> {
     }
 }
 
-// To look at.
+// Accessors.
 impl<L: Agreed<State = Service>> Frontend<L> {
     /// The log, with the state of the service on this server.
     pub fn log(&self) -> &L {
@@ -236,9 +249,9 @@ impl<L: Agreed<State = Service>> Frontend<L> {
         &self.watches
     }
 
-    /// The sessions that hold a lock or wait for one, by its name and in the order of the queue: for operators.
+    /// The holders and waiters of every native lock, by lock name and then in queue order. Meant for operators.
     ///
-    /// Locks of the recipe are nodes, whose owners and times are among their facts.
+    /// Recipe locks are not listed. They are nodes, whose `Stat` shows the owner and the creation time.
     pub fn users(&self) -> impl Iterator<Item = User<'_>> {
         self.log.state().locks.iter().flat_map(move |(name, lock)| {
             let holds = lock.holders.iter().map(|hold| (hold.session, Some(hold.token), hold.asked_ms));
@@ -250,15 +263,15 @@ impl<L: Agreed<State = Service>> Frontend<L> {
         })
     }
 
-    /// The connections that have a session, with it.
+    /// The connections that have a session, each with its session.
     pub fn sessions(&self) -> impl Iterator<Item = (Connection, SessionId)> {
         self.owners.iter().map(|(session, on)| (*on, *session))
     }
 }
 
-// The log below.
+// Driving the log.
 impl<L: Agreed<State = Service>> Frontend<L> {
-    /// Takes one input.
+    /// Handles one input.
     fn take(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
         match input {
             Input::Start => {
@@ -273,11 +286,11 @@ impl<L: Agreed<State = Service>> Frontend<L> {
                 self.drive(Input::Message { from, message }, effects);
             }
             Input::Message { message: FrontendMessage::Hello(on, hello), .. } => {
-                self.greet(on, hello, effects)
+                self.handshake(on, hello, effects)
             }
             Input::Message { message: FrontendMessage::Call(on, call), .. } => self.call(on, call, effects),
             Input::Message { message: FrontendMessage::Closed(on), .. } => self.forget(on),
-            // These are for clients, or from a stranger.
+            // These messages are meant for clients, or are another server's `Born`.
             Input::Message {
                 message:
                     FrontendMessage::Welcome(..)
@@ -293,34 +306,34 @@ impl<L: Agreed<State = Service>> Frontend<L> {
         }
     }
 
-    /// This life has a number that no other has. What was asked before goes to the log now.
+    /// Submits the commands that were held back until the incarnation number became durable.
     fn begin(&mut self, effects: &mut Effects<Self>) {
         self.is_born = true;
         for number in self.under_way.keys().copied().collect::<Vec<_>>() {
-            self.ask(number, effects);
+            self.submit(number, effects);
         }
     }
 
-    /// Proposes an entry under a name of its own.
+    /// Proposes an entry under a fresh request id.
     fn propose(&mut self, from: Source, entry: Entry, effects: &mut Effects<Self>) {
         let number = self.next;
         self.next += 1;
         self.under_way.insert(number, Pending { entry, from });
         if self.is_born {
-            self.ask(number, effects);
+            self.submit(number, effects);
         }
     }
 
-    /// Asks the log for a command that is under way, for the first time or again.
-    fn ask(&mut self, number: u64, effects: &mut Effects<Self>) {
+    /// Submits an in-flight command to the log, for the first time or as a retry.
+    fn submit(&mut self, number: u64, effects: &mut Effects<Self>) {
         let Some(pending) = self.under_way.get(&number) else { return };
         let name = name(self.log.disk(), self.life, self.id);
         let request = L::propose(name, number, pending.entry.clone());
         self.drive(Input::Request { id: RequestId(number), request }, effects);
     }
 
-    /// Gives the log an input, and does what it wants done. Commands are settled only when all of that is done: by then everybody
-    /// was told of every change that the state has.
+    /// Feeds an input to the log and passes on its effects. Commands are settled after all other effects, so
+    /// that clients are notified of every change before they get a reply that reflects it.
     fn drive(&mut self, input: Input<L>, effects: &mut Effects<Self>) {
         let mut wanted = Effects::default();
         self.log.handle(input, &mut wanted);
@@ -333,8 +346,8 @@ impl<L: Agreed<State = Service>> Frontend<L> {
                 Effect::SetTimer(kind) => effects.set_timer(kind),
                 Effect::CancelTimer(kind) => effects.cancel_timer(kind),
                 Effect::Publish(notice) => {
-                    if let Some(news) = L::news(&notice) {
-                        self.tell(news, effects);
+                    if let Some(event) = L::news(&notice) {
+                        self.notify(event, effects);
                     }
                     effects.publish(Notice::Log(notice));
                 }
@@ -351,7 +364,7 @@ impl<L: Agreed<State = Service>> Frontend<L> {
                     ready.extend(self.settle(number, index, Some(output), effects));
                 }
                 Outcome::Refused => ready.extend(self.settle(number, 0, None, effects)),
-                Outcome::Lost => self.ask(number, effects),
+                Outcome::Lost => self.submit(number, effects),
             }
         }
         ready.into_iter().for_each(|on| self.serve(on, effects));

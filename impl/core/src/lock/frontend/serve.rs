@@ -1,8 +1,8 @@
-//! The way of a request: from the connection to the log or to the state, and back.
+//! The path of a request: from the connection to the log or to the local state, and back.
 
 use super::{
-    Body, Call, ClientRequest, ConnectRequest, ConnectResponse, Event, Frontend, FrontendMessage, Guest,
-    Notice, Pending, Reply, Source,
+    Body, Call, ClientConnection, ClientRequest, ConnectRequest, ConnectResponse, Event, Frontend,
+    FrontendMessage, Notice, Pending, Reply, Source,
 };
 use crate::lock::{
     error::Error,
@@ -13,26 +13,26 @@ use crate::lock::{
 };
 use quorate_machine::{Agreed, Connection, Effects, Replicated};
 
-/// The most identities of a client.
-const MOST_IDENTITIES: usize = 64;
-/// The longest identity, in bytes.
-const LONGEST_IDENTITY: usize = 1024;
+/// The maximum number of identities per connection.
+const MAX_IDENTITIES: usize = 64;
+/// The maximum length of an identity, in bytes.
+const MAX_IDENTITY_BYTES: usize = 1024;
 
-/// The most watches of a connection.
-const MOST_WATCHES: usize = 100_000;
+/// The maximum number of watches per connection.
+const MAX_WATCHES: usize = 100_000;
 
-/// The way that a request takes.
-enum Way {
+/// Where a request is handled.
+enum Route {
     /// Through the log.
     Log(Entry),
-    /// It is answered from the state here.
+    /// From this server's local state.
     Here(ClientRequest),
 }
 
-/// Sorts a request of this caller.
-fn way(caller: Caller, at_ms: u64, wish: ClientRequest) -> Way {
+/// Decides whether a request goes through the log, and builds its entry if so.
+fn route(caller: Caller, at_ms: u64, request: ClientRequest) -> Route {
     let write = |caller, operations| Entry::Tree(Command::Write { caller, at_ms, operations });
-    Way::Log(match wish {
+    Route::Log(match request {
         ClientRequest::Write(operations) => write(caller, operations),
         ClientRequest::Lock { name, ask: LockRequest::Acquire(demand) } => {
             Entry::Lock { caller, name, ask: LockRequest::Acquire(Demand { asked_ms: at_ms, ..demand }) }
@@ -41,16 +41,16 @@ fn way(caller: Caller, at_ms: u64, wish: ClientRequest) -> Way {
         ClientRequest::Guarded { name, token, operations } => {
             Entry::Guarded { caller, name, token, at_ms, operations }
         }
-        // An entry that changes nothing: once it is applied here, so is everything before it.
+        // A sync is a no-op entry: once it is applied here, so is everything before it.
         ClientRequest::Sync => write(caller, Operations::Many(Vec::new())),
         ClientRequest::Close => Entry::Tree(Command::Close { session: caller.session }),
-        here => return Way::Here(here),
+        here => return Route::Here(here),
     })
 }
 
 impl<L: Agreed<State = Service>> Frontend<L> {
-    /// A client wants its session.
-    pub(super) fn greet(&mut self, on: Connection, hello: ConnectRequest, effects: &mut Effects<Self>) {
+    /// Handles a client's handshake.
+    pub(super) fn handshake(&mut self, on: Connection, hello: ConnectRequest, effects: &mut Effects<Self>) {
         let ConnectRequest { session, password, timeout_ms } = hello;
         let (least, most) = self.timeouts_ms;
         let timeout_ms = timeout_ms.max(least).min(most);
@@ -65,46 +65,47 @@ impl<L: Agreed<State = Service>> Frontend<L> {
             return effects.send(on.client, FrontendMessage::Closed(on));
         }
         self.greeted += 1;
-        self.guests.insert(on, Guest { is_waiting: true, ..Guest::default() });
+        self.guests.insert(on, ClientConnection { is_waiting: true, ..ClientConnection::default() });
         self.propose(Source::Hello(on), Entry::Tree(command), effects);
     }
 
-    /// A client asks for something.
+    /// Handles a client's request.
     pub(super) fn call(&mut self, on: Connection, call: Call, effects: &mut Effects<Self>) {
-        let Some(guest) = self.guests.get_mut(&on) else { return };
-        if let (Some((session, _)), ClientRequest::Ping) = (guest.session, &call.wish) {
-            // A write may wait for a leader, and the client would take its server for dead.
+        let Some(client) = self.guests.get_mut(&on) else { return };
+        if let (Some((session, _)), ClientRequest::Ping) = (client.session, &call.wish) {
+            // Pings bypass the queue. Behind a write that waits for a leader, the client would think the
+            // server dead.
             effects.publish(Notice::Alive(session));
             let reply = Reply { xid: call.xid, zxid: Zxid(self.log.applied()), body: Body::Done };
             return effects.send(on.client, FrontendMessage::Reply(on, reply));
         }
-        if guest.queue.len() >= self.queue as usize {
+        if client.queue.len() >= self.queue as usize {
             return self.close(on, effects);
         }
-        guest.queue.push_back(call);
-        if let Some((session, _)) = guest.session {
+        client.queue.push_back(call);
+        if let Some((session, _)) = client.session {
             effects.publish(Notice::Alive(session));
         }
         self.serve(on, effects);
     }
 
-    /// Begins what a client has asked, up to its next write.
+    /// Starts a connection's queued requests, up to and including the next write.
     pub(super) fn serve(&mut self, on: Connection, effects: &mut Effects<Self>) {
-        while let Some(guest) = self.guests.get_mut(&on).filter(|guest| !guest.is_waiting) {
-            let Some(caller) = guest.caller() else { return };
-            let Some(Call { xid, wish }) = guest.queue.pop_front() else { return };
-            match way(caller, self.now_ms, wish) {
-                Way::Log(entry) => {
-                    guest.is_waiting = true;
-                    guest.is_leaving = matches!(entry, Entry::Tree(Command::Close { .. }));
-                    guest.acquires = match &entry {
+        while let Some(client) = self.guests.get_mut(&on).filter(|client| !client.is_waiting) {
+            let Some(caller) = client.caller() else { return };
+            let Some(Call { xid, wish: request }) = client.queue.pop_front() else { return };
+            match route(caller, self.now_ms, request) {
+                Route::Log(entry) => {
+                    client.is_waiting = true;
+                    client.is_leaving = matches!(entry, Entry::Tree(Command::Close { .. }));
+                    client.acquires = match &entry {
                         Entry::Lock { name, ask: LockRequest::Acquire(_), .. } => Some(name.clone()),
                         _ => None,
                     };
                     self.propose(Source::Call(on, xid), entry, effects);
                 }
-                Way::Here(wish) => {
-                    let body = self.answer(on, wish, effects);
+                Route::Here(request) => {
+                    let body = self.answer(on, request, effects);
                     let zxid = Zxid(self.log.applied());
                     effects.send(on.client, FrontendMessage::Reply(on, Reply { xid, zxid, body }));
                 }
@@ -112,20 +113,20 @@ impl<L: Agreed<State = Service>> Frontend<L> {
         }
     }
 
-    /// The answer to a request that needs no entry.
-    fn answer(&mut self, on: Connection, wish: ClientRequest, effects: &mut Effects<Self>) -> Body {
-        match wish {
+    /// Answers a request that needs no log entry.
+    fn answer(&mut self, on: Connection, request: ClientRequest, effects: &mut Effects<Self>) -> Body {
+        match request {
             ClientRequest::Read { query, watch } => self.read(on, query, watch),
             ClientRequest::Identify(identity) => {
-                let guest = self.guests.entry(on).or_default();
-                if guest.identities.contains(&identity) {
+                let client = self.guests.entry(on).or_default();
+                if client.identities.contains(&identity) {
                     return Body::Done;
                 }
-                // Each write bears them all.
-                if guest.identities.len() >= MOST_IDENTITIES || identity.len() > LONGEST_IDENTITY {
+                // Identities are limited because every write carries all of them.
+                if client.identities.len() >= MAX_IDENTITIES || identity.len() > MAX_IDENTITY_BYTES {
                     return Body::Answer(Answer::Refused(Error::AuthFailed));
                 }
-                guest.identities.push(identity);
+                client.identities.push(identity);
                 Body::Done
             }
             ClientRequest::Arm { path, interest } => {
@@ -135,10 +136,10 @@ impl<L: Agreed<State = Service>> Frontend<L> {
                     full()
                 }
             }
-            // Every server has the same limits, so what another one has taken fits here.
+            // Every server has the same limits, so watches that another server accepted fit here.
             ClientRequest::Rearm { watches, .. }
-                if self.watches.count(on) + watches.len() > MOST_WATCHES
-                    || watches.iter().any(|(path, _)| !self.log.state().tree.has_room_for_name(path)) =>
+                if self.watches.count(on) + watches.len() > MAX_WATCHES
+                    || watches.iter().any(|(path, _)| !self.log.state().tree.name_fits(path)) =>
             {
                 full()
             }
@@ -164,44 +165,46 @@ impl<L: Agreed<State = Service>> Frontend<L> {
             | ClientRequest::Guarded { .. }
             | ClientRequest::Sync
             | ClientRequest::Close => {
-                unreachable!("it goes through the log")
+                unreachable!("`route` sends this request through the log")
             }
         }
     }
 
-    /// Reads, and arms the watch in the same step, so that no change can fall between the two.
+    /// Reads and sets the watch in one step, so that no change can happen between the two.
     fn read(&mut self, on: Connection, query: Query, watch: bool) -> Body {
-        let own = self.guests.get(&on).and_then(|guest| guest.session).map(|(session, _)| session);
-        // The nodes of another session may lie where the client may not look.
+        let own = self.guests.get(&on).and_then(|client| client.session).map(|(session, _)| session);
+        // Another session's nodes may be in folders that this client may not list.
         if matches!(query, Query::Ephemerals(session, _) if own != Some(session)) {
             return Body::Answer(Answer::Refused(Error::NoAuth));
         }
-        let identities = self.guests.get(&on).map_or_else(Vec::new, |guest| guest.identities.clone());
-        let question = ReadRequest { query, identities };
-        let answer = self.log.state().query(&question);
-        let interest = match (&question.query, &answer) {
+        let identities = self.guests.get(&on).map_or_else(Vec::new, |client| client.identities.clone());
+        let request = ReadRequest { query, identities };
+        let answer = self.log.state().query(&request);
+        let interest = match (&request.query, &answer) {
             (Query::Exists(_), Answer::Refused(Error::NoNode)) => Some(Interest::Birth),
             (_, Answer::Exists(_) | Answer::Data(..)) => Some(Interest::Data),
             (_, Answer::Children(..)) => Some(Interest::Children),
             _ => None,
         };
         match (watch, interest) {
-            (true, Some(interest)) if !self.watch(on, question.query.path(), interest) => full(),
+            (true, Some(interest)) if !self.watch(on, request.query.path(), interest) => full(),
             _ => Body::Answer(answer),
         }
     }
 
-    /// Watches a path, unless the connection has as many watches as it may have. Returns whether it does.
+    /// Sets a watch, unless the connection has too many or the path is too long. Returns whether it was set.
     fn watch(&mut self, on: Connection, path: &str, interest: Interest) -> bool {
-        let fits = self.watches.count(on) < MOST_WATCHES && self.log.state().tree.has_room_for_name(path);
+        let fits = self.watches.count(on) < MAX_WATCHES && self.log.state().tree.name_fits(path);
         if fits {
             self.watches.arm(on, path, interest);
         }
         fits
     }
 
-    /// A command of this server is settled. Returns the connection that may go on. `None` as output: nobody will ever know what
-    /// became of it, and the client learns that by the end of its connection.
+    /// Completes an in-flight command, and returns the connection whose queue can proceed.
+    ///
+    /// An `output` of `None` means that the outcome will never be known. The client's connection is then
+    /// closed.
     pub(super) fn settle(
         &mut self,
         number: u64,
@@ -213,8 +216,9 @@ impl<L: Agreed<State = Service>> Frontend<L> {
         let (on, xid) = match from {
             Source::Process(id) => {
                 match output {
-                    Some(said) => effects.reply(id, said),
-                    // An entry of the process bears its own condition, so it may take effect twice.
+                    Some(output) => effects.reply(id, output),
+                    // The host process's entries carry their own preconditions, so applying one twice is
+                    // harmless.
                     None => self.propose(from, entry, effects),
                 }
                 return None;
@@ -225,22 +229,22 @@ impl<L: Agreed<State = Service>> Frontend<L> {
             }
             Source::Call(on, xid) => (on, Some(xid)),
         };
-        let guest = self.guests.get_mut(&on)?;
-        guest.is_waiting = false;
-        let Some(said) = output else {
+        let client = self.guests.get_mut(&on)?;
+        client.is_waiting = false;
+        let Some(output) = output else {
             self.close(on, effects);
             return None;
         };
-        let Some(xid) = xid else { return self.welcome(on, &entry, &said, effects) };
+        let Some(xid) = xid else { return self.finish_handshake(on, &entry, &output, effects) };
         let (waits, has_it) = (
-            said == ServiceOutput::Lock(LockReply::Waits),
-            matches!(said, ServiceOutput::Lock(LockReply::Holds(_))),
+            output == ServiceOutput::Lock(LockReply::Waits),
+            matches!(output, ServiceOutput::Lock(LockReply::Holds(_))),
         );
-        let (is_leaving, acquired) = (guest.is_leaving, guest.acquires.take().filter(|_| !has_it));
-        let is_owed = std::mem::take(&mut guest.is_owed);
-        guest.waits_for_lock |= waits;
-        let caller = guest.caller();
-        let reply = Reply { xid, zxid: Zxid(index + 1), body: Body::Said(said) };
+        let (is_leaving, acquired) = (client.is_leaving, client.acquires.take().filter(|_| !has_it));
+        let is_owed = std::mem::take(&mut client.is_owed);
+        client.waits_for_lock |= waits;
+        let caller = client.caller();
+        let reply = Reply { xid, zxid: Zxid(index + 1), body: Body::Said(output) };
         effects.send(on.client, FrontendMessage::Reply(on, reply));
         if is_leaving {
             self.close(on, effects);
@@ -257,15 +261,15 @@ impl<L: Agreed<State = Service>> Frontend<L> {
         Some(on)
     }
 
-    /// The log has decided whether the client gets its session.
-    fn welcome(
+    /// Completes a handshake with the log's decision.
+    fn finish_handshake(
         &mut self,
         on: Connection,
         entry: &Entry,
-        said: &ServiceOutput,
+        output: &ServiceOutput,
         effects: &mut Effects<Self>,
     ) -> Option<Connection> {
-        let session = match (entry, said) {
+        let session = match (entry, output) {
             (_, ServiceOutput::Tree(Output::Opened(session))) => Some((*session, 0)),
             (
                 Entry::Tree(Command::Attach { session, .. }),
@@ -273,10 +277,10 @@ impl<L: Agreed<State = Service>> Frontend<L> {
             ) => Some((*session, *connection)),
             _ => None,
         };
-        // This server may be far past that entry, and the session over or taken by a later connection.
+        // Later entries may already have ended the session or moved it to another connection.
         let Some(own) = session.filter(|own| self.log.state().has(*own)) else {
-            // A client for which there is no room has no session that could be over.
-            let is_refused = matches!(said, ServiceOutput::Tree(Output::Refused(Error::QuotaExceeded)));
+            // A client that hit the session limit never had a session, so it is not told that one has ended.
+            let is_refused = matches!(output, ServiceOutput::Tree(Output::Refused(Error::QuotaExceeded)));
             if !is_refused
                 && session.is_none_or(|(session, _)| self.log.state().tree.session(session).is_none())
             {
@@ -295,7 +299,7 @@ impl<L: Agreed<State = Service>> Frontend<L> {
         Some(on)
     }
 
-    /// Ends a connection from this side.
+    /// Closes a connection from the server's side.
     pub(super) fn close(&mut self, on: Connection, effects: &mut Effects<Self>) {
         if self.guests.contains_key(&on) {
             effects.send(on.client, FrontendMessage::Closed(on));
@@ -303,10 +307,10 @@ impl<L: Agreed<State = Service>> Frontend<L> {
         self.forget(on);
     }
 
-    /// The connection is gone. What it had under way goes on, and nobody is told.
+    /// Drops the state of a closed connection. Its in-flight command continues, and the reply is discarded.
     pub(super) fn forget(&mut self, on: Connection) {
-        let guest = self.guests.remove(&on);
-        if let Some((session, _)) = guest.and_then(|guest| guest.session)
+        let client = self.guests.remove(&on);
+        if let Some((session, _)) = client.and_then(|client| client.session)
             && self.owners.get(&session) == Some(&on)
         {
             self.owners.remove(&session);
@@ -315,7 +319,7 @@ impl<L: Agreed<State = Service>> Frontend<L> {
     }
 }
 
-/// The answer to a client that wants too many watches.
+/// The reply to a request that exceeds the limits on watches.
 fn full() -> Body {
     Body::Answer(Answer::Refused(Error::QuotaExceeded))
 }

@@ -5,30 +5,30 @@ use quorate_machine::Weigh;
 use serde::{Deserialize, Serialize};
 use std::ops::BitOr;
 
-/// The rights on one node. They are not inherited.
+/// A node's access control list. Children do not inherit it.
 pub type Acl = Batch<Grant>;
 
-/// One line of an access list: not the grant of a lock.
+/// One entry of an access list. Unrelated to granting a lock.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Grant {
-    /// The holder of the rights.
+    /// Who gets the permissions.
     pub to: Holder,
-    /// The rights.
+    /// The permissions.
     pub permissions: Permissions,
 }
 
-/// The holder of a right.
+/// The principal to which an access list entry applies.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Holder {
-    /// Everybody: `world:anyone`.
+    /// Any client: ZooKeeper's `world:anyone`.
     Anyone,
-    /// Everybody who has proven to be this `user:digest`.
+    /// Any client that has authenticated as this `user:digest`.
     Digest(String),
-    /// Everybody as whom the sender of this request is known. The node then lists them one by one.
+    /// All identities of the request's sender: ZooKeeper's `auth` scheme. The node stores one entry for each.
     Caller,
 }
 
-/// A set of rights, with ZooKeeper's bits.
+/// A set of permissions, with ZooKeeper's bit values.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Permissions(pub u8);
 
@@ -43,10 +43,10 @@ impl Permissions {
     pub const DELETE: Permissions = Permissions(8);
     /// To set the access list.
     pub const ADMIN: Permissions = Permissions(16);
-    /// All of them.
+    /// All permissions.
     pub const ALL: Permissions = Permissions(31);
 
-    /// Are all of `others` among these?
+    /// Whether this set includes all of `others`.
     pub fn contain(self, others: Permissions) -> bool {
         self.0 & others.0 == others.0
     }
@@ -68,13 +68,13 @@ impl Weigh for Grant {
     }
 }
 
-/// The bytes of an access list.
+/// The approximate size of an access list in bytes.
 pub(in crate::lock) fn acl_weight(acl: &Acl) -> u64 {
     acl.iter().map(Weigh::weight).sum()
 }
 
 impl Grant {
-    /// Everything to everybody: ZooKeeper's `OPEN_ACL_UNSAFE`.
+    /// The list that grants all permissions to anyone: ZooKeeper's `OPEN_ACL_UNSAFE`.
     pub fn open() -> Acl {
         Batch::one(Grant { to: Holder::Anyone, permissions: Permissions::ALL })
     }

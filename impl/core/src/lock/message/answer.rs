@@ -1,60 +1,61 @@
-//! The answers to writes and to questions, and the changes that those who watch are told.
+//! The results of writes and reads, and the changes that are reported to watchers.
 
 use super::{Acl, Data, SessionId, Zxid};
 use crate::lock::error::Error;
 use serde::{Deserialize, Serialize};
 
-/// The facts about a node that ZooKeeper's clients see, in ZooKeeper's order.
+/// A node's metadata, with the fields of ZooKeeper's `Stat` in the same order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Stat {
-    /// The write that created it.
+    /// The zxid of the write that created the node.
     pub created: Zxid,
-    /// The last write of its data.
+    /// The zxid of the last write to the node's data.
     pub changed: Zxid,
-    /// The leader's clock at its creation, in milliseconds since 1970.
+    /// The creation time on the proposing server's clock, in milliseconds since 1970.
     pub created_ms: u64,
-    /// The leader's clock at the last write of its data.
+    /// The time of the last write to the data, in milliseconds since 1970.
     pub changed_ms: u64,
-    /// How often its data was written since.
+    /// The number of writes to the data since creation.
     pub version: i32,
-    /// How often children came or went.
+    /// The number of times that a child was created or deleted.
     pub children_version: i32,
-    /// How often its access list was written.
+    /// The number of writes to the access list.
     pub acl_version: i32,
-    /// The session that it belongs to, if it is ephemeral.
+    /// The owning session, if the node is ephemeral.
     pub owner: Option<SessionId>,
-    /// The number of bytes of its data.
+    /// The length of the data in bytes.
     pub data_length: u32,
-    /// The number of its children.
+    /// The number of children.
     pub children: u32,
-    /// The last write by which a child came or went.
+    /// The zxid of the last write that created or deleted a child.
     pub children_changed: Zxid,
 }
 
 /// The outcome of one operation.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Outcome {
-    /// The node exists.
+    /// The node was created.
     Created {
-        /// Its path, with the number of a sequential node.
+        /// The node's path, including the sequence number of a sequential node.
         path: String,
-        /// Its facts.
+        /// The node's metadata.
         stat: Stat,
     },
-    /// The node is gone.
+    /// The node was deleted.
     Deleted,
-    /// The data or the access list is replaced.
+    /// The data or the access list was replaced.
     Set(Stat),
     /// The version is as expected.
     Checked,
 }
 
-/// The output of a [`Command`](super::Command). It is kept for retries, so it never holds data of a node.
+/// The output of a [`Command`](super::Command). Outputs are cached for retries, so they never contain node
+/// data.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Output {
-    /// A session is open.
+    /// A session was opened.
     Opened(SessionId),
-    /// The session is this client's, on this connection.
+    /// The session was resumed on this connection.
     Attached {
         /// The number of the connection, for [`Caller::connection`](super::Caller::connection).
         connection: u32,
@@ -67,20 +68,20 @@ pub enum Output {
     Many(Vec<Outcome>),
     /// Nothing took effect.
     Refused(Error),
-    /// Nothing took effect, because of one operation among several.
+    /// Nothing took effect, because one of several operations failed.
     RefusedAt {
-        /// Its place, from 0.
+        /// The index of the failed operation.
         at: u32,
         /// The reason.
         error: Error,
     },
-    /// The entry took effect and has nothing to say.
+    /// The entry took effect and has no result.
     Done,
     /// The entry came too late to have an effect.
     Void,
 }
 
-/// A change that those who watch a node are told. Changes are no part of the state.
+/// A change that is reported to a node's watchers. Changes are not part of the state.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Change {
     /// A node was created.
@@ -89,7 +90,7 @@ pub enum Change {
     Deleted(String),
     /// The data of a node was replaced.
     Data(String),
-    /// A child of a node came or went.
+    /// A child of a node was created or deleted.
     Children(String),
 }
 
@@ -104,32 +105,32 @@ impl Change {
     }
 }
 
-/// A question, and who asks it.
+/// A query with the identities of its caller.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct ReadRequest {
-    /// The question.
+    /// What to read.
     pub query: Query,
-    /// The identities that the caller has proven, as `user:digest`.
+    /// The identities with which the caller has authenticated, as `user:digest`.
     pub identities: Vec<String>,
 }
 
-/// A question that changes nothing.
+/// A read-only query.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Query {
     /// Whether there is a node at this path.
     Exists(String),
-    /// Its data.
+    /// The data of the node at this path.
     Data(String),
-    /// The names of its children.
+    /// The names of the children of the node at this path.
     Children(String),
-    /// Its access list.
+    /// The access list of the node at this path.
     Acl(String),
-    /// The session's ephemeral nodes at or below this path.
+    /// The session's ephemeral nodes whose paths start with this prefix.
     Ephemerals(SessionId, String),
 }
 
 impl Query {
-    /// The path that is asked for.
+    /// The queried path.
     pub fn path(&self) -> &str {
         match self {
             Query::Exists(path)
@@ -146,14 +147,14 @@ impl Query {
 pub enum Answer {
     /// The node exists.
     Exists(Stat),
-    /// Its data.
+    /// The node's data.
     Data(Data, Stat),
-    /// The names of its children, sorted.
+    /// The names of the node's children, sorted.
     Children(Vec<String>, Stat),
-    /// Its access list.
+    /// The node's access list.
     Acl(Acl, Stat),
     /// Paths, sorted by parent and then by name.
     Paths(Vec<String>),
-    /// There is no answer.
+    /// The query was refused.
     Refused(Error),
 }

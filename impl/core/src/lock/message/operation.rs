@@ -1,4 +1,4 @@
-//! The writes that a client may ask for.
+//! The write operations that a client can request.
 
 use super::access::{Acl, acl_weight};
 use crate::batch::Batch;
@@ -8,35 +8,35 @@ use serde::{Deserialize, Serialize};
 /// The data of a node, shared between the log and the tree.
 pub type Data = Batch<u8>;
 
-/// How long a node stays.
+/// How long a node exists.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Lifetime {
     /// Until it is deleted.
     Persistent,
     /// Until the session of its creator ends.
     Ephemeral,
-    /// Until it had children and has none any more.
+    /// Until its last child is deleted.
     Container,
-    /// Until nobody has changed it for this many milliseconds and it has no children.
+    /// Until it has no children and has not been modified for this many milliseconds.
     Ttl(u64),
 }
 
 /// A node to be created.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Create {
-    /// Its path, or the beginning of it if the node is sequential.
+    /// The node's path, or the path's prefix if the node is sequential.
     pub path: String,
-    /// Its data.
+    /// The node's data.
     pub data: Data,
-    /// Its access list.
+    /// The node's access list.
     pub acl: Acl,
-    /// How long it stays.
+    /// How long the node exists.
     pub lifetime: Lifetime,
-    /// Its name ends in the number of children that its parent had so far, in ten digits.
+    /// Whether to append a ten-digit sequence number: the number of children ever created under the parent.
     pub sequential: bool,
 }
 
-/// One write. An `expected` version that is not the node's refuses it.
+/// One write. It is refused if `expected` is set and differs from the node's version.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Operation {
     /// Creates a node.
@@ -45,7 +45,7 @@ pub enum Operation {
     Delete {
         /// The path.
         path: String,
-        /// The version of its data.
+        /// The expected data version.
         expected: Option<i32>,
     },
     /// Replaces the data of a node.
@@ -54,7 +54,7 @@ pub enum Operation {
         path: String,
         /// The new data.
         data: Data,
-        /// The version of its data.
+        /// The expected data version.
         expected: Option<i32>,
     },
     /// Replaces the access list of a node.
@@ -63,14 +63,15 @@ pub enum Operation {
         path: String,
         /// The new list.
         acl: Acl,
-        /// The version of its list.
+        /// The expected version of the access list.
         expected: Option<i32>,
     },
-    /// Does nothing, unless the version differs. Of use among several operations.
+    /// Changes nothing, but fails if the node is missing or its version differs. Guards a multi-operation
+    /// write.
     Check {
         /// The path.
         path: String,
-        /// The version of its data.
+        /// The expected data version.
         expected: Option<i32>,
     },
 }

@@ -1,4 +1,4 @@
-//! One lock: who holds it, who waits, and for how long a share stays taken.
+//! One native lock: its holders, its waiters and its lock-delays.
 
 use super::{Demand, MAX_DELAY_MS};
 use crate::lock::message::{SessionId, Zxid};
@@ -10,13 +10,13 @@ use serde::{Deserialize, Serialize};
 pub struct Hold {
     /// The session.
     pub session: SessionId,
-    /// Its token.
+    /// The fencing token.
     pub token: Zxid,
-    /// Its part of the capacity.
+    /// The holder's part of the capacity.
     pub share: u32,
-    /// Its lock-delay in milliseconds.
+    /// The lock-delay in milliseconds.
     pub delay_ms: u32,
-    /// The leader's clock when it asked for the lock, in milliseconds since 1970.
+    /// When the session requested the lock, in milliseconds since 1970.
     pub asked_ms: u64,
 }
 
@@ -25,7 +25,7 @@ pub struct Hold {
 pub struct Delay {
     /// The part of the capacity.
     pub share: u32,
-    /// The leader's clock at which it is free, in milliseconds since 1970.
+    /// When the share becomes free, on the leader's clock in milliseconds since 1970.
     pub until_ms: u64,
 }
 
@@ -34,26 +34,29 @@ pub struct Delay {
 pub struct Wait {
     /// The session.
     pub session: SessionId,
-    /// Its demand.
+    /// What the session requested.
     pub demand: Demand,
 }
 
-/// One lock that somebody uses.
+/// A native lock that is in use.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Lock {
     /// The sum of all shares that can be held at a time.
     pub capacity: u32,
-    /// The sessions that hold it, the longest first.
+    /// The holders, oldest first.
     pub holders: Vec<Hold>,
-    /// The sessions that wait, the longest first.
+    /// The waiters, oldest first.
     pub queue: Vec<Wait>,
     /// The shares of holders whose sessions have expired.
     pub delays: Vec<Delay>,
 }
 
 impl Delay {
-    /// A clock that was far ahead must not make a delay last for ever. One that is a little behind must not end it, nor a command that
-    /// has waited for a leader since `at_ms`. So it may seem ten times as long as the longest.
+    /// Whether the delay has ended at `at_ms`.
+    ///
+    /// A deadline in the far future counts as ended, so that a clock that ran far ahead cannot block the lock
+    /// forever. The margin is ten times the maximum delay, so that a slightly slow clock, or a command that
+    /// waited for a leader since `at_ms`, does not end a valid delay.
     pub(super) fn is_over(&self, at_ms: u64) -> bool {
         self.until_ms <= at_ms || self.until_ms > at_ms.saturating_add(10 * u64::from(MAX_DELAY_MS))
     }
@@ -77,9 +80,9 @@ impl Lock {
         self.holders.iter().map(|hold| hold.share).chain(delayed).map(u64::from).sum()
     }
 
-    /// Grants the lock to the first in the queue, as long as there is room for it. A later one with a smaller share waits
-    /// too: else a writer would never have its turn.
-    pub(super) fn grant(&mut self, now: Zxid, mut told: impl FnMut(SessionId, Option<Zxid>)) {
+    /// Grants the lock to waiters in order, as long as their shares fit. A smaller share never overtakes a
+    /// larger one, because writers would starve.
+    pub(super) fn grant(&mut self, now: Zxid, mut notify: impl FnMut(SessionId, Option<Zxid>)) {
         let mut taken = self.taken();
         let fits = |wait: &&Wait| {
             taken += u64::from(wait.demand.share);
@@ -89,11 +92,11 @@ impl Lock {
         for Wait { session, demand } in self.queue.drain(..granted) {
             let Demand { share, delay_ms, asked_ms, .. } = demand;
             self.holders.push(Hold { session, token: now, share, delay_ms, asked_ms });
-            told(session, Some(now));
+            notify(session, Some(now));
         }
     }
 
-    /// The shares that the session holds stay taken for its lock-delay.
+    /// Starts the lock-delay for the shares that the session holds.
     pub(super) fn delay(&mut self, session: SessionId, expired_ms: u64) {
         let held = self.holders.iter().filter(|hold| hold.session == session && hold.delay_ms > 0);
         let delay = |hold: &Hold| Delay {
@@ -103,7 +106,7 @@ impl Lock {
         self.delays.extend(held.map(delay));
     }
 
-    /// Does somebody wait, or a delay last, no longer than to this time?
+    /// Whether a wait or a lock-delay has run out at `at_ms`.
     pub(super) fn is_due(&self, at_ms: u64) -> bool {
         self.queue.iter().any(|wait| wait.is_late(at_ms))
             || self.delays.iter().any(|delay| delay.is_over(at_ms))
@@ -119,7 +122,7 @@ impl Lock {
         self.queue.retain(|wait| sessions.binary_search(&wait.session).is_err());
     }
 
-    /// The sessions that hold it or wait for it.
+    /// The sessions that hold the lock or wait for it.
     pub(in crate::lock) fn users(&self) -> impl Iterator<Item = SessionId> {
         let holders = self.holders.iter().map(|hold| hold.session);
         holders.chain(self.queue.iter().map(|wait| wait.session))

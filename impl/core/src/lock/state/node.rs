@@ -4,16 +4,16 @@ use crate::lock::message::{Acl, Data, Lifetime, SessionId, Stat, Zxid, acl_weigh
 use quorate_machine::Weigh;
 use serde::{Deserialize, Serialize};
 
-/// How long a node stays, with the session of an ephemeral one.
+/// How long a node exists. Like [`Lifetime`], but with the owner of an ephemeral node.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Kind {
     /// Until it is deleted.
     Persistent,
     /// Until this session ends.
     Ephemeral(SessionId),
-    /// Until it had children and has none any more.
+    /// Until its last child is deleted.
     Container,
-    /// Until nobody has changed it for this many milliseconds and it has no children.
+    /// Until it has no children and has not been modified for this many milliseconds.
     Ttl(u64),
 }
 
@@ -28,8 +28,8 @@ impl Kind {
         }
     }
 
-    /// Does the leader remove such nodes by itself?
-    pub(in crate::lock) fn is_passing(self) -> bool {
+    /// Whether the leader removes nodes of this kind automatically.
+    pub(in crate::lock) fn is_reapable(self) -> bool {
         matches!(self, Kind::Container | Kind::Ttl(_))
     }
 }
@@ -37,29 +37,29 @@ impl Kind {
 /// One node of the tree.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Node {
-    /// Its data.
+    /// The node's data.
     pub data: Data,
-    /// Its access list.
+    /// The node's access list.
     pub acl: Acl,
-    /// How long it stays.
+    /// How long the node exists.
     pub kind: Kind,
-    /// The write that created it.
+    /// The zxid of the write that created the node.
     pub created: Zxid,
-    /// The last write of its data.
+    /// The zxid of the last write to the data.
     pub changed: Zxid,
-    /// The last write by which a child came or went.
+    /// The zxid of the last write that created or deleted a child.
     pub children_changed: Zxid,
-    /// The leader's clock at its creation.
+    /// The creation time on the proposing server's clock, in milliseconds since 1970.
     pub created_ms: u64,
-    /// The leader's clock at the last write of its data.
+    /// The time of the last write to the data, in milliseconds since 1970.
     pub changed_ms: u64,
-    /// How many children were ever created: the number of the next sequential one.
+    /// The number of children ever created, which is the next sequence number.
     pub births: u64,
-    /// How many children it has.
+    /// The current number of children.
     pub children: u32,
-    /// How often its data was written.
+    /// The number of writes to the data.
     pub version: i32,
-    /// How often its access list was written.
+    /// The number of writes to the access list.
     pub acl_version: i32,
 }
 
@@ -82,9 +82,9 @@ impl Node {
         }
     }
 
-    /// The facts that clients see.
+    /// The metadata that clients see.
     pub fn stat(&self) -> Stat {
-        // Each birth counts once, and once more when the child is gone.
+        // Each child counts once when it is created, and once more when it is deleted.
         let children_version = (self.births as i32).wrapping_mul(2).wrapping_sub(self.children as i32);
         Stat {
             created: self.created,

@@ -1,4 +1,4 @@
-//! Paths, in the order in which the children of one node stand together.
+//! Node paths, ordered so that siblings are adjacent.
 
 use crate::{lock::error::Error, pages::Key};
 use quorate_machine::Weigh;
@@ -13,34 +13,34 @@ use std::{cmp::Ordering, fmt, sync::Arc};
 pub struct Path(Arc<str>);
 
 impl Path {
-    /// The text.
+    /// The path as a string.
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
-    /// How this path is ordered against the path with this text.
+    /// Compares this path with a path given as a string.
     #[inline]
     pub(in crate::lock) fn order(&self, other: &str) -> Ordering {
         split(&self.0).cmp(&split(other))
     }
 
-    /// How this path is ordered against the first child that the node with this path may have.
+    /// Compares this path with the smallest possible child of `parent`.
     #[inline]
     pub(in crate::lock) fn order_of_children(&self, parent: &str) -> Ordering {
         split(&self.0).cmp(&(prefix(parent), "\0"))
     }
 
-    /// The path of the parent. That of the root is the root.
+    /// The path of the parent. The root is its own parent.
     pub fn parent(&self) -> &str {
         parent(&self.0)
     }
 
-    /// The last name; empty for the root.
+    /// The last component; empty for the root.
     pub fn name(&self) -> &str {
         split(&self.0).1
     }
 
-    /// Is this a child of the node with this path?
+    /// Whether this path is a direct child of `parent`.
     pub(in crate::lock) fn is_child_of(&self, parent: &str) -> bool {
         let (before, name) = split(&self.0);
         before == prefix(parent) && !name.is_empty()
@@ -69,8 +69,8 @@ pub(in crate::lock) fn parent(path: &str) -> &str {
 impl TryFrom<String> for Path {
     type Error = Error;
 
-    /// The rules are those of ZooKeeper's `PathUtils.validatePath`: names are neither empty nor `.` or `..`, and hold no
-    /// control characters, private or unassigned ones, nor any beyond U+FFFF.
+    /// The rules are those of ZooKeeper's `PathUtils.validatePath`: names are neither empty nor `.` or `..`,
+    /// and hold no control characters, private or unassigned ones, nor any beyond U+FFFF.
     fn try_from(text: String) -> Result<Self, Error> {
         let names = text.strip_prefix('/').ok_or(Error::BadArguments)?;
         let is_odd = |c: char| matches!(c, '\0'..='\u{1f}' | '\u{7f}'..='\u{9f}' | '\u{e000}'..='\u{f8ff}' | '\u{fff0}'..='\u{10ffff}');

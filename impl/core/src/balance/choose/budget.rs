@@ -1,30 +1,30 @@
-//! The retries that are left to all threads together.
+//! The retry budget that all threads share.
 
 use super::{Discipline, Sound};
 use crate::balance::message::Retries;
 use crate::sync::{AtomicU64, Ordering};
 use std::marker::PhantomData;
 
-/// The rest of the budget. Threads write here only after a request has failed, until the budget is full again.
+/// The remaining retry budget. It is written only between a retry and the moment when it is full again.
 #[derive(Debug)]
-pub(super) struct Reserve<D = Sound> {
+pub(super) struct RetryBudget<D = Sound> {
     /// In hundredths of a retry.
     left: AtomicU64,
-    /// The [`Retries`] in one word, so that a reload changes both numbers at once.
+    /// The [`Retries`] packed into one atomic, so that a reload changes both numbers at once.
     retries: AtomicU64,
     of: PhantomData<D>,
 }
 
-impl<D: Discipline> Reserve<D> {
+impl<D: Discipline> RetryBudget<D> {
     pub(super) fn new(retries: Retries) -> Self {
-        Reserve {
+        RetryBudget {
             left: AtomicU64::new(retries.first()),
             retries: AtomicU64::new(to_word(retries)),
             of: PhantomData,
         }
     }
 
-    /// Takes another budget. Spent retries stay spent, and those above a smaller burst are lost.
+    /// Applies new settings. The budget is not refilled, and is capped if the burst shrinks.
     pub(super) fn reload(&self, retries: Retries) {
         let is_smaller = retries.burst < self.retries().burst;
         self.retries.store(to_word(retries), Ordering::Relaxed);
@@ -39,22 +39,22 @@ impl<D: Discipline> Reserve<D> {
         Retries { burst: (word >> u32::BITS) as u32, percent: word as u32 }
     }
 
-    /// Whether a request would add to the budget. Mostly that is full.
+    /// Whether a request would add to the budget. Usually the budget is full.
     #[inline]
     pub(super) fn can_earn(&self) -> bool {
         let left = self.left.load(Ordering::Relaxed);
         self.retries().earn(left, 1) != left
     }
 
-    /// Adds what a request has earned.
+    /// Adds one request's contribution to the budget.
     #[cold]
     pub(super) fn earn(&self) {
         let next = |left| Some(self.retries().earn(left, 1));
-        // It always succeeds, because there is a next value for every one.
+        // This cannot fail, because `next` always returns `Some`.
         let _ = self.left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, next);
     }
 
-    /// Takes a retry. Returns whether there was one.
+    /// Spends one retry. Returns whether the budget allowed it.
     pub(super) fn take(&self) -> bool {
         let retries = self.retries();
         let after = |left| retries.take(left, 0);
