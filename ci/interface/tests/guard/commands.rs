@@ -1,0 +1,101 @@
+//! What `check` and `update` do with the record.
+
+use crate::workspace::{RECORD, Workspace};
+use std::fs;
+
+#[track_caller]
+fn assert_fails(result: Result<String, String>, expected: &str) {
+    let error = result.unwrap_err();
+    assert!(error.contains(expected), "expected {expected:?} in:\n{error}");
+}
+
+#[test]
+fn an_addition_fails_the_check_until_it_is_recorded_and_is_guarded_from_then_on() {
+    let workspace = Workspace::released(&[("upper", "")]);
+    let record = workspace.read(RECORD);
+    workspace.library("upper", "pub fn f() {}");
+    assert_fails(workspace.run("check"), "not recorded:\nupper\n  f :: fn()\n");
+    assert_eq!(workspace.read(RECORD), record);
+
+    workspace.run("update").unwrap();
+    workspace.run("check").unwrap();
+    workspace.library("upper", "");
+    assert_fails(workspace.run("check"), "removed: upper, f\n    was: fn()\n");
+}
+
+#[test]
+fn update_writes_nothing_if_there_is_a_break() {
+    let workspace = Workspace::released(&[("upper", "pub fn f() {}")]);
+    let record = workspace.read(RECORD);
+    workspace.library("upper", "pub fn f(_: u8) {} pub fn g() {}");
+    assert_fails(workspace.run("update"), "changed: upper, f\n    was: fn()\n    now: fn(u8)\n");
+    assert_eq!(workspace.read(RECORD), record);
+}
+
+#[test]
+fn a_new_enum_or_struct_with_public_fields_must_be_non_exhaustive() {
+    let workspace = Workspace::released(&[("upper", "")]);
+    workspace.library("upper", "pub enum E { A } pub struct S { pub a: u8 } pub struct T(pub u8);");
+    assert_fails(
+        workspace.run("update"),
+        "exhaustive: upper::E\nexhaustive: upper::S\nexhaustive: upper::T\n",
+    );
+}
+
+#[test]
+fn a_new_library_is_compared_unless_it_is_exempt_and_a_recorded_one_cannot_be_exempted() {
+    let workspace = Workspace::released(&[("upper", "")]);
+    workspace.library("third", "pub fn f() {}");
+    assert_fails(workspace.run("check"), "not recorded:\nthird\n");
+    workspace.write("ci/interface/released/exempt", "# A comment.\nthird\n");
+    workspace.run("check").unwrap();
+    workspace.write("ci/interface/released/exempt", "upper\n");
+    assert_fails(workspace.run("check"), "removed: upper\n");
+}
+
+#[test]
+fn a_fact_that_was_deleted_from_the_record_is_found_in_the_history() {
+    let workspace = Workspace::released(&[("upper", "pub fn f() {}")]);
+    let commit = || {
+        workspace.git(&["add", "ci"]);
+        workspace.git(&["commit", "--allow-empty", "--message", "Change"]);
+    };
+    workspace.git(&["init", "--initial-branch", "main"]);
+    commit();
+    workspace.run("check").unwrap();
+
+    let dropped = "upper\n  f :: fn()\nA released fact stays";
+    workspace.library("upper", "");
+    workspace.write(RECORD, &workspace.read(RECORD).replace("  f :: fn()\n", ""));
+    assert_fails(workspace.run("check"), dropped);
+    workspace.git(&["switch", "--create", "work"]);
+    (0..2).for_each(|_| commit());
+    assert_fails(workspace.run("update"), dropped);
+    workspace.git(&["switch", "--force-create", "main", "work^"]);
+    assert_fails(workspace.run("check"), dropped);
+}
+
+#[test]
+fn a_garbled_or_missing_record_and_a_library_that_does_not_compile_are_errors() {
+    let workspace = Workspace::released(&[("upper", "")]);
+    workspace.library("upper", "pub fn f(_: Unknown) {}");
+    assert_fails(workspace.run("check"), "cargo doc failed");
+    workspace.write(RECORD, "format 1\nupper\n<<<<<<< HEAD\n");
+    assert_fails(workspace.run("check"), "upper.txt: line 3: expected a path");
+    workspace.write(RECORD, "format 0\n");
+    assert_fails(workspace.run("check"), "upper.txt: line 1: expected \"format 1\"");
+    fs::remove_file(workspace.path(RECORD)).unwrap();
+    assert_fails(workspace.run("check"), "holds no record");
+}
+
+#[test]
+fn nothing_is_built_in_the_usual_target_directory() {
+    let workspace = Workspace::released(&[("upper", "")]);
+    let names = |directory| {
+        Vec::from_iter(
+            fs::read_dir(workspace.path(directory)).unwrap().map(|entry| entry.unwrap().file_name()),
+        )
+    };
+    assert_eq!(names("target"), ["quorate"]);
+    assert_eq!(names("target/quorate"), ["interface"]);
+}

@@ -1,0 +1,6 @@
+//! Runs the program on small workspaces.
+
+mod breaking;
+mod commands;
+mod compatible;
+mod workspace;

@@ -1,0 +1,86 @@
+//! A temporary workspace of small libraries, and the program that is run on it.
+
+use std::fs;
+use std::path::PathBuf;
+use std::process::Command;
+use tempfile::TempDir;
+
+/// The name of a module, its source in the release, and its source afterwards.
+pub(crate) type Case = (&'static str, &'static str, &'static str);
+
+pub(crate) const RECORD: &str = "ci/interface/released/upper.txt";
+
+pub(crate) struct Workspace(TempDir);
+
+impl Workspace {
+    /// A workspace whose record holds the interface of these libraries, each given by its name and its source.
+    pub(crate) fn released(libraries: &[(&str, &str)]) -> Workspace {
+        let workspace = Workspace(TempDir::new().unwrap());
+        workspace.write("Cargo.toml", "[workspace]\nresolver = '3'\nmembers = ['libraries/*']\n");
+        workspace.write("ci/interface/released/exempt", "");
+        libraries.iter().for_each(|(name, source)| workspace.library(name, source));
+        workspace.run("update").unwrap();
+        workspace
+    }
+
+    /// A workspace that has changed since its release. Each group is a module of `upper`, with a module for each case.
+    pub(crate) fn changed(groups: &[(&str, &[Case])], lower: (&str, &str)) -> Workspace {
+        let upper = |source: fn(&Case) -> &str| -> String {
+            let case = |case: &Case| format!("pub mod {} {{ {} }}\n", case.0, source(case));
+            let group = |(name, cases): &(&str, &[Case])| {
+                format!("pub mod {name} {{ {} }}", String::from_iter(cases.iter().map(case)))
+            };
+            groups.iter().map(group).collect()
+        };
+        let workspace = Workspace::released(&[("lower", lower.0), ("upper", &upper(|case| case.1))]);
+        workspace.library("lower", lower.1);
+        workspace.library("upper", &upper(|case| case.2));
+        workspace
+    }
+
+    /// Writes a library. `upper` depends on `lower`, if that exists.
+    pub(crate) fn library(&self, name: &str, source: &str) {
+        let has_lower = name == "upper" && self.path("libraries/lower").exists();
+        let dependencies = if has_lower { "lower.path = '../lower'" } else { "" };
+        let manifest =
+            format!("[package]\nname = '{name}'\nedition = '2024'\n[dependencies]\n{dependencies}\n");
+        self.write(&format!("libraries/{name}/Cargo.toml"), &manifest);
+        self.write(&format!("libraries/{name}/src/lib.rs"), source);
+    }
+
+    pub(crate) fn path(&self, file: &str) -> PathBuf {
+        self.0.path().join(file)
+    }
+
+    pub(crate) fn read(&self, file: &str) -> String {
+        fs::read_to_string(self.path(file)).unwrap()
+    }
+
+    pub(crate) fn write(&self, file: &str, contents: &str) {
+        let file = self.path(file);
+        fs::create_dir_all(file.parent().unwrap()).unwrap();
+        fs::write(file, contents).unwrap();
+    }
+
+    /// The standard output of the program if it succeeds, and its standard error if it fails.
+    pub(crate) fn run(&self, action: &str) -> Result<String, String> {
+        let mut program = Command::new(env!("CARGO_BIN_EXE_quorate-interface"));
+        self.output(program.arg(action).env("CARGO_TARGET_DIR", self.path("target")))
+    }
+
+    pub(crate) fn git(&self, arguments: &[&str]) {
+        let settings = ["user.name=test", "user.email=test@example.invalid", "commit.gpgsign=false"];
+        let mut git = Command::new("git");
+        self.output(git.args(settings.iter().flat_map(|setting| ["-c", setting])).args(arguments)).unwrap();
+    }
+
+    fn output(&self, command: &mut Command) -> Result<String, String> {
+        // A git hook that runs the tests sets these, and they would point git at the real repository.
+        for variable in ["GIT_DIR", "GIT_INDEX_FILE", "GIT_WORK_TREE"] {
+            command.env_remove(variable);
+        }
+        let output = command.current_dir(self.0.path()).output().unwrap();
+        let text = |bytes| String::from_utf8(bytes).unwrap();
+        if output.status.success() { Ok(text(output.stdout)) } else { Err(text(output.stderr)) }
+    }
+}
