@@ -10,8 +10,8 @@ pub use quorate_model_checks::calibration;
 
 use quorate::registry::{Recorded, Registry};
 
-/// The results of the defects that are planted in the source of the core, from `quorate-ci mutants --write`.
-const MUTANTS: &str = include_str!("../mutants/mutants.json");
+/// The recorded results of the source mutants, written by `quorate-ci mutants --write`.
+const MUTANTS: &str = include_str!("../mutants.json");
 
 #[cfg(doctest)]
 #[doc = include_str!("../../README.md")]
@@ -21,10 +21,10 @@ struct FirstPage;
 pub fn registry() -> Registry {
     let mut registry = Registry::new(
         "quorate",
-        "Checks distributed protocols: their models completely within printed bounds, and their production code against the models",
+        "Checks distributed protocols: searches their models exhaustively within stated bounds, and checks their production code against the models",
     );
     quorate_checks_registry::register(&mut registry);
-    let recorded = Recorded::read(MUTANTS).expect("checks/mutants/mutants.json is a list of defects");
+    let recorded = Recorded::read(MUTANTS).expect("checks/mutants.json is a list of defects");
     let again = |id: &str| format!("cargo run -p quorate-ci -- mutants {id} --trace");
     registry.record(recorded.into_iter().map(|defect| Recorded { again: again(&defect.id), ..defect }));
     registry

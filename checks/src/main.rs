@@ -1,4 +1,4 @@
-//! `quorate`: checks our protocols, and published crates of others.
+//! The `quorate` program: checks our protocols and published third-party crates.
 
 use std::process::ExitCode;
 

@@ -1,5 +1,5 @@
-//! The allocator of the program `quorate` and of its tests. It has a package of its own because they are built without optimisation
-//! for `cargo test`, and it must not be.
+//! The allocator of the `quorate` program and its tests. It is a separate package so that it stays optimised under
+//! `cargo test`, which builds the program and the tests without optimisation.
 
 /// A search allocates and frees states on every thread. This allocator saves a sixth of its CPU time.
 #[global_allocator]

@@ -1,4 +1,4 @@
-//! A lock server that forgets its owner in a crash: a model small enough to know all of its runs.
+//! A toy model of a lock server that forgets the lock's owner in a crash. It is small enough to enumerate by hand.
 
 #![allow(missing_docs, reason = "the actions of a toy explain themselves")]
 

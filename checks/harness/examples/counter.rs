@@ -1,9 +1,9 @@
-//! A model alone: threads that count together.
+//! A model without production code: threads that increment a shared counter.
 //!
 //! ```sh
-//! cargo run --example counter -- check     # searches both models, and shows the run that loses a count
+//! cargo run --example counter -- check     # searches both models, and shows the lost update
 //! cargo run --example counter -- explore   # steps through them in the browser
-//! cargo test --example counter             # the same as tests
+//! cargo test --example counter             # runs the same checks as tests
 //! ```
 
 use quorate::prelude::*;
@@ -14,7 +14,7 @@ use std::process::ExitCode;
 /// Threads that each add 1 to a counter, which they read and write.
 struct Counting {
     threads: usize,
-    /// Reads and writes in one step. Where it does not, two threads may read the same number: the planted defect.
+    /// Whether the increment is one step. If not, two threads may read the same value: the planted defect.
     is_atomic: bool,
 }
 
@@ -27,12 +27,12 @@ struct State {
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, serde::Serialize)]
 enum Thread {
     Ready,
-    /// It has read this number.
+    /// The thread has read this value, and has not written yet.
     Read(usize),
     Done,
 }
 
-/// The number of a thread that takes its next step.
+/// A step of the thread with this index.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, serde::Serialize)]
 struct Step(usize);
 
@@ -84,10 +84,10 @@ impl Spec for Counting {
 }
 
 fn main() -> ExitCode {
-    let mut registry = Registry::new("counter", "Threads that count together");
+    let mut registry = Registry::new("counter", "Threads that increment a shared counter");
     let search = |name, is_atomic| {
         Search::new("counter", name, Counting { threads: 3, is_atomic }, Form::serde())
-            .scope("three-threads", "three threads, one step each at a time")
+            .scope("three-threads", "three threads, each with one increment")
     };
     registry.add(search("atomic", true));
     registry.add(search("read-then-write", false).planted("lost-update").violated("counted", 6));
@@ -101,6 +101,6 @@ fn every_thread_is_counted() {
 
 #[test]
 #[should_panic(expected = "in the end, every thread is counted")]
-fn a_thread_is_lost_that_reads_before_another_writes() {
+fn a_non_atomic_increment_loses_an_update() {
     quorate::test::complete(Counting { threads: 3, is_atomic: false });
 }

@@ -1,9 +1,9 @@
-//! Code that somebody else wrote, and that can be neither cloned nor compared: a search replays its inputs. Here it is the published
-//! crate `flate2`, which compresses the messages of a connection.
+//! Checks third-party code that can be neither cloned nor compared, by replaying its inputs. The code here is the
+//! published crate `flate2`, which compresses the messages of a connection.
 //!
 //! ```sh
 //! cargo run --example foreign -- check   # searches the connection, and shows how a message never arrives
-//! cargo test --example foreign           # the same as tests
+//! cargo test --example foreign           # runs the same checks as tests
 //! ```
 //!
 //! The planted defect: the sender flushes only if the connection is idle, so its last message can stay in the compressor.
@@ -18,7 +18,7 @@ use std::process::ExitCode;
 
 const MESSAGES: [&str; 2] = ["lock;", "unlock;"];
 
-/// The most packets that the network cuts in two.
+/// The maximum number of packets that the network splits in two.
 const SPLITS: usize = 2;
 
 /// A sender, a receiver, and the bytes between them.
@@ -29,9 +29,9 @@ struct Connection {
 
 /// The running system.
 struct Live {
-    /// Its buffer holds the bytes that are on their way.
+    /// The compressor. Its buffer holds the bytes in flight.
     sender: DeflateEncoder<Vec<u8>>,
-    /// Its buffer holds the text that has arrived.
+    /// The decompressor. Its buffer holds the text that has arrived.
     receiver: DeflateDecoder<Vec<u8>>,
     done: Vec<Event>,
 }
@@ -47,7 +47,7 @@ enum Event {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 struct Seen {
     received: String,
-    /// `flate2` hides its state. The events since the start determine it.
+    /// The events so far. They stand in for the state of `flate2`, which is private.
     done: Vec<Event>,
 }
 
@@ -123,7 +123,7 @@ fn main() -> ExitCode {
     let mut registry = Registry::new("foreign", "A connection that flate2 compresses");
     let search = |scope, is_lazy| {
         let model = Replayed::new(Connection { is_lazy });
-        Search::new("stream", "flate2", model, Form::serde()).scope(scope, "2 messages, 2 packets cut in two")
+        Search::new("stream", "flate2", model, Form::serde()).scope(scope, "2 messages, 2 split packets")
     };
     registry.add(search("careful", false));
     registry.add(search("lazy", true).planted("lazy").violated("arrives", 3));
@@ -131,7 +131,7 @@ fn main() -> ExitCode {
 }
 
 #[test]
-fn every_message_arrives_however_the_bytes_are_cut() {
+fn every_message_arrives_however_the_packets_are_split() {
     quorate::test::complete(Replayed::new(Connection { is_lazy: false }));
 }
 

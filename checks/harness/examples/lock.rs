@@ -1,13 +1,13 @@
-//! A lock server and its clients, on every rung: a machine in a world with an invariant, a model that it refines, the model in
-//! the lead, random runs, and the clients' history.
+//! A lock server and its clients, with every kind of check: an invariant, refinement of a model, random runs, a
+//! lockstep test, and linearizability.
 //!
 //! ```sh
-//! cargo run --example lock -- check     # all rungs, and the defect that each of them finds
-//! cargo run --example lock -- explore   # the runs in the browser
-//! cargo test --example lock             # the same as tests
+//! cargo run --example lock -- check     # runs all checks, and finds the planted defect
+//! cargo run --example lock -- explore   # shows the traces in the browser
+//! cargo test --example lock             # runs the same checks as tests
 //! ```
 //!
-//! The planted defect: the server grants the lock before it is on disk that it did.
+//! The planted defect: the server sends a grant before it has synced the grant to disk.
 
 use quorate::prelude::*;
 use serde::{Deserialize, Serialize};
@@ -18,7 +18,7 @@ use std::process::ExitCode;
 
 const SERVER: NodeId = NodeId(0);
 
-/// The number of a grant. A later holder has a greater one.
+/// A fencing token: each grant has a greater one than the last.
 type Token = u8;
 
 /// The server, or one of its clients.
@@ -28,7 +28,7 @@ enum Party {
     Client { asked: u8, phase: Phase },
 }
 
-/// The progress of a client with a request of its user.
+/// A client's progress on its user's current request.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 enum Phase {
     Idle,
@@ -36,16 +36,16 @@ enum Phase {
     Holding(RequestId, Token),
 }
 
-/// The memory of the server, written whenever it changes.
+/// The server's durable state, written whenever it changes.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 struct Disk {
     holder: Option<NodeId>,
     token: Token,
-    /// The last question of each client that was granted. The network may repeat it, long after the lock was given back.
+    /// Each client's last granted request number. The network may duplicate a request long after the release.
     granted: BTreeMap<NodeId, u8>,
 }
 
-/// Each bears the number of the client's question, since the network may repeat and delay.
+/// Each message carries the client's request number, because the network may duplicate and delay messages.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 enum Message {
     Ask(u8),
@@ -63,14 +63,14 @@ enum Answer {
     Busy,
 }
 
-/// The client tells its process.
+/// A notification from a client to its application.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 enum Notice {
     Holds,
     GivesBack,
 }
 
-/// The client needs the lock no longer.
+/// The timer that fires when the client no longer needs the lock.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 struct Done;
 
@@ -156,9 +156,9 @@ fn act(asked: &mut u8, phase: &mut Phase, input: Input<Party>, effects: &mut Eff
     }
 }
 
-// ---- The first rung: a world, and an invariant. --------------------------------------------------------------------
+// ---- An invariant, checked in a world of machines. -----------------------------------------------------------------
 
-/// The clients that believe that they hold the lock, as they told their processes.
+/// The clients that believe that they hold the lock, according to their notices.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 struct Holders(BTreeSet<NodeId>);
 
@@ -176,7 +176,8 @@ impl Ghost<Party> for Holders {
     }
 }
 
-/// A server and two clients, which use the lock `uses` times in all. The server crashes once, and loses what was not synced.
+/// A server and two clients, which use the lock `uses` times in all. The server crashes once, and loses what
+/// was not synced.
 fn scope<G: Default>(is_hasty: bool, uses: u8) -> Scope<Party, G> {
     World::of::<Party>(3)
         .ghost()
@@ -199,9 +200,9 @@ fn world(scope: Scope<Party, Holders>) -> WorldModel<Party, Holders> {
     })
 }
 
-// ---- The second rung: a model, and how the code refines it. --------------------------------------------------------
+// ---- Refinement: a model, and the mapping from the code to it. -----------------------------------------------------
 
-/// The lock, with its holder.
+/// The specification of a lock. Its state is the holder.
 #[derive(Clone, Debug)]
 struct Lock;
 
@@ -244,7 +245,7 @@ impl Spec for Lock {
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {
-        claims.sometimes("used", "somebody has the lock", |_, holder| holder.is_some());
+        claims.sometimes("used", "a client holds the lock", |_, holder| holder.is_some());
     }
 }
 
@@ -281,18 +282,18 @@ fn refinement(scope: Scope<Party, Holders>) -> Refinement<OnWorld<RefinesLock>> 
     Refinement::new(world(scope), OnWorld(RefinesLock))
 }
 
-// ---- The third rung: random runs, where a search would not end. ----------------------------------------------------
+// ---- Random runs, for scopes that are too large to search. ---------------------------------------------------------
 
 fn random(is_hasty: bool) -> Sampling<Refinement<OnWorld<RefinesLock>>> {
     Sampling::new("lock", "server", refinement(scope(is_hasty, 12)), Form::serde()).scope("many", "12 uses")
 }
 
-/// The same with runs that proptest chooses and shrinks.
+/// Random runs that proptest generates and shrinks.
 fn chosen(is_hasty: bool) -> ProptestCheck<Refinement<OnWorld<RefinesLock>>> {
     ProptestCheck::new("lock", "server", refinement(scope(is_hasty, 4)), Form::serde()).scope("few", "4 uses")
 }
 
-// ---- The model in the lead: the code must be able to do what the model does. ---------------------------------------
+// ---- Lockstep: the code must be able to take each step of the model. -----------------------------------------------
 
 fn lockstep() -> LockstepTest<OnWorld<RefinesLock>> {
     LockstepTest::new("lock", "server", refinement(scope(false, 4)))
@@ -301,7 +302,7 @@ fn lockstep() -> LockstepTest<OnWorld<RefinesLock>> {
         .steps(4)
 }
 
-// ---- The clients' history: their replies must be those of one lock that serves them in turn. -----------------------
+// ---- Linearizability: the clients' replies must match a lock that serves them one at a time. -----------------------
 
 #[derive(Default)]
 struct RisingTokens;
@@ -316,7 +317,7 @@ impl Sequential for RisingTokens {
         0
     }
 
-    /// The state after a request with this answer; none if the answer is impossible.
+    /// The state after a request with this response; `None` if the response is impossible.
     fn step(&self, last: &Token, _: &UseIt, answer: Option<&Answer>) -> impl IntoIterator<Item = Token> {
         match answer {
             Some(Answer::Used(token)) => (token > last).then_some(*token),
@@ -351,34 +352,34 @@ fn at_most_one_client_holds_the_lock() {
 
 #[test]
 #[should_panic(expected = "at most one client holds the lock")]
-fn two_hold_it_if_the_server_forgets_what_it_has_granted() {
+fn two_clients_hold_the_lock_if_the_server_forgets_a_grant() {
     quorate::test::complete(world(scope(true, 2)));
 }
 
 #[test]
-fn the_code_does_what_the_model_allows() {
+fn the_code_refines_the_model() {
     quorate::test::refines(world(scope(false, 2)), RefinesLock);
 }
 
 #[test]
-fn the_code_can_do_whatever_the_model_does() {
+fn the_code_can_take_every_step_of_the_model() {
     quorate::test::check(lockstep());
 }
 
 #[test]
-fn random_runs_hold_and_find_the_defect() {
+fn random_runs_pass_without_the_defect_and_find_it_when_planted() {
     quorate::test::check(random(false));
     quorate::test::check(random(true).planted("hasty"));
 }
 
 #[test]
-fn chosen_runs_hold_and_find_the_defect() {
+fn proptest_runs_pass_without_the_defect_and_find_it_when_planted() {
     quorate::test::check(chosen(false));
     quorate::test::check(chosen(true).planted("hasty"));
 }
 
 #[test]
-fn tokens_rise_unless_the_server_forgets_one() {
+fn fencing_tokens_increase_unless_the_server_forgets_one() {
     quorate::test::complete(history(false));
     let hasty = Search::new("lock", "server", history(true), Form::serde());
     quorate::test::check(hasty.planted("hasty").violated("linearizable", None));

@@ -1,4 +1,4 @@
-/// A model: a number that counts to 7, and begins again. Its claim is wrong.
+/// A model: a counter that wraps from 7 to 0. Its claim is false.
 struct Count;
 
 impl Model for Count {

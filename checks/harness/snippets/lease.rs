@@ -3,7 +3,7 @@ use serde::{Deserialize, Serialize};
 const OWNER: NodeId = NodeId(0);
 const GUEST: NodeId = NodeId(1);
 
-/// The owner of a thing, or a guest who borrows it until the lease is over.
+/// The owner of a resource, or the guest that borrows it until its lease expires.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Party { id: NodeId, has_it: bool, may_have_it: bool }
 
@@ -11,11 +11,11 @@ struct Party { id: NodeId, has_it: bool, may_have_it: bool }
 enum Clock { Lease, Patience }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-enum Word { Ask, Yours }
+enum Message { Ask, Yours }
 
 impl Machine for Party {
     type Config = ();
-    type Message = Word;
+    type Message = Message;
     type Write = ();
     type Durable = ();
     type Request = ();
@@ -30,16 +30,16 @@ impl Machine for Party {
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
         match input {
             Input::Start if self.id == GUEST => {
-                // The lease begins before anybody grants it, so it is over here before it is over there.
+                // The guest starts its lease before the grant, so it expires here before it does at the owner.
                 effects.set_timer(Clock::Lease);
-                effects.send(OWNER, Word::Ask);
+                effects.send(OWNER, Message::Ask);
             }
-            Input::Message { message: Word::Ask, .. } => {
+            Input::Message { message: Message::Ask, .. } => {
                 self.has_it = false;
                 effects.set_timer(Clock::Patience);
-                effects.send(GUEST, Word::Yours);
+                effects.send(GUEST, Message::Yours);
             }
-            Input::Message { message: Word::Yours, .. } => self.has_it = self.may_have_it,
+            Input::Message { message: Message::Yours, .. } => self.has_it = self.may_have_it,
             Input::Timer(Clock::Lease) => (self.has_it, self.may_have_it) = (false, false),
             Input::Timer(Clock::Patience) => self.has_it = true,
             Input::Start | Input::Request { .. } => {}

@@ -1,4 +1,4 @@
-/// The model: each ticket is greater than the last one. Its state is the last ticket, and its action the next.
+/// The model: each ticket is greater than the last. The state is the last ticket, and the action is the next one.
 struct Rising;
 
 impl Model for Rising {
@@ -28,16 +28,16 @@ impl Refines for Mapped {
 
     fn specification(&self) -> &Rising { &Rising }
 
-    /// The state of the model, from disks and history.
+    /// Computes the model's state from the disks and the ghost state.
     fn abstraction(&self, _disks: &[&u8], issued: &Issued) -> u8 { issued.0.last().copied().unwrap_or(0) }
 
-    /// The action of the model that an observation stands for, if there is one.
+    /// Names the model's action that corresponds to an observation, if there is one.
     fn witness(&self, _: NodeId, seen: &Observation<Tickets>, _: &Issued, walk: &mut Walk<'_, Rising>) {
         if let Observation::Replied { response, .. } = seen {
             walk.take(*response);
         }
     }
 
-    /// For lockstep: the code may choose the number.
+    /// In a lockstep test any two actions match, because the code may choose the number.
     fn same(&self, _wanted: &u8, _named: &u8) -> bool { true }
 }

@@ -33,7 +33,7 @@ impl Machine for Tickets {
     }
 }
 
-/// The history that a world keeps beside its machines: the tickets that clients got, in order.
+/// Ghost state, kept by the world outside the machines: the tickets that clients received, in order.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, serde::Serialize)]
 struct Issued(Vec<u8>);
 

@@ -1,13 +1,13 @@
-//! Escapes text from users for two places where it could do harm: a terminal, and a file name.
+//! Escapes untrusted text for the two places where it could do harm: a terminal and a file name.
 //!
-//! Ids, labels, sentences, panic messages and `Debug` values come from users; a trace file may come from a stranger.
+//! Ids, labels, sentences, panic messages and `Debug` values come from users, and a trace file may come from anywhere.
 //! Code that prints such text passes it through [`visible`]; code that makes a file name of it calls [`file_name`].
 
 use std::borrow::Cow;
 
-/// `text` as one line that is safe to print on a terminal. Control characters (line ends and escape sequences
-/// included), marks that reverse the direction of writing, and code points that are not characters become escapes such
-/// as `\n` and `\u{1b}`. Other text is unchanged, in any script.
+/// `text` as one line that is safe to print on a terminal. Control characters (including line ends and escape
+/// sequences), bidirectional overrides and noncharacters become escapes such as `\n` and `\u{1b}`. Other text is
+/// unchanged, in any script.
 ///
 /// ```
 /// use quorate::escape::visible;
@@ -26,17 +26,17 @@ pub fn visible(text: &str) -> Cow<'_, str> {
 }
 
 fn is_harmful(c: char) -> bool {
-    let turns =
+    let is_bidi =
         matches!(c, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
-    c.is_control() || turns || matches!(c, '\u{2028}' | '\u{2029}' | '\u{fdd0}'..='\u{fdef}')
+    c.is_control() || is_bidi || matches!(c, '\u{2028}' | '\u{2029}' | '\u{fdd0}'..='\u{fdef}')
 }
 
 /// The longest name, in bytes, that is kept unchanged.
-const MOST_BYTES: usize = 160;
+const MAX_NAME_BYTES: usize = 160;
 
-/// A file name made of `parts`, joined by `-`, without an extension. It can only name a file inside the folder it is
-/// put into: letters, digits, `-`, `_` and `.` stay, every other character becomes `-`. If that or the length limit
-/// changes the name, a hash of the parts is appended to keep different parts apart.
+/// Joins `parts` with `-` into a file name, without an extension, that cannot escape its folder. Letters, digits, `-`,
+/// `_` and `.` are kept, and every other character becomes `-`. If that or the length limit changes the name, a hash
+/// is appended to avoid collisions.
 ///
 /// ```
 /// use quorate::escape::file_name;
@@ -48,10 +48,10 @@ pub fn file_name(parts: &[&str]) -> String {
     let text = parts.join("-");
     let plain = |c: char| if c.is_alphanumeric() || "-_.".contains(c) { c } else { '-' };
     let mut name: String = text.chars().map(plain).collect();
-    if name == text && name.len() <= MOST_BYTES && !name.starts_with('.') && !name.is_empty() {
+    if name == text && name.len() <= MAX_NAME_BYTES && !name.starts_with('.') && !name.is_empty() {
         return name;
     }
-    while name.len() > MOST_BYTES {
+    while name.len() > MAX_NAME_BYTES {
         name.pop();
     }
     let shown = name.trim_start_matches('.');
@@ -66,7 +66,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn no_text_names_a_file_in_another_folder(parts in proptest::collection::vec(any::<String>(), 0..4)) {
+        fn a_file_name_never_escapes_its_folder(parts in proptest::collection::vec(any::<String>(), 0..4)) {
             let parts: Vec<&str> = parts.iter().map(String::as_str).collect();
             let file = format!("{}.itf.json", file_name(&parts));
             let path = Path::new(&file);
@@ -76,7 +76,7 @@ mod tests {
         }
 
         #[test]
-        fn no_text_controls_a_terminal(text in any::<String>()) {
+        fn escaped_text_has_no_control_characters(text in any::<String>()) {
             let shown = visible(&text);
             prop_assert!(!shown.contains(char::is_control), "{shown:?}");
             prop_assert_eq!(shown.lines().count(), usize::from(!shown.is_empty()));
@@ -85,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn names_that_are_cleaned_alike_give_different_files() {
+    fn different_names_stay_different_after_sanitizing() {
         let long = "x".repeat(500);
         let longer = "x".repeat(501);
         let names = ["a/b", "a\\b", "a b", "a-b", "..", ".", "", "/", &long, &longer, "a\nb", "ä", "a\0b"];
@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn every_sequence_that_moves_the_cursor_or_hides_text_is_shown() {
+    fn terminal_control_sequences_are_escaped() {
         let text = "\x1b[2K\x1b]0;title\x07\r\u{9b}8m\u{202e}evil\u{2028}x\u{7f}\u{fdd0}";
         let shown = r"\u{1b}[2K\u{1b}]0;title\u{7}\r\u{9b}8m\u{202e}evil\u{2028}x\u{7f}\u{fdd0}";
         assert_eq!(visible(text), shown);

@@ -12,12 +12,12 @@ thread_local! {
     static QUIET: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Whether this thread is repeating or trying something, so that a panic needs no report.
+/// Whether this thread is inside [`quietly`], so that the panic hook should print nothing.
 pub(crate) fn is_quiet() -> bool {
     QUIET.get()
 }
 
-/// The result of `act`.
+/// Calls `act`, and catches a panic.
 ///
 /// # Errors
 /// The message, if `act` panics.
@@ -25,7 +25,7 @@ pub(crate) fn caught<T>(act: impl FnOnce() -> T) -> Result<T, String> {
     catch_unwind(AssertUnwindSafe(act)).map_err(|panic| panic_message(&*panic))
 }
 
-/// As [`caught`], but the panic hook prints nothing.
+/// Like [`caught`], but the panic hook prints nothing.
 ///
 /// # Errors
 /// The message, if `act` panics.
@@ -36,7 +36,8 @@ pub(crate) fn quietly<T>(act: impl FnOnce() -> T) -> Result<T, String> {
     seen
 }
 
-/// Lets the panic hook of this process print nothing of what [`quietly`] does. Tests need it, because their program has a hook of its own.
+/// Wraps the process's panic hook so that it is silent inside [`quietly`]. Tests need this, because they do not run
+/// the hook that `cli::main` installs.
 pub(crate) fn hush() {
     static ONCE: Once = Once::new();
     ONCE.call_once(|| {

@@ -1,4 +1,4 @@
-//! The names that nearly every file with a model or a machine needs. A program depends on this crate and on `serde` alone:
+//! The names that nearly every model or machine needs. With them, a program depends only on this crate and `serde`:
 //!
 //! ```
 //! use quorate::prelude::*;

@@ -1,8 +1,8 @@
-//! A replicated state machine as a model: every sequence of some commands.
+//! A replicated state machine as a model that applies every sequence of commands up to a length.
 //!
-//! A service on a log is a function of its commands, so it needs no world to be searched. [`Sequences`] applies the commands
-//! that [`Sequences::offer`] names, up to [`Sequences::longest`] of them. In every state it also takes a snapshot, puts it
-//! together again, and compares (the claim `snapshot`).
+//! A service on a log is a function of its commands, so it can be searched without a world. [`Sequences`] applies up
+//! to [`Sequences::longest`] commands, each chosen from [`Sequences::offer`]. In every state, the claim `snapshot`
+//! checks that a snapshot restores to an equal state.
 //!
 //! ```
 //! use quorate::{linear::Ledger, replicated::Sequences};
@@ -24,7 +24,7 @@
 //! quorate::test::complete(ledger);
 //! ```
 //!
-//! With a specification beside it ([`crate::refine::Mapping`]), every command must do what the specification says.
+//! Add a [`crate::refine::Mapping`] to check that every command does what a specification says.
 
 use quorate_machine::Replicated;
 use quorate_spec::{Claims, Kind, Spec};
@@ -38,22 +38,22 @@ use std::{fmt, hash::Hash};
 pub struct Applied<A: Replicated> {
     /// The state machine.
     pub machine: A,
-    /// The next place in the log.
+    /// The next log index.
     pub index: u64,
-    /// The output of the last command, if one was applied since the beginning.
+    /// The output of the last command; `None` in the initial state.
     pub output: Option<A::Output>,
 }
 
-/// Applies a command at a place in the log.
+/// Applies a command at a log index.
 pub type ApplyFn<A> = fn(&mut A, u64, &<A as Replicated>::Command) -> <A as Replicated>::Output;
 
-/// Every sequence of some commands.
+/// A model that applies every sequence of the offered commands.
 pub struct Sequences<A: Replicated> {
-    /// The commands of which the initial state is the result.
+    /// The commands that are applied to build the initial state.
     pub begin: Vec<A::Command>,
     /// The commands that may come next.
     pub offer: fn(&Applied<A>) -> Vec<A::Command>,
-    /// The most commands in one run, [`Sequences::begin`] apart.
+    /// The maximum number of commands in a run, not counting [`Sequences::begin`].
     pub longest: u64,
     /// Every kind of command that is offered.
     pub kinds: Vec<Kind>,
@@ -108,7 +108,7 @@ impl<A: Replicated + Hash> Model for Sequences<A> {
         Some(self.next(applied, &command))
     }
 
-    /// Its claims are for the engine of this crate.
+    /// Empty: the claims are checked by this crate's engine, not by stateright.
     fn properties(&self) -> Vec<Property<Self>> {
         Vec::new()
     }
@@ -128,7 +128,7 @@ impl<A: Replicated> Spec for Sequences<A> {
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {
-        claims.always("snapshot", "a snapshot in parts is the state that it was taken of", is_restored);
+        claims.always("snapshot", "restoring the chunks of a snapshot gives the original state", is_restored);
         (self.claims)(claims);
     }
 }

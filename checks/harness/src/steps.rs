@@ -3,11 +3,11 @@
 //!
 //! * An initial state is one that [`Model::init_states`] lists and that lies within the boundary. Its number is its
 //!   index in that list; states outside the boundary are counted.
-//! * A step is an action on offer whose [`Model::next_state`] is a state within the boundary.
+//! * A step is an enabled action (one that [`Model::actions`] lists) whose next state is within the boundary.
 //! * A step that would leave the boundary is not taken, and is not reported as a finding.
-//! * An end is a state in which no action on offer leads anywhere, other than faults, which may never happen ([`Spec::is_fault`]),
-//!   and steps that are known to change nothing ([`Spec::is_stutter`]). A state from which a step leaves the boundary is not an end: the run would go on there, and only
-//!   the bounds keep the search from following it.
+//! * An end is a state without successors, ignoring faults, which need not happen ([`Spec::is_fault`]), and known
+//!   stuttering steps ([`Spec::is_stutter`]). A state with an action that leaves the boundary is not an end: the run
+//!   could continue, and only the bounds stop the search.
 //!
 //! ```
 //! use quorate::steps::{self, Attempt};
@@ -32,7 +32,7 @@
 //! assert_eq!(steps::initial(&Count), [(1, 0)], "9 is outside");
 //! assert_eq!(steps::take(&Count, &2, ()), Some(3));
 //! assert_eq!(steps::attempt(&Count, &3, ()), Attempt::Outside(4));
-//! assert!(!steps::is_end(&Count, &3), "the bounds end the search there, and not the run");
+//! assert!(!steps::is_end(&Count, &3), "only the boundary stops the run here");
 //! ```
 
 use quorate_spec::Spec;
@@ -41,29 +41,28 @@ use stateright::Model;
 /// The result of trying an action.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Attempt<S> {
-    /// The model ignores it.
+    /// The model ignores the action: `next_state` returned `None`.
     Ignored,
-    /// It leads to this state, which lies outside the boundary, so the step is not taken.
+    /// The action leads to this state, which is outside the boundary, so the step is not taken.
     Outside(S),
-    /// It leads to this state.
+    /// The action leads to this state.
     To(S),
 }
 
 /// The initial states, each with its index in the model's own list.
 pub fn initial<M: Model>(model: &M) -> Vec<(usize, M::State)> {
     let mut within = Vec::new();
-    for (place, state) in model.init_states().into_iter().enumerate() {
+    for (index, state) in model.init_states().into_iter().enumerate() {
         if model.within_boundary(&state) {
-            within.push((place, state));
+            within.push((index, state));
         }
     }
     within
 }
 
-/// The initial state at index `place` of the model's own list; `None` if there is none, or if it lies outside the
-/// boundary.
-pub fn initial_at<M: Model>(model: &M, place: usize) -> Option<M::State> {
-    model.init_states().into_iter().nth(place).filter(|state| model.within_boundary(state))
+/// The initial state at `index` of the model's own list; `None` if there is none, or if it is outside the boundary.
+pub fn initial_at<M: Model>(model: &M, index: usize) -> Option<M::State> {
+    model.init_states().into_iter().nth(index).filter(|state| model.within_boundary(state))
 }
 
 /// Tries `action` in `state`.
@@ -85,7 +84,7 @@ pub fn take<M: Model>(model: &M, state: &M::State, action: M::Action) -> Option<
     }
 }
 
-/// The actions on offer in `state`, in the model's order.
+/// The actions enabled in `state`, in the model's order.
 pub fn offers<M: Model>(model: &M, state: &M::State) -> Vec<M::Action> {
     let mut actions = Vec::new();
     model.actions(state, &mut actions);
@@ -100,7 +99,8 @@ pub fn is_end<M: Spec>(model: &M, state: &M::State) -> bool {
     !offers.into_iter().any(changes)
 }
 
-/// `items`, each converted. It is compiled for every model, and `collect` takes several times as long to compile as a loop.
+/// Maps `items` with `convert`. This is instantiated for every model, and a loop compiles several times faster than
+/// `collect`.
 pub(crate) fn converted<T, U>(items: Vec<T>, convert: fn(T) -> U) -> Vec<U> {
     let mut all = Vec::with_capacity(items.len());
     for item in items {

@@ -1,4 +1,4 @@
-//! Checks as one line of a `#[test]`.
+//! Functions that run a check as one line of a `#[test]`.
 //!
 //! ```should_panic
 //! use quorate::prelude::*;
@@ -8,6 +8,10 @@
 //! quorate::test::complete(Count); // panics, and lists the seven steps
 //! ```
 
+mod regression;
+
+pub use regression::{replay, replay_by_place, replay_by_text};
+
 use crate::engine::{Ended, Limits, Options, Report, search};
 use crate::escape::{file_name, visible};
 use crate::explorer;
@@ -15,29 +19,27 @@ use crate::guard::{hush, quietly};
 use crate::plural::plural;
 use crate::refine::{OnWorld, Refinement, Refines};
 use crate::registry::{Check, Conclusion, Context, Judgement, Outcome, PropertyResult};
-use crate::steps;
-use crate::trace::{CheckInfo, Form, Named, Recorder, Trace, changes, offered};
+use crate::trace::{CheckInfo, Form, Recorder, Trace, changes};
 use crate::verdict::Run;
 use crate::world::WorldModel;
 use quorate_spec::{Spec, Tier};
-use serde::Serialize;
 use std::fmt::{Debug, Write};
 use std::hash::Hash;
 use std::io::{IsTerminal, stderr};
 use std::path::{Path, PathBuf};
 
-/// The default limits of searches in tests, so that a model that grows without end neither hangs a test nor takes all
-/// memory.
+/// The default limits of searches in tests, so that an unbounded model neither hangs a test nor exhausts memory.
 pub const LIMITS: Limits =
     Limits { states: Some(5_000_000), depth: None, seconds: None, bytes: Some(4 << 30), process: None };
 
-/// The kind of check in the trace of a test that has no [`Check`].
+/// The check kind recorded in the trace of a test that has no [`Check`].
 pub(crate) const KIND: &str = "test";
 
-/// The run of a [`Check`] may be a long random one, so only its last steps are printed with their changes.
+/// How many final steps are printed with their changes. The run of a [`Check`] may be a long random one.
 const DETAILED: usize = 20;
 
-/// The tier that tests should search: [`Tier::Quick`], unless the environment variable `QUORATE_TIER` is `full` or `deep`.
+/// The tier that tests should search: [`Tier::Quick`], unless the environment variable `QUORATE_TIER` is `full`
+/// or `deep`.
 ///
 /// ```
 /// use quorate::prelude::*;
@@ -54,11 +56,12 @@ pub fn tier() -> Tier {
     named.unwrap_or_else(|| panic!("QUORATE_TIER must be quick, full or deep, got {name:?}"))
 }
 
-/// Searches the whole of `model`, and returns the report. Panics unless every claim was triggered and holds (or is
-/// reached), every kind of action was taken, and nothing was cut.
+/// Searches `model` exhaustively, and returns the report. Panics unless the search is complete, every claim was
+/// triggered and holds (or is reached), and every kind of action was taken.
 ///
-/// The message says why, lists the steps of the run, and names a page that shows it in the browser; its trace is beside it.
-/// One line on stderr names the bounds, the number of states, and the depth. On a terminal, a long search shows its progress.
+/// The panic message gives the reason, the steps of the run, and the path of an HTML page that shows the run. The
+/// trace file is next to that page. One line on stderr gives the bounds, the number of states and the depth. On a
+/// terminal, a long search shows its progress.
 ///
 /// The search is cut at [`LIMITS`], 5 million states or 4 GiB; for a larger model see [`complete_within`].
 ///
@@ -73,7 +76,7 @@ where
     complete_within(model, LIMITS)
 }
 
-/// Like [`complete`], with limits of its own. `Limits::default()` has none.
+/// Like [`complete`], with custom limits. `Limits::default()` is unlimited.
 ///
 /// # Panics
 /// If any result is not green.
@@ -99,12 +102,14 @@ where
         let _ = write!(message, "\n  {}", visible(failure));
     }
     if limits == LIMITS && matches!(report.ended, Ended::Bounded { .. }) {
-        message.push_str("\n  (the limits are those of quorate::test; complete_within takes others)");
+        message.push_str(
+            "\n  (these are the default limits of quorate::test; use complete_within to change them)",
+        );
     }
     if let Some(Ok(Some(why))) = report.is_too_large().then(|| quietly(|| model.growth())) {
         let _ = write!(message, "\n  {}", visible(&why));
     }
-    message.push_str(&doubts(&report));
+    message.push_str(&failed_assumptions(&report));
     for (name, run, panic) in bad_runs(&report) {
         let (property, scope) = (name.to_owned(), model.bounds());
         let about = CheckInfo { property, scope, panic, ..about::<M>() };
@@ -125,8 +130,8 @@ where
 }
 
 /// Searches the whole of `world`, and panics unless its machines refine the specification of `mapping`: see
-/// [`complete`], and [`Refinement`] for the claims. An action of the specification that the machines never perform fails the
-/// test, too.
+/// [`complete`], and [`Refinement`] for the claims. An action of the specification that the machines never
+/// perform fails the test, too.
 ///
 /// # Panics
 /// If any result is not green.
@@ -138,8 +143,8 @@ pub fn refines<R: Refines>(
     complete(Refinement::new(world, OnWorld(mapping)))
 }
 
-/// Runs a check as the command line does, and panics unless every expectation is met. The message says why, and names a page
-/// for each finding that shows it in the browser. A search without a limit of its own is cut at [`LIMITS`].
+/// Runs a check as the command line does, and panics unless every expectation is met. The message gives the reason
+/// and the path of an HTML page for each finding. A search without its own limits is cut at [`LIMITS`].
 ///
 /// # Panics
 /// If an expectation is not met, or nothing was checked.
@@ -148,7 +153,7 @@ pub fn check(check: impl Into<Check>) -> Outcome {
     let check = check.into();
     let own = check.identity();
     let stem = file_name(&[&own.protocol, &own.model, &own.kind, &own.scope]);
-    // The check may be of this test alone, for instance one with a planted defect.
+    // No program name: the check may exist only in this test, so no command could repeat it.
     let program = String::new();
     let context = Context {
         traces: Some(folder()),
@@ -174,7 +179,9 @@ pub fn check(check: impl Into<Check>) -> Outcome {
             Some((file, Ok(trace))) => {
                 write!(message, "{}{}", steps_of(&trace, DETAILED), look(&trace, file))
             }
-            Some((file, Err(error))) => write!(message, "\n  its trace {}: {error}", file.display()),
+            Some((file, Err(error))) => {
+                write!(message, "\n  cannot read the trace {}: {error}", file.display())
+            }
             None => Ok(()),
         };
     }
@@ -182,103 +189,11 @@ pub fn check(check: impl Into<Check>) -> Outcome {
     outcome
 }
 
-/// Replays the events of an exported trace, and panics if `property` fails. Exported regression tests call this. `init`
-/// is the index of the initial state; each event is the JSON of an action.
-///
-/// If the model no longer offers one of the events, the run can no longer happen, and the test passes.
-///
-/// # Panics
-/// If the property fails, the model has no such property or initial state, or an event is not the JSON of an action.
-pub fn replay<M>(model: &M, property: &str, init: usize, events: &[&str])
-where
-    M: Spec,
-    M::State: Clone + Debug + Hash + Serialize,
-    M::Action: Clone + Debug + Serialize,
-{
-    let form = Form::serde();
-    let find = |state: &M::State, event: &&str| {
-        let event = serde_json::from_str(event).unwrap_or_else(|error| panic!("{event}: {error}"));
-        offered(model, &form, state, &Named { event: Some(&event), text: "", ordinal: 0 })
-    };
-    replay_with(model, form, property, init, events, find);
-}
-
-/// Like [`replay`], for a model without serde: each event is the printed text of an action.
-///
-/// # Panics
-/// If the property fails, or the model has no such property or initial state.
-pub fn replay_by_text<M>(model: &M, property: &str, init: usize, events: &[&str])
-where
-    M: Spec,
-    M::State: Clone + Debug + Hash,
-    M::Action: Clone + Debug,
-{
-    let form = Form::debug();
-    let find = |state: &M::State, text: &&str| {
-        offered(model, &form, state, &Named { event: None, text, ordinal: 0 })
-    };
-    replay_with(model, form, property, init, events, find);
-}
-
-/// Like [`replay_by_text`], for models whose actions may print alike: each event is the text of an action, and how many
-/// actions with the same text come before it in the list on offer.
-///
-/// # Panics
-/// If the property fails, or the model has no such property or initial state.
-pub fn replay_by_place<M>(model: &M, property: &str, init: usize, events: &[(&str, usize)])
-where
-    M: Spec,
-    M::State: Clone + Debug + Hash,
-    M::Action: Clone + Debug,
-{
-    let form = Form::debug();
-    let find = |state: &M::State, (text, ordinal): &(&str, usize)| {
-        offered(model, &form, state, &Named { event: None, text, ordinal: *ordinal })
-    };
-    replay_with(model, form, property, init, events, find);
-}
-
-fn replay_with<M, E>(
-    model: &M,
-    form: Form<M>,
-    property: &str,
-    init: usize,
-    events: &[E],
-    find: impl Fn(&M::State, &E) -> Option<M::Action>,
-) where
-    M: Spec,
-    M::State: Clone + Hash,
-    M::Action: Clone + Debug,
-{
-    let recorder = Recorder::new(model, form);
-    assert!(recorder.knows(property), "the model has no property {property}");
-    let place = init;
-    let init = steps::initial_at(model, place);
-    let init = init.unwrap_or_else(|| panic!("the model has no initial state {place} within its boundary"));
-    let mut run: Run<M> = Run { init, steps: Vec::new() };
-    for (index, event) in events.iter().enumerate() {
-        let next = find(run.last(), event)
-            .and_then(|action| Some((action.clone(), steps::take(model, run.last(), action)?)));
-        match next {
-            Some(step) => run.steps.push(step),
-            None => {
-                eprintln!("the run can no longer happen: step {} is not possible any more", index + 1);
-                break;
-            }
-        }
-    }
-    if recorder.found_at(property, &run.init, &run.steps).is_some() {
-        let about = CheckInfo { property: property.to_owned(), ..about::<M>() };
-        let trace = recorder.trace(&run.init, &run.steps, about);
-        panic!("{}{}", visible(&trace.description), steps_of(&trace, usize::MAX));
-    }
-}
-
 /// One line that sums up a check.
 fn searched(outcome: &Outcome) -> String {
-    let most = |of: fn(&PropertyResult) -> u64| outcome.results.iter().map(of).max().unwrap_or(0);
-    let (states, steps) = (most(|result| result.unique_states), most(|result| result.transitions));
-    let depth = most(|result| result.depth.into());
+    let max = |of: fn(&PropertyResult) -> u64| outcome.results.iter().map(of).max().unwrap_or(0);
+    let (states, steps) = (max(|result| result.unique_states), max(|result| result.transitions));
+    let depth = max(|result| result.depth.into());
     let seconds = outcome.results.iter().map(|result| result.wall_seconds).fold(0.0, f64::max);
     let properties: Vec<String> = outcome
         .results
@@ -301,22 +216,24 @@ fn searched(outcome: &Outcome) -> String {
     parts.join(" · ")
 }
 
-/// The states on which a premise of the search was seen to fail.
-fn doubts<M: Spec>(report: &Report<M>) -> String
+/// Formats the states on which an assumption of the search failed: purity, hashing or symmetry.
+fn failed_assumptions<M: Spec>(report: &Report<M>) -> String
 where
     M::State: Debug,
 {
     let mut text = String::new();
     for impurity in &report.impure {
         if let Some(state) = &impurity.at {
-            let _ = write!(text, "\n  asked twice: {}\n    in {state:?}", impurity.says);
+            let _ = write!(text, "\n  two identical calls disagree: {}\n    in {state:?}", impurity.says);
         }
         if let Some((one, other)) = &impurity.values {
             let _ = write!(text, "\n    first {one:?}\n    then  {other:?}");
         }
     }
-    let hash =
-        [("hash alike", &report.sample.alike), ("are equal and hash differently", &report.sample.apart)];
+    let hash = [
+        ("differ and have the same hash", &report.sample.alike),
+        ("are equal and hash differently", &report.sample.apart),
+    ];
     for (what, pair) in hash.into_iter().chain([("are merged", &report.merged)]) {
         if let Some((one, other)) = pair {
             let _ = write!(text, "\n  two states {what}:\n    {one:?}\n    {other:?}");
@@ -375,25 +292,27 @@ fn steps_of(trace: &Trace, detailed: usize) -> String {
     text
 }
 
-/// Writes a page that shows the trace beside its file, and says so.
+/// Writes an HTML page next to the trace file, and returns the message line that points to it.
 fn look(trace: &Trace, file: &Path) -> String {
     let name = file.to_string_lossy();
     let page = PathBuf::from(format!("{}.html", name.strip_suffix(".itf.json").unwrap_or(&name)));
     match std::fs::write(&page, explorer::page(trace, explorer::MAX_PAGE_BYTES)) {
         Ok(()) => format!("\n  look at it in a browser: {}", page.display()),
-        Err(error) => format!("\n  its trace is {}; the page was not written: {error}", file.display()),
+        Err(error) => {
+            format!("\n  the trace is in {}, but its page was not written: {error}", file.display())
+        }
     }
 }
 
-/// The folder for traces, in the `target` in which the running program was built. An example in documentation is built elsewhere, and uses
-/// the system's temporary folder.
+/// The traces folder inside the `target` directory that holds the running program. Doc tests are built elsewhere, so
+/// they use the system's temporary folder.
 fn folder() -> PathBuf {
     let program = std::env::current_exe().unwrap_or_default();
     let profile = program.ancestors().find(|folder| folder.join(".cargo-lock").exists());
     profile.and_then(Path::parent).map_or_else(std::env::temp_dir, Path::to_owned).join("quorate/traces")
 }
 
-/// The name of the test that is running, with its modules: each test has traces of its own.
+/// The full name of the running test, which keeps the traces of different tests apart.
 fn test_name() -> Option<String> {
     std::thread::current().name().filter(|test| *test != "main").map(|test| test.replace("::", "-"))
 }

@@ -1,10 +1,10 @@
 //! Threads for the searches.
 //!
-//! A search alone uses every thread that it may have. When there are many, each has one thread, which costs nothing for work
-//! together, and the last ones take over the threads that the others leave: a [`ThreadBudget`] counts those that are free.
+//! A lone search uses every thread that it is allowed. Concurrent searches get one thread each, which avoids
+//! synchronization, and the last ones borrow the threads of those that have finished. A [`ThreadBudget`] counts the
+//! idle threads.
 //!
-//! `std` compiles its code for threads again for each closure that it is given. Here it is given one type of closure, whatever
-//! model is searched.
+//! `std` instantiates its thread code for each closure type. Boxing the closures gives one instance for all models.
 
 use std::{
     panic::resume_unwind,
@@ -16,7 +16,7 @@ use std::{
 /// The work of one thread.
 pub(crate) type Work<'a> = Box<dyn FnOnce() + Send + 'a>;
 
-/// Does the work `here` on this thread and each of the `others` on a thread of its own, and returns when all is done.
+/// Runs `here` on this thread and each of the `others` on its own thread. Returns when all have finished.
 ///
 /// # Panics
 /// If one of them panics, with the same payload.
@@ -32,24 +32,24 @@ pub(crate) fn at_once<'a>(here: Option<Box<dyn FnOnce() + 'a>>, others: Vec<Work
     });
 }
 
-/// The free threads of several searches that run at the same time.
+/// A counting semaphore for the idle threads that concurrent searches share.
 #[derive(Debug)]
 pub struct ThreadBudget {
     free: Mutex<usize>,
     returned: Condvar,
 }
 
-/// Threads of a [`ThreadBudget`], until this is dropped.
+/// Threads borrowed from a [`ThreadBudget`]. Dropping this value returns them.
 pub(crate) struct Lent<'a> {
-    crew: Option<&'a ThreadBudget>,
+    budget: Option<&'a ThreadBudget>,
     pub(crate) threads: usize,
 }
 
-/// The time after which somebody who waits for a thread looks whether he still needs one.
-const LOOK: Duration = Duration::from_millis(20);
+/// How often a caller that waits for a thread checks whether it still needs one.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 impl ThreadBudget {
-    /// A crew of `threads` threads, all of them free.
+    /// A budget of `threads` threads, all idle.
     pub(crate) fn new(threads: usize) -> ThreadBudget {
         ThreadBudget { free: Mutex::new(threads), returned: Condvar::new() }
     }
@@ -58,35 +58,35 @@ impl ThreadBudget {
         self.free.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Up to `most` threads; without a crew, all of them.
-    pub(crate) fn lend(crew: Option<&ThreadBudget>, most: usize) -> Lent<'_> {
-        let threads = crew.map_or(most, |crew| {
-            let mut free = crew.free();
-            let threads = most.min(*free);
+    /// Borrows up to `wanted` threads without blocking. Without a budget, grants all of them.
+    pub(crate) fn lend(budget: Option<&ThreadBudget>, wanted: usize) -> Lent<'_> {
+        let threads = budget.map_or(wanted, |budget| {
+            let mut free = budget.free();
+            let threads = wanted.min(*free);
             *free -= threads;
             threads
         });
-        Lent { crew, threads }
+        Lent { budget, threads }
     }
 
-    /// One thread, as soon as there is one. `None` if `is_over` before that.
-    pub(crate) fn wait<'a>(crew: Option<&'a ThreadBudget>, is_over: &dyn Fn() -> bool) -> Option<Lent<'a>> {
+    /// Blocks until one thread is free, and borrows it. Returns `None` if `is_over` becomes true first.
+    pub(crate) fn wait<'a>(budget: Option<&'a ThreadBudget>, is_over: &dyn Fn() -> bool) -> Option<Lent<'a>> {
         loop {
-            let lent = ThreadBudget::lend(crew, 1);
+            let lent = ThreadBudget::lend(budget, 1);
             if lent.threads == 1 {
                 return Some(lent);
             }
-            let crew = crew.filter(|_| !is_over())?;
-            drop(crew.returned.wait_timeout_while(crew.free(), LOOK, |free| *free == 0));
+            let budget = budget.filter(|_| !is_over())?;
+            drop(budget.returned.wait_timeout_while(budget.free(), POLL_INTERVAL, |free| *free == 0));
         }
     }
 }
 
 impl Drop for Lent<'_> {
     fn drop(&mut self) {
-        if let Some(crew) = self.crew.filter(|_| self.threads > 0) {
-            *crew.free() += self.threads;
-            crew.returned.notify_all();
+        if let Some(budget) = self.budget.filter(|_| self.threads > 0) {
+            *budget.free() += self.threads;
+            budget.returned.notify_all();
         }
     }
 }
@@ -96,14 +96,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_thread_has_one_user_at_a_time() {
-        let crew = ThreadBudget::new(2);
-        let first = ThreadBudget::wait(Some(&crew), &|| false).expect("all are free");
-        let more = ThreadBudget::lend(Some(&crew), 5);
-        assert_eq!((more.threads, ThreadBudget::lend(Some(&crew), 5).threads), (1, 0));
-        assert!(ThreadBudget::wait(Some(&crew), &|| true).is_none(), "nobody returns one");
+    fn a_thread_is_lent_to_one_borrower_at_a_time() {
+        let budget = ThreadBudget::new(2);
+        let first = ThreadBudget::wait(Some(&budget), &|| false).expect("all are free");
+        let more = ThreadBudget::lend(Some(&budget), 5);
+        assert_eq!((more.threads, ThreadBudget::lend(Some(&budget), 5).threads), (1, 0));
+        assert!(ThreadBudget::wait(Some(&budget), &|| true).is_none(), "no thread is free");
         drop((first, more));
-        assert_eq!(ThreadBudget::lend(Some(&crew), 5).threads, 2);
-        assert_eq!(ThreadBudget::lend(None, 5).threads, 5, "a search alone has all that it may have");
+        assert_eq!(ThreadBudget::lend(Some(&budget), 5).threads, 2);
+        assert_eq!(ThreadBudget::lend(None, 5).threads, 5, "without a budget, every request is granted");
     }
 }

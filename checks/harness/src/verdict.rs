@@ -1,23 +1,24 @@
-//! The result of a check as a type, so that a search that was cut never reads as one that finished.
+//! The result of a check as a type, so that a search that was cut short is never mistaken for a complete one.
 //!
 //! Seven types hold results, from the smallest subject to the largest:
 //!
-//! | type | about | says |
+//! | type | subject | values |
 //! |---|---|---|
 //! | [`Truth`](quorate_spec::Truth) | a claim, at one point of one run | it holds, it is broken, or it does not apply there |
 //! | [`Ended`](crate::engine::Ended), in a `Report` | one search | every reachable state was examined, or the reason why not |
 //! | [`Verdict`], in a `Finding` | a claim, after one search | violated or reached, with the run that shows it; without such a run, how far the search went |
 //! | [`Conclusion`](crate::registry::Conclusion), in a `PropertyResult` | a property, after one check of any kind | the cases of `Verdict` without the run, and so without the model's types, or `Sampled` after random runs; `--json` writes it under the key `verdict` |
-//! | [`Judgement`](crate::registry::Judgement), in a `PropertyResult` | a property, compared with its expectation | the expectation is met, it is not met, or the check was cut before it could tell |
+//! | [`Judgement`](crate::registry::Judgement), in a `PropertyResult` | a property, compared with its expectation | met, not met, or undecided because the check was cut |
 //! | [`CheckInfo::verdict`](crate::trace::CheckInfo), in a trace | one run | `violated`, `reached`, `panicked` or `open`, computed again from the states of the run; `unmet` is set if the check expected something else |
 //! | `ListedRun::group`, in `explorer/listed.rs` | one run, on the explorer's page of runs | where it is listed: unexpected, refuted as expected, planted, … |
 //!
 //! A planted defect shows the difference: its claim is [`Verdict::Violated`], and its judgement is that the expectation
-//! is met. The printed line combines conclusion and judgement: `refuted as expected`. The board says `CAUGHT`.
+//! is met. The printed line combines conclusion and judgement: `refuted as expected`. The explorer shows `CAUGHT`.
 //!
-//! A search returns a [`Report`](crate::engine::Report), with one [`Finding`](crate::engine::Finding) for each claim. A check returns
-//! an [`Outcome`](crate::registry::Outcome), with one [`PropertyResult`](crate::registry::PropertyResult) for each property that it
-//! reports. The result for one history of clients is a [`Linearizability`](crate::linear::Linearizability).
+//! A search returns a [`Report`](crate::engine::Report), with one [`Finding`](crate::engine::Finding) for each
+//! claim. A check returns an [`Outcome`](crate::registry::Outcome), with one
+//! [`PropertyResult`](crate::registry::PropertyResult) for each property that it reports. The result for one
+//! history of clients is a [`Linearizability`](crate::linear::Linearizability).
 //!
 //! ```
 //! use quorate::prelude::*;
@@ -95,7 +96,7 @@ where
     }
 }
 
-/// The limit of a search that ended in a panic; the message may follow.
+/// The prefix of the `limit` of a search that ended in a panic; the panic message may follow.
 pub(crate) const PANIC: &str = "a panic";
 
 /// The result of one search for one claim.
@@ -107,7 +108,7 @@ pub enum Verdict<M: Model> {
         unique_states: u64,
         /// The number of levels of the breadth-first search; an initial state alone is one level.
         depth: u32,
-        /// The odds that two states shared a fingerprint, so that one was missed. 0 where whole states are compared.
+        /// The probability that a fingerprint collision hid a state. 0 if whole states are compared.
         collision_odds: f64,
     },
     /// No violation in the states examined, but the search was cut. States beyond the cut may violate the claim.
@@ -125,8 +126,8 @@ pub enum Verdict<M: Model> {
     Unreached,
     /// The claim was never tested: its trigger never fired.
     Vacuous,
-    /// Nothing is known, because the examined states may not be those of the model: the model answers differently when
-    /// asked again, its `Hash` leaves something out, or a canonical form merges different states.
+    /// Nothing is known, because the examined states may not be those of the model: the model is not deterministic,
+    /// its `Hash` omits something, or a canonical form merges different states.
     Unsound {
         /// The defect found, in one sentence.
         why: String,
@@ -156,7 +157,7 @@ impl<M: Model> Verdict<M> {
         }
     }
 
-    /// Whether the claim is settled as hoped: `Complete` or `Reached`.
+    /// Whether the verdict is a pass: `Complete` or `Reached`.
     pub fn is_green(&self) -> bool {
         matches!(self, Verdict::Complete { .. } | Verdict::Reached(_))
     }
@@ -169,13 +170,13 @@ impl<M: Model> fmt::Debug for Verdict<M> {
                 write!(f, "complete ({}, depth {depth})", plural(unique_states, "state"))
             }
             Verdict::Bounded { limit, frontier } => {
-                write!(f, "bounded ({limit}, {} open)", plural(frontier, "state"))
+                write!(f, "bounded ({limit}, {} unexplored)", plural(frontier, "state"))
             }
             Verdict::Violated(run) => write!(f, "violated ({})", plural(run.len(), "step")),
             Verdict::Reached(run) => write!(f, "reached ({})", plural(run.len(), "step")),
             Verdict::Unreached => f.write_str("unreached (no reachable state satisfies it)"),
             Verdict::Vacuous => {
-                f.write_str("vacuous (it speaks of no state, step or end that the search met)")
+                f.write_str("vacuous (it applies to no state, step or end that the search reached)")
             }
             Verdict::Unsound { why } => write!(f, "unsound ({why})"),
         }

@@ -1,7 +1,7 @@
-//! A machine with something between it and its driver: a planted defect, or the least of a layer above it.
+//! Wraps a machine in a layer that intercepts its inputs and effects: to plant a defect, or to stub the layer above.
 //!
-//! The machine inside is the one that serves traffic, with its own types. Its driver, the network and the disk see the
-//! layer around it.
+//! The inner machine is the unchanged production code, with its own types. The driver, the network and the disk see
+//! only the wrapper.
 //!
 //! ```
 //! use quorate::wrapper::{Wrapper, Layer};
@@ -34,7 +34,7 @@
 //!     fn persist(_: &mut (), _: &()) {}
 //! }
 //!
-//! /// Every second request is lost.
+//! /// Drops every second input.
 //! #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 //! struct Deaf(bool);
 //!
@@ -66,14 +66,13 @@ use std::{fmt::Debug, hash::Hash};
 
 /// A layer between a machine and its driver.
 pub trait Layer<M: Machine>: Clone + Eq + Hash + Debug + Send + Sync + 'static {
-    /// The configuration of both, the machine's own included.
+    /// The configuration of the layer and of the inner machine.
     type Config: Clone + Debug + Send + Sync + 'static;
 
-    /// The machine and the layer as they start from this disk.
+    /// Recovers the machine and the layer from the durable state.
     fn recover(config: &Self::Config, id: NodeId, durable: &M::Durable) -> (M, Self);
 
-    /// Takes one input. As a rule the machine inside handles it, as it is or changed, and the layer may change its
-    /// effects.
+    /// Handles one input. Usually the layer passes it to `inner`, possibly modified, and may then modify the effects.
     fn handle(&mut self, inner: &mut M, input: Input<M>, effects: &mut Effects<M>);
 
     /// See [`Machine::check_invariants`].
@@ -84,13 +83,13 @@ pub trait Layer<M: Machine>: Clone + Eq + Hash + Debug + Send + Sync + 'static {
         inner.check_invariants();
     }
 
-    /// Does the layer let everything pass as it is? Then a trace shows the machine alone.
+    /// Whether the layer passes everything through unchanged. If so, traces show only the inner machine.
     fn is_bare(&self) -> bool {
         false
     }
 }
 
-/// The machine `M` with the layer `L` around it.
+/// The machine `M`, wrapped in the layer `L`.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Wrapper<M, L> {
     inner: M,
@@ -98,12 +97,12 @@ pub struct Wrapper<M, L> {
 }
 
 impl<M, L> Wrapper<M, L> {
-    /// The machine inside.
+    /// The inner machine.
     pub fn inner(&self) -> &M {
         &self.inner
     }
 
-    /// The layer around it.
+    /// The wrapping layer.
     pub fn layer(&self) -> &L {
         &self.layer
     }

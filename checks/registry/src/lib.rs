@@ -1,15 +1,17 @@
 //! Instantiates every check of our protocols.
 //!
-//! A search is generic over its model, and compiling one takes seconds. The packages that define checks mark their registrations
-//! `#[inline]`, so a registration is compiled in the crate that calls it, and a small program pays only for the checks that it runs.
-//! This crate calls all of them. The program `quorate` and its tests then reuse its instances, as it reuses those of the tour.
+//! A search is generic over its model, and compiling one takes seconds. The packages that define checks mark
+//! their registrations `#[inline]`, so a registration is compiled in the crate that calls it, and a small
+//! program pays only for the checks that it runs. This crate calls all of them. The `quorate` program and its
+//! tests reuse its instances, and it reuses the tour's.
 
 pub mod together;
 
 use quorate::registry::Registry;
 use quorate_tour as _;
 
-/// Adds all checks of the three protocols and of the calibration models, in the order in which a newcomer should see them.
+/// Adds all checks of the three protocols and of the calibration models, in the order in which a newcomer
+/// should see them.
 pub fn register(registry: &mut Registry) {
     quorate_checks_paxos::register(registry);
     quorate_checks_lock::register(registry);

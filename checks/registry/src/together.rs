@@ -1,9 +1,10 @@
-//! Protocols on top of each other, as the server runs them.
+//! Checks of protocols layered on each other, as the server runs them.
 //!
-//! Each protocol is searched alone, on the least that it needs of the others. Here they meet, in random runs: what one promises
-//! must be enough for the next.
+//! Each protocol is searched on its own, against a minimal stand-in for the others. These random runs compose the real
+//! implementations, to check that each layer's guarantees suffice for the next.
 //!
-//! [`lock_on_paxos`] runs the lock service with its clients on Paxos, and [`registry_on_paxos`] the registry and the keys.
+//! [`lock_on_paxos`] runs the lock service and its clients on Paxos. [`registry_on_paxos`] does the same for the
+//! service registry and the key-value store.
 
 pub use quorate_checks_balance::registry_on_paxos;
 pub use quorate_checks_lock::lock_on_paxos;

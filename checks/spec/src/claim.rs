@@ -12,14 +12,14 @@ pub enum Shape<M: Model> {
     Always(OfState<M>),
     /// Holds over every step from a reachable state, also over one that leads to a state already seen.
     AlwaysStep(OfStep<M>),
-    /// Holds in every reachable state that has no successor but by faults ([`Spec::is_fault`](crate::Spec::is_fault)): what a run
-    /// that ends must have achieved.
+    /// Holds in every reachable state whose only successors are faults ([`Spec::is_fault`](crate::Spec::is_fault)).
+    /// It states what a finished run must have achieved.
     AtEnd(OfState<M>),
     /// Holds in at least one reachable state.
     Sometimes(OfState<M>),
 }
 
-/// When a claim applies. A claim whose trigger never fires is vacuous, and a vacuous claim is not green.
+/// When a claim applies. A claim whose trigger never fires is vacuous, and fails its check.
 pub enum Trigger<M: Model> {
     /// Everywhere that the claim is evaluated: in every state, over every step, or at every end.
     Everywhere,
@@ -41,7 +41,7 @@ pub struct Claim<M: Model> {
 }
 
 impl<M: Model> Claim<M> {
-    /// The file and the line in which it is stated.
+    /// The source location that defines the claim.
     pub fn place(&self) -> &'static Location<'static> {
         self.place
     }
@@ -56,7 +56,7 @@ impl<M: Model> Claim<M> {
         self.text
     }
 
-    /// Its form.
+    /// The claim's form and predicate.
     pub fn shape(&self) -> Shape<M> {
         self.shape
     }
@@ -84,8 +84,8 @@ impl<M: Model> Claim<M> {
 /// claims through the methods below, so a trigger means the same in each of them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Truth {
-    /// The claim does not apply: its trigger does not hold, its form is another one, or its `sometimes` is not reached
-    /// here.
+    /// The claim does not apply: its trigger does not hold, it has another [`Shape`], or it is a `sometimes` claim
+    /// that is not reached here.
     Silent,
     /// The claim applies and holds. For [`Shape::Sometimes`]: the state is reached here.
     Holds,
@@ -147,7 +147,7 @@ impl<M: Model> Claim<M> {
         }
     }
 
-    /// Evaluates an [`Shape::AtEnd`] claim in a state without successors but by faults.
+    /// Evaluates an [`Shape::AtEnd`] claim in a state whose only successors are faults.
     #[inline]
     pub fn at_end(&self, model: &M, state: &M::State) -> Truth {
         let Shape::AtEnd(holds) = self.shape else { return Truth::Silent };
@@ -170,7 +170,7 @@ impl<M: Model> Default for Claims<M> {
 }
 
 impl<M: Model> Claims<M> {
-    /// `holds` in every reachable state.
+    /// Adds an invariant: `holds` must be true in every reachable state.
     #[track_caller]
     pub fn always<T: Answer>(
         &mut self,
@@ -181,7 +181,7 @@ impl<M: Model> Claims<M> {
         self.add(id, text, Shape::Always(T::of_state(holds)))
     }
 
-    /// `holds` over every step from a reachable state.
+    /// Adds a step claim: `holds` must be true for every step from a reachable state.
     #[track_caller]
     pub fn always_step<T: Answer>(
         &mut self,
@@ -192,7 +192,7 @@ impl<M: Model> Claims<M> {
         self.add(id, text, Shape::AlwaysStep(T::of_step(holds)))
     }
 
-    /// As [`Claims::always_step`], for a predicate that takes the step as one value.
+    /// Like [`Claims::always_step`], for a predicate that takes the step as one value.
     #[track_caller]
     pub fn every_step<T: Answer>(
         &mut self,
@@ -203,7 +203,7 @@ impl<M: Model> Claims<M> {
         self.add(id, text, Shape::AlwaysStep(T::of_whole_step(holds)))
     }
 
-    /// `holds` in every reachable state without a successor but by faults.
+    /// Adds a claim on final states: `holds` must be true in every reachable state whose only successors are faults.
     #[track_caller]
     pub fn at_end<T: Answer>(
         &mut self,
@@ -214,7 +214,7 @@ impl<M: Model> Claims<M> {
         self.add(id, text, Shape::AtEnd(T::of_state(holds)))
     }
 
-    /// `holds` in some reachable state.
+    /// Adds a reachability claim: `holds` must be true in some reachable state.
     #[track_caller]
     pub fn sometimes<T: Answer>(
         &mut self,
@@ -242,35 +242,40 @@ impl<M: Model> Claims<M> {
         self.triggered(Trigger::Step(bool::of_step(trigger)))
     }
 
-    /// As [`Claims::when_step`], for a trigger that takes the step as one value.
+    /// Like [`Claims::when_step`], for a trigger that takes the step as one value.
     ///
     /// # Panics
-    /// As [`Claims::when_step`].
+    /// In the same cases as [`Claims::when_step`].
     pub fn on(&mut self, trigger: fn(&Step<M>) -> bool) -> &mut Self {
         self.triggered(Trigger::Step(bool::of_whole_step(trigger)))
     }
 
-    /// As [`Claims::when`] and [`Claims::when_step`], for any trigger.
+    /// Like [`Claims::when`] and [`Claims::when_step`], for any trigger.
     ///
     /// # Panics
-    /// If no claim was added yet, if it has a trigger already, or if a step trigger is given and it is not [`Shape::AlwaysStep`].
+    /// If no claim was added yet, if it has a trigger already, or if a step trigger is given and it is not
+    /// [`Shape::AlwaysStep`].
     pub fn triggered(&mut self, trigger: Trigger<M>) -> &mut Self {
         let claim = self.list.last_mut().expect("a trigger belongs to a claim; add the claim first");
         let fits = !matches!(trigger, Trigger::Step(_)) || matches!(claim.shape, Shape::AlwaysStep(_));
-        assert!(fits, "{}: a step trigger on a state claim", claim.id);
-        // Another one would take its place, and not restrict the claim further.
+        assert!(fits, "{}: a step trigger needs a step claim, but this is a state claim", claim.id);
+        // A second trigger would replace the first instead of restricting the claim further.
         let is_free = matches!(claim.trigger, Trigger::Everywhere);
-        assert!(is_free, "{}: it has a trigger already; one function can ask for both", claim.id);
+        assert!(
+            is_free,
+            "{}: the claim already has a trigger; combine both conditions in one function",
+            claim.id
+        );
         claim.trigger = trigger;
         self
     }
 
-    /// The last added claim is stated at this place, and only passed on here.
+    /// Overrides the source location of the last added claim. Use it when forwarding another model's claim.
     ///
     /// # Panics
     /// If no claim was added yet.
     pub fn stated_at(&mut self, place: &'static Location<'static>) -> &mut Self {
-        self.list.last_mut().expect("a place belongs to a claim; add the claim first").place = place;
+        self.list.last_mut().expect("a location belongs to a claim; add the claim first").place = place;
         self
     }
 
@@ -286,7 +291,7 @@ impl<M: Model> Claims<M> {
     #[track_caller]
     pub fn add(&mut self, id: &'static str, text: &'static str, shape: Shape<M>) -> &mut Self {
         let model = std::any::type_name::<M>();
-        assert!(!id.trim().is_empty(), "{model}: a claim needs an id; this one has none: {text:?}");
+        assert!(!id.trim().is_empty(), "{model}: the claim {text:?} has a blank id");
         if let Some(other) = self.list.iter().find(|claim| claim.id == id) {
             panic!("{model}: two claims have the id {id:?}: {:?} and {text:?}", other.text);
         }

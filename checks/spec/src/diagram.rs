@@ -1,11 +1,11 @@
-//! The picture of one step: which actor acts, and which messages are received, sent and lost.
+//! The diagram of one step: which actor acts, and which messages are received, sent and lost.
 //!
 //! A trace draws a run as lanes (actors) and arrows (messages). Only the model knows which part of an action is a
 //! message, so the model describes it here, in readable words: "acceptor 2", `Promise`, "2.1".
 
 use std::fmt::Debug;
 
-/// An actor: one lane of the board.
+/// An actor: one lane of the explorer's sequence diagram.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Actor {
     /// A short id, unique within the model: `a1`.
@@ -26,8 +26,8 @@ impl Actor {
 /// One message, as sent or as received.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct DiagramMessage {
-    /// Matches a receipt with its sending: equal keys are the same message. A message that is sent again with the same
-    /// key is a new copy of it. For a broadcast, give each receiver's copy its own key.
+    /// Matches a receive with its send: equal keys are the same message. Sending again with the same key makes a new
+    /// copy of it. For a broadcast, give each receiver's copy its own key.
     pub key: String,
     /// The kind: `Promise`.
     pub kind: String,
@@ -39,19 +39,19 @@ pub struct DiagramMessage {
     pub to: String,
 }
 
-/// The picture of one step.
+/// The diagram of one step.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Diagram {
     /// The id of the actor whose lane the step is on; `None` for a step of the whole system.
     pub actor: Option<String>,
-    /// The kind of step, in the words of [`crate::Kind`].
+    /// The name of the step's [`crate::Kind`].
     pub kind: String,
     /// A short description: "acceptor 1 receives Prepare 2.1".
     pub label: String,
     /// The message that the step consumes.
     pub receives: Option<DiagramMessage>,
-    /// The messages that the step takes into account beside that one: a quorum of promises, for example. Those in flight
-    /// arrive now; the others have been read before, or were never sent.
+    /// Further messages that the step reads, such as a quorum of promises. Those still in flight are drawn as arriving
+    /// now; the others were read before, or never sent.
     pub reads: Vec<DiagramMessage>,
     /// The messages that the step sends.
     pub sends: Vec<DiagramMessage>,

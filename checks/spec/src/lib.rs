@@ -59,29 +59,29 @@ impl std::fmt::Display for Kind {
     }
 }
 
-/// The counterpart, in one state, of an action that was taken in another run.
+/// The result of [`Spec::again`]: what an action from another run corresponds to in a given state.
 #[derive(Clone, Debug)]
 pub enum Counterpart<A> {
-    /// Unknown: search the actions on offer for it.
+    /// Unknown: the caller must look for it among the enabled actions.
     Look,
-    /// The action is not on offer.
+    /// The action is not enabled.
     Gone,
-    /// This action, which is on offer.
+    /// The corresponding action, which is enabled.
     Here(A),
 }
 
-/// A model's additions to the report of a search: the reductions in force, the behaviour that the search exercised, and
-/// any reason why the result is not green.
+/// A model's additions to the report of a search: the reductions in force, the behaviour that the search exercised,
+/// and any reason to fail the check.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Remarks {
     /// The reductions in force, one phrase each. Verdicts name them.
     pub reductions: Vec<String>,
     /// Further facts, one line each.
     pub lines: Vec<String>,
-    /// Reasons why the search is not green, one sentence each.
+    /// Reasons to fail the check, one sentence each.
     pub failures: Vec<String>,
-    /// The search relied on an assumption that it has itself refuted. Its result is void: search again, with what the
-    /// model has learned.
+    /// Whether the search disproved an assumption that it relied on. Its result is then void, and the search is
+    /// repeated with what the model has learned.
     pub again: bool,
 }
 
@@ -94,7 +94,7 @@ pub trait Spec: Model + Sized {
     fn kind(&self, action: &Self::Action) -> Kind;
 
     /// Finds the counterpart of `action`, taken in another run, in `state`. Shortening a run calls this; override it
-    /// where a model can tell whether an action is on offer without listing all actions.
+    /// if the model can tell whether an action is enabled without listing all actions.
     fn again(&self, _state: &Self::State, _action: &Self::Action) -> Counterpart<Self::Action> {
         Counterpart::Look
     }
@@ -102,8 +102,8 @@ pub trait Spec: Model + Sized {
     /// Adds every property that must hold and every state that must be reachable.
     fn claims(&self, claims: &mut Claims<Self>);
 
-    /// The bounds of the configured model in one line: `3 threads, 2 writes each`. Tests print them with the result. Empty
-    /// if the model has none to name.
+    /// The bounds of the configured model in one line: `3 threads, 2 writes each`. Tests print them with the
+    /// result. Empty if the model has none to name.
     fn bounds(&self) -> String {
         String::new()
     }
@@ -117,15 +117,15 @@ pub trait Spec: Model + Sized {
         Remarks::default()
     }
 
-    /// Called after a search that was cut for its size: a reason why the states may have no end, if the model finds one.
+    /// Called after a search hit a size limit. Returns a reason why the state space may be infinite, if one is known.
     fn growth(&self) -> Option<String> {
         None
     }
 
-    /// Called before random runs of the model, and before other walks that examine no whole scope.
+    /// Called before random runs of the model, and before other walks that are not exhaustive.
     fn before_runs(&self) {}
 
-    /// Called after random runs in which no claim was broken. Failures keep the runs from being green.
+    /// Called after random runs in which no claim was violated. Any failure in the remarks fails the check.
     fn after_runs(&self) -> Remarks {
         Remarks::default()
     }
@@ -135,8 +135,8 @@ pub trait Spec: Model + Sized {
     /// grow with the number of runs.
     fn forget(&self) {}
 
-    /// Whether its steps are those of production code, as in a world of machines, and not those of a model. Lists of
-    /// checks say which of the two they search.
+    /// Whether the steps execute production code, as in a world of machines, rather than a model. The output labels
+    /// each check accordingly.
     fn runs_code(&self) -> bool {
         false
     }
@@ -147,37 +147,39 @@ pub trait Spec: Model + Sized {
         false
     }
 
-    /// Whether the action is a fault, such as a crash, which may never happen. A state in which nothing else is left is an end, and
-    /// claims about ends are decided there.
+    /// Whether the action is a fault, such as a crash, which need not happen. A state in which only faults are enabled
+    /// is an end, and `at_end` claims are evaluated there.
     fn is_fault(&self, _action: &Self::Action) -> bool {
         false
     }
 
-    /// Whether `next_state` refuses every action that is not allowed. Many models leave that to `actions`, so by default a
-    /// refinement also looks there for each action of the code. That takes time, and is wrong for a model whose `actions` lists less
-    /// than is allowed, to bound its own search.
+    /// Whether `next_state` rejects every action that is not allowed.
+    ///
+    /// Many models leave that to `actions`, so by default a refinement check also requires each action of the code to be
+    /// listed there. That takes time, and is wrong for a model that lists fewer actions than it allows in order to
+    /// bound its own search.
     fn is_guarded(&self) -> bool {
         false
     }
 
-    /// Whether `after` is cheaply known to be the same state as `before`. A search then needs neither a fingerprint nor
-    /// a table lookup for the step. If it returns `false` for a step that changes nothing, the state before is no end.
+    /// Whether `after` is cheaply known to equal `before`. A search then needs neither a fingerprint nor a table lookup
+    /// for the step. If this returns `false` for a step that changes nothing, `before` does not count as an end.
     fn is_stutter(&self, _before: &Self::State, _after: &Self::State) -> bool {
         false
     }
 
-    /// A remark on the last step of a run, which breaks the claim of this name: for instance, since when the step is wrong.
-    /// `states` are those of the run, so the last two are before and after the step.
+    /// An extra remark on a run whose last step violates the given claim, for instance which earlier step made it wrong.
+    /// The slice holds all states of the run, so the last two are before and after that step.
     fn hindsight(&self, _claim: &str, _states: &[&Self::State], _action: &Self::Action) -> Option<String> {
         None
     }
 
-    /// The actors of a run that starts in `init`: the lanes of its picture, in order.
+    /// The actors of a run that starts in `init`: the lanes of its diagram, in order.
     fn actors(&self, _init: &Self::State) -> Vec<Actor> {
         Vec::new()
     }
 
-    /// The picture of the step from `before` over `action` to `after`.
+    /// The diagram of the step that takes `action` from `before` to `after`.
     fn picture(&self, _before: &Self::State, action: &Self::Action, _after: &Self::State) -> Diagram
     where
         Self::Action: std::fmt::Debug,

@@ -4,15 +4,15 @@ use crate::reason::Reason;
 use crate::step::Step;
 use stateright::Model;
 
-/// A predicate on one state. A named function, never a closure, so that a report can cite it.
+/// A predicate on one state. It is a function pointer, so a closure must not capture anything.
 pub type StateFn<M> = fn(&M, &<M as Model>::State) -> bool;
 
 /// A predicate on one step: the state before, the action, the state after.
 pub type StepFn<M> = fn(&M, &<M as Model>::State, &<M as Model>::Action, &<M as Model>::State) -> bool;
 
 /// The result type of a predicate: `bool`, or a `Result` with the reason why it does not hold, as a `String` or as a
-/// [`Reason`]. The reason must be a function of the state (or step), like the answer: a trace records it, and a replay that
-/// gives another reason fails.
+/// [`Reason`]. The reason must be a function of the state (or step), like the answer: a trace records it, and a
+/// replay that gives another reason fails.
 ///
 /// ```
 /// use quorate_spec::Claims;
@@ -134,10 +134,10 @@ pub type StepAtFn<M> = fn(
 ) -> Result<(), Option<Reason>>;
 
 impl<M: Model> OfState<M> {
-    /// A predicate that is called with the index `place`. A model that wraps the claims of another one uses it: a
-    /// single function evaluates all of them, and the index selects the claim.
-    pub fn at(place: usize, says: StateAtFn<M>) -> Self {
-        OfState(InState::At(place, says))
+    /// A predicate that is called with `index`. A model that wraps another model's claims uses it: a single function
+    /// evaluates all of them, and the index selects the claim.
+    pub fn at(index: usize, says: StateAtFn<M>) -> Self {
+        OfState(InState::At(index, says))
     }
 
     /// Whether the predicate holds.
@@ -147,17 +147,17 @@ impl<M: Model> OfState<M> {
             InState::Plain(holds) => holds(model, state),
             InState::Why(says) => says(model, state).is_ok(),
             InState::Reason(says) => says(model, state).is_ok(),
-            InState::At(place, says) => says(model, state, place).is_ok(),
+            InState::At(index, says) => says(model, state, index).is_ok(),
         }
     }
 
-    /// The reason why it does not hold, where it gives one.
+    /// The reason why the predicate does not hold, if it gives one.
     pub fn why(&self, model: &M, state: &M::State) -> Option<Reason> {
         match self.0 {
             InState::Plain(_) => None,
             InState::Why(says) => says(model, state).err().map(Reason::from),
             InState::Reason(says) => says(model, state).err(),
-            InState::At(place, says) => says(model, state, place).err().flatten(),
+            InState::At(index, says) => says(model, state, index).err().flatten(),
         }
     }
 
@@ -171,15 +171,15 @@ impl<M: Model> OfState<M> {
 }
 
 impl<M: Model> OfStep<M> {
-    /// A predicate whose reason takes longer to find than its answer, and is found by another function. A search asks for
-    /// the answer alone.
+    /// A predicate with a separate function for its reason, for reasons that are expensive to compute. A search calls
+    /// only `holds`.
     pub fn explained(holds: StepFn<M>, why: ExplainFn<M>) -> Self {
         OfStep(InStep::Explained(holds, why))
     }
 
-    /// As [`OfState::at`], for steps.
-    pub fn at(place: usize, says: StepAtFn<M>) -> Self {
-        OfStep(InStep::At(place, says))
+    /// Like [`OfState::at`], for steps.
+    pub fn at(index: usize, says: StepAtFn<M>) -> Self {
+        OfStep(InStep::At(index, says))
     }
 
     /// Whether the predicate holds.
@@ -193,7 +193,7 @@ impl<M: Model> OfStep<M> {
             InStep::Whole(holds) => holds(&step()),
             InStep::WholeWhy(says) => says(&step()).is_ok(),
             InStep::WholeReason(says) => says(&step()).is_ok(),
-            InStep::At(place, says) => says(model, before, action, after, place).is_ok(),
+            InStep::At(index, says) => says(model, before, action, after, index).is_ok(),
         }
     }
 
@@ -213,12 +213,12 @@ impl<M: Model> OfStep<M> {
                     why(model, before, action, after)
                 }
             }
-            InStep::At(place, says) => says(model, before, action, after, place).err().flatten(),
+            InStep::At(index, says) => says(model, before, action, after, index).err().flatten(),
         }
     }
 }
 
-/// `derive(Clone, Copy)` would demand the same of the model `M`; these types hold only functions and numbers.
+/// Implements `Clone` and `Copy` without the bound on `M` that `derive` would add.
 macro_rules! copied {
     ($($type:ident),*) => {
         $(

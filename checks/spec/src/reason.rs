@@ -1,10 +1,10 @@
 //! The reason why a claim does not hold.
 
-/// Why a claim does not hold: a sentence, and the values on which it rests. A trace tells since which step each of them is
-/// as it is, and marks those steps.
+/// Why a claim does not hold: a sentence, and the state values that cause the violation. A trace reports the step
+/// that last wrote each value, and marks those steps.
 ///
-/// A value is named by its path: fields, keys and indices from the state on, with dots between them, as the explorer shows
-/// them. `Some` and the names of variants are left out.
+/// A value is named by its path from the root of the state: fields, keys and indices joined by dots, as the explorer
+/// shows them. `Some` and variant names are left out.
 ///
 /// ```
 /// use quorate_spec::{Claims, Reason};
@@ -35,11 +35,11 @@
 /// ```
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Reason {
-    /// The reason in one sentence. If it is empty, the values speak for themselves.
+    /// The reason in one sentence. If it is empty, the description lists the values instead.
     pub text: String,
-    /// The paths of the values on which it rests.
+    /// The paths of the values that cause the violation.
     pub reads: Vec<String>,
-    /// The operations of clients that no order explains, by the names that they have in a trace.
+    /// The trace ids of the client operations that cannot be linearized.
     pub operations: Vec<String>,
 }
 
@@ -49,14 +49,14 @@ impl Reason {
         Reason { text: text.into(), ..Reason::default() }
     }
 
-    /// Adds the path of a value on which the claim rests.
+    /// Adds the path of a value that causes the violation.
     #[must_use]
     pub fn rests_on(mut self, path: impl Into<String>) -> Self {
         self.reads.push(path.into());
         self
     }
 
-    /// Adds an operation of a client that no order explains. A trace marks it.
+    /// Adds a client operation that cannot be linearized. The trace marks it.
     #[must_use]
     pub fn refuses(mut self, operation: impl Into<String>) -> Self {
         self.operations.push(operation.into());

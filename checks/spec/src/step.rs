@@ -2,7 +2,8 @@
 
 use stateright::Model;
 
-/// The argument of the predicates of [`Claims::every_step`](crate::Claims::every_step) and [`Claims::on`](crate::Claims::on).
+/// The argument of the predicates of [`Claims::every_step`](crate::Claims::every_step) and
+/// [`Claims::on`](crate::Claims::on).
 pub struct Step<'a, M: Model> {
     /// The model.
     pub model: &'a M,
@@ -24,7 +25,7 @@ pub trait Observable: Model {
 }
 
 impl<M: Observable> Step<'_, M> {
-    /// The outputs of the step, in order. They are looked up by this call, so a claim that does not need them costs no more.
+    /// The outputs of the step, in order. They are computed on demand, so claims that do not use them pay nothing.
     pub fn seen(&self) -> Vec<M::Observation> {
         self.model.seen(self.before, self.event)
     }

@@ -1,4 +1,4 @@
-//! How long a check takes, and so which commands run it.
+//! Tiers: the cost classes that decide which commands run a check.
 
 /// The cost class of a check. Each tier includes those before it.
 ///
@@ -11,12 +11,12 @@
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 #[non_exhaustive]
 pub enum Tier {
-    /// About a second or less. It runs under `check --quick`. This is the tier of a check that states none.
+    /// Takes about a second or less, and runs under `check --quick`. This is the default.
     #[default]
     Quick,
-    /// It runs under `check` without flags.
+    /// Runs under `check` without flags.
     Full,
-    /// It runs only under `check --deep`, where a cut search is allowed and reported as such.
+    /// Runs only under `check --deep`, where a search may stop at a limit and is then reported as bounded.
     Deep,
 }
 

@@ -1,17 +1,17 @@
-//! `check` and `list`.
+//! Tests of `check` and `list`.
 
 use super::quorate::Folder;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
 #[test]
-fn a_check_that_finds_what_it_expects_exits_0_and_says_so() {
+fn a_passing_check_exits_0_and_writes_json_results() {
     let folder = Folder::new();
     let ran = folder.run(&["check", "calibration", "--json", "results.jsonl"]).exits(0);
     assert!(ran.stdout.contains("refuted as expected in 15 steps"), "{}", ran.stdout);
     assert!(ran.stdout.contains("296,448 states  depth 23"), "{}", ran.stdout);
     assert!(ran.stdout.contains("Everything came out as expected."), "{}", ran.stdout);
-    assert_eq!(ran.stderr, "", "progress is for terminals");
+    assert_eq!(ran.stderr, "", "progress must not be written to a pipe");
 
     let results = std::fs::read_to_string(folder.path("results.jsonl")).unwrap();
     let results: Vec<Value> = results.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
@@ -55,7 +55,7 @@ fn a_check_that_finds_what_it_expects_exits_0_and_says_so() {
 }
 
 #[test]
-fn one_thread_and_two_find_the_same() {
+fn results_do_not_depend_on_the_thread_count() {
     let found = |threads| {
         let folder = Folder::new();
         let ran = folder.run(&["check", "calibration", "--threads", threads, "--json", "-"]).exits(0);
@@ -72,7 +72,7 @@ fn one_thread_and_two_find_the_same() {
 }
 
 #[test]
-fn one_property_can_be_asked_for() {
+fn the_property_flag_selects_one_property() {
     let folder = Folder::new();
     let ran = folder.run(&["check", "--property", "2pc-1", "--json", "-"]).exits(0);
     let properties: BTreeSet<String> = ran
@@ -84,7 +84,7 @@ fn one_property_can_be_asked_for() {
 }
 
 #[test]
-fn an_audit_finds_the_hashes_of_our_own_models_sound() {
+fn audit_accepts_a_correct_hash_and_detects_a_broken_one() {
     let folder = Folder::new();
     let ran = folder.run(&["check", "calibration", "--audit", "--property", "8T-1"]).exits(0);
     assert!(ran.stdout.contains("reached in 7 steps"), "{}", ran.stdout);
@@ -98,21 +98,21 @@ fn an_unknown_name_is_an_error_that_names_the_known_ones() {
     let folder = Folder::new();
     let ran = folder.run(&["check", "raft"]).exits(2);
     assert!(
-        ran.stderr.contains("there is no protocol raft; known are paxos, lock, balance, calibration"),
+        ran.stderr.contains("unknown protocol raft; expected one of paxos, lock, balance, calibration"),
         "{}",
         ran.stderr
     );
     let ran = folder.run(&["list", "raft"]).exits(2);
-    assert!(ran.stderr.contains("there is no protocol raft"), "{}", ran.stderr);
+    assert!(ran.stderr.contains("unknown protocol raft"), "{}", ran.stderr);
     let ran = folder.run(&["check", "calibration", "--property", "PX-S1"]).exits(2);
-    assert!(ran.stderr.contains("there is no property PX-S1; known are 2PC-1, 2PC-2"), "{}", ran.stderr);
+    assert!(ran.stderr.contains("unknown property PX-S1; expected one of 2PC-1, 2PC-2"), "{}", ran.stderr);
     folder.run(&["chekc"]).exits(2);
     folder.run(&["check", "--threads", "0"]).exits(2);
     folder.run(&[]).exits(2);
 }
 
 #[test]
-fn a_place_that_cannot_be_written_is_an_error_before_anything_runs() {
+fn an_unwritable_output_path_is_an_error_before_any_check_runs() {
     let folder = Folder::new();
     std::fs::write(folder.path("file"), "").unwrap();
     let ran = folder.run(&["check", "calibration", "--traces", "file/traces"]).exits(2);
@@ -134,7 +134,7 @@ fn pipes_and_no_color_get_plain_text() {
 }
 
 #[test]
-fn a_closed_pipe_is_no_error() {
+fn a_closed_pipe_is_not_an_error() {
     use std::io::Read;
     let folder = Folder::new();
     let mut child = folder
@@ -172,7 +172,9 @@ fn an_interrupted_run_exits_3_and_says_so() {
 fn the_list_names_protocols_models_scopes_and_expectations() {
     let folder = Folder::new();
     let ran = folder.run(&["list"]).exits(0);
-    for name in ["naive-n1", "naive-n7", "two-phase-commit", "eight-timers", "(to be refuted in 15 steps)"] {
+    for name in
+        ["naive-n1", "naive-n7", "two-phase-commit", "eight-timers", "(expected to be refuted in 15 steps)"]
+    {
         assert!(ran.stdout.contains(name), "{name} is missing in\n{}", ran.stdout);
     }
     let one = folder.run(&["list", "calibration"]).exits(0);
@@ -188,5 +190,5 @@ fn the_list_names_protocols_models_scopes_and_expectations() {
 #[test]
 fn help_documents_the_exit_codes() {
     let ran = Folder::new().run(&["--help"]).exits(0);
-    assert!(ran.stdout.contains("3  interrupted, or cut where complete was meant"), "{}", ran.stdout);
+    assert!(ran.stdout.contains("3  undecided: the run was interrupted"), "{}", ran.stdout);
 }

@@ -1,7 +1,7 @@
 //! Exported tests compile outside the packages that they name, and fail as long as the models have their defects.
 //!
-//! The modules below are exported tests, each with a line that expects its failure. The test in this file compares them with today's
-//! export. A package of their own would take two minutes to build.
+//! The modules below are exported tests with an added `#[should_panic]`. The test in this file compares them with the
+//! exporter's current output. Compiling them in a separate package would take two minutes.
 
 #[rustfmt::skip]
 mod core;
@@ -21,7 +21,7 @@ fn exported(model: &str, property: &str) -> String {
     live.to_rust(&found.trace.expect("the property is broken")).unwrap()
 }
 
-/// The lines that matter to the compiler. A module's documentation may stand only at its beginning.
+/// The lines of a test without its comments and its `#[should_panic]`.
 fn code(text: &str) -> Vec<&str> {
     let lines = text.lines().skip_while(|line| line.starts_with("//!"));
     lines
@@ -30,7 +30,7 @@ fn code(text: &str) -> Vec<&str> {
 }
 
 #[test]
-fn the_tests_that_are_compiled_here_are_those_that_are_exported() {
+fn the_checked_in_exports_match_the_exporters_output() {
     let tests = [
         ("paxos/planted/core/p05-crash", "refines", include_str!("exported/core.rs")),
         ("naive-n6", "PX-S2", include_str!("exported/naive.rs")),
@@ -38,14 +38,14 @@ fn the_tests_that_are_compiled_here_are_those_that_are_exported() {
     ];
     for (model, property, compiled) in tests {
         let exported = exported(model, property);
-        // This package has further dependencies, which a user need not have.
+        // An exported test must not use this package's other dependencies, which a user may not have.
         assert!(
             ["should_panic", "serde", "stateright"].iter().all(|word| !exported.contains(word)),
             "{exported}"
         );
         assert!(
             code(&exported) == code(compiled),
-            "`exported/` has another test of {model} than this:\n{exported}"
+            "the test of {model} in `exported/` differs from the exporter's output:\n{exported}"
         );
     }
 }

@@ -57,7 +57,7 @@ impl Folder {
     pub(crate) fn with_traces() -> Folder {
         static MADE: OnceLock<Folder> = OnceLock::new();
         let made = MADE.get_or_init(|| {
-            // A static is never dropped, so its folder stays: below `target`.
+            // A static is never dropped, so its folder is never deleted. Keep it under `target`.
             let folder = Folder(tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap());
             folder.run(&["check", "calibration"]).exits(0);
             folder

@@ -1,4 +1,4 @@
-//! `replay` and `trace`: recorded traces replay, edited ones are refused, and every failure says what is wrong and where.
+//! Tests of `replay` and `trace`: recorded traces replay, edited ones are refused, and errors give a location.
 
 use super::quorate::{Folder, text};
 use serde_json::Value;
@@ -44,7 +44,7 @@ fn edited(edit: impl FnOnce(String) -> String, code: i32, message: &str) {
     let folder = Folder::with_traces();
     let whole = std::fs::read_to_string(folder.planted()).unwrap();
     let broken = edit(whole.clone());
-    assert_ne!(broken, whole, "the edit does something");
+    assert_ne!(broken, whole, "the edit must change the file");
     std::fs::write(folder.path("edited.itf.json"), broken).unwrap();
     let ran = folder.run(&["trace", "verify", "edited.itf.json"]).exits(code);
     assert!(ran.stdout.contains(message), "{}", ran.stdout);
@@ -72,7 +72,7 @@ fn a_corrupted_trace_does_not_pass() {
 }
 
 #[test]
-fn verify_exits_with_the_worst_of_its_files() {
+fn verify_exits_with_the_highest_code_of_its_files() {
     let folder = Folder::with_traces();
     let ran = folder.run(&["trace", "verify", text(&folder.planted()), "none.itf.json"]).exits(2);
     assert!(
@@ -84,7 +84,7 @@ fn verify_exits_with_the_worst_of_its_files() {
 }
 
 #[test]
-fn a_plain_trace_of_another_tool_is_named_as_such() {
+fn replaying_a_trace_of_another_tool_explains_why_it_cannot_replay() {
     let folder = Folder::new();
     let plain = r##"{"vars": ["x"], "states": [{"#meta": {"index": 0}, "x": {"#bigint": "1"}}]}"##;
     std::fs::write(folder.path("plain.itf.json"), plain).unwrap();
@@ -93,7 +93,7 @@ fn a_plain_trace_of_another_tool_is_named_as_such() {
 }
 
 #[test]
-fn a_trace_is_exported_by_the_ending_of_the_file() {
+fn the_export_format_follows_the_file_extension() {
     let folder = Folder::with_traces();
     let planted = folder.planted();
     let export = |output: &str| folder.run(&["trace", "export", text(&planted), "-o", output]);
@@ -110,7 +110,7 @@ fn a_trace_is_exported_by_the_ending_of_the_file() {
 }
 
 #[test]
-fn a_run_is_made_shorter() {
+fn minimise_keeps_a_shortest_run_and_writes_a_trace_that_verifies() {
     let folder = Folder::with_traces();
     let ran = folder.run(&[
         "trace",
@@ -122,7 +122,7 @@ fn a_run_is_made_shorter() {
         "1000",
     ]);
     let ran = ran.exits(0);
-    assert!(ran.stdout.starts_with("15 of 15 steps"), "the search found a shortest one: {}", ran.stdout);
+    assert!(ran.stdout.starts_with("Kept 15 of 15 steps"), "the run was already shortest: {}", ran.stdout);
     folder.run(&["trace", "verify", "short.itf.json"]).exits(0);
     let short = std::fs::read_to_string(folder.path("short.itf.json")).unwrap();
     let short: Value = serde_json::from_str(&short).unwrap();

@@ -1,16 +1,18 @@
 //! A first look at Quorate: a few checks of each protocol, in a program that builds in minutes.
 //!
-//! For each protocol it has a model, the production code against a model, and planted defects. The checks are those of the program
-//! `quorate` under the same names, so each program replays the traces of the other. Every further type of model adds seconds to the
-//! first build that a newcomer waits for.
+//! For each protocol it checks a model, the production code against a model, and planted defects. The checks have the
+//! same names as in the `quorate` program, so each program replays the other's traces. Keep the list short: every
+//! additional model type adds seconds to a newcomer's first build.
 
 use quorate::registry::Registry;
 use quorate_model_checks::{balance, lock, paxos};
 
 /// The checks of the tour.
 pub fn registry() -> Registry {
-    let mut registry =
-        Registry::new("tour", "A few checks of each of Quorate's protocols; `quorate` has all");
+    let mut registry = Registry::new(
+        "tour",
+        "Runs a few checks of each of Quorate's protocols; the `quorate` program has all of them",
+    );
     paxos::register_tutorial(&mut registry);
     paxos::register_single_decree(&mut registry);
     quorate_checks_paxos::log::register_searches(&mut registry);

@@ -1,4 +1,4 @@
-//! `tour`: the command line of `quorate` over a few of its checks. Without arguments it runs `check --quick`.
+//! `tour`: the `quorate` command line with a subset of the checks. Without arguments it runs `check --quick`.
 
 use quorate_allocator as _;
 use std::process::ExitCode;

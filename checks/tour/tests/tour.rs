@@ -13,14 +13,14 @@ fn tour(directory: &Path, arguments: &[&str]) -> String {
 }
 
 #[test]
-fn it_checks_each_protocol_says_what_it_left_out_and_names_a_counterexample() {
+fn the_tour_checks_each_protocol_lists_skipped_checks_and_names_a_counterexample() {
     let directory = tempfile::tempdir().unwrap();
     let text = tour(directory.path(), &[]);
     for protocol in ["paxos", "lock", "balance"] {
         let lines = text.lines().skip_while(|line| !line.starts_with(&format!("{protocol}: "))).skip(1);
         let rows: Vec<&str> = lines.take_while(|line| line.starts_with('✓')).collect();
         for label in ["  model  ", "  production code  "] {
-            // The columns of held and of refuted properties come first, and an empty one has no number.
+            // An empty column prints nothing. Six words are three counts, the states, the time and its unit.
             let holds_and_refutes = |row: &&str| {
                 row.split_once(label.trim_end()).is_some_and(|(_, rest)| rest.split_whitespace().count() >= 6)
             };

@@ -49,10 +49,10 @@ impl Spec for Counter {
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {
-        claims.always("state", "one where it is one", is_one).when(is_one);
-        claims.always_step("step", "to two where it is to two", to_two).when_step(to_two);
-        claims.at_end("end", "never said", is_one).when(is_one);
-        claims.sometimes("reached", "one, but only asked where nothing is", is_one).when(never);
+        claims.always("state", "the count is 1, when it is 1", is_one).when(is_one);
+        claims.always_step("step", "a step to 2 leads to 2", to_two).when_step(to_two);
+        claims.at_end("end", "the final count is 1, when it is 1", is_one).when(is_one);
+        claims.sometimes("reached", "the count is 1, under a trigger that never fires", is_one).when(never);
     }
 }
 
@@ -78,24 +78,25 @@ fn a_claim_does_not_apply_where_its_trigger_does_not_hold() {
 }
 
 #[test]
-fn searches_random_runs_and_choices_count_the_same_triggers() {
+fn search_random_runs_and_choice_lists_count_the_same_triggers() {
     let report = search(&Counter, &Options { threads: 1, ..Options::default() });
-    let said: Vec<_> = report.findings.iter().map(|finding| (finding.claim.id(), finding.triggers)).collect();
-    assert_eq!(said, [("state", 1), ("step", 1), ("end", 0), ("reached", 0)]);
+    let reported: Vec<_> =
+        report.findings.iter().map(|finding| (finding.claim.id(), finding.triggers)).collect();
+    assert_eq!(reported, [("state", 1), ("step", 1), ("end", 0), ("reached", 0)]);
     assert!(matches!(report.findings[0].verdict, Verdict::Complete { .. }));
-    assert!(matches!(report.findings[2].verdict, Verdict::Vacuous), "an untriggered claim is not green");
+    assert!(matches!(report.findings[2].verdict, Verdict::Vacuous), "an untriggered claim must be vacuous");
     assert!(matches!(report.findings[3].verdict, Verdict::Unreached));
 
     let sample = random_runs(&Counter, &Plan { seeds: 0..1, steps: 9 });
     assert_eq!(sample.broken().count(), 0);
     let counted: Vec<_> = sample.claims.iter().map(|sampled| sampled.triggers).collect();
-    assert_eq!(counted, [1, 1, 0, 0], "as the search counts them");
+    assert_eq!(counted, [1, 1, 0, 0], "random runs must count triggers as the search does");
     assert_eq!(sample.vacuous().map(|claim| claim.id()).collect::<Vec<_>>(), ["end", "reached"]);
 
     assert_eq!(follow(&Counter, &[0; 9]).1, None);
 }
 
-/// Like [`Counter`], but broken in its initial state.
+/// A model whose only state, the initial one, violates its claim.
 struct BadStart;
 
 impl Model for BadStart {
@@ -123,23 +124,24 @@ impl Spec for BadStart {
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {
-        claims.always("positive", "more than none", |_, state| *state > 0);
+        claims.always("positive", "the state is positive", |_, state| *state > 0);
     }
 }
 
 #[test]
-fn choices_also_check_the_initial_state() {
+fn a_choice_list_also_checks_the_initial_state() {
     assert_eq!(follow(&BadStart, &[]).1, Some("positive"));
 }
 
 /// The panic message for invalid claims.
 fn refused(add: fn(&mut Claims<Counter>)) -> String {
-    let panic = std::panic::catch_unwind(|| add(&mut Claims::default())).expect_err("it is refused");
-    panic.downcast_ref::<String>().expect("a text").clone()
+    let panic =
+        std::panic::catch_unwind(|| add(&mut Claims::default())).expect_err("adding the claims must panic");
+    panic.downcast_ref::<String>().expect("a panic message").clone()
 }
 
 #[test]
-fn a_blank_or_repeated_id_is_refused_with_the_model_and_the_claims() {
+fn a_blank_or_duplicate_id_panics_and_names_the_model_and_the_claims() {
     let twice = refused(|claims| {
         claims.always("C-1", "is small", never).sometimes("C-1", "is large", is_one);
     });
@@ -147,24 +149,24 @@ fn a_blank_or_repeated_id_is_refused_with_the_model_and_the_claims() {
     let blank = refused(|claims| {
         claims.always("", "is small", never);
     });
-    assert_eq!(blank, "claims::Counter: a claim needs an id; this one has none: \"is small\"");
+    assert_eq!(blank, "claims::Counter: the claim \"is small\" has a blank id");
     let blank = refused(|claims| {
         claims.at_end(" \t\n", "is small", never);
     });
-    assert_eq!(blank, "claims::Counter: a claim needs an id; this one has none: \"is small\"");
+    assert_eq!(blank, "claims::Counter: the claim \"is small\" has a blank id");
 }
 
 #[test]
-fn a_second_trigger_does_not_take_the_place_of_the_first() {
+fn a_second_trigger_on_a_claim_panics() {
     let twice = refused(|claims| {
         claims.always("C-1", "is small", never).when(is_one).when(never);
     });
-    assert_eq!(twice, "C-1: it has a trigger already; one function can ask for both");
+    assert_eq!(twice, "C-1: the claim already has a trigger; combine both conditions in one function");
 }
 
-/// A light that is switched on. Whoever does that again changes nothing.
+/// A light that can be switched on. Switching it on again is a stuttering step.
 struct Light {
-    /// Claims that nobody does it again.
+    /// Whether to claim that the light is never switched on twice.
     only_once: bool,
 }
 
@@ -196,9 +198,9 @@ impl Spec for Light {
 
     fn claims(&self, claims: &mut Claims<Self>) {
         let again = |_: &Light, before: &bool, (): &(), _: &bool| *before;
-        claims.always_step("stays", "it stays on", |_, _, (), after| *after).when_step(again);
+        claims.always_step("stays", "the light stays on", |_, _, (), after| *after).when_step(again);
         if self.only_once {
-            claims.always_step("once", "nobody switches it on twice", |_, before, (), _| !before);
+            claims.always_step("once", "the light is switched on only once", |_, before, (), _| !before);
         }
     }
 
@@ -209,14 +211,14 @@ impl Spec for Light {
 
 /// Random runs leave out steps that change nothing, and still evaluate the claims about them.
 #[test]
-fn a_step_that_a_random_run_leaves_out_triggers_its_claims() {
+fn a_stuttering_step_omitted_from_a_random_run_still_triggers_claims() {
     let sample = random_runs(&Light { only_once: false }, &Plan { seeds: 0..1, steps: 9 });
     assert_eq!((sample.steps, sample.vacuous().count()), (1, 0));
     assert_eq!((sample.claims[0].triggers, sample.claims[0].runs), (1, 1));
 }
 
 #[test]
-fn a_step_that_changes_nothing_and_breaks_a_claim_is_in_the_random_run() {
+fn a_stuttering_step_that_violates_a_claim_stays_in_the_random_run() {
     let sample = random_runs(&Light { only_once: true }, &Plan { seeds: 0..1, steps: 9 });
     let broken: Vec<_> = sample.broken().map(|(claim, _, run)| (claim.id(), run.len())).collect();
     assert_eq!(broken, [("once", 2)]);

@@ -97,7 +97,7 @@ fn uncoloured(text: &str) -> String {
 }
 
 #[test]
-fn no_name_writes_outside_the_traces_folder() {
+fn path_traversal_in_a_name_cannot_escape_the_traces_folder() {
     let folder = tempfile::tempdir().unwrap();
     let root = folder.path().join("a/b/c/d");
     std::fs::create_dir_all(&root).unwrap();
@@ -109,13 +109,13 @@ fn no_name_writes_outside_the_traces_folder() {
         assert_eq!(file.parent(), Some(root.join("traces").as_path()), "{file:?}");
         assert!(Trace::load(file).is_ok(), "{file:?}");
     }
-    // A second run removes the traces of the first, because the names are the same.
+    // A second run replaces the traces of the first, because the names are the same.
     printed(&root, &["check"], false);
     assert_eq!(files(folder.path()).len(), written.len());
 }
 
 #[test]
-fn checks_whose_names_read_alike_do_not_share_files() {
+fn checks_whose_joined_names_collide_get_different_files() {
     let mut registry = Registry::new("quorate", "hostile");
     for (protocol, model) in [("a-b", "c"), ("a", "b-c"), ("a", "d")] {
         registry.add(Search::new(protocol, model, Hostile, Form::debug()));
@@ -127,17 +127,17 @@ fn checks_whose_names_read_alike_do_not_share_files() {
 }
 
 #[test]
-#[should_panic(expected = "a check names its protocol and its model")]
+#[should_panic(expected = "a check needs a protocol name and a model name")]
 fn a_check_without_a_name_is_refused() {
     Registry::new("quorate", "hostile").add(Search::new("", "model", Hostile, Form::debug()));
 }
 
 #[test]
-fn no_text_controls_the_terminal() {
+fn command_output_contains_no_unescaped_control_characters() {
     let folder = tempfile::tempdir().unwrap();
     let check = printed(folder.path(), &["check"], false);
     assert!(check.contains("VIOLATED in 1 step") && check.contains("no-panic"), "{check}");
-    assert!(check.contains(r"\u{1b}[2J"), "it is shown, and not obeyed: {check}");
+    assert!(check.contains(r"\u{1b}[2J"), "the escape sequence must be printed as text: {check}");
     let file = files(&folder.path().join("traces"))
         .into_iter()
         .find(|path| path.to_string_lossy().contains("escaped"));
@@ -163,7 +163,7 @@ fn no_text_controls_the_terminal() {
     }
     for text in all(true) {
         let plain = uncoloured(&text);
-        assert!(plain.len() < text.len(), "there are colours");
+        assert!(plain.len() < text.len(), "the output must be coloured");
         let bad =
             plain.chars().find(|c| (c.is_control() && *c != '\n') || ('\u{fdd0}'..='\u{fdef}').contains(c));
         assert_eq!(bad, None, "{plain:?}");
@@ -172,7 +172,8 @@ fn no_text_controls_the_terminal() {
 
 #[test]
 fn the_message_of_a_failed_test_is_escaped() {
-    let failed = std::panic::catch_unwind(|| quorate::test::complete(Hostile)).expect_err("it does not hold");
+    let failed =
+        std::panic::catch_unwind(|| quorate::test::complete(Hostile)).expect_err("the claims are violated");
     let message = failed.downcast_ref::<String>().expect("a text");
     let bad = message.chars().find(|c| (c.is_control() && *c != '\n') || *c == '\u{202e}');
     assert_eq!(bad, None, "{message:?}");

@@ -1,5 +1,10 @@
 //! The command line of a registry: its output and its exit codes.
 
+mod aliases;
 mod hostile;
 mod sampled;
 mod searched;
+mod summary;
+mod tiers;
+mod toys;
+mod wording;

@@ -1,6 +1,6 @@
 //! Tests of random runs on the command line: selected seeds, and models that panic.
 
-use super::searched::{run_checks, run_in};
+use super::toys::{run_checks, run_in};
 use quorate::registry::{Check, Expect, Sampling, Search};
 use quorate::trace::Form;
 use quorate_spec::{Claims, Kind, Spec};
@@ -42,7 +42,9 @@ impl Spec for Up {
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {
-        claims.always("U-1", "it is as it must be", |model, n| (model.claim)(*n)).when(|m, n| (m.when)(*n));
+        claims
+            .always("U-1", "the count is acceptable", |model, n| (model.claim)(*n))
+            .when(|m, n| (m.when)(*n));
     }
 }
 
@@ -63,7 +65,7 @@ fn sound(scope: &str) -> Check {
 
 fn searched() -> Check {
     let model = Up { claim: |_| true, when: |_| true };
-    Search::new("toy", "searched", model, Form::serde()).scope("whole", "all of it").into()
+    Search::new("toy", "searched", model, Form::serde()).scope("whole", "every count up to 40").into()
 }
 
 #[test]
@@ -71,7 +73,7 @@ fn the_selected_seeds_are_run() {
     let (code, text) = run_checks(vec![searched(), sound("one")], &["check", "--seeds", "700..703"]);
     assert_eq!(code, 0, "{text}");
     assert!(text.contains("holds in 3 random runs (sampled)"), "{text}");
-    assert!(text.contains("within: seeds 700..703, ") && !text.contains("0..10"), "{text}");
+    assert!(text.contains("bounds: seeds 700..703, ") && !text.contains("0..10"), "{text}");
     assert!(!text.contains("searched"), "a search has no seeds: {text}");
     let (_, json) = json(vec![sound("one")], &["check", "--seeds", "700..703"]);
     assert_eq!(json[0]["bounds"]["seeds"], "700..703");
@@ -101,14 +103,14 @@ fn an_unexpected_finding_is_recommended_before_a_known_defect() {
 }
 
 #[test]
-fn the_trace_of_a_test_is_shown_although_it_cannot_be_replayed() {
+fn replay_prints_a_trace_written_by_a_test_without_replaying_it() {
     let model = Up { claim: |n| n != 7, when: |_| true };
     let message = quorate::foreign::caught(|| drop(quorate::test::complete(model))).unwrap_err();
     let (_, page) = message.split_once("look at it in a browser: ").expect(&message);
     let file = format!("{}.itf.json", page.split_once(".html").expect(page).0);
     let (code, text) = run_checks(vec![searched()], &["replay", &file]);
-    assert!(code == 0 && text.contains("✗ U-1") && text.contains("Shown, and not replayed"), "{text}");
-    assert_eq!(run_checks(vec![searched()], &["trace", "verify", &file]).0, 2, "nothing verifies it");
+    assert!(code == 0 && text.contains("✗ U-1") && text.contains("Printed but not replayed"), "{text}");
+    assert_eq!(run_checks(vec![searched()], &["trace", "verify", &file]).0, 2, "verify needs the model");
 }
 
 #[test]
@@ -121,7 +123,7 @@ fn a_scope_is_selected_by_name() {
     assert_eq!(
         run_checks(checks(), &["check", "--scope", "whole", "--seeds", "1..3"]).0,
         2,
-        "it makes no random runs"
+        "--seeds must be rejected for a scope without random runs"
     );
     assert_eq!(run_checks(checks(), &["check", "--scope", "none"]).0, 2);
 }
@@ -136,13 +138,13 @@ fn an_invalid_range_is_bad_usage() {
 }
 
 #[test]
-fn the_command_printed_for_a_violation_repeats_it() {
+fn the_command_printed_for_a_violation_reproduces_it() {
     let odd = || vec![sampled("one", |n| n != 7, |_| true, Expect::Holds)];
     let (code, text) = run_checks(odd(), &["check"]);
     assert_eq!(code, 1, "{text}");
     let again = text
         .lines()
-        .find_map(|line| line.trim().strip_prefix("again: toys "))
+        .find_map(|line| line.trim().strip_prefix("reproduce: toys "))
         .expect("the command is printed");
     let again: Vec<&str> = again.split(' ').collect();
     let (code, once) = run_checks(odd(), &again);
@@ -150,14 +152,14 @@ fn the_command_printed_for_a_violation_repeats_it() {
     let found =
         |text: &str| text.lines().find(|line| line.contains(" steps shortened to ")).unwrap().to_owned();
     assert_eq!(found(&once), found(&text), "the same run");
-    // It is printed among many checks, too, whose results are summed up.
+    // The command is also printed when many results are summarized.
     let many = (0..30).map(|n| sound(&format!("sound-{n}"))).chain(odd()).collect();
     let (code, text) = run_checks(many, &["check"]);
-    assert!(code == 1 && text.matches("again: toys ").count() == 1, "{text}");
+    assert!(code == 1 && text.matches("reproduce: toys ").count() == 1, "{text}");
 }
 
 #[test]
-fn a_few_seeds_that_exercise_nothing_are_neither_green_nor_red() {
+fn custom_seeds_that_trigger_nothing_leave_the_check_undecided() {
     let never = || vec![sampled("one", |_| true, |n| n > 50, Expect::Holds)];
     let (code, text) = run_checks(never(), &["check"]);
     assert!(code == 1 && text.contains("never triggered: U-1"), "{text}");
@@ -175,12 +177,12 @@ fn a_panic_in_one_check_does_not_end_the_others() {
     let checks = || vec![sampled("one", panics, |_| true, Expect::Holds), searched()];
     let (code, results) = json(checks(), &["check"]);
     assert_eq!(code, 1);
-    let said: Vec<_> =
+    let reported: Vec<_> =
         results.iter().map(|result| (result["model"].clone(), result["property"].clone())).collect();
     let wanted = [("up", "U-1"), ("up", "no-panic"), ("searched", "U-1"), ("searched", "coverage")];
     let wanted: Vec<_> =
         wanted.iter().map(|(model, property)| ((*model).into(), (*property).into())).collect();
-    assert_eq!(said, wanted, "the JSON is complete");
+    assert_eq!(reported, wanted, "the JSON is complete");
     let (_, text) = run_checks(checks(), &["check"]);
     assert!(text.contains("U-1       FAILED: the model panicked"), "{text}");
     assert!(text.contains("seed 0, ") && text.contains("is too much"), "{text}");
@@ -188,7 +190,7 @@ fn a_panic_in_one_check_does_not_end_the_others() {
 }
 
 #[test]
-fn a_command_on_a_trace_of_a_model_that_panics_ends_in_order() {
+fn trace_commands_succeed_on_the_trace_of_a_panic() {
     let folder = tempfile::tempdir().unwrap();
     let panics = |n: u8| if n < 7 { true } else { panic!("{n} is too much") };
     let checks = || vec![sampled("one", panics, |_| true, Expect::Holds)];

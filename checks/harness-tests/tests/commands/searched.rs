@@ -1,46 +1,12 @@
-//! Tests of the command line's output and exit codes for unexpected results.
+//! Tests of exhaustive searches on the command line: their output and their exit codes.
 
-use quorate::cli::run;
+use super::toys::{run_checks, run_in, sound, toy};
 use quorate::engine::Limits;
-use quorate::registry::{Check, Registry, Search, Untraced};
+use quorate::registry::{Check, Search, Untraced};
 use quorate::trace::Form;
 use quorate_harness_tests::Toy;
 use quorate_spec::{Claims, Kind, Spec};
 use stateright::Model;
-use std::path::Path;
-
-/// Runs a command on the checks, in its own folder. Returns the exit code and the output.
-pub(super) fn run_checks(checks: Vec<Check>, arguments: &[&str]) -> (u8, String) {
-    let folder = tempfile::tempdir().unwrap();
-    run_in(folder.path(), checks, arguments)
-}
-
-pub(super) fn run_in(folder: &Path, checks: Vec<Check>, arguments: &[&str]) -> (u8, String) {
-    let mut registry = Registry::new("toys", "Toys");
-    for check in checks {
-        registry.add(check);
-    }
-    let traces = folder.join("traces").display().to_string();
-    let mut all = vec!["toys"];
-    all.extend(arguments);
-    match arguments.first() {
-        Some(&"check") => all.extend(["--threads", "1", "--progress", "never", "--traces", &traces]),
-        Some(&"defects" | &"report") => all.extend(["--traces", &traces]),
-        _ => {}
-    }
-    let mut out = Vec::new();
-    let code = run(&registry, all, &mut out, false);
-    (code, String::from_utf8(out).unwrap())
-}
-
-fn toy() -> Search<Toy> {
-    Search::new("toy", "toy", Toy { durable: false }, Form::serde()).scope("two", "two clients, one crash")
-}
-
-/// The toy model without its defect.
-fn sound() -> Search<Toy> {
-    Search::new("toy", "sound", Toy { durable: true }, Form::serde()).scope("two", "two clients, one crash")
-}
 
 #[test]
 fn everything_as_expected_exits_0() {
@@ -53,18 +19,20 @@ fn everything_as_expected_exits_0() {
 }
 
 #[test]
-fn a_sentence_leads_to_the_property_the_place_that_states_it_and_a_defect_that_breaks_it() {
+fn list_property_finds_a_property_by_words_and_shows_its_location_and_a_defect() {
     let checks =
         || vec![sound().into(), toy().scope("lossy", "").planted("forgets").violated("T-S1", 7).into()];
     let sentence = "at most one live client holds the lock";
     let (code, text) = run_checks(checks(), &["list", "--property", sentence]);
     assert_eq!(code, 0, "{text}");
     assert!(
-        text.contains("T-S1 has the most, and not \"live\":\nT-S1  at most one client holds the lock\n"),
+        text.contains(
+            "The closest is T-S1, which lacks \"live\":\nT-S1  at most one client holds the lock\n"
+        ),
         "{text}"
     );
-    assert!(text.contains("stated in checks/harness-tests/src/lib.rs:"), "{text}");
-    assert!(text.contains("see a defect break it: `toys check toy --scope lossy`"), "{text}");
+    assert!(text.contains("defined in checks/harness-tests/src/lib.rs:"), "{text}");
+    assert!(text.contains("see a planted defect violate it: `toys check toy --scope lossy`"), "{text}");
     let (code, text) = run_checks(checks(), &["list", "--property", "nothing alike"]);
     assert_eq!(code, 2, "{text}");
 }
@@ -75,7 +43,9 @@ fn an_unexpected_violation_exits_1() {
     assert_eq!(code, 1, "{text}");
     assert!(text.contains("✗ toy toy  T-S1      VIOLATED in 7 steps"), "{text}");
     assert!(
-        text.contains("Not everything came out as expected:\n  toy toy T-S1 (two): it does not hold"),
+        text.contains(
+            "Not everything came out as expected:\n  toy toy T-S1 (two): expected to hold, but does not"
+        ),
         "{text}"
     );
 }
@@ -87,16 +57,16 @@ fn a_missing_or_longer_refutation_exits_1() {
     assert!(text.contains("FAILED: a refutation was expected, and none was found"), "{text}");
     let (code, text) = run_checks(vec![toy().violated("T-S1", 6).into()], &["check"]);
     assert_eq!(code, 1, "{text}");
-    assert!(text.contains("the shortest run takes 7 steps, and not the expected 6"), "{text}");
+    assert!(text.contains("expected a shortest run of 6 steps, found one of 7"), "{text}");
 }
 
 #[test]
-fn a_truncated_run_exits_3_and_is_never_called_holding() {
+fn a_search_that_hits_a_limit_exits_3_and_is_not_reported_as_holding() {
     let cut = || sound().limits(Limits { states: Some(3), ..Limits::default() });
     let (code, text) = run_checks(vec![cut().into()], &["check"]);
     assert_eq!(code, 3, "{text}");
     assert!(text.contains("CUT at ") && !text.contains("holds"), "{text}");
-    assert!(text.contains("Some checks were cut"), "{text}");
+    assert!(text.contains("Some checks are undecided"), "{text}");
 }
 
 #[test]
@@ -104,7 +74,7 @@ fn a_truncated_run_exits_3_and_is_never_called_holding() {
 fn a_command_stays_within_its_memory_limit() {
     use quorate::registry::Expect;
     let endless = || {
-        let counter = Search::new("toy", "endless", Endless, Form::debug()).scope("all", "it counts");
+        let counter = Search::new("toy", "endless", Endless, Form::debug()).scope("all", "unbounded");
         Check::from(counter.expect("any", Expect::Holds))
     };
     let (code, text) = run_checks(vec![endless()], &["check", "--memory", "1"]);
@@ -150,12 +120,12 @@ impl Spec for Endless {
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {
-        claims.always("any", "whatever", |_, _| true);
+        claims.always("any", "always true", |_, _| true);
     }
 }
 
 #[test]
-fn a_deep_check_runs_under_deep_alone_and_may_be_cut() {
+fn a_deep_check_runs_only_with_deep_and_may_hit_a_limit() {
     let cut = || sound().limits(Limits { states: Some(3), ..Limits::default() }).only(&["T-S1"]).deep();
     let (code, text) = run_checks(vec![cut().into(), toy().violated("T-S1", 7).into()], &["check"]);
     assert_eq!(code, 0, "{text}");
@@ -174,7 +144,7 @@ fn a_deep_check_runs_under_deep_alone_and_may_be_cut() {
 }
 
 #[test]
-fn a_broken_claim_is_reported_though_nobody_asked_for_it() {
+fn a_violation_is_reported_even_if_the_claim_is_not_selected() {
     let (code, text) = run_checks(vec![toy().only(&["T-R1"]).into()], &["check"]);
     assert_eq!(code, 1, "{text}");
     assert!(text.contains("T-S1") && text.contains("VIOLATED in 7 steps"), "{text}");
@@ -237,28 +207,28 @@ fn fails(model: Counter, message: &str) {
 }
 
 #[test]
-fn an_empty_model_is_not_green() {
+fn a_model_without_initial_states_fails() {
     fails(Counter { inits: vec![], kinds: &["count"], claims: small }, "vacuous: its trigger never fired");
 }
 
 #[test]
-fn a_planted_defect_that_breaks_nothing_is_green_only_if_it_should_survive() {
+fn a_planted_defect_that_violates_nothing_passes_only_with_survives() {
     let model = || Counter { inits: vec![0], kinds: &["count"], claims: small };
     let planted = || Search::new("toy", "counter", model(), Form::serde()).planted("none");
     let (code, text) = run_checks(vec![planted().into()], &["check"]);
-    assert!(code == 1 && text.contains("no claim is expected to break"), "{text}");
+    assert!(code == 1 && text.contains("no violation is expected"), "{text}");
     assert_eq!(run_checks(vec![planted().survives().into()], &["check"]).0, 0);
 }
 
 #[test]
 #[should_panic(expected = "has no property C-2; it has C-1")]
-fn a_selection_names_only_claims_that_exist() {
+fn selecting_an_unknown_claim_panics() {
     let model = Counter { inits: vec![0], kinds: &["count"], claims: small };
     let _ = Search::new("toy", "counter", model, Form::serde()).only(&["C-1", "C-2"]);
 }
 
 #[test]
-fn a_selection_hides_no_expected_violation() {
+fn selecting_claims_does_not_hide_an_expected_violation() {
     let both = |claims: &mut Claims<Counter>| small(claims.always("C-2", "anything", |_, _| true));
     let model = Counter { inits: vec![0], kinds: &["count"], claims: both };
     let search = Search::new("toy", "counter", model, Form::serde()).violated("C-2", None).only(&["C-1"]);
@@ -267,7 +237,7 @@ fn a_selection_hides_no_expected_violation() {
 }
 
 #[test]
-fn an_untriggered_claim_is_not_green() {
+fn an_untriggered_claim_fails() {
     let never = |claims: &mut Claims<Counter>| {
         claims.always("C-1", "small", |_, _| true).when(|_, n| *n > 9);
     };
@@ -275,7 +245,7 @@ fn an_untriggered_claim_is_not_green() {
 }
 
 #[test]
-fn a_kind_of_action_that_is_never_taken_is_not_green() {
+fn a_kind_of_action_that_is_never_taken_fails_unless_waived() {
     fails(Counter { inits: vec![0], kinds: &["count", "reset"], claims: small }, "never taken: reset");
     fails(Counter { inits: vec![0], kinds: &["reset"], claims: small }, "never taken: reset");
     let waived = Counter { inits: vec![0], kinds: &["count", "reset"], claims: small };
@@ -286,8 +256,8 @@ fn a_kind_of_action_that_is_never_taken_is_not_green() {
 }
 
 #[test]
-fn a_model_that_claims_nothing_is_not_green() {
-    fails(Counter { inits: vec![0], kinds: &["count"], claims: |_| () }, "the model claims nothing");
+fn a_model_without_claims_fails() {
+    fails(Counter { inits: vec![0], kinds: &["count"], claims: |_| () }, "the model has no claims");
 }
 
 #[test]
@@ -311,13 +281,13 @@ fn the_trace_of_a_fixed_finding_is_removed() {
     let file = folder.path().join("traces/toy-toy-T-S1.itf.json");
     run_in(folder.path(), vec![toy().into()], &["check"]);
     assert!(file.exists());
-    let mended = Search::new("toy", "toy", Toy { durable: true }, Form::serde()).scope("two", "");
-    run_in(folder.path(), vec![mended.into()], &["check"]);
+    let fixed = Search::new("toy", "toy", Toy { durable: true }, Form::serde()).scope("two", "");
+    run_in(folder.path(), vec![fixed.into()], &["check"]);
     assert!(!file.exists());
 }
 
 #[test]
-fn nothing_registered_is_an_error() {
+fn an_empty_registry_is_an_error() {
     assert_eq!(run_checks(vec![], &["check"]).0, 2);
 }
 
@@ -364,14 +334,14 @@ fn the_table_of_defects_lists_caught_escaping_and_missed_ones() {
 
     std::fs::remove_file(&file).unwrap();
     run_in(folder.path(), checks(), &["check"]);
-    assert!(file.is_file(), "a whole check writes it too");
+    assert!(file.is_file(), "an unfiltered `check` must write the table too");
 
     let (_, formerly) = run_in(folder.path(), checks(), &["report"]);
-    assert_eq!(formerly, text, "the former name of the command");
+    assert_eq!(formerly, text, "`report` is an alias of `defects`");
 }
 
 #[test]
-fn a_failure_without_a_trace_is_listed_beside_the_traces_until_it_is_gone() {
+fn a_failure_without_a_trace_is_listed_in_a_file_until_it_is_fixed() {
     let never: fn(&mut Claims<Counter>) = |claims| {
         claims.always("C-1", "small", |_, _| true).when(|_, n| *n > 9);
         claims.always("C-2", "whole", |_, _| true);
@@ -386,7 +356,7 @@ fn a_failure_without_a_trace_is_listed_beside_the_traces_until_it_is_gone() {
     assert_eq!((failure.property.as_str(), failure.cut), ("C-1", false));
     assert_eq!(failure.reason, "vacuous: its trigger never fired");
     run_in(folder.path(), vec![check(never)], &["check", "--property", "C-2"]);
-    assert_eq!(Untraced::load(&file).unwrap(), listed, "nothing is known of the other property");
+    assert_eq!(Untraced::load(&file).unwrap(), listed, "an unselected property must keep its entry");
     run_in(folder.path(), vec![check(small)], &["check"]);
     assert!(!file.exists());
 }

@@ -1,6 +1,6 @@
 //! Tests of exploring a model interactively.
 
-use super::lock::{PORT, ask, post, registry, site};
+use super::lock::{PORT, post, registry, request, site};
 use serde_json::{Value, json};
 
 fn walk(site: &quorate::explorer::Site<'_>, model: &str, tokens: &[String]) -> Value {
@@ -15,7 +15,7 @@ fn offers(trace: &Value) -> Vec<Value> {
 }
 
 #[test]
-fn a_path_lists_the_possible_steps_and_marks_those_that_break_a_claim() {
+fn a_path_lists_the_enabled_actions_and_marks_those_that_violate_a_claim() {
     let (registry, folder) = (registry(), tempfile::tempdir().unwrap());
     let site = site(&registry, folder.path());
     let mut tokens = vec!["init".to_owned()];
@@ -29,7 +29,7 @@ fn a_path_lists_the_possible_steps_and_marks_those_that_break_a_claim() {
     }
     let trace = walk(&site, "lock%2Fplanted%2Fcareless%2Ftwo", &tokens);
     let last: Vec<Value> = offers(&trace).into_iter().filter(|offer| offer["breaks"][0] == "L1").collect();
-    assert_eq!(last.len(), 1, "one offer would break the claim, and says so before it is taken");
+    assert_eq!(last.len(), 1, "exactly one enabled action must be marked as violating L1");
     assert_eq!(trace["states"].as_array().unwrap().len(), 6);
 }
 
@@ -45,7 +45,7 @@ fn an_outdated_link_reports_how_many_steps_still_exist() {
 }
 
 #[test]
-fn a_search_from_a_state_finds_the_shortest_way_or_says_there_is_none() {
+fn a_search_from_a_state_finds_the_shortest_violation_or_reports_none() {
     let (registry, folder) = (registry(), tempfile::tempdir().unwrap());
     let site = site(&registry, folder.path());
     let search = |model: &str, depth: usize| -> Value {
@@ -56,7 +56,7 @@ fn a_search_from_a_state_finds_the_shortest_way_or_says_there_is_none() {
     let found = search("careless", 12);
     assert_eq!((found["found"].clone(), found["tokens"].as_array().unwrap().len()), (true.into(), 7));
     let none = search("careful", 12);
-    assert!(none["sentence"].as_str().unwrap().starts_with("nothing breaks"), "{none}");
+    assert!(none["sentence"].as_str().unwrap().starts_with("no violation"), "{none}");
     assert_eq!(search("careless", 5)["found"], false);
 
     let asked = |property: &str| {
@@ -65,14 +65,15 @@ fn a_search_from_a_state_finds_the_shortest_way_or_says_there_is_none() {
     };
     let reached: Value = serde_json::from_str(&asked("L2").body).unwrap();
     assert!(reached["sentence"].as_str().unwrap().contains("it reaches “"), "{reached}");
-    assert_eq!(asked("L9").status, 400, "nothing is said of a property that does not exist");
+    assert_eq!(asked("L9").status, 400, "an unknown property must be rejected");
 }
 
 #[test]
 fn the_graph_is_returned_level_by_level() {
     let (registry, folder) = (registry(), tempfile::tempdir().unwrap());
     let site = site(&registry, folder.path());
-    let graph = |url: &str| -> Value { serde_json::from_str(&site.answer(&ask(url), PORT).body).unwrap() };
+    let graph =
+        |url: &str| -> Value { serde_json::from_str(&site.answer(&request(url), PORT).body).unwrap() };
     let all = graph("/api/m/careless/graph?cap=1000");
     assert_eq!((all["nodes"].as_array().unwrap().len(), all["cut"].clone()), (16, false.into()));
     assert_eq!(all["nodes"].as_array().unwrap().iter().filter(|node| node["breaks"][0] == "L1").count(), 1);

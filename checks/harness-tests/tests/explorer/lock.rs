@@ -104,7 +104,7 @@ impl Spec for Lock {
     }
 
     fn picture(&self, _: &State, action: &Act, _: &State) -> Diagram {
-        let said = |kind: &str, from: &str, to: &str, client: usize| DiagramMessage {
+        let message = |kind: &str, from: &str, to: &str, client: usize| DiagramMessage {
             key: format!("{kind}{client}"),
             kind: kind.to_owned(),
             label: kind.to_owned(),
@@ -117,22 +117,22 @@ impl Spec for Lock {
             Act::Ask(client) => Diagram {
                 actor: Some(name(client)),
                 label: format!("client {} asks", client + 1),
-                sends: vec![said("Request", &name(client), "s", client)],
+                sends: vec![message("Request", &name(client), "s", client)],
                 kind,
                 ..Diagram::default()
             },
             Act::Grant(client) => Diagram {
                 actor: Some("s".to_owned()),
                 label: format!("server 1 grants the lock to client {}", client + 1),
-                receives: Some(said("Request", &name(client), "s", client)),
-                sends: vec![said("Grant", "s", &name(client), client)],
+                receives: Some(message("Request", &name(client), "s", client)),
+                sends: vec![message("Grant", "s", &name(client), client)],
                 kind,
                 ..Diagram::default()
             },
             Act::Take(client) => Diagram {
                 actor: Some(name(client)),
                 label: format!("client {} takes the lock", client + 1),
-                receives: Some(said("Grant", "s", &name(client), client)),
+                receives: Some(message("Grant", "s", &name(client), client)),
                 kind,
                 ..Diagram::default()
             },
@@ -179,13 +179,13 @@ pub(crate) fn site<'r>(registry: &'r Registry, folder: &Path) -> Site<'r> {
 }
 
 /// A request as the page sends it.
-pub(crate) fn ask(url: &str) -> HttpRequest {
+pub(crate) fn request(url: &str) -> HttpRequest {
     HttpRequest { url: url.to_owned(), host: format!("127.0.0.1:{PORT}"), ..HttpRequest::default() }
 }
 
 /// A `POST` as the page sends it.
 pub(crate) fn post(url: &str, body: &str) -> HttpRequest {
-    HttpRequest { post: true, board: true, body: body.to_owned(), ..ask(url) }
+    HttpRequest { post: true, board: true, body: body.to_owned(), ..request(url) }
 }
 
 /// The port in the requests.

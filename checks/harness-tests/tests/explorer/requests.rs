@@ -1,23 +1,23 @@
-//! The server refuses foreign requests, and survives malformed ones.
+//! The server refuses cross-origin requests, and survives malformed ones.
 
-use super::lock::{PORT, ask, post, registry, site};
+use super::lock::{PORT, post, registry, request, site};
 use quorate::explorer::{HttpRequest, Server, Start};
 use std::io::{Read, Write};
 use std::net::TcpStream;
 
 #[test]
-fn only_pages_of_this_server_are_answered() {
+fn requests_with_another_host_or_origin_are_refused() {
     let (registry, folder) = (registry(), tempfile::tempdir().unwrap());
     let site = site(&registry, folder.path());
-    let status = |ask: HttpRequest| site.answer(&ask, PORT).status;
-    assert_eq!(status(ask("/api/runs")), 200);
+    let status = |request: HttpRequest| site.answer(&request, PORT).status;
+    assert_eq!(status(request("/api/runs")), 200);
     for host in ["localhost:7777", "[::1]:7777"] {
-        assert_eq!(status(HttpRequest { host: host.to_owned(), ..ask("/api/runs") }), 200, "{host}");
+        assert_eq!(status(HttpRequest { host: host.to_owned(), ..request("/api/runs") }), 200, "{host}");
     }
     for host in ["", "127.0.0.1", "127.0.0.1:7778", "evil.example:7777", "127.0.0.1.evil.example:7777"] {
-        assert_eq!(status(HttpRequest { host: host.to_owned(), ..ask("/api/runs") }), 403, "{host}");
+        assert_eq!(status(HttpRequest { host: host.to_owned(), ..request("/api/runs") }), 403, "{host}");
     }
-    let from = |origin: &str| HttpRequest { origin: Some(origin.to_owned()), ..ask("/api/runs") };
+    let from = |origin: &str| HttpRequest { origin: Some(origin.to_owned()), ..request("/api/runs") };
     assert_eq!(status(from("http://127.0.0.1:7777")), 200);
     for origin in ["http://evil.example", "null", "https://127.0.0.1:7777", "http://127.0.0.1:1"] {
         assert_eq!(status(from(origin)), 403, "{origin}");
@@ -28,7 +28,7 @@ fn only_pages_of_this_server_are_answered() {
 }
 
 #[test]
-fn a_missing_resource_is_answered_with_a_sentence() {
+fn a_missing_resource_gets_a_404_with_an_explanation() {
     let (registry, folder) = (registry(), tempfile::tempdir().unwrap());
     let site = site(&registry, folder.path());
     for url in [
@@ -39,7 +39,7 @@ fn a_missing_resource_is_answered_with_a_sentence() {
         "/api/m/nobody/graph",
         "/../Cargo.toml",
     ] {
-        let answer = site.answer(&ask(url), PORT);
+        let answer = site.answer(&request(url), PORT);
         assert_eq!(answer.status, 404, "{url}");
         assert!(answer.body.starts_with("There is no "), "{url}: {}", answer.body);
     }
@@ -65,12 +65,12 @@ fn the_server_listens_on_loopback_and_serves_the_page() {
         assert!(get("evil.example", "/api/events?after=0").starts_with("HTTP/1.1 403"));
         assert!(
             get(address, "/api/events?after=0").contains(r#"{"version":1}"#),
-            "news that is there comes at once"
+            "a long poll for an outdated version must return at once"
         );
     });
 }
 
-/// Sends `request` on a new connection, and reads the answer; empty if the connection ends without one.
+/// Sends `request` on a new connection, and reads the response; empty if the connection ends without one.
 fn exchange(address: &str, request: &[u8]) -> String {
     let mut socket = TcpStream::connect(address).unwrap();
     // The server may answer and close the connection before the whole request is sent.
@@ -103,7 +103,7 @@ fn with_server(test: impl FnOnce(&str)) {
 }
 
 #[test]
-fn the_server_survives_any_announced_length() {
+fn the_server_survives_any_content_length() {
     with_server(|address| {
         let post = |head: &str, body: &str| {
             let fixed = format!("POST /api/m/careful/path HTTP/1.1\r\nHost: {address}\r\nX-Board: 1\r\n");
@@ -136,7 +136,7 @@ fn the_server_survives_any_announced_length() {
         assert!(expects.starts_with("HTTP/1.1 413"), "{expects}");
         let get = format!("GET / HTTP/1.1\r\nHost: {address}\r\nContent-Length: 99999999999999\r\n\r\n");
         assert!(exchange(address, get.as_bytes()).starts_with("HTTP/1.1 413"));
-        assert!(fits().starts_with("HTTP/1.1 200"), "the server is still there");
+        assert!(fits().starts_with("HTTP/1.1 200"), "the server must still respond");
     });
 }
 
@@ -170,7 +170,7 @@ fn the_server_survives_malformed_requests() {
             socket.write_all(part.as_bytes()).unwrap();
         }
         let silent: Vec<TcpStream> = (0..20).map(|_| TcpStream::connect(address).unwrap()).collect();
-        assert!(get("").starts_with("HTTP/1.1 200"), "the server is still there");
+        assert!(get("").starts_with("HTTP/1.1 200"), "the server must still respond");
         drop(silent);
     });
 }

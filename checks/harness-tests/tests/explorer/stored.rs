@@ -1,13 +1,13 @@
-//! Stored runs: the list, and the verification by replay.
+//! Tests of the endpoints for stored runs: listing, verification and derived runs.
 
-use super::lock::{PORT, ask, check_all, post, registry, site};
+use super::lock::{PORT, check_all, post, registry, request, site};
 use quorate::registry::{Context, Untraced};
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
 
 fn get(site: &quorate::explorer::Site<'_>, url: &str) -> Value {
-    let answer = site.answer(&ask(url), PORT);
+    let answer = site.answer(&request(url), PORT);
     assert_eq!(answer.status, 200, "{url}: {}", answer.body);
     serde_json::from_str(&answer.body).unwrap()
 }
@@ -46,7 +46,7 @@ fn the_list_separates_planted_defects_from_witnesses_and_names_the_step() {
 }
 
 #[test]
-fn the_list_has_the_failures_that_no_trace_shows() {
+fn the_list_includes_failures_without_a_trace() {
     let (registry, folder) = (registry(), tempfile::tempdir().unwrap());
     let context = Context { traces: Some(folder.path().to_owned()), ..Context::default() };
     let text = str::to_owned;
@@ -59,7 +59,7 @@ fn the_list_has_the_failures_that_no_trace_shows() {
 }
 
 #[test]
-fn a_trace_that_replays_is_verified_and_an_edited_one_never_is() {
+fn an_unchanged_trace_verifies_and_an_edited_one_does_not() {
     let (registry, folder) = (registry(), tempfile::tempdir().unwrap());
     check_all(&registry, folder.path());
     let path = files(folder.path()).into_iter().find(|path| path.to_string_lossy().contains("L1")).unwrap();
@@ -86,7 +86,7 @@ fn a_trace_that_replays_is_verified_and_an_edited_one_never_is() {
     {
         let bad = verdict(&trace.to_string());
         assert_eq!(bad["verified"], false, "{what}: {bad}");
-        assert_eq!(bad.get("unknown"), None, "{what}: it was judged, not shrugged at");
+        assert_eq!(bad.get("unknown"), None, "{what}: the result must be a failure, not unknown");
         assert!(!bad["sentence"].as_str().unwrap().is_empty());
     }
     let foreign = verdict(r#"{"states":[{"x":1}]}"#);
@@ -94,7 +94,7 @@ fn a_trace_that_replays_is_verified_and_an_edited_one_never_is() {
 }
 
 #[test]
-fn a_run_is_marked_shortened_compared_and_written_as_a_page() {
+fn a_stored_run_can_be_explained_minimised_compared_and_exported() {
     let (registry, folder) = (registry(), tempfile::tempdir().unwrap());
     check_all(&registry, folder.path());
     let site = site(&registry, folder.path());
@@ -109,7 +109,7 @@ fn a_run_is_marked_shortened_compared_and_written_as_a_page() {
     };
     let marked = made("necessary");
     let steps = marked["harness"]["steps"].as_array().unwrap();
-    assert!(steps.iter().skip(1).all(|step| step["necessary"] == true), "each of the six is needed");
+    assert!(steps.iter().skip(1).all(|step| step["necessary"] == true), "all six steps are necessary");
     let risky = made("risk")["harness"].clone();
     let risk: Vec<u64> = risky["risk"].as_array().unwrap().iter().filter_map(Value::as_u64).collect();
     assert_eq!((risk.len(), risk[6]), (7, 100), "{risk:?}");
@@ -129,8 +129,8 @@ fn a_run_is_marked_shortened_compared_and_written_as_a_page() {
     assert!(own["values"].as_str().unwrap()[shared..].contains('T'), "the property is triggered: {own}");
     let last =
         |trace: &Value| trace["harness"]["steps"].as_array().unwrap().last().unwrap()["action"].clone();
-    assert_eq!(last(&near), last(&failing), "it ends with the same action");
+    assert_eq!(last(&near), last(&failing), "both runs must end with the same action");
 
-    let page = site.answer(&ask(&format!("/api/t/{id}/page")), PORT);
+    let page = site.answer(&request(&format!("/api/t/{id}/page")), PORT);
     assert!(page.kind.starts_with("text/html") && page.body.contains("at most one client holds the lock"));
 }

@@ -1,4 +1,4 @@
-//! The alternatives in a trace, and a run that does not replay.
+//! Tests of the alternative steps that a trace records, and of a run that does not replay.
 
 use quorate::registry::{Check, Context, Sampling};
 use quorate::trace::{CheckInfo, Form, Recorder};
@@ -70,7 +70,7 @@ impl Spec for Lamps {
 }
 
 #[test]
-fn an_alternative_has_an_effect_if_the_hash_or_the_trace_of_the_state_changes() {
+fn an_alternative_has_an_effect_if_the_states_hash_or_serialization_changes() {
     let about = CheckInfo { property: "dark".to_owned(), ..CheckInfo::default() };
     let trace = Recorder::new(&Lamps, Form::serde()).trace(&Lamp::default(), &[], about);
     let offered = &trace.harness.as_ref().unwrap().alternatives[0];
@@ -78,7 +78,7 @@ fn an_alternative_has_an_effect_if_the_hash_or_the_trace_of_the_state_changes() 
     assert_eq!(
         effects,
         [("Stay", false), ("Light", true), ("SetUnhashed", true), ("SetUnseen", true)],
-        "a hole in the hash, or in the form, hides nothing"
+        "a field that only the hash or only the serialization covers must count as a change"
     );
 }
 
@@ -117,7 +117,7 @@ impl Spec for Drifts {
 }
 
 #[test]
-fn a_run_whose_trace_does_not_replay_says_so() {
+fn a_nondeterministic_run_is_reported_as_not_replaying() {
     let folder = tempfile::tempdir().unwrap();
     let sampling = Sampling::new("toy", "drifts", Drifts(AtomicU64::new(0)), Form::serde())
         .seeds(0..1)
@@ -125,6 +125,6 @@ fn a_run_whose_trace_does_not_replay_says_so() {
         .property("low");
     let context = Context { traces: Some(folder.path().to_owned()), ..Context::default() };
     let result = Check::from(sampling).run(&context, "drifts").results.remove(0);
-    let sentence = result.sentence.expect("it is broken");
+    let sentence = result.sentence.expect("the claim is violated");
     assert!(sentence.contains("its trace does not replay"), "{sentence}");
 }

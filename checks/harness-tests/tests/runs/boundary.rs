@@ -98,7 +98,7 @@ fn shrinking_does_not_leave_the_boundary() {
     // Two consecutive hits would lead to 4.
     assert_eq!(actions(&short), ["Hit", "Down", "Hit"]);
     let report = search(&Hits, &Options::single());
-    assert_eq!(report.findings[0].verdict.run().map(|run| run.len()), Some(3), "as the search finds it");
+    assert_eq!(report.findings[0].verdict.run().map(|run| run.len()), Some(3), "the search must agree");
     live().verify(&short).unwrap();
 }
 
@@ -114,11 +114,11 @@ fn a_trace_that_leaves_the_boundary_does_not_replay() {
 #[test]
 fn an_initial_state_outside_the_boundary_is_ignored() {
     assert_eq!(live().init_count(), 1);
-    // Its number is its index in the model's list.
+    // An initial state's number is its index in the model's list, including states outside the boundary.
     let walk = live().walk(&["init~1".to_owned()]);
     assert_eq!(walk.followed, 1);
     let outside = live().walk(&["init".to_owned()]);
-    assert_eq!(outside.followed, 0, "it is not there to be looked at");
+    assert_eq!(outside.followed, 0, "an initial state outside the boundary cannot be visited");
     let mut trace = trace(&[Move::Hit]);
     assert_eq!(trace.harness.as_ref().unwrap().steps[0].token, "init~1");
     live().verify(&trace).unwrap();
@@ -129,7 +129,7 @@ fn an_initial_state_outside_the_boundary_is_ignored() {
     assert_eq!(all.nodes[0].token, "init~1");
     assert_eq!(all.nodes.len(), graph(&Hits, 100).states.len());
     let sample = random_runs(&Hits, &Plan { seeds: 0..20, steps: 0 });
-    assert_eq!(sample.broken().count(), 0, "two hits at first are outside");
+    assert_eq!(sample.broken().count(), 0, "the violating initial state is outside the boundary");
     assert_eq!(follow(&Hits, &[]).1, None);
     let found = live().find(&[], &Goal { properties: vec!["few".to_owned()], depth: 9 }, 1_000);
     assert_eq!(found.trace.map(|trace| trace.states.len()), Some(4));
@@ -142,7 +142,10 @@ fn the_explorer_does_not_leave_the_boundary() {
     let walk = live().walk(&tokens);
     assert_eq!(walk.followed, 2, "the second hit leads outside");
     let offers = &walk.trace.harness.unwrap().alternatives[1];
-    assert!(offers.iter().any(|offer| offer.outside && offer.token == tokens[2]), "it says so: {offers:?}");
+    assert!(
+        offers.iter().any(|offer| offer.outside && offer.token == tokens[2]),
+        "the step must be marked: {offers:?}"
+    );
 }
 
 #[test]
@@ -155,7 +158,7 @@ fn an_exported_test_does_not_leave_the_boundary() {
     assert!(broken.is_err());
 }
 
-/// Counts by one, with the boundary at 3. By default it counts beyond the boundary, so it has no end.
+/// Counts by one up to `last`, with the boundary at 3. If `last` is beyond the boundary, the model has no end.
 #[derive(Clone)]
 struct Inc {
     /// The highest count.
@@ -194,7 +197,7 @@ impl Spec for Inc {
 
     fn claims(&self, claims: &mut Claims<Self>) {
         claims.always("small", "x is small", |_, x| *x < 9);
-        claims.at_end("ends", "it ends at 7", |_, x| *x == 7);
+        claims.at_end("ends", "the final count is 7", |_, x| *x == 7);
     }
 }
 
@@ -252,10 +255,10 @@ fn judged(check: &Check) -> String {
 }
 
 #[test]
-fn a_claim_that_no_run_triggered_is_not_green() {
+fn a_claim_that_no_run_triggered_fails() {
     let open = judged(&sampled(9, "small"));
     assert!(open.contains("Unmet") && open.contains("never triggered: ends"), "{open}");
-    assert!(judged(&sampled(2, "small")).contains("seed 0"), "it is broken there");
+    assert!(judged(&sampled(2, "small")).contains("seed 0"), "an end within the boundary violates `ends`");
     let lists = Choices { cases: 5, longest: 9, seed: 1 };
     let open = choice_driven(&Inc { last: 9 }, lists).unwrap_err();
     assert!(open.contains("never triggered: ends"), "{open}");
@@ -268,7 +271,7 @@ fn a_sampled_property_that_does_not_exist_is_an_error() {
 }
 
 #[test]
-fn a_search_agrees_with_the_runs_on_the_end() {
+fn a_search_does_not_treat_the_boundary_as_an_end() {
     let search = Search::new("inc", "inc", Inc { last: 9 }, Form::serde());
     let outcome = Check::from(search).run(&Context { traces: None, ..Context::default() }, "inc");
     let result = outcome.results.iter().find(|result| result.property == "ends").unwrap();

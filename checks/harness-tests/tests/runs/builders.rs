@@ -1,18 +1,18 @@
-//! The builders of checks name a check alike, and their defaults are strict.
+//! The check builders share their setters, and their defaults are strict.
 
 use crate::panics::run;
 use quorate::prelude::*;
 use quorate::registry::{Check, Conclusion, Judgement, PropertyResult, ProptestCheck, Sampling};
 use quorate::trace::Form;
 
-/// A counter that goes up to `most`, and back to 0 by a crash.
+/// A counter that goes up to `max`. A crash resets it to 0.
 struct Counter {
-    most: u8,
+    max: u8,
     can_crash: bool,
 }
 
-const SOUND: Counter = Counter { most: 3, can_crash: true };
-const FAULTY: Counter = Counter { most: 9, can_crash: true };
+const SOUND: Counter = Counter { max: 3, can_crash: true };
+const FAULTY: Counter = Counter { max: 9, can_crash: true };
 
 impl Model for Counter {
     type State = u8;
@@ -28,7 +28,7 @@ impl Model for Counter {
     }
 
     fn next_state(&self, count: &u8, is_crash: bool) -> Option<u8> {
-        Some(if is_crash { 0 } else { self.most.min(count + 1) })
+        Some(if is_crash { 0 } else { self.max.min(count + 1) })
     }
 }
 
@@ -52,7 +52,7 @@ fn sampling(model: Counter) -> Sampling<Counter> {
     Sampling::new("toy", "counter", model, Form::serde())
 }
 
-fn choosing(model: Counter) -> ProptestCheck<Counter> {
+fn proptest_check(model: Counter) -> ProptestCheck<Counter> {
     ProptestCheck::new("toy", "counter", model, Form::serde())
 }
 
@@ -65,20 +65,20 @@ fn is_met(check: impl Into<Check>) -> bool {
 }
 
 #[test]
-fn the_names_reach_the_check() {
-    let sampled = Check::from(sampling(SOUND).scope("low", "up to 3").bound("most", 3).deep());
-    let chosen = Check::from(choosing(SOUND).scope("low", "up to 3").bound("most", 3).deep());
+fn scope_bound_and_tier_are_passed_to_the_check() {
+    let sampled = Check::from(sampling(SOUND).scope("low", "up to 3").bound("max", 3).deep());
+    let chosen = Check::from(proptest_check(SOUND).scope("low", "up to 3").bound("max", 3).deep());
     for (check, kind) in [(sampled, "random"), (chosen, "choices")] {
         let own = check.identity();
         assert_eq!([&own.kind, &own.scope, &check.properties()[0].id], [kind, "low", "small"]);
-        assert!(check.is_deep() && own.bounds["most"] == 3, "{own:?}");
+        assert!(check.is_deep() && own.bounds["max"] == 3, "{own:?}");
     }
 }
 
 #[test]
 fn a_planted_defect_must_be_found() {
     assert!(is_met(sampling(FAULTY).planted("high")) && !is_met(sampling(SOUND).planted("high")));
-    assert!(is_met(choosing(FAULTY).planted("high")) && !is_met(choosing(SOUND).planted("high")));
+    assert!(is_met(proptest_check(FAULTY).planted("high")) && !is_met(proptest_check(SOUND).planted("high")));
 }
 
 #[test]
@@ -89,20 +89,22 @@ fn random_runs_must_take_every_kind_of_action() {
 }
 
 #[test]
-fn faults_are_rare_and_counted_without_being_named() {
+fn crashes_count_as_rare_faults_by_default() {
     let Conclusion::Sampled { steps, faults, .. } = result(sampling(SOUND)).conclusion else { panic!() };
     assert!(0 < faults && faults < steps / 4, "{faults} faults in {steps} steps");
 }
 
 #[test]
-fn chosen_runs_fail_for_any_broken_claim_and_only_the_named_one_is_expected() {
-    let found = result(choosing(FAULTY).property("digit"));
+fn proptest_fails_on_any_violation_except_the_expected_one() {
+    let found = result(proptest_check(FAULTY).property("digit"));
     assert!(found.judgement != Judgement::Met && found.trace.is_some(), "{found:?}");
-    assert!(is_met(choosing(FAULTY).violated("small")) && !is_met(choosing(FAULTY).violated("digit")));
+    assert!(
+        is_met(proptest_check(FAULTY).violated("small")) && !is_met(proptest_check(FAULTY).violated("digit"))
+    );
 }
 
 #[test]
-fn chosen_runs_must_trigger_every_claim() {
-    assert!(is_met(choosing(SOUND)) && !is_met(choosing(SOUND).steps(2)));
-    assert!(is_met(choosing(SOUND).steps(2).untested(&[("three", "the runs are too short")])));
+fn proptest_runs_must_trigger_every_claim() {
+    assert!(is_met(proptest_check(SOUND)) && !is_met(proptest_check(SOUND).steps(2)));
+    assert!(is_met(proptest_check(SOUND).steps(2).untested(&[("three", "the runs are too short")])));
 }

@@ -1,4 +1,4 @@
-//! Random runs that are stopped report it, at whatever point they are stopped.
+//! Random runs that are interrupted or run out of memory are reported as cut, wherever they stop.
 
 use quorate::registry::{Check, Conclusion, Context, Judgement, PropertyResult, Sampling};
 use quorate::simulate::Plan;
@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 /// Counts up, with a payload of `carries` bytes.
 struct Walker {
     carries: usize,
-    /// The step at which each run raises the flag.
+    /// The step at which each run sets the interrupt flag.
     stops_at: u32,
     flag: Arc<AtomicBool>,
 }
@@ -46,7 +46,7 @@ impl Spec for Walker {
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {
-        claims.always("far", "it gets no farther than that", |_, (at, _)| *at <= 10_000);
+        claims.always("far", "the count is at most 10,000", |_, (at, _)| *at <= 10_000);
     }
 }
 
@@ -63,7 +63,7 @@ fn result(carries: usize, stops_at: u32, plan: Plan, context: &Context) -> Prope
 }
 
 #[test]
-fn a_run_of_the_last_seed_that_is_cut_short_does_not_count_as_whole() {
+fn an_interrupt_during_the_last_seed_leaves_the_check_undecided() {
     for threads in [1, 2] {
         for seeds in [0..1, 3..4, 0..8] {
             let context = Context { threads, ..Context::default() };
@@ -80,7 +80,7 @@ fn a_run_of_the_last_seed_that_is_cut_short_does_not_count_as_whole() {
 }
 
 #[test]
-fn a_stop_after_the_last_step_of_the_last_seed_cuts_nothing() {
+fn an_interrupt_after_the_last_step_does_not_cut_the_check() {
     // Runs check for a stop at every 256th step; here, the last check would coincide with the last step.
     let result =
         result(1, 512, Plan { seeds: 0..1, steps: 512 }, &Context { threads: 1, ..Context::default() });
@@ -89,7 +89,7 @@ fn a_stop_after_the_last_step_of_the_last_seed_cuts_nothing() {
 
 #[test]
 #[cfg(target_os = "linux")]
-fn random_runs_that_fill_the_memory_are_cut_and_name_it() {
+fn random_runs_that_hit_the_memory_limit_are_cut_and_report_the_limit() {
     use quorate::engine::Limits;
     let limits = |bytes| Context {
         limits: Limits { bytes: Some(bytes), ..Limits::default() },

@@ -1,4 +1,4 @@
-//! The first checks of a new protocol name their scope, their planted defects, and the reason why a search has no end.
+//! The diagnostics that a new protocol's first checks rely on: scopes, planted defects, and unbounded searches.
 
 use quorate::engine::Limits;
 use quorate::prelude::*;
@@ -57,28 +57,28 @@ fn untraced() -> Context {
 }
 
 #[test]
-fn every_kind_of_check_names_the_scope_of_its_world() {
+fn every_kind_of_check_reports_the_bounds_of_its_world() {
     let sampling = Sampling::new("greetings", "host", world(1), Form::serde());
-    let choosing = ProptestCheck::new("greetings", "host", world(1), Form::serde());
-    for check in [Check::from(search(1)), sampling.into(), choosing.into()] {
+    let proptest_check = ProptestCheck::new("greetings", "host", world(1), Form::serde());
+    for check in [Check::from(search(1)), sampling.into(), proptest_check.into()] {
         let bounds = check.identity().bounds["scope"].to_string();
         assert!(bounds.contains("2 replicas") && bounds.contains("atomic writes"), "{bounds}");
     }
 }
 
 #[test]
-fn a_planted_defect_may_keep_a_state_from_being_reached() {
+fn a_planted_defect_can_make_a_sometimes_claim_unreachable() {
     let judgement = |most, steps: Option<u32>| {
         let check = Check::from(search(most).planted("deaf").only(&["greeted"]).violated("greeted", steps));
         check.run(&untraced(), "deaf").results[0].judgement.clone()
     };
     assert_eq!(judgement(0, None), Judgement::Met);
-    assert!(matches!(judgement(0, Some(1)), Judgement::Unmet(_)), "no run of one step shows it");
+    assert!(matches!(judgement(0, Some(1)), Judgement::Unmet(_)), "an unreachable claim has no run");
     assert!(matches!(judgement(1, None), Judgement::Unmet(_)), "without the defect the state is reached");
 }
 
 #[test]
-fn planted_checks_of_one_subject_are_named_after_their_defects() {
+fn planted_checks_of_one_model_are_named_after_their_defects() {
     let mut registry = Registry::new("greetings", "hosts and guests");
     registry.add(search(0).planted("deaf")).add(search(2).planted("twice"));
     let scopes: Vec<&str> = registry.checks().iter().map(|check| &*check.identity().scope).collect();
@@ -88,7 +88,7 @@ fn planted_checks_of_one_subject_are_named_after_their_defects() {
 const FEW: Limits = Limits { states: Some(5), ..quorate::test::LIMITS };
 
 #[test]
-fn a_cut_search_names_the_message_whose_copies_never_end() {
+fn a_cut_search_names_the_message_whose_duplicates_keep_changing_the_state() {
     let sentence = |most| {
         let outcome = Check::from(search(most).limits(FEW)).run(&untraced(), "cut");
         assert!(matches!(outcome.results[0].judgement, Judgement::Cut(_)));
@@ -96,18 +96,18 @@ fn a_cut_search_names_the_message_whose_copies_never_end() {
     };
     assert!(
         sentence(u32::MAX)
-            .is_some_and(|why| why.contains("\"hello\" has a new effect each time that replica 0 gets it"))
+            .is_some_and(|why| why.contains("\"hello\" has a new effect each time replica 0 receives it"))
     );
-    assert_eq!(sentence(10), None, "these copies end");
+    assert_eq!(sentence(10), None, "duplicates stop having an effect at the limit");
 }
 
 #[test]
 #[should_panic(expected = "has a new effect each time")]
-fn a_test_that_is_cut_names_that_message_too() {
+fn a_cut_test_names_the_message_whose_duplicates_keep_changing_the_state() {
     quorate::test::complete_within(world(u32::MAX), FEW);
 }
 
-/// A host that is greeted more often than it claims.
+/// A world that violates the claim that the host is greeted only once.
 fn crowded() -> WorldModel<Host> {
     world(3).claim(|claims| {
         claims.always("few", "the host is greeted once", |_, world| {
@@ -124,12 +124,12 @@ fn a_failed_search_shows_the_memory_of_the_machine() {
 
 #[test]
 #[should_panic(expected = "nodes.0.memory.greetings: 1")]
-fn failed_random_runs_list_their_steps_too() {
+fn failed_random_runs_show_the_memory_of_the_machine() {
     quorate::test::check(Sampling::new("greetings", "host", crowded(), Form::serde()));
 }
 
 #[test]
-fn random_runs_say_when_their_requests_come_too_early() {
+fn random_runs_warn_if_the_requests_are_used_up_early() {
     let is_advised = |greetings, faults| {
         let world = WorldModel::new(world(greetings).scope().clone().requests([(), ()]));
         let world = world.claim(|claims| _ = claims.always("any", "anything", |_, _| true));
@@ -143,7 +143,7 @@ fn random_runs_say_when_their_requests_come_too_early() {
 }
 
 #[test]
-fn failed_random_runs_are_named_after_the_claim_that_broke() {
+fn failed_random_runs_are_listed_under_the_violated_claim() {
     let world = world(3).claim(|claims| {
         claims.always("any", "anything", |_, _| true);
         claims.always("few", "the host is greeted once", |_, world| {

@@ -51,7 +51,7 @@ pub(crate) fn shelves(most: u8) -> Shelves {
     let mut scope = Scope::new("shelves", 2, Arc::new(most));
     scope.requests = vec![1, 1, 1];
     WorldModel::new(scope).claim(|claims: &mut Claims<Shelves>| {
-        claims.always("up", "both shelves hang", |_, world: &World<Shelf, ()>| {
+        claims.always("up", "both nodes are up", |_, world: &World<Shelf, ()>| {
             world.nodes().iter().all(|node| node.driver().is_some())
         });
     })
@@ -69,7 +69,7 @@ fn sampling(most: u8) -> Check {
 const SAYS: &str = "a shelf holds 3 books of 2";
 
 #[test]
-fn a_request_that_breaks_an_invariant_in_a_random_run_is_a_finding_with_its_seed() {
+fn a_machine_invariant_violation_in_a_random_run_is_reported_with_its_seed() {
     let outcome = run(&sampling(2), "shelves");
     let result = no_panic(&outcome, "shelves");
     let sentence = result.sentence.as_deref().expect("a sentence");
@@ -85,7 +85,7 @@ fn a_request_that_breaks_an_invariant_in_a_random_run_is_a_finding_with_its_seed
 }
 
 #[test]
-fn a_request_that_breaks_an_invariant_in_a_search_is_a_finding_with_its_path() {
+fn a_machine_invariant_violation_in_a_search_is_reported_with_its_trace() {
     let outcome = run(&Search::new("toy", "shelves", shelves(2), Form::serde()).into(), "shelves");
     let result = no_panic(&outcome, "shelves");
     assert!(result.sentence.as_deref().is_some_and(|sentence| sentence.contains(SAYS)), "{result:?}");

@@ -40,7 +40,7 @@ impl Spec for Line {
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {
-        claims.always(self.0, "it is a number", |_, at| *at < u64::MAX);
+        claims.always(self.0, "the position does not overflow", |_, at| *at < u64::MAX);
     }
 }
 
@@ -95,11 +95,11 @@ fn an_abstract_state_is_computed_once_per_run() {
     let model = refinement();
     let sample = random_runs(&model, &Plan { seeds: 0..1, steps: 200 });
     let made = model.mapping().made.load(Relaxed);
-    assert!(made <= sample.steps as usize + 2, "{made} images in {} steps", sample.steps);
+    assert!(made <= sample.steps as usize + 2, "{made} abstractions in {} steps", sample.steps);
 }
 
 #[test]
-fn choices_cache_at_most_one_list() {
+fn proptest_runs_leave_no_abstract_states_cached() {
     let model = refinement();
     choice_driven(&model, Choices { cases: 20, longest: 50, seed: 1 }).unwrap();
     assert_eq!(model.remembered(), 0);
@@ -161,20 +161,20 @@ fn the_step_cache_of_a_world_does_not_grow_with_the_runs() {
     let plan = Plan { seeds: 0..20, steps: 9 };
     let world = shelves(3);
     step(&world);
-    assert!(cached(&world) > 0, "a step is remembered");
+    assert!(cached(&world) > 0, "the step must be cached");
     assert_eq!(random_runs(&world, &plan).broken().count(), 0);
     assert_eq!(cached(&world), 0);
 
     let model = Refinement::new(shelves(3), Books(Line("grows")));
     step(&model);
-    assert!(cached(model.concrete()) > 0, "a step is remembered");
+    assert!(cached(model.concrete()) > 0, "the step must be cached");
     let sample = random_runs(&model, &plan);
     assert_eq!((sample.broken().count(), sample.steps), (0, 60));
     assert_eq!((cached(model.concrete()), model.remembered()), (0, 0));
 }
 
 #[test]
-fn choices_of_a_world_cache_at_most_one_list() {
+fn proptest_runs_leave_no_world_steps_cached() {
     let model = Refinement::new(shelves(3), Books(Line("grows")));
     choice_driven(&model, Choices { cases: 20, longest: 9, seed: 1 }).unwrap();
     assert_eq!(cached(model.concrete()), 0);

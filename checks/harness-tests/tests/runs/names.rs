@@ -1,4 +1,4 @@
-//! Actions with the same text.
+//! Traces, shrinking and exported tests tell apart different actions that have the same text.
 
 use quorate::registry::{Check, Context, Identity, Live, Sampling, Search};
 use quorate::trace::{CheckInfo, Form, Recorder, Trace};
@@ -13,7 +13,7 @@ use std::sync::Arc;
 #[derive(Clone, Debug)]
 struct Doors;
 
-/// All turns have the same text, in `Debug` and in serde.
+/// A push or a pull of one door. All turns have the same text, in `Debug` and in serde.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 struct Turn {
     #[serde(skip)]
@@ -146,7 +146,7 @@ fn the_alternative_that_was_taken_is_the_one_marked() {
         assert_eq!(taken[0].token, harness.steps[index + 1].token);
     }
     let last = harness.alternatives[3].iter().find(|offer| offer.taken).unwrap();
-    assert_eq!(last.breaks, ["last"], "not another push, which leads to the same state");
+    assert_eq!(last.breaks, ["last"], "another push leads to the same state, but violates nothing");
 }
 
 #[test]
@@ -200,7 +200,7 @@ fn random_runs_and_searches_write_traces_that_replay() {
     for (check, stem) in [(Check::from(search), "search"), (Check::from(sampling), "sampling")] {
         for result in check.run(&context, stem).results.iter().filter(|result| result.property != "coverage")
         {
-            let trace = Trace::load(result.trace.as_ref().expect("it is broken")).unwrap();
+            let trace = Trace::load(result.trace.as_ref().expect("the claim is violated")).unwrap();
             assert_eq!(result.trace_steps, Some(2), "{result:?}");
             check.live().unwrap().verify(&trace).unwrap();
         }
@@ -208,7 +208,7 @@ fn random_runs_and_searches_write_traces_that_replay() {
 }
 
 #[test]
-fn steps_of_a_long_run_have_unique_names() {
+fn a_long_run_without_alternatives_still_identifies_its_actions() {
     /// Counts with either hand; both actions have the same text.
     struct Hands;
     impl Model for Hands {
@@ -242,11 +242,10 @@ fn steps_of_a_long_run_have_unique_names() {
         run.steps.push((turn, next));
     }
     let trace = Recorder::new(&Hands, Form::serde()).trace(&run.init, &run.steps, CheckInfo::default());
-    assert!(trace.harness.as_ref().unwrap().alternatives.is_empty(), "it is too long for them");
+    assert!(trace.harness.as_ref().unwrap().alternatives.is_empty(), "a long run records no alternatives");
     quorate::trace::verify(&Hands, &Form::serde(), &trace).unwrap();
 }
 
-/// Initial states with the same text.
 #[test]
 fn initial_states_with_the_same_text_are_distinguished() {
     #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -277,7 +276,7 @@ fn initial_states_with_the_same_text_are_distinguished() {
             Kind("show")
         }
         fn claims(&self, claims: &mut Claims<Self>) {
-            claims.always("low", "it is low", |_, state| state.shown < 3);
+            claims.always("low", "the shown number is below 3", |_, state| state.shown < 3);
         }
     }
     let found = quorate::engine::search(&Secrets, &quorate::engine::Options::single());
@@ -287,9 +286,9 @@ fn initial_states_with_the_same_text_are_distinguished() {
     quorate::trace::verify(&Secrets, &Form::serde(), &trace).unwrap();
 }
 
-/// Part of a run may not replay, if the model does not find an action of one run in another.
+/// Shrinking replays subsets of a run, which fails if [`Spec::again`] wrongly reports an action as not enabled.
 #[test]
-fn a_run_whose_parts_do_not_replay_is_not_shortened() {
+fn a_run_is_left_unchanged_if_no_subset_reproduces_the_violation() {
     struct Sealed;
     impl Model for Sealed {
         type State = Pulled;
@@ -312,7 +311,7 @@ fn a_run_whose_parts_do_not_replay_is_not_shortened() {
             Doors.kind(turn)
         }
         fn again(&self, _: &Pulled, turn: &Turn) -> Counterpart<Turn> {
-            // The second pull at the last door, which opens it, is not found again.
+            // Pulls of the last door, which the violation needs, are reported as not enabled.
             if turn.door == 2 && turn.pulls { Counterpart::Gone } else { Counterpart::Here(*turn) }
         }
         fn claims(&self, claims: &mut Claims<Self>) {

@@ -116,12 +116,12 @@ impl Spec for Touchy {
 
     fn claims(&self, claims: &mut Claims<Self>) {
         assert_ne!(self.0, At::ListingClaims, "no claims");
-        claims.always("small", "it is small", small);
-        claims.always_step("up", "it goes up", |model, _, _, after| {
+        claims.always("small", "the count is small", small);
+        claims.always_step("up", "the count increases", |model, _, _, after| {
             model.at(At::StepClaim, after.n);
             true
         });
-        claims.at_end("end", "it ends", |model, count| {
+        claims.at_end("end", "the run ends", |model, count| {
             model.at(At::EndClaim, count.n);
             true
         });
@@ -177,7 +177,7 @@ pub(crate) fn no_panic<'o>(outcome: &'o Outcome, name: &str) -> &'o PropertyResu
 }
 
 #[test]
-fn a_panic_names_its_action_if_it_has_one() {
+fn a_panic_during_a_step_names_the_action() {
     for (at, has_one) in [(At::Next, true), (At::StepClaim, true), (At::Claim, false), (At::EndClaim, false)]
     {
         for check in [sampling(at), Search::new("toy", "touchy", Touchy(at), Form::serde()).into()] {
@@ -211,7 +211,7 @@ fn a_panic_in_a_random_run_is_a_finding_wherever_it_comes_from() {
             _ => {
                 assert!(sentence.starts_with("seed "), "{name}: {sentence}");
                 assert!(sentence.contains(&format!("{name} at ")), "{name}: {sentence}");
-                assert!(result.trace_steps <= Some(3), "it is shortened: {sentence}");
+                assert!(result.trace_steps <= Some(3), "the run must be shortened: {sentence}");
                 assert!(result.trace.is_some(), "{name}: {sentence}");
             }
         }
@@ -229,10 +229,11 @@ fn a_panic_in_a_search_is_a_finding_wherever_it_comes_from() {
 }
 
 #[test]
-fn a_panic_in_the_remarks_after_a_check_is_a_finding() {
+fn a_panic_in_the_after_callback_fails_the_check() {
     let search = Search::new("toy", "touchy", Touchy(At::Nowhere), Form::serde());
     let outcome = run(&Check::from(search.after(|_| panic!("nothing to say"))), "after");
-    let unmet = |result: &PropertyResult| format!("{:?}", result.judgement).contains("panic: nothing to say");
+    let unmet =
+        |result: &PropertyResult| format!("{:?}", result.judgement).contains("panicked: nothing to say");
     assert!(outcome.results.iter().any(unmet), "{:?}", outcome.results);
     let sampling = Sampling::new("toy", "touchy", Touchy(At::Nowhere), Form::serde())
         .seeds(0..9)
@@ -241,7 +242,7 @@ fn a_panic_in_the_remarks_after_a_check_is_a_finding() {
         .after(|_| panic!("nothing to say"));
     let outcome = run(&Check::from(sampling.scope("after", "")), "after");
     let sentence = outcome.results[0].sentence.as_deref().unwrap();
-    assert!(sentence.contains("panic: nothing to say"), "{sentence}");
+    assert!(sentence.contains("panicked: nothing to say"), "{sentence}");
     assert_ne!(outcome.results[0].judgement, Judgement::Met);
 }
 
@@ -253,12 +254,13 @@ fn a_panic_in_an_induction_is_a_finding() {
     });
     let outcome = run(&inductive.typed(small).into(), "induction");
     let sentence = no_panic(&outcome, "induction").sentence.clone().unwrap();
-    assert!(sentence.contains("in state 3 of those enumerated: Next at 3"), "{sentence}");
+    assert!(sentence.contains("in enumerated state 3: Next at 3"), "{sentence}");
 }
 
 #[test]
 fn a_panic_in_a_custom_check_is_a_finding() {
-    let listed = Property { id: "own".to_owned(), text: "it is".to_owned(), expect: Expect::Holds };
+    let listed =
+        Property { id: "own".to_owned(), text: "a custom property".to_owned(), expect: Expect::Holds };
     let check =
         Check::custom(Identity::new("toy", "custom", "touchy"), vec![listed], |_, _| panic!("not made"));
     let outcome = run(&check, "own");
@@ -268,7 +270,7 @@ fn a_panic_in_a_custom_check_is_a_finding() {
 }
 
 #[test]
-fn random_runs_and_choices_name_the_seed_of_a_panic() {
+fn random_runs_and_proptest_report_the_seed_of_a_panic() {
     let sampled =
         std::panic::catch_unwind(|| random_runs(&Touchy(At::Next), &Plan { seeds: 7..9, steps: 9 }));
     let message = *sampled.err().unwrap().downcast::<String>().unwrap();
@@ -306,7 +308,7 @@ impl Foreign for Bomb {
         Kind("tick")
     }
     fn claims(&self, claims: &mut Claims<Replayed<Self>>) {
-        claims.always("quiet", "it is quiet", |_, past| *past.projection() < 9);
+        claims.always("quiet", "there are fewer than 9 ticks", |_, past| *past.projection() < 9);
     }
 }
 

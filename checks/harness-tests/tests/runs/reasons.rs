@@ -53,7 +53,7 @@ fn agree(_: &Learners, state: &State) -> bool {
     !matches!(state.learned, [Some(one), Some(other)] if one != other)
 }
 
-/// The same, with the values on which it rests.
+/// Like [`agree`], with a reason that names the two values.
 fn explained(model: &Learners, state: &State) -> Result<(), Reason> {
     let reason = || Reason::new("the learners disagree").rests_on("learned.0").rests_on("learned.1");
     if agree(model, state) { Ok(()) } else { Err(reason()) }
@@ -117,7 +117,7 @@ fn evidence(trace: &Trace) -> Vec<(&str, &str, usize)> {
 }
 
 #[test]
-fn the_values_of_a_claim_that_gives_no_reason_are_found_by_replay() {
+fn evidence_for_a_claim_without_a_reason_is_inferred_by_replay() {
     let (trace, problems) = recorded(&RUN, "silent");
     assert_eq!(evidence(&trace), [("learned.0", "1", 2), ("learned.1", "2", 5)]);
     let needed: Vec<usize> = (0..)
@@ -143,7 +143,7 @@ fn an_element_of_a_set_is_evidence_by_itself() {
 }
 
 #[test]
-fn a_claim_names_its_reason_and_its_values() {
+fn a_claims_own_reason_and_values_are_used() {
     let (trace, problems) = recorded(&RUN, "explained");
     assert_eq!(evidence(&trace), [("learned.0", "1", 2), ("learned.1", "2", 5)]);
     assert!(trace.description.ends_with(": the learners disagree"), "{}", trace.description);
@@ -153,11 +153,11 @@ fn a_claim_names_its_reason_and_its_values() {
 #[test]
 fn a_path_that_the_state_does_not_have_is_reported() {
     let (_, problems) = recorded(&RUN, "lost");
-    assert_eq!(problems, ["lost rests on lerned, which the state does not have"]);
+    assert_eq!(problems, ["the reason of lost names the variable lerned, which the state does not have"]);
 }
 
 #[test]
-fn invented_evidence_does_not_verify() {
+fn tampered_evidence_does_not_verify() {
     let (mut trace, _) = recorded(&RUN, "silent");
     let verify = |trace: &Trace| quorate::trace::verify(&Learners, &Form::serde(), trace);
     verify(&trace).unwrap();

@@ -1,20 +1,30 @@
-//! The command line's arguments.
+//! Command-line arguments and help text.
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use quorate_spec::Tier;
 use std::ops::Range;
 use std::path::PathBuf;
 
-/// Exit codes, as `--help` lists them.
-pub(super) const EXIT_CODES: &str = "\
+/// The text below the list of commands in `--help`: examples and exit codes.
+pub(super) fn after_help(program: &str) -> String {
+    format!(
+        "\
+Examples:
+  {program} list                  list the protocols and their checks
+  {program} check --quick         run the fast checks
+  {program} check PROTOCOL -v     check one protocol and print every result
+  {program} explore               open the resulting traces in a browser
+
 Exit codes:
-  0  every expectation is met; `replay` only shows the trace of `test::complete`
-  1  an expectation is not met, or a trace does not replay
-  2  bad usage, an unknown name, or a file that cannot be used
-  3  interrupted, or cut where complete was meant";
+  0  every result is as expected
+  1  a result is not as expected, or a trace does not replay
+  2  invalid usage, an unknown name, or a file that cannot be read or written
+  3  undecided: the run was interrupted, a limit cut a search short, or --seeds gave too few seeds"
+    )
+}
 
 #[derive(Parser, Debug)]
-#[command(version, after_help = EXIT_CODES, disable_help_subcommand = true)]
+#[command(version, disable_help_subcommand = true)]
 pub(super) struct Cli {
     #[command(subcommand)]
     pub(super) command: Command,
@@ -22,79 +32,79 @@ pub(super) struct Cli {
 
 #[derive(Subcommand, Debug)]
 pub(super) enum Command {
-    /// Run the checks of all protocols, or of those named
+    /// Run checks and compare each result with the expected one
     Check(CheckArgs),
-    /// List the protocols, their checks, and the expected results
+    /// List the protocols, their checks and the expected results
     List {
-        /// Only these protocols
+        /// List only these protocols [default: all]
         protocols: Vec<String>,
-        /// Only this property, by its id or by words of its sentence: what it says, where it is checked, and the
-        /// lines of production code on which it rests
+        /// Describe one property: where it is defined and checked, and which production code it depends on.
+        /// Takes the property's id or words from its description
         #[arg(long, value_name = "ID")]
         property: Option<String>,
     },
-    /// Show a trace step by step, replaying it in its model
+    /// Print a trace step by step, and replay it against its model
     Replay {
-        /// A trace file, or the id of one in the traces folder
+        /// A trace file, or the name or id of a trace in the traces folder
         trace: String,
-        /// The folder in which traces are looked up by id
+        /// The folder in which to look up trace names and ids
         #[arg(long, value_name = "DIR", default_value = crate::registry::TRACES)]
         traces: PathBuf,
     },
     /// Verify, shorten or export traces
     #[command(subcommand)]
     Trace(TraceCommand),
-    /// Run the checks of known defects, which takes minutes, and show which check detects which defect
+    /// Show which check detects which known defect (runs those checks; may take minutes)
     #[command(alias = "report")]
     Defects(DefectsArgs),
-    /// Start the explorer: look at traces, and step through models, in the browser
+    /// Browse traces and step through models in a web browser
     Explore(ExploreArgs),
 }
 
 #[derive(Args, Debug)]
 pub(super) struct CheckArgs {
-    /// Only these protocols
+    /// Check only these protocols [default: all]
     pub(super) protocols: Vec<String>,
-    /// Only this property, by its id
+    /// Check only the property with this id; `list` shows the ids
     #[arg(long, value_name = "ID")]
     pub(super) property: Option<String>,
-    /// Only the checks of this scope, by its whole name; that of a planted defect is `p01-duel`
+    /// Run only the checks of the scope with this name; `list` shows the names
     #[arg(long, value_name = "NAME")]
     pub(super) scope: Option<String>,
-    /// Only the checks that make random runs, with these seeds instead of their own
+    /// Run only the randomized checks, with these seeds (TO is exclusive)
     #[arg(long, value_name = "FROM..TO", value_parser = seeds)]
     pub(super) seeds: Option<Range<u64>>,
-    /// Print a line for each property. Without this, the results of more than 20 checks are summed up by model
+    /// Print one line per property; by default, more than 20 checks are summarized by model
     #[arg(long, short)]
     pub(super) verbose: bool,
-    /// Run only the quick tier: the checks that take about a second or less
+    /// Run only the quick tier: checks that take about a second or less
     #[arg(long, conflicts_with = "deep")]
     pub(super) quick: bool,
-    /// Also run the deep tier: larger scopes, whose searches may be cut, which is reported
+    /// Also run the deep tier: larger scopes, whose searches may stop at a limit
     #[arg(long)]
     pub(super) deep: bool,
-    /// Cut searches and random runs before this process uses this many gigabytes
+    /// Memory limit for the process; a check that would exceed it is cut short
     #[arg(long, value_name = "GB", default_value_t = 8.0, value_parser = gigabytes)]
     pub(super) memory: f64,
-    /// Threads for all checks together [default: all cores]
+    /// Total number of worker threads [default: all cores]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
     pub(super) threads: Option<u16>,
-    /// Store whole states and compare them: slow, but detects a broken `Hash`
+    /// Compare whole states instead of their hashes: slow, but detects a faulty `Hash`
     #[arg(long)]
     pub(super) audit: bool,
-    /// Write one JSON object per property and line; `-` for standard output
+    /// Write the results as JSON Lines, one object per property; `-` for standard output
     #[arg(long, value_name = "PATH")]
     pub(super) json: Option<PathBuf>,
-    /// The folder for traces
+    /// The folder to which traces are written
     #[arg(long, value_name = "DIR", default_value = crate::registry::TRACES)]
     pub(super) traces: PathBuf,
-    /// Show progress on standard error, if it is a terminal
+    /// When to show search progress on standard error
     #[arg(long, value_enum, default_value_t = Progress::Auto)]
     pub(super) progress: Progress,
 }
 
 impl CheckArgs {
-    /// The last tier that runs.
+    /// The highest tier to run.
     pub(super) fn tier(&self) -> Tier {
         match (self.quick, self.deep) {
             (true, _) => Tier::Quick,
@@ -106,33 +116,33 @@ impl CheckArgs {
 
 /// Parses `FROM..TO`.
 fn seeds(text: &str) -> Result<Range<u64>, String> {
-    let form = "seeds are FROM..TO, two whole numbers, TO not among them: 300..400";
+    let form = "expected FROM..TO, two integers with TO exclusive, such as 300..400";
     let (from, to) = text.split_once("..").ok_or(form)?;
     let number = |text: &str| text.parse().map_err(|error| format!("{text:?}: {error}; {form}"));
     let (from, to): (u64, u64) = (number(from)?, number(to)?);
     if from >= to {
-        return Err(format!("there is no seed from {from} to below {to}; {form}"));
+        return Err(format!("the range {from}..{to} is empty; {form}"));
     }
     Ok(from..to)
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum Progress {
-    /// On a terminal
+    /// Only if standard error is a terminal
     Auto,
-    /// Not at all
+    /// Never
     Never,
 }
 
 #[derive(Subcommand, Debug)]
 pub(super) enum TraceCommand {
-    /// Replay traces and compare all of their contents
+    /// Replay traces and check that everything in the files matches the model
     Verify {
         /// Trace files
         #[arg(required = true)]
         traces: Vec<PathBuf>,
     },
-    /// Write a trace as a page (.html), a Rust test (.rs) or Markdown (.md)
+    /// Export a trace as a web page (.html), a Rust test (.rs), Markdown (.md) or ITF (.json)
     Export {
         /// A trace file
         trace: PathBuf,
@@ -140,7 +150,7 @@ pub(super) enum TraceCommand {
         #[arg(short, long, value_name = "FILE")]
         output: PathBuf,
     },
-    /// Drop the steps that the finding does not need
+    /// Shorten a trace by removing the steps that are not needed to reproduce it
     #[command(visible_alias = "shorten")]
     Minimise {
         /// A trace file
@@ -148,27 +158,28 @@ pub(super) enum TraceCommand {
         /// The file to write
         #[arg(short, long, value_name = "FILE")]
         output: PathBuf,
-        /// Also search this many states for a shorter run
-        #[arg(long, default_value_t = 100_000)]
+        /// Also search up to this many states for a shorter run; 0 disables the search
+        #[arg(long, value_name = "N", default_value_t = 100_000)]
         states: u64,
     },
 }
 
 #[derive(Args, Debug)]
 pub(super) struct DefectsArgs {
-    /// The folder for traces; the table is written next to it, to `defects.json`
+    /// The folder to which traces are written; the table goes to `defects.json` next to it
     #[arg(long, value_name = "DIR", default_value = crate::registry::TRACES)]
     pub(super) traces: PathBuf,
 }
 
 #[derive(Args, Debug)]
 pub(super) struct ExploreArgs {
-    /// A trace, a folder of traces, a protocol or a model [default: target/quorate/traces]
+    /// A trace file, a folder of traces, a protocol or a model [default: target/quorate/traces]
+    #[arg(value_name = "TARGET")]
     pub(super) what: Option<String>,
-    /// The port on the loopback interface; 0 takes a free one
+    /// The port to listen on (loopback only); 0 picks a free port
     #[arg(long, default_value_t = 7777)]
     pub(super) port: u16,
-    /// Serve stateright's own Explorer over the model, or that of a trace, instead
+    /// Open the model, or the trace's model, in stateright's Explorer instead
     #[arg(long)]
     pub(super) stateright: bool,
 }
@@ -183,9 +194,9 @@ mod tests {
     use super::seeds;
 
     #[test]
-    fn a_range_of_seeds_that_is_refused_says_why() {
+    fn an_invalid_seed_range_is_rejected_with_the_reason() {
         let problem = |range: &str| seeds(range).unwrap_err();
-        assert!(problem("9..5").contains("there is no seed from 9 to below 5"), "{}", problem("9..5"));
+        assert!(problem("9..5").contains("the range 9..5 is empty"), "{}", problem("9..5"));
         assert!(problem("a..5").contains("\"a\""), "{}", problem("a..5"));
         assert!(problem("5").contains("FROM..TO"), "{}", problem("5"));
         assert_eq!(seeds("3592..3593"), Ok(3592..3593));

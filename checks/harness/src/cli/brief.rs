@@ -1,4 +1,4 @@
-//! The short form of many results: a heading for each protocol, and below it a line for each model and for each part of the
+//! The summary table for many checks: a heading per protocol, then one row per model and one per piece of
 //! production code.
 
 use super::paint::Paint;
@@ -9,28 +9,28 @@ use std::collections::BTreeMap;
 /// The protocol, the model, and whether the checks run production code.
 type Name = (String, String, bool);
 
-/// The results of the checks of a model so far.
+/// The running totals of one row.
 #[derive(Default)]
 struct Sum {
-    /// The checks that are still to come.
+    /// The number of checks that have not reported yet.
     left: usize,
-    /// The number of properties with each kind of result: see [`HEADS`].
+    /// The number of properties in each column of [`HEADS`].
     counts: [usize; 4],
     states: u64,
     seconds: f64,
     is_met: bool,
-    /// A search was cut, so a property holds only as far as it went.
+    /// Whether a search was cut short, so that some property holds only in the states searched.
     is_cut: bool,
 }
 
-/// The heads of the columns.
+/// The column headers.
 const HEADS: [&str; 4] = ["hold", "refuted", "reached", "sampled"];
 
 /// The labels of the two kinds of rows.
 const MODEL: &str = "model";
 const CODE: &str = "production code";
 
-/// The sums of all models.
+/// The summary table, filled in as checks finish.
 pub(super) struct Brief {
     sums: BTreeMap<Name, Sum>,
     width: usize,
@@ -44,7 +44,7 @@ fn name(check: &Check) -> Name {
 }
 
 impl Brief {
-    /// The sums of these checks, before any of them has run.
+    /// An empty table with the rows that these checks need.
     pub(super) fn of(checks: &[&Check]) -> Brief {
         let mut sums: BTreeMap<Name, Sum> = BTreeMap::new();
         for check in checks {
@@ -54,7 +54,7 @@ impl Brief {
         Brief { sums, width, protocol: None }
     }
 
-    /// The line above the others.
+    /// The header line.
     pub(super) fn head(&self, paint: Paint) -> String {
         let heads: String = HEADS.iter().map(|head| format!("{head:>9}")).collect();
         paint.faint(&format!(
@@ -77,7 +77,7 @@ impl Brief {
         Some(paint.strong(name) + &says.map_or_else(String::new, |says| paint.faint(&format!(": {says}"))))
     }
 
-    /// Takes the results of a check. Returns the line of its model after the last one.
+    /// Adds the results of a check to its row. Returns the formatted row once all of its checks have reported.
     pub(super) fn take(&mut self, check: &Check, results: &[PropertyResult], paint: Paint) -> Option<String> {
         let name = name(check);
         let sum = self.sums.get_mut(&name)?;
@@ -96,7 +96,7 @@ impl Brief {
             };
             sum.counts[column] += 1;
         }
-        // All results of a check have the numbers of its one search.
+        // All results of a check carry the statistics of the same search, so count them once.
         if let Some(result) = results.first() {
             sum.states += result.unique_states;
             sum.seconds += result.wall_seconds;

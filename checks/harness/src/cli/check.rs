@@ -6,7 +6,7 @@ use super::out::Out;
 use super::paint::Paint;
 use super::property::nearest;
 use super::text::{MANY, Totals, Widths, below, heading, line, name};
-use super::{Failure, fail, turns};
+use super::{Failure, fail, schedule};
 use crate::engine::{Limits, on_ctrl_c};
 use crate::plural::plural;
 use crate::registry::{Check, Conclusion, Context, Judgement, Registry};
@@ -27,13 +27,14 @@ pub(super) fn check(
     let (selected, left_out) = select(registry, args)?;
     let to_stdout = args.json.as_deref() == Some(Path::new("-"));
     let json = json_sink(args)?;
-    std::fs::create_dir_all(&args.traces)
-        .map_err(|error| fail(format!("the traces folder {}: {error}", args.traces.display())))?;
+    std::fs::create_dir_all(&args.traces).map_err(|error| {
+        fail(format!("cannot create the traces folder {}: {error}", args.traces.display()))
+    })?;
     let context = context(registry, args);
     if to_stdout {
         // The JSON goes to standard output, so the text goes to standard error.
         let mut stderr = std::io::stderr();
-        let totals = conduct(
+        let totals = run_and_print(
             registry,
             &selected,
             &context,
@@ -44,7 +45,7 @@ pub(super) fn check(
         )?;
         return Ok(totals.exit_code());
     }
-    let mut totals = conduct(registry, &selected, &context, json, out, paint, args.verbose)?;
+    let mut totals = run_and_print(registry, &selected, &context, json, out, paint, args.verbose)?;
     let is_whole = args.protocols.is_empty() && args.property.is_none() && args.scope.is_none();
     if is_whole && !args.quick && args.seeds.is_none() && !totals.interrupted {
         super::defects::save(registry, &totals.results, &args.traces)?;
@@ -55,7 +56,7 @@ pub(super) fn check(
     Ok(totals.exit_code())
 }
 
-/// What did not run, with the command that runs it: a line for each higher tier, and the checks of other programs.
+/// The lines under "Not run:": one per skipped tier, then those of [`Registry::omits`], each with its command.
 fn left_out_lines(registry: &Registry, left_out: &[&Check]) -> Vec<String> {
     let of_tier = |(tier, flag): (Tier, &str)| {
         let count = left_out.iter().filter(|check| check.tier() == tier).count();
@@ -67,7 +68,7 @@ fn left_out_lines(registry: &Registry, left_out: &[&Check]) -> Vec<String> {
 }
 
 /// Runs the selected checks, and prints their results in order.
-fn conduct(
+fn run_and_print(
     registry: &Registry,
     selected: &[&Check],
     context: &Context,
@@ -81,7 +82,7 @@ fn conduct(
     let widths = widths(selected, context);
     let begin = Instant::now();
     let mut totals = Totals::default();
-    let not_run = turns::run(registry, selected, context, |check, outcome| {
+    let not_run = schedule::run(registry, selected, context, |check, outcome| {
         if brief.is_none() {
             out.line("");
             heading(check, context.seeds.as_ref(), paint).into_iter().for_each(|text| out.line(text));
@@ -91,7 +92,7 @@ fn conduct(
         totals.checks += 1;
         totals.collision_odds += outcome.collision_odds;
         for result in &outcome.results {
-            // Expected results are summed up, unless their search was cut.
+            // The summary table covers expected results, except those of a search that was cut short.
             let is_plain = result.judgement == Judgement::Met
                 && !matches!(result.conclusion, Conclusion::Bounded { .. });
             if brief.is_none() || !is_plain {
@@ -103,10 +104,10 @@ fn conduct(
                 written.map_err(|error| fail(format!("--json: {error}")))?;
             }
         }
-        // A check that failed says how to repeat it.
+        // Print the remarks of a failed check even in a summary: they include the command that reproduces it.
         if brief.is_none() || outcome.results.iter().any(|result| result.judgement != Judgement::Met) {
-            let said = outcome.lines.iter().flat_map(|text| text.lines());
-            said.for_each(|text| out.line(paint.faint(&format!("      {text}"))));
+            let remarks = outcome.lines.iter().flat_map(|text| text.lines());
+            remarks.for_each(|text| out.line(paint.faint(&format!("      {text}"))));
         }
         let sum = brief.as_mut().and_then(|brief| brief.take(check, &outcome.results, paint));
         sum.into_iter().for_each(|text| out.line(text));
@@ -119,8 +120,8 @@ fn conduct(
     Ok(totals)
 }
 
-/// The selected checks, grouped by protocol, and those that only their tier excludes. If a selected name does not exist, the error
-/// lists the existing ones.
+/// Returns the selected checks, grouped by protocol, and the checks that are skipped only because of their
+/// tier. The error for an unknown name lists the known names.
 fn select<'a>(registry: &'a Registry, args: &CheckArgs) -> Result<(Vec<&'a Check>, Vec<&'a Check>), Failure> {
     super::known_protocols(registry, &args.protocols)?;
     let named: Vec<&Check> = registry.checks().iter().filter(|check| named(check, args)).collect();
@@ -142,9 +143,11 @@ fn select<'a>(registry: &'a Registry, args: &CheckArgs) -> Result<(Vec<&'a Check
     let (mut selected, left_out): (Vec<&Check>, _) =
         with_property.into_iter().partition(|check| check.tier() <= args.tier());
     if selected.is_empty() {
-        let how =
-            if left_out.iter().all(|check| check.is_deep()) { "under --deep" } else { "without --quick" };
-        return Err(fail(format!("the selected checks only run {how}")));
+        let problem = match left_out.iter().all(|check| check.is_deep()) {
+            true => "all selected checks are in the deep tier; run them with --deep",
+            false => "none of the selected checks is in the quick tier; run them without --quick",
+        };
+        return Err(fail(problem.to_owned()));
     }
     let protocols = registry.protocols();
     selected.sort_by_key(|check| protocols.iter().position(|known| known.name == check.identity().protocol));
@@ -166,14 +169,14 @@ fn in_scope<'a>(
         if checks.is_empty() {
             let known: BTreeSet<String> = named.iter().map(|check| scope(check)).collect();
             let known: Vec<String> = known.into_iter().filter(|name| !name.is_empty()).collect();
-            return Err(fail(format!("there is no scope {wanted}; known are {}", known.join(", "))));
+            return Err(fail(format!("unknown scope {wanted}; expected one of {}", known.join(", "))));
         }
     }
     if args.seeds.is_some() {
         checks.retain(|check| check.is_sampled());
         if checks.is_empty() {
             return Err(fail(
-                "--seeds: none of the checks selected makes random runs; lockstep keeps its own seeds"
+                "--seeds needs a randomized check, and none is selected; lockstep tests use fixed seeds"
                     .to_owned(),
             ));
         }
@@ -210,8 +213,8 @@ fn context(registry: &Registry, args: &CheckArgs) -> Context {
     }
 }
 
-/// The number of bytes at which work is cut, so that the process stays within `gigabytes`: it still has to finish the
-/// current states and to write its findings.
+/// The memory use, in bytes, at which checks are stopped. It is below `gigabytes`, because the process still
+/// has to finish the current states and write its traces.
 fn cut_at(gigabytes: f64) -> u64 {
     (gigabytes * 1e9) as u64 / 8 * 7
 }

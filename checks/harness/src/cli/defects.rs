@@ -1,28 +1,28 @@
-//! `defects`: a matrix of known defects and layers, which shows the checks that detect each defect and those that cannot.
+//! `defects`: a table that shows which checks detect each known defect, and which do not.
 
 use super::args::DefectsArgs;
 use super::out::Out;
 use super::paint::Paint;
 use super::text::Totals;
-use super::{Failure, fail, turns};
+use super::{Failure, fail, schedule};
 use crate::registry::{Check, Conclusion, Context, Expect, PropertyResult, Recorded, Registry};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, atomic::AtomicBool};
 
-/// The layer of defects in the registered models themselves: nothing was planted.
+/// The column for models that are wrong as written, without a planted defect.
 const AS_WRITTEN: &str = "as written";
 
-/// The layer of defects in source code, which were checked in separate runs.
+/// The column for mutants: defects patched into source code and checked in separate runs.
 const SOURCE: &str = "source";
 
-/// The matrix of defects and layers.
+/// The table: one row per defect, one column ("layer") per model in which defects are planted.
 #[derive(Serialize)]
 struct Matrix {
     title: String,
     says: String,
-    /// The layers, in the registry's order.
+    /// The columns, in registration order.
     layers: Vec<String>,
     defects: Vec<Defect>,
 }
@@ -39,23 +39,23 @@ struct Defect {
 /// The result of one check for one defect.
 #[derive(Serialize)]
 struct Found {
-    /// `caught`; `escapes`, if the check is not expected to detect the defect; `missed`.
+    /// `caught`, `missed`, or `escapes` if the check is not expected to detect the defect.
     verdict: &'static str,
-    /// The properties that fail, that of the shortest run first; or the properties that hold in spite of the defect.
+    /// The violated properties, shortest counterexample first. If there are none, the properties that hold.
     properties: Vec<String>,
     scope: String,
-    /// The bounds of the scope, if no check of this run states them.
+    /// The bounds of the scope. Set only for mutants, whose checks are not part of this run.
     #[serde(skip_serializing_if = "Option::is_none")]
     bounds: Option<String>,
-    /// The length of the shortest run.
+    /// The length of the shortest counterexample.
     #[serde(skip_serializing_if = "Option::is_none")]
     steps: Option<usize>,
-    /// The file name of the shortest run.
+    /// The file name of the shortest counterexample's trace.
     #[serde(skip_serializing_if = "Option::is_none")]
     file: Option<String>,
 }
 
-/// The file of the matrix that belongs to a folder of traces: next to the folder.
+/// The path of `defects.json`, which is next to the traces folder.
 pub(super) fn file(traces: &Path) -> PathBuf {
     traces.with_file_name("defects.json")
 }
@@ -74,28 +74,29 @@ pub(super) fn defects(
         interrupt: Some(interrupt),
         ..Context::default()
     };
-    std::fs::create_dir_all(&args.traces)
-        .map_err(|error| fail(format!("the traces folder {}: {error}", args.traces.display())))?;
+    std::fs::create_dir_all(&args.traces).map_err(|error| {
+        fail(format!("cannot create the traces folder {}: {error}", args.traces.display()))
+    })?;
     let about_a_defect = |check: &&Check| !check.is_deep() && is_about_a_defect(check);
     let checks: Vec<&Check> = registry.checks().iter().filter(about_a_defect).collect();
     let mut results = Vec::new();
-    let not_run = turns::run(registry, &checks, &context, |_, outcome| {
+    let not_run = schedule::run(registry, &checks, &context, |_, outcome| {
         results.extend(outcome.results);
         Ok(())
     })?;
-    // A check that was cut has found nothing yet, and would be shown as one that misses its defect.
+    // An interrupted check would wrongly appear to have missed its defect.
     if not_run > 0 || context.is_interrupted() {
-        out.line("Interrupted: the table of defects stays as it was.");
+        out.line("Interrupted: the table of defects was not updated.");
         return Ok(3);
     }
     let matrix = matrix(registry, &results);
     if matrix.defects.is_empty() {
-        return Err(fail("no check expects a defect: there is nothing to show".to_owned()));
+        return Err(fail("there are no known defects: no registered check expects a violation".to_owned()));
     }
     print(&matrix, out, paint);
     let file = file(&args.traces);
     write(&matrix, &file)?;
-    out.line(format!("Written to {}: `{} explore` shows it.", file.display(), registry.program()));
+    out.line(format!("Wrote {}; view it with `{} explore`.", file.display(), registry.program()));
     Ok(Totals { results, ..Totals::default() }.exit_code())
 }
 
@@ -122,9 +123,9 @@ fn is_about_a_defect(check: &Check) -> bool {
 fn matrix(registry: &Registry, results: &[PropertyResult]) -> Matrix {
     let mut matrix = Matrix {
         title: "Known defects".to_owned(),
-        says: "Known defects, and the checks that detect them: by which properties, in how many steps. \
-             A defect that a scope cannot show is checked too: it must escape there. Defects in source \
-             were checked when their table was made, and are not run again."
+        says: "Each known defect, with the checks that detect it, the violated properties and the length of \
+               the counterexample. If a scope is too small to expose a defect, the defect is expected to \
+               escape there. Results for source mutants are recorded from an earlier run."
             .to_owned(),
         layers: Vec::new(),
         defects: Vec::new(),
@@ -138,7 +139,7 @@ fn matrix(registry: &Registry, results: &[PropertyResult]) -> Matrix {
             continue;
         }
         let layer = if own.defect.is_some() { own.model.clone() } else { AS_WRITTEN.to_owned() };
-        // A model that is wrong as it was written is a defect itself.
+        // Without a planted defect, the model itself is the defect, so the row takes its name.
         let id = own.defect.as_ref().unwrap_or(&own.model).clone();
         if !matrix.layers.contains(&layer) {
             matrix.layers.push(layer.clone());
@@ -169,14 +170,14 @@ fn add_recorded(recorded: &[Recorded], matrix: &mut Matrix) {
 
 /// The result of one check: whether the defect was detected.
 fn found(results: &[&PropertyResult], scope: &str) -> Option<Found> {
-    let falls = |result: &&&PropertyResult| result.conclusion == Conclusion::Violated;
+    let is_violated = |result: &&&PropertyResult| result.conclusion == Conclusion::Violated;
     let expects = |result: &&&PropertyResult| matches!(result.expect, Expect::Violated { .. });
     let named = |results: Vec<&&PropertyResult>| -> Vec<String> {
         results.into_iter().map(|result| result.property.clone()).collect()
     };
-    let mut fallen: Vec<&&PropertyResult> = results.iter().filter(falls).collect();
-    fallen.sort_by_key(|result| result.trace_steps.unwrap_or(usize::MAX));
-    if let Some(shortest) = fallen.first() {
+    let mut violated: Vec<&&PropertyResult> = results.iter().filter(is_violated).collect();
+    violated.sort_by_key(|result| result.trace_steps.unwrap_or(usize::MAX));
+    if let Some(shortest) = violated.first() {
         let file = shortest.trace.as_ref().and_then(|path| path.file_name());
         return Some(Found {
             verdict: "caught",
@@ -184,7 +185,7 @@ fn found(results: &[&PropertyResult], scope: &str) -> Option<Found> {
             bounds: None,
             steps: shortest.trace_steps,
             file: file.map(|name| name.to_string_lossy().into_owned()),
-            properties: named(fallen),
+            properties: named(violated),
         });
     }
     let missed: Vec<&&PropertyResult> = results.iter().filter(expects).collect();
@@ -233,7 +234,7 @@ mod tests {
     use crate::registry::{Identity, Outcome, Property};
 
     #[test]
-    fn a_source_level_defect_has_its_own_layer_with_scope_and_bounds() {
+    fn a_mutant_is_listed_in_the_source_column_with_scope_and_bounds() {
         let mut registry = Registry::new("mine", "");
         let table = r#"[{ "id": "late", "what": "answers late", "scope": "duel", "bounds": "3 replicas",
                           "property": "refines", "steps": 6, "states": 7 }]"#;

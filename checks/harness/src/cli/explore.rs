@@ -33,18 +33,21 @@ pub(super) fn explore(registry: &Registry, args: &ExploreArgs, out: &mut Out<'_>
     let folder = if place.is_file() { place.parent().unwrap_or(Path::new("")) } else { &place };
     let defects = Some(super::defects::file(folder));
     if place.is_dir() {
-        out.line(format!("Reading the runs in {}…", place.display()));
+        out.line(format!("Reading the traces in {}…", place.display()));
     }
     let start = Start { place, port: args.port, defects };
     let ready = |server: &crate::explorer::Server<'_>| {
-        out.line(format!("Open {}{page} in a browser. Ctrl-C ends.", server.url()));
+        out.line(format!("Open {}{page} in a browser. Press Ctrl-C to stop.", server.url()));
     };
-    serve(registry, &start, ready)
-        .map_err(|error| fail(format!("port {}: {error}; `--port 0` takes a free one", args.port)))?;
+    serve(registry, &start, ready).map_err(|error| cannot_listen(args.port, &error))?;
     Ok(0)
 }
 
-/// The trace as one page that works offline.
+fn cannot_listen(port: u16, error: &std::io::Error) -> Failure {
+    fail(format!("cannot listen on port {port}: {error}; `--port 0` picks a free port"))
+}
+
+/// Renders the trace as a self-contained page that works offline.
 pub(super) fn page(registry: &Registry, trace: &Trace) -> String {
     crate::explorer::page(&with_test(registry, trace), MAX_PAGE_BYTES)
 }
@@ -69,7 +72,7 @@ fn subject<'r>(registry: &'r Registry, what: Option<&str>) -> Result<Subject<'r>
     let mut known: Vec<&str> = registry.models().map(|live| live.identity().model.as_str()).collect();
     known.dedup();
     Err(fail(format!(
-        "{what} is neither a file, a folder, a protocol nor a model; models are {}",
+        "expected a file, folder, protocol or model, got {what}; the models are {}",
         known.join(", ")
     )))
 }
@@ -91,14 +94,14 @@ fn stateright(
         Subject::Folder(_) => (None, String::new()),
     };
     let Some(live) = live else {
-        let what = "--stateright takes a protocol, a model, or a trace of a registered model";
+        let what = "--stateright expects a protocol, a model, or a trace of a registered model";
         return Err(fail(what.to_owned()));
     };
-    // stateright panics if the port is taken, and does not say which free one it took.
+    // Bind first: stateright panics if the port is in use, and does not report the port that 0 resolves to.
     let address = std::net::TcpListener::bind(("127.0.0.1", port))
         .and_then(|free| free.local_addr())
-        .map_err(|error| fail(format!("port {port}: {error}; `--port 0` takes a free one")))?;
-    out.line(format!("stateright's Explorer over {name}: http://{address}/. Ctrl-C ends."));
+        .map_err(|error| cannot_listen(port, &error))?;
+    out.line(format!("Open http://{address}/ for stateright's Explorer on {name}. Press Ctrl-C to stop."));
     live.serve_stateright(address);
     Ok(0)
 }

@@ -1,4 +1,4 @@
-//! `list`: lists the checks. `property` has what is known of one property.
+//! `list`: prints the registered checks. `list --property` is in `property.rs`.
 
 use super::Failure;
 use super::out::Out;
@@ -24,10 +24,9 @@ pub(super) fn list(
         }
     }
     out.line("");
-    out.line(format!(
-        "`{program} check [PROTOCOL…] [--property ID] [--quick | --deep]` runs them, `{program} explore MODEL` steps through a model.",
-        program = registry.program()
-    ));
+    let program = registry.program();
+    out.line(format!("Run checks:           {program} check [PROTOCOL…] [--property ID] [--quick | --deep]"));
+    out.line(format!("Step through a model: {program} explore MODEL"));
     Ok(0)
 }
 
@@ -45,7 +44,7 @@ fn expectation(property: &Property) -> String {
         |steps: Option<u32>| steps.map_or(String::new(), |steps| format!(" in {}", plural(steps, "step")));
     match property.expect {
         Expect::Holds => String::new(),
-        Expect::Violated { steps } => format!(" (to be refuted{})", in_steps(steps)),
-        Expect::Reachable { steps } => format!(" (to be reached{})", in_steps(steps)),
+        Expect::Violated { steps } => format!(" (expected to be refuted{})", in_steps(steps)),
+        Expect::Reachable { steps } => format!(" (expected to be reached{})", in_steps(steps)),
     }
 }

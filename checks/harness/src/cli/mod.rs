@@ -1,4 +1,4 @@
-//! The command line of any registry: `check`, `list`, `replay`, `trace`, `defects`, `explore`.
+//! The command line for a [`Registry`]: `check`, `list`, `replay`, `trace`, `defects` and `explore`.
 //!
 //! ```no_run
 //! use quorate::prelude::*;
@@ -12,8 +12,15 @@
 //! }
 //! ```
 //!
-//! Exit codes: 0 if every expectation is met; 1 if one is not, or a trace does not replay; 2 for bad usage, an unknown
-//! name or an unusable file; 3 if interrupted, or if a check was cut that should have been complete.
+//! | exit code | meaning |
+//! |---|---|
+//! | 0 | every result is as expected |
+//! | 1 | a result is not as expected, or a trace does not replay |
+//! | 2 | invalid usage, an unknown name, or a file that cannot be read or written |
+//! | 3 | undecided: the run was interrupted, a limit cut a search short, or `--seeds` gave too few seeds |
+//!
+//! `replay` also exits with 0 for a trace that [`crate::test::complete`] wrote. It prints such a trace without
+//! replaying it, because only the test has the model.
 
 mod args;
 mod brief;
@@ -24,10 +31,10 @@ mod list;
 mod out;
 mod paint;
 mod property;
-mod renew;
+mod rerun;
+mod schedule;
 mod text;
 mod trace;
-mod turns;
 
 use crate::escape::visible;
 use crate::guard::caught;
@@ -53,7 +60,7 @@ pub fn main(registry: Registry) -> ExitCode {
     main_or(registry, &[])
 }
 
-/// As [`main`], with the `default` arguments if the process has none: `&["check", "--quick"]`.
+/// Like [`main`], but uses the `default` arguments, such as `&["check", "--quick"]`, if the process has none.
 pub fn main_or(mut registry: Registry, default: &[&str]) -> ExitCode {
     let mut arguments: Vec<OsString> = std::env::args_os().collect();
     if let Some(program) = arguments.first() {
@@ -74,9 +81,10 @@ pub fn main_or(mut registry: Registry, default: &[&str]) -> ExitCode {
     ExitCode::from(painted(&registry, arguments, &mut std::io::stdout(), Paint::for_stdout()))
 }
 
-/// Runs a command within this process, as a test of your own program may. `arguments` begin with the program's name. The output goes to
-/// `stdout`, with or without `colours`; errors, help and `--json -` go to the streams of the process. `check` and `defects` take
-/// over Ctrl-C for the process. Returns the exit code.
+/// Runs a command in this process and returns its exit code. Use it to test your own program.
+///
+/// `arguments` begin with the program's name. Output goes to `stdout`, coloured if `colours` is set. Errors, help
+/// and `--json -` go to the process's own streams. `check` and `defects` install a Ctrl-C handler.
 ///
 /// ```
 /// use quorate::prelude::*;
@@ -103,6 +111,7 @@ fn painted(registry: &Registry, arguments: Vec<OsString>, stdout: &mut dyn Write
     let program = registry.program();
     let name = std::path::Path::new(program).file_stem().and_then(|stem| stem.to_str()).unwrap_or(program);
     let command = Cli::command().name(name).bin_name(program).about(registry.about());
+    let command = command.after_help(args::after_help(program));
     let parsed = command.try_get_matches_from(arguments).and_then(|matches| Cli::from_arg_matches(&matches));
     let cli = match parsed {
         Ok(cli) => cli,
@@ -156,11 +165,10 @@ fn unknown_property<'c>(checks: impl IntoIterator<Item = &'c Check>, id: &str) -
     let known: BTreeSet<&str> = properties.map(|property| property.id.as_str()).collect();
     let known: Vec<&str> = known.into_iter().collect();
     fail(match known.is_empty() {
-        true => "there is nothing to check: no check is registered".to_owned(),
-        false => format!(
-            "there is no property {id}; known are {}. `list` says what each is about",
-            known.join(", ")
-        ),
+        true => "no checks are registered".to_owned(),
+        false => {
+            format!("unknown property {id}; expected one of {}. `list` describes them", known.join(", "))
+        }
     })
 }
 
@@ -168,7 +176,9 @@ fn unknown_property<'c>(checks: impl IntoIterator<Item = &'c Check>, id: &str) -
 fn known_protocols(registry: &Registry, named: &[String]) -> Result<(), Failure> {
     let known: Vec<&str> = registry.protocols().iter().map(|protocol| protocol.name.as_str()).collect();
     match named.iter().find(|name| !known.contains(&name.as_str())) {
-        Some(unknown) => Err(fail(format!("there is no protocol {unknown}; known are {}", known.join(", ")))),
+        Some(unknown) => {
+            Err(fail(format!("unknown protocol {unknown}; expected one of {}", known.join(", "))))
+        }
         None => Ok(()),
     }
 }

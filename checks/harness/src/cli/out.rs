@@ -17,7 +17,7 @@ impl<'a> Out<'a> {
         Out { to, paint, closed: false }
     }
 
-    /// Prints one line; `text` may contain anything. Once the pipe is closed, nothing more is written.
+    /// Prints one line, with control characters escaped. Does nothing once the pipe is closed.
     pub(super) fn line(&mut self, text: impl AsRef<str>) {
         if !self.closed {
             let shown = self.paint.shown(text.as_ref());

@@ -4,8 +4,8 @@ use crate::escape::visible;
 use anstyle::{AnsiColor, Style};
 use std::io::IsTerminal;
 
-/// Marks for styles inside a line, which [`Paint::shown`] converts to colours. These code points are not characters, so
-/// no text contains them.
+/// Style markers inside a line, which [`Paint::shown`] converts to colours. They are Unicode noncharacters,
+/// so ordinary text does not contain them.
 const GOOD: char = '\u{fdd0}';
 const BAD: char = '\u{fdd1}';
 const WARN: char = '\u{fdd2}';
@@ -13,7 +13,7 @@ const FAINT: char = '\u{fdd3}';
 const STRONG: char = '\u{fdd4}';
 const RESET: char = '\u{fdd5}';
 
-/// The style that begins at `mark`. For [`RESET`], any style, because all end in the same way.
+/// The style that `mark` starts. [`RESET`] maps to an arbitrary style, because all share one reset sequence.
 fn style(mark: char) -> Option<Style> {
     Some(match mark {
         GOOD => AnsiColor::Green.on_default(),
@@ -54,7 +54,7 @@ impl Paint {
         if self.on { format!("{style}{}{RESET}", visible(text)) } else { text.to_owned() }
     }
 
-    /// A line as printed: marks become colours, everything else is escaped.
+    /// Renders a line for printing: markers become colours, and everything else is escaped.
     pub(super) fn shown(self, line: &str) -> String {
         if !self.on {
             return visible(line).into_owned();

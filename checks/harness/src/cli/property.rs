@@ -1,5 +1,5 @@
-//! `list --property`: what is known of one property. For each sentence that states it: where that is, how to see it broken, and
-//! the lines of production code that decide it.
+//! `list --property`: describes one property. For each wording of the property, it prints where that is
+//! defined, how to see it violated, and which lines of production code it depends on.
 
 use super::Failure;
 use super::out::Out;
@@ -10,25 +10,25 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-/// The facts about one sentence.
+/// What is known about one wording of a property.
 #[derive(Default)]
 struct Stated {
     /// The scopes of each model.
     scopes: BTreeMap<String, BTreeSet<String>>,
-    /// The names of these models alone.
+    /// The names of those models, without their protocol.
     models: BTreeSet<String>,
-    /// Where it is stated, and whether it is a model's there, and no claim about production code alone.
+    /// The source locations that define the property; `true` for a model's, `false` for one on production code.
     places: BTreeMap<String, bool>,
-    /// Where production code is mapped to a model that has it.
+    /// The source locations of the refinement mappings to models with this property.
     mappings: BTreeSet<String>,
-    /// Whether a search of production code has it.
+    /// Whether the property is checked on production code.
     runs_code: bool,
-    /// The first check in which a planted defect breaks it: the protocol, the scope, and where the model states it.
+    /// The first check whose planted defect violates the property: its protocol, scope and source location.
     broken: Option<(String, String, Option<String>)>,
 }
 
-/// Lists what a property says in each model, the checks that have it, and the defects in the source that endanger it.
-/// `wanted` is its id, or some words of what it says.
+/// Prints a property's wording in each model, the checks that evaluate it, and the mutants that violate it.
+/// `wanted` is the property's id, or words from its description.
 pub(super) fn list_property(
     registry: &Registry,
     protocols: &[String],
@@ -37,8 +37,8 @@ pub(super) fn list_property(
     paint: Paint,
 ) -> Result<u8, Failure> {
     super::known_protocols(registry, protocols)?;
-    let is_asked = |check: &&Check| protocols.is_empty() || protocols.contains(&check.identity().protocol);
-    let checks: Vec<&Check> = registry.checks().iter().filter(is_asked).collect();
+    let is_selected = |check: &&Check| protocols.is_empty() || protocols.contains(&check.identity().protocol);
+    let checks: Vec<&Check> = registry.checks().iter().filter(is_selected).collect();
     let properties: Vec<(&Check, Property)> =
         checks.iter().flat_map(|check| properties(check).into_iter().map(|own| (*check, own))).collect();
     let mut ids = named(&properties, wanted);
@@ -48,7 +48,7 @@ pub(super) fn list_property(
         let Some((id, _)) = near.first() else {
             return Err(super::unknown_property(checks.iter().copied(), wanted));
         };
-        out.line(not_quite(&properties, wanted, id));
+        out.line(partial_match_notice(&properties, wanted, id));
         ids.insert((*id).to_owned());
         let rest: BTreeSet<&str> = near.iter().take(6).map(|(other, _)| *other).collect();
         others.extend(rest.into_iter().filter(|other| !ids.contains(*other)));
@@ -57,27 +57,27 @@ pub(super) fn list_property(
     for (check, own) in properties.iter().filter(|(_, own)| ids.contains(&own.id)) {
         found.entry((&own.id, &own.text)).or_default().add(check, own);
     }
-    // First the sentence that sounds like the question.
+    // Put the wording that best matches the query first.
     let mut found: Vec<_> = found.into_iter().collect();
     found.sort_by_key(|((_, says), _)| Reverse(alike(wanted, says)));
     let mut shown = BTreeSet::new();
     for (at, ((id, says), stated)) in found.iter().enumerate() {
         if found[..at].iter().any(|((other, _), _)| other == id) {
-            out.line(format!("{id} of another model:"));
+            out.line(format!("{id} in another model:"));
         }
         stated.describe(registry.program(), (id, says), out, paint);
         let own = registry.recorded().iter().filter(|defect| rule(defect) == *id && stated.decides(defect));
         let own: Vec<&Recorded> = own.filter(|defect| shown.insert(&defect.id)).collect();
-        describe_defects("decided here, among other places:", says, own, out, paint);
+        describe_defects("depends on these lines of production code, among others:", says, own, out, paint);
     }
     for id in &ids {
         let rest = registry.recorded().iter();
         let rest = rest.filter(|defect| rule(defect) == id && !shown.contains(&defect.id)).collect();
-        describe_defects(&format!("{id} rests on these lines of production code:"), "", rest, out, paint);
+        describe_defects(&format!("{id} depends on these lines of production code:"), "", rest, out, paint);
     }
     out.line("");
     if !others.is_empty() {
-        out.line(format!("Some of the words are also in {}.", others.join(", ")));
+        out.line(format!("Other partial matches: {}.", others.join(", ")));
     }
     let (program, first) = (registry.program(), ids.first().map_or("", String::as_str));
     let refined = checks.iter().find(|check| {
@@ -88,26 +88,26 @@ pub(super) fn list_property(
     });
     if let Some(check) = refined.filter(|_| !found.iter().any(|(_, stated)| stated.runs_code)) {
         out.line(format!(
-            "Production code is held to it by `{REFINES}`: `{program} check {} --property {REFINES}`.",
+            "Production code inherits this property by refinement: `{program} check {} --property {REFINES}`.",
             check.identity().protocol
         ));
     }
     out.line(format!(
-        "`{program} check --property {first} -v` checks it in every scope, and prints the bounds."
+        "`{program} check --property {first} -v` checks this property and prints the bounds of each scope."
     ));
     Ok(0)
 }
 
-/// Says that no sentence has all of these words, and which of them are not in those of the nearest property.
-fn not_quite(properties: &[(&Check, Property)], wanted: &str, id: &str) -> String {
+/// The notice that no description contains every word of the query. It names the words that `id` lacks.
+fn partial_match_notice(properties: &[(&Check, Property)], wanted: &str, id: &str) -> String {
     let own = properties.iter().filter(|(_, own)| own.id == id);
     let known: Vec<String> = own.map(|(_, own)| own.text.to_lowercase()).collect();
     let is_missing = |word: &&str| !known.iter().any(|text| text.contains(&word.to_lowercase()));
     let missing: Vec<&str> = wanted.split_whitespace().filter(is_missing).collect();
     match missing.is_empty() {
-        true => format!("No sentence has all of these words. {id} has the most:"),
+        true => format!("No property matches every word. The closest is {id}:"),
         false => format!(
-            "No sentence has all of these words. {id} has the most, and not \"{}\":",
+            "No property matches every word. The closest is {id}, which lacks \"{}\":",
             missing.join(" ")
         ),
     }
@@ -128,7 +128,7 @@ fn properties(check: &Check) -> Vec<Property> {
     own
 }
 
-/// The properties with this id, or else those of which some sentence has all of these words.
+/// The id that equals `wanted`, or else the ids of the properties whose description contains all of its words.
 fn named(properties: &[(&Check, Property)], wanted: &str) -> BTreeSet<String> {
     let ids = |is_wanted: &dyn Fn(&Property) -> bool| -> BTreeSet<String> {
         properties.iter().filter(|(_, own)| is_wanted(own)).map(|(_, own)| own.id.clone()).collect()
@@ -160,33 +160,33 @@ impl Stated {
         self.models.insert(own.model.clone());
         let runs = if own.runs_code { "code" } else { "model" };
         let model = format!("{} {} ({runs})", own.protocol, own.model);
-        // A planted defect that is meant for another property says nothing about this one.
+        // Skip planted defects that target another property.
         if own.defect.is_none() || is_broken {
             self.scopes.entry(model).or_default().insert(scope(check));
         }
         self.mappings.extend(stated(check, REFINES).filter(|_| property.id != REFINES));
     }
 
-    /// Whether a model of this check's protocol has the sentence.
+    /// Whether a model of the protocol of `own` has this wording.
     fn is_of(&self, own: &crate::registry::Identity) -> bool {
         self.scopes.keys().any(|model| model.starts_with(&format!("{} ", own.protocol)))
     }
 
-    /// Whether the defect was found in a search of production code that has the sentence.
+    /// Whether the mutant was caught by a check of production code that has this wording.
     fn decides(&self, defect: &Recorded) -> bool {
         self.runs_code && self.models.iter().any(|model| defect.scope.starts_with(&format!("{model} ")))
     }
 
-    /// Prints the sentence: where it is stated, the checks that have it, and how to see it broken.
+    /// Prints the wording, where it is defined, the checks that evaluate it, and how to see it violated.
     fn describe(&self, program: &str, (id, says): (&str, &str), out: &mut Out<'_>, paint: Paint) {
         out.line(format!("{}  {says}", paint.strong(id)));
         for (place, is_of_a_model) in &self.places {
             let page = beside(place, "mod.rs").filter(|_| *is_of_a_model);
-            let model = page.map_or_else(String::new, |page| format!("; the model, step by step: {page}"));
-            out.line(paint.faint(&format!("    stated in {place}{model}")));
+            let model = page.map_or_else(String::new, |page| format!("; the model is explained in {page}"));
+            out.line(paint.faint(&format!("    defined in {place}{model}")));
         }
         for place in &self.mappings {
-            out.line(paint.faint(&format!("    the code is mapped to the model in {place}")));
+            out.line(paint.faint(&format!("    refinement mapping: {place}")));
         }
         for (model, scopes) in &self.scopes {
             let scopes: Vec<&str> = scopes.iter().map(String::as_str).collect();
@@ -197,38 +197,38 @@ impl Stated {
             let planted = planted.map(|file| line_with(&file, &format!("\"{scope}\"")));
             let planted = planted.map_or_else(String::new, |place| format!(" ({place})"));
             out.line(format!(
-                "    see a defect break it: `{program} check {protocol} --scope {scope}`{planted}"
+                "    see a planted defect violate it: `{program} check {protocol} --scope {scope}`{planted}"
             ));
         }
     }
 }
 
-/// The file and the line in which the model of a check states a property.
+/// The file and line at which the check's model defines a property.
 fn stated(check: &Check, id: &str) -> Option<String> {
     check.live()?.claims().into_iter().find(|claim| claim.id == id).map(|claim| claim.place)
 }
 
-/// The file of this name beside a place, or one folder above it: there a model explains its steps, and lists its defects. `None`
-/// if it is not here.
+/// Looks for the file `name` in the folder of `place` and in its parent, where a model keeps its `mod.rs` and
+/// `planted.rs`. Returns `None` if the file does not exist, as when the program runs outside the repository.
 fn beside(place: &str, name: &str) -> Option<String> {
     let folders = Path::new(place).ancestors().skip(1).take(2);
     let mut files = folders.map(|folder| folder.join(name));
     files.find(|file| file.is_file()).map(|file| file.display().to_string())
 }
 
-/// The error for words that no sentence has: the sentences that come closest, or all ids if none comes close.
+/// The error for a `--property` that is free text: it lists the closest matches, or all ids if there are none.
 pub(super) fn nearest(registry: &Registry, wanted: &str) -> Failure {
     let near = closest(registry.checks().iter().flat_map(Check::properties), wanted);
     let Some((first, _)) = near.first() else { return super::unknown_property(registry.checks(), wanted) };
     let sentences: Vec<String> = near.iter().take(3).map(|(id, text)| format!("{id} ({text})")).collect();
     super::fail(format!(
-        "`check` takes the id of a property; with these words: {}. Try `{} list --property {first}`",
+        "`check --property` expects an id; the closest matches are {}. Try `{} list --property {first}`",
         sentences.join(", "),
         registry.program()
     ))
 }
 
-/// The ids and sentences that share words with these, those with most in common first. A single word is no sentence.
+/// The ids and descriptions that share words with `wanted`, best match first. Empty for a single word.
 fn closest<'r>(properties: impl Iterator<Item = &'r Property>, wanted: &str) -> Vec<(&'r str, &'r str)> {
     let words = wanted.to_lowercase();
     let words: Vec<&str> = words.split_whitespace().filter(|word| word.len() > 3).collect();
@@ -245,7 +245,7 @@ fn closest<'r>(properties: impl Iterator<Item = &'r Property>, wanted: &str) -> 
     near.into_iter().map(|(_, id, text)| (id, text)).collect()
 }
 
-/// A file of the source with the numbers of the lines that read like this one, if the file is here.
+/// Formats `file` with the numbers of the lines that equal `line`, or alone if it has none or cannot be read.
 fn place(file: &str, line: &str) -> String {
     let text = std::fs::read_to_string(file).unwrap_or_default();
     let same = text.lines().enumerate().filter(|(_, other)| !line.is_empty() && other.trim() == line);
@@ -253,42 +253,42 @@ fn place(file: &str, line: &str) -> String {
     if numbers.is_empty() { file.to_owned() } else { format!("{file}:{}", numbers.join(" or ")) }
 }
 
-/// The scope of a check, with what a reader must know of it if it is not searched as it is, by default.
+/// The name of a check's scope, annotated if the check has a planted defect, is randomized or is deep.
 fn scope(check: &Check) -> String {
     let own = check.identity();
     let marks = [
         ("defect planted", own.defect.is_some()),
         ("random runs", check.is_sampled()),
-        ("under --deep", check.is_deep()),
+        ("needs --deep", check.is_deep()),
     ];
     let marks: Vec<&str> = marks.into_iter().filter_map(|(mark, is_so)| is_so.then_some(mark)).collect();
     if marks.is_empty() { own.scope.clone() } else { format!("{} ({})", own.scope, marks.join(", ")) }
 }
 
-/// The most defects that are shown for a sentence.
-const MOST_SHOWN: usize = 4;
+/// The maximum number of mutants shown per wording.
+const MAX_SHOWN: usize = 4;
 
-/// How many words of one text are in another one.
+/// The number of words of `one` that occur in `other`.
 fn alike(one: &str, other: &str) -> usize {
     let other = other.to_lowercase();
     one.to_lowercase().split_whitespace().filter(|word| other.contains(word)).count()
 }
 
-/// A file with the number of the first line that has this text, if one does.
+/// Formats `file` with the number of the first line that contains `text`, or alone if no line does.
 fn line_with(file: &str, text: &str) -> String {
     let source = std::fs::read_to_string(file).unwrap_or_default();
     let at = source.lines().position(|line| line.contains(text));
     at.map_or_else(|| file.to_owned(), |at| format!("{file}:{}", at + 1))
 }
 
-/// The claim that a defect endangers.
+/// The id of the property that a mutant targets.
 fn rule(defect: &Recorded) -> &str {
     defect.rule.as_deref().unwrap_or(&defect.property)
 }
 
-/// Defects in the source of production code: each shows a line on which the sentence `says` rests.
+/// Prints mutants of production code. Each points to a line on which the property `says` depends.
 fn describe_defects(title: &str, says: &str, mut defects: Vec<&Recorded>, out: &mut Out<'_>, paint: Paint) {
-    // First the lines that decide it: without them the claim itself falls, and soon; and the defect sounds like its opposite.
+    // Rank by relevance: direct violations first, then short counterexamples, then similar descriptions.
     let order = |defect: &&Recorded| {
         (rule(defect) != defect.property, defect.steps, Reverse(alike(&defect.what, says)))
     };
@@ -297,28 +297,28 @@ fn describe_defects(title: &str, says: &str, mut defects: Vec<&Recorded>, out: &
         return;
     }
     out.line(format!("    {title}"));
-    let more = defects.len().saturating_sub(MOST_SHOWN);
-    for defect in defects.into_iter().take(MOST_SHOWN) {
+    let more = defects.len().saturating_sub(MAX_SHOWN);
+    for defect in defects.into_iter().take(MAX_SHOWN) {
         let Recorded { id, what, file, line, patch, property, steps, scope, again, .. } = defect;
         out.line(format!("      {}", paint.strong(&place(file, line))));
         if !line.is_empty() {
             out.line(format!("          {line}"));
         }
-        let falls = match rule(defect) == *property {
-            true => format!("{property} falls"),
-            false => format!("`{property}` falls, since the code does what its model forbids,"),
+        let violation = match rule(defect) == *property {
+            true => format!("{property} is violated"),
+            false => format!("the code departs from its model: `{property}` is violated"),
         };
         out.line(paint.faint(&format!(
-            "          planted defect: {what}; {falls} in {} of `{scope}`",
+            "          mutant: {what}; {violation} after {} in `{scope}`",
             plural(steps, "step")
         )));
         let patch = if patch.is_empty() { id } else { patch };
-        let again = if again.is_empty() { String::new() } else { format!("see it: {again}  ") };
+        let again = if again.is_empty() { String::new() } else { format!("reproduce: {again}  ") };
         out.line(paint.faint(&format!("          {again}({patch})")));
     }
     if more > 0 {
-        let folder = "checks/kills/README.md";
-        let table = if Path::new(folder).is_file() { format!(": see {folder}") } else { String::new() };
+        let list = "checks/mutants.json";
+        let table = if Path::new(list).is_file() { format!(": see {list}") } else { String::new() };
         out.line(paint.faint(&format!("      and {more} more{table}")));
     }
 }
@@ -328,7 +328,7 @@ mod tests {
     use super::place;
 
     #[test]
-    fn a_line_that_stands_twice_gets_both_numbers() {
+    fn a_line_that_occurs_twice_gets_both_line_numbers() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("a.rs").display().to_string();
         std::fs::write(&file, "one\n  two\none\n").unwrap();

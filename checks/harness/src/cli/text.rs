@@ -1,5 +1,5 @@
-//! The text form of a check's results: one line per property, and a summary that needs no legend. With more than
-//! [`MANY`] checks and no `--verbose`, the expected results are summed up by `brief.rs` instead.
+//! Formats results as text: one line per property, then a summary. With more than [`MANY`] checks and no
+//! `--verbose`, `brief.rs` summarizes the expected results instead.
 
 use super::paint::Paint;
 use crate::plural::plural;
@@ -13,7 +13,7 @@ pub(super) struct Widths {
     pub(super) scope: usize,
 }
 
-/// With more checks than this, results are summed up.
+/// With more checks than this, results are summarized by model.
 pub(super) const MANY: usize = 20;
 
 /// The width of the verdict's column; it fits most verdicts.
@@ -24,7 +24,7 @@ pub(super) fn name(protocol: &str, model: &str, kind: &str) -> String {
     if kind == "exhaustive" { format!("{protocol} {model}") } else { format!("{protocol} {model} {kind}") }
 }
 
-/// The lines above the results of a check: what it is, and its bounds. `seeds` are those that replace its own.
+/// The lines above a check's results: its name and its bounds. `seeds`, if given, override the check's own.
 pub(super) fn heading(check: &Check, seeds: Option<&Range<u64>>, paint: Paint) -> Vec<String> {
     let own = check.identity();
     let says = if own.says.is_empty() { &own.scope } else { &own.says };
@@ -36,7 +36,7 @@ pub(super) fn heading(check: &Check, seeds: Option<&Range<u64>>, paint: Paint) -
     };
     let bounds: Vec<String> = own.bounds.iter().map(bound).collect();
     if !bounds.is_empty() {
-        lines.push(paint.faint(&format!("  within: {}", bounds.join(", "))));
+        lines.push(paint.faint(&format!("  bounds: {}", bounds.join(", "))));
     }
     lines
 }
@@ -65,7 +65,7 @@ pub(super) fn line(result: &PropertyResult, widths: &Widths, paint: Paint) -> St
     format!("{mark} {name}  {}  {verdict}  {scope}  {}", paint.strong(&property), paint.faint(&effort))
 }
 
-/// The lines below a result: the finding in one sentence, and its file.
+/// The lines below a result: the finding in one sentence, and its trace file.
 pub(super) fn below(result: &PropertyResult, paint: Paint) -> Vec<String> {
     let broken = matches!(result.conclusion, Conclusion::Violated);
     let unmet = !matches!(result.judgement, Judgement::Met);
@@ -100,12 +100,12 @@ fn verdict(result: &PropertyResult) -> String {
         }
         (Judgement::Unmet(reason), _) => format!("FAILED: {}", first(reason)),
         (Judgement::Cut(limit), Conclusion::Bounded { frontier, .. }) => {
-            format!("CUT at {limit}, {} open", grouped(*frontier))
+            format!("CUT at {limit}, {} unexplored", grouped(*frontier))
         }
         (Judgement::Cut(limit), _) => format!("CUT at {limit}"),
         (Judgement::Met, Conclusion::Complete) => "holds (complete)".to_owned(),
         (Judgement::Met, Conclusion::Bounded { limit, frontier }) => {
-            format!("bounded: {limit}, {} open", grouped(*frontier))
+            format!("bounded: {limit}, {} unexplored", grouped(*frontier))
         }
         (Judgement::Met, Conclusion::Sampled { seeds, .. }) => {
             format!("holds in {} (sampled)", plural(seeds, "random run"))
@@ -130,7 +130,7 @@ pub(super) struct Totals {
     pub(super) checks: usize,
     pub(super) results: Vec<PropertyResult>,
     pub(super) not_run: usize,
-    /// The checks that were not selected, each line with the command that runs them.
+    /// The lines under "Not run:", each with the command that runs the skipped checks.
     pub(super) left_out: Vec<String>,
     pub(super) seconds: f64,
     pub(super) collision_odds: f64,
@@ -138,7 +138,7 @@ pub(super) struct Totals {
 }
 
 impl Totals {
-    /// The exit code, as documented.
+    /// The exit code, as `--help` documents it.
     pub(super) fn exit_code(&self) -> u8 {
         let any = |test: fn(&Judgement) -> bool| self.results.iter().any(|result| test(&result.judgement));
         if any(|judgement| matches!(judgement, Judgement::Unmet(_))) {
@@ -161,7 +161,11 @@ impl Totals {
             |test: fn(&Conclusion) -> bool| self.count(|result| met(result) && test(&result.conclusion));
         let total = plural(self.results.len(), "property");
         let mut lines = vec![String::new()];
-        lines.push(format!("{total} of {}, in {}:", plural(self.checks, "check"), seconds(self.seconds)));
+        lines.push(format!(
+            "Ran {} in {}, covering {total}:",
+            plural(self.checks, "check"),
+            seconds(self.seconds)
+        ));
         let mut part = |count: usize, text: &str| {
             if count > 0 {
                 lines.push(format!("  {count:>4} {text}"));
@@ -169,29 +173,32 @@ impl Totals {
         };
         part(
             came(|c| matches!(c, Conclusion::Complete)),
-            "hold in every state that their scope can reach (complete)",
+            "hold in every reachable state of their scope (complete)",
         );
         part(
             came(|c| matches!(c, Conclusion::Violated)),
-            "refuted as expected: known defects, which a working check must find",
+            "refuted as expected: known defects that the checks must detect",
         );
-        part(came(|c| matches!(c, Conclusion::Reached)), "reached, as they must be");
+        part(
+            came(|c| matches!(c, Conclusion::Reached)),
+            "reached as expected: states and actions that must be reachable",
+        );
         part(
             came(|c| matches!(c, Conclusion::Sampled { .. })),
             "hold in random runs (sampled; not exhaustive)",
         );
         part(
             came(|c| matches!(c, Conclusion::Bounded { .. })),
-            "hold as far as the search went before it was cut (bounded; nothing is known beyond)",
+            "hold in the states searched before a limit was hit (bounded; nothing is known beyond)",
         );
         part(
             self.count(|result| matches!(result.judgement, Judgement::Cut(_))),
-            "CUT before they were decided",
+            "CUT short before they were decided",
         );
         part(self.count(|result| matches!(result.judgement, Judgement::Unmet(_))), "NOT AS EXPECTED");
         if self.collision_odds > 0.0 {
             lines.push(format!(
-                "  The odds that any state was missed, two states sharing 128 bits of hash: {:.0e}.",
+                "  Probability that a 128-bit hash collision hid a state: {:.0e}.",
                 self.collision_odds
             ));
         }
@@ -202,11 +209,11 @@ impl Totals {
         lines.extend(self.conclusion(program, paint));
         if self.results.iter().any(|result| result.trace.is_some()) {
             lines.push(format!(
-                "Every run is on file in {traces}: `{program} explore` shows them, `{program} replay FILE` prints one."
+                "Traces are in {traces}: `{program} explore` browses them, `{program} replay FILE` prints one."
             ));
             let refuted = |result: &&PropertyResult| met(result) && result.conclusion == Conclusion::Violated;
             let unmet = self.results.iter().filter(|result| matches!(result.judgement, Judgement::Unmet(_)));
-            // While something is wrong, a known defect is not what the reader looks for.
+            // If a result is unexpected, do not point the reader at a known defect.
             let known = self.results.iter().filter(refuted).filter(|_| self.exit_code() != 1);
             let first = unmet.chain(known).find_map(|result| result.trace.as_ref());
             if let Some(file) = first {
@@ -220,14 +227,15 @@ impl Totals {
         let mut lines = Vec::new();
         if self.interrupted {
             lines.push(paint.warn(&format!(
-                "Interrupted: {} did not run, and the running one was cut.",
+                "Interrupted: {} did not run, and any running check was stopped.",
                 plural(self.not_run, "check")
             )));
         }
         match self.exit_code() {
             0 => lines.push(paint.good("Everything came out as expected.")),
             1 => lines.push(paint.bad("Not everything came out as expected:")),
-            _ => lines.push(paint.warn("Some checks were cut, or had too few seeds: they are undecided.")),
+            _ => lines
+                .push(paint.warn("Some checks are undecided: they were cut short, or had too few seeds.")),
         }
         for result in &self.results {
             if let Judgement::Unmet(reason) = &result.judgement {
@@ -236,7 +244,7 @@ impl Totals {
                     if result.scope.is_empty() { String::new() } else { format!(" ({})", result.scope) };
                 lines.push(format!("  {name} {}{scope}: {}", result.property, first(reason)));
                 if let Some(file) = &result.trace {
-                    lines.push(format!("    look at it: {program} explore {}", file.display()));
+                    lines.push(format!("    view the trace: {program} explore {}", file.display()));
                 }
             }
         }
@@ -244,7 +252,7 @@ impl Totals {
     }
 }
 
-/// `10,340,352`.
+/// Formats a number with thousands separators: `10,340,352`.
 pub(super) fn grouped(number: u64) -> String {
     let digits = number.to_string();
     let mut text = String::new();
@@ -266,7 +274,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_read_well() {
+    fn numbers_have_thousands_separators_and_plurals() {
         assert_eq!(
             ["0", "999", "1,000", "10,340,352"],
             [0, 999, 1000, 10_340_352].map(grouped).map(|s| s.leak() as &str)

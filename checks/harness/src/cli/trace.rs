@@ -24,14 +24,12 @@ pub(super) fn replay(
     let model = match model_of(registry, &trace) {
         Ok(model) => model,
         Err(_) if trace.harness.as_ref().is_some_and(|harness| harness.check.kind == crate::test::KIND) => {
-            out.line(
-                paint.warn(
-                    "Shown, and not replayed: a test wrote this trace, and only that test has its model.",
-                ),
-            );
+            out.line(paint.warn(
+                "Printed but not replayed: a test wrote this trace, and only that test has the model.",
+            ));
             return Ok(0);
         }
-        Err(reason) => return Err(fail(format!("{}: shown, and not replayed: {reason}", path.display()))),
+        Err(reason) => return Err(fail(format!("{}: printed but not replayed: {reason}", path.display()))),
     };
     Ok(match model.verify(&trace) {
         Ok(verified) => {
@@ -42,14 +40,14 @@ pub(super) fn replay(
         }
         Err(divergence) if divergence.is_in_wording(&trace) => {
             out.line(paint.warn(&format!(
-                "Another release wrote this file, and describes the run differently: {divergence}"
+                "This trace was written by a release that describes the run differently: {divergence}"
             )));
             out.line(paint.good("Replays: every state and property value agrees with the model."));
             0
         }
         Err(divergence) => {
             out.line(paint.bad(&format!("DOES NOT REPLAY: {divergence}")));
-            out.line("Perhaps the code or the scope has changed, or a test wrote this trace for another variant of the check.");
+            out.line("The code or the scope may have changed, or a test wrote this trace for a variant of the check.");
             1
         }
     })
@@ -67,19 +65,19 @@ fn print_steps(trace: &Trace, out: &mut Out<'_>, paint: Paint) {
     out.line(paint.faint(&format!("{} {} · {} · {}", check.protocol, check.model, check.kind, check.scope)));
     let mut before = None;
     for (index, (step, state)) in harness.steps.iter().zip(trace.states.iter()).enumerate() {
-        let falls = harness.properties.iter().filter(|row| {
+        let violated = harness.properties.iter().filter(|row| {
             let value = row.values.as_bytes();
             let was = index.checked_sub(1).and_then(|before| value.get(before));
             value.get(index) == Some(&b'F') && was != Some(&b'F')
         });
-        let falls: Vec<String> =
-            falls.map(|row| paint.bad(&format!("  ✗ {} ({})", row.name, row.text))).collect();
+        let violated: Vec<String> =
+            violated.map(|row| paint.bad(&format!("  ✗ {} ({})", row.name, row.text))).collect();
         let label = if step.label.is_empty() { &step.kind } else { &step.label };
         let actor = harness.actors.iter().find(|actor| Some(&actor.id) == step.actor.as_ref());
         // Some labels begin with the actor.
         let actor = actor.filter(|actor| !label.starts_with(&actor.name));
         let actor = actor.map_or_else(String::new, |actor| format!("{}: ", actor.name));
-        out.line(format!("{index:>4}  {actor}{label}{}", falls.concat()));
+        out.line(format!("{index:>4}  {actor}{label}{}", violated.concat()));
         for change in before.iter().flat_map(|before| changes(before, &state)) {
             if !change.path.starts_with("mbt::") {
                 out.line(paint.faint(&format!("        {change}")));
@@ -111,7 +109,7 @@ pub(super) fn verify(
             Ok(Err(divergence)) => {
                 let replayed = plural(divergence.replayed, "step");
                 out.line(format!(
-                    "{} {name}: {divergence} ({replayed} replay)",
+                    "{} {name}: {divergence} ({replayed} replayed)",
                     paint.bad("does not replay")
                 ));
                 1
@@ -139,7 +137,7 @@ pub(super) fn export(registry: &Registry, path: &Path, output: &Path) -> Result<
         Some("html") => super::explore::page(registry, &trace),
         Some("json") => trace.to_json(),
         _ => {
-            let problem = "the ending says the form: .html, .rs, .md or .json";
+            let problem = "expected a file name that ends in .html, .rs, .md or .json";
             return Err(fail(format!("{}: {problem}", output.display())));
         }
     };
@@ -163,7 +161,7 @@ pub(super) fn minimise(
         .map_err(|divergence| in_file(format!("does not replay: {divergence}")))?;
     short.save(output).map_err(|error| fail(error.to_string()))?;
     let steps = |trace: &Trace| trace.states.len() - 1;
-    out.line(format!("{} of {}: {}", steps(&short), plural(steps(&trace), "step"), short.description));
+    out.line(format!("Kept {} of {}: {}", steps(&short), plural(steps(&trace), "step"), short.description));
     Ok(0)
 }
 
@@ -174,7 +172,7 @@ fn load(path: &Path) -> Result<Trace, Failure> {
     })
 }
 
-/// Finds a trace by its file, by its name in the folder, or by the beginning of its id.
+/// Finds a trace by its path, by its name in `folder`, or by a prefix of its id.
 fn find(named: &str, folder: &Path) -> Result<(PathBuf, Trace), Failure> {
     let path = Path::new(named);
     let in_folder = [folder.join(named), folder.join(format!("{named}.itf.json"))];
@@ -196,7 +194,9 @@ fn find(named: &str, folder: &Path) -> Result<(PathBuf, Trace), Failure> {
         loaded.filter(|(_, trace)| trace.id().starts_with(named)).collect();
     match (found.pop(), found.is_empty()) {
         (Some(one), true) => Ok(one),
-        (Some(_), false) => Err(fail(format!("several traces in {} begin with {named}", folder.display()))),
+        (Some(_), false) => {
+            Err(fail(format!("the id {named} matches several traces in {}", folder.display())))
+        }
         (None, _) => {
             Err(fail(format!("{named} is neither a file nor the id of a trace in {}", folder.display())))
         }
@@ -205,7 +205,7 @@ fn find(named: &str, folder: &Path) -> Result<(PathBuf, Trace), Failure> {
 
 fn model_of<'a>(registry: &'a Registry, trace: &Trace) -> Result<&'a Arc<dyn LiveModel>, String> {
     let Some(harness) = &trace.harness else {
-        return Err("a plain trace of another tool: there is no model to replay it in".to_owned());
+        return Err("this is a plain trace of another tool, so there is no model to replay it in".to_owned());
     };
     let about = &harness.check;
     registry.model_of(about).ok_or_else(|| {
@@ -213,7 +213,7 @@ fn model_of<'a>(registry: &'a Registry, trace: &Trace) -> Result<&'a Arc<dyn Liv
             registry.models().map(|live| live.identity().model.as_str()).collect();
         let known: Vec<&str> = known.into_iter().collect();
         format!(
-            "no model {} ({} {}, scope {}) is registered; known are {}",
+            "no model {} ({} {}, scope {}) is registered; the models are {}",
             about.model,
             about.protocol,
             about.kind,

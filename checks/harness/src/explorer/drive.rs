@@ -1,4 +1,4 @@
-//! Explores a model interactively: paths, searches from a state, the graph around the start.
+//! The endpoints for exploring a model interactively: paths, searches from a state, and the initial state graph.
 
 use super::site::{HttpResponse, Site};
 use crate::plural::plural;
@@ -7,14 +7,14 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use std::sync::Arc;
 
-/// The most states examined by one search.
+/// The maximum number of states that one search examines.
 const SEARCH_STATES: u64 = 200_000;
 
-/// The most states in a graph.
-const MOST_STATES: usize = 20_000;
+/// The maximum number of states in a graph.
+const MAX_GRAPH_STATES: usize = 20_000;
 
 #[derive(Deserialize)]
-struct PathAsk {
+struct PathRequest {
     #[serde(default)]
     tokens: Vec<String>,
     #[serde(default)]
@@ -51,44 +51,46 @@ pub(super) fn named<'r>(site: &Site<'r>, name: &str) -> Option<&'r Arc<dyn LiveM
     full.or_else(|| site.registry.model_named(name))
 }
 
-/// The path along some tokens, with the alternatives in every state.
+/// Follows the request's tokens, and returns the path with the enabled actions in every state.
 pub(super) fn path(live: &dyn LiveModel, body: &str) -> HttpResponse {
-    let Ok(ask) = serde_json::from_str::<PathAsk>(body) else {
-        return HttpResponse::wrong("a path is {\"tokens\": [...]}");
+    let Ok(request) = serde_json::from_str::<PathRequest>(body) else {
+        return HttpResponse::wrong("expected a body of the form {\"tokens\": [...]}");
     };
-    let walk = live.walk(&ask.tokens);
+    let walk = live.walk(&request.tokens);
     let mut trace = walk.trace;
-    if walk.followed < ask.tokens.len()
+    if walk.followed < request.tokens.len()
         && let Some(harness) = &mut trace.harness
     {
         let notice = format!(
-            "{} of the {} steps of this link still exist; the next one is not on offer here any more.",
+            "{} of the {} steps of this link still exist; the next one is no longer enabled.",
             harness.steps.len() - 1,
-            ask.tokens.iter().filter(|token| !token.starts_with("init")).count(),
+            request.tokens.iter().filter(|token| !token.starts_with("init")).count(),
         );
         harness.extra.insert("notices".to_owned(), json!([notice]));
     }
     HttpResponse::json(trace.to_json())
 }
 
-/// Searches from the end of a path for the nearest state that breaks a property (any, or the given one) or reaches it.
+/// Searches from the end of a path for the nearest state that violates any property, or that violates or
+/// reaches the requested one.
 pub(super) fn search(live: &dyn LiveModel, body: &str) -> HttpResponse {
-    let Ok(ask) = serde_json::from_str::<PathAsk>(body) else {
-        return HttpResponse::wrong("a search is {\"tokens\": [...], \"depth\": n}");
+    let Ok(request) = serde_json::from_str::<PathRequest>(body) else {
+        return HttpResponse::wrong("expected a body of the form {\"tokens\": [...], \"depth\": n}");
     };
-    let depth = ask.depth.unwrap_or(12).min(200);
+    let depth = request.depth.unwrap_or(12).min(200);
     let claims = live.claims();
-    let wanted = claims.iter().filter(|claim| match &ask.property {
+    let wanted = claims.iter().filter(|claim| match &request.property {
         Some(property) => claim.id == *property,
         None => claim.kind != "sometimes",
     });
     let reach =
-        claims.iter().any(|claim| Some(&claim.id) == ask.property.as_ref() && claim.kind == "sometimes");
-    if let Some(unknown) = ask.property.as_ref().filter(|id| claims.iter().all(|claim| claim.id != **id)) {
+        claims.iter().any(|claim| Some(&claim.id) == request.property.as_ref() && claim.kind == "sometimes");
+    if let Some(unknown) = request.property.as_ref().filter(|id| claims.iter().all(|claim| claim.id != **id))
+    {
         return HttpResponse::wrong(format!("this model has no property {unknown}"));
     }
     let goal = Goal { properties: wanted.map(|claim| claim.id.clone()).collect(), depth };
-    let found = live.find(&ask.tokens, &goal, SEARCH_STATES);
+    let found = live.find(&request.tokens, &goal, SEARCH_STATES);
     let Found { states, exhausted, ended, .. } = found;
     let (sentence, tokens) = match found.trace {
         Some(trace) => {
@@ -96,11 +98,8 @@ pub(super) fn search(live: &dyn LiveModel, body: &str) -> HttpResponse {
             let tokens: Vec<String> = steps.into_iter().map(|step| step.token).collect();
             let text = claims.iter().find(|claim| Some(&claim.id) == found.property.as_ref());
             let text = text.map_or("", |claim| &claim.text);
-            let does = if reach { "reaches" } else { "breaks" };
-            (
-                format!("found, {} from the start: it {does} “{text}”.", plural(tokens.len() - 1, "step")),
-                tokens,
-            )
+            let does = if reach { "reaches" } else { "violates" };
+            (format!("found a run of {}: it {does} “{text}”.", plural(tokens.len() - 1, "step")), tokens)
         }
         None => (nothing(reach, depth, states, exhausted, ended), Vec::new()),
     };
@@ -112,17 +111,21 @@ pub(super) fn search(live: &dyn LiveModel, body: &str) -> HttpResponse {
 
 /// The message of a search that found nothing.
 fn nothing(reach: bool, depth: usize, states: u64, exhausted: bool, ended: bool) -> String {
-    let what = if reach { "it is not reached" } else { "nothing breaks" };
+    let what = if reach { "the property is not reached" } else { "no violation" };
     match (exhausted, ended) {
         (_, true) => {
-            format!("{what}, however far the run goes on ({}, all there are).", plural(states, "state"))
+            format!("{what} in any continuation (searched exhaustively: {}).", plural(states, "state"))
         }
         (true, false) => {
-            format!("{what} within {} ({}, all of them).", plural(depth, "step"), plural(states, "state"))
+            format!(
+                "{what} within {} (searched exhaustively: {}).",
+                plural(depth, "step"),
+                plural(states, "state")
+            )
         }
         (false, false) => {
             format!(
-                "nothing found among {}; there are more within {}.",
+                "nothing found in the first {}; more states are reachable within {}.",
                 plural(states, "state"),
                 plural(depth, "step")
             )
@@ -132,14 +135,14 @@ fn nothing(reach: bool, depth: usize, states: u64, exhausted: bool, ended: bool)
 
 /// The first states, level by level.
 pub(super) fn graph(live: &dyn LiveModel, cap: usize) -> HttpResponse {
-    let graph = live.graph(cap.clamp(1, MOST_STATES));
+    let graph = live.graph(cap.clamp(1, MAX_GRAPH_STATES));
     let claims: Vec<Value> = live
         .claims()
         .into_iter()
         .map(|claim| json!({ "id": claim.id, "text": claim.text, "kind": claim.kind }))
         .collect();
     let Ok(Value::Object(mut all)) = serde_json::to_value(&graph) else {
-        return HttpResponse::broken("the graph cannot be written");
+        return HttpResponse::broken("cannot serialize the graph");
     };
     all.insert("model".to_owned(), json!(live.identity().model));
     all.insert("says".to_owned(), json!(live.identity().says));

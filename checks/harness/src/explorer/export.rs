@@ -1,4 +1,4 @@
-//! Exports a trace as one page that opens from a file.
+//! Exports a trace as a self-contained HTML page.
 
 use crate::registry::Registry;
 use crate::trace::{Delivery, Harness, Trace};
@@ -6,17 +6,18 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 use std::io::Write;
 
-/// The page, without a trace.
+/// The explorer's HTML page, without a trace.
 pub const PAGE: &str = include_str!("../../assets/board.html");
 
-/// The largest page that is written. A trace that does not fit loses its oldest steps, and the page says so.
+/// The default size limit of an exported page. A trace that does not fit loses its oldest steps, and the page
+/// says so.
 pub const MAX_PAGE_BYTES: usize = 20 << 20;
 
-/// A trace with more bytes of text than this is compressed.
+/// A trace whose JSON is longer than this many bytes is compressed.
 const PLAIN: usize = 2 << 20;
 
 /// The element of the page that holds the trace.
-const PLACE: &str = r#"<script type="application/json" id="trace"></script>"#;
+const TRACE_ELEMENT: &str = r#"<script type="application/json" id="trace"></script>"#;
 
 /// Adds the Rust test that replays the trace, because an exported page has no server to generate it. The trace stays
 /// unchanged if its model is not registered, or no test can be generated.
@@ -31,10 +32,10 @@ pub fn with_test(registry: &Registry, trace: &Trace) -> Trace {
     whole
 }
 
-/// The page with `trace` inside: one file that works offline. `most` limits its size in bytes.
-pub fn page(trace: &Trace, most: usize) -> String {
+/// Embeds `trace` in the page, giving one file that works offline. `max_bytes` limits its size.
+pub fn page(trace: &Trace, max_bytes: usize) -> String {
     let whole = with(&trace.to_json(), "");
-    if whole.len() <= most {
+    if whole.len() <= max_bytes {
         return whole;
     }
     let steps = trace.states.len() - 1;
@@ -42,10 +43,10 @@ pub fn page(trace: &Trace, most: usize) -> String {
     loop {
         let left_out = steps - keep;
         let notice = format!(
-            "This page would be too large with all {steps} steps: steps 1 to {left_out} are left out, and what was step {left_out} is step 0 here."
+            "The full trace of {steps} steps is too large for one page: steps 1 to {left_out} are left out, and step 0 here is the original step {left_out}."
         );
         let short = with(&tail(trace, left_out).to_json(), &notice);
-        if short.len() <= most || keep <= 1 {
+        if short.len() <= max_bytes || keep <= 1 {
             return short;
         }
         keep /= 2;
@@ -59,9 +60,9 @@ fn with(json: &str, notice: &str) -> String {
         ("", json.replace('<', "\\u003c"))
     };
     let notice = if notice.is_empty() { String::new() } else { format!(r#" data-notice="{notice}""#) };
-    let place = format!(r#"<script type="application/json" id="trace"{encoding}{notice}>{body}</script>"#);
+    let element = format!(r#"<script type="application/json" id="trace"{encoding}{notice}>{body}</script>"#);
     // The exported page has no server to connect to.
-    PAGE.replacen("connect-src 'self'", "connect-src 'none'", 1).replacen(PLACE, &place, 1)
+    PAGE.replacen("connect-src 'self'", "connect-src 'none'", 1).replacen(TRACE_ELEMENT, &element, 1)
 }
 
 fn gzip(text: &str) -> Vec<u8> {
@@ -70,16 +71,16 @@ fn gzip(text: &str) -> Vec<u8> {
     writer.write_all(text.as_bytes()).and_then(|()| writer.finish()).unwrap_or_default()
 }
 
-/// The alphabet of RFC 4648, section 4, with padding.
+/// Encodes `bytes` as padded base64 (RFC 4648, section 4).
 fn base64(bytes: &[u8]) -> String {
     const LETTERS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
     let mut out = String::with_capacity(bytes.len().div_ceil(3) * 4);
     for group in bytes.chunks(3) {
         let byte = |index: usize| u32::from(group.get(index).copied().unwrap_or(0));
         let bits = byte(0) << 16 | byte(1) << 8 | byte(2);
-        for place in 0..4 {
-            let letter = LETTERS[(bits >> (18 - 6 * place) & 63) as usize];
-            out.push(if place <= group.len() { char::from(letter) } else { '=' });
+        for index in 0..4 {
+            let letter = LETTERS[(bits >> (18 - 6 * index) & 63) as usize];
+            out.push(if index <= group.len() { char::from(letter) } else { '=' });
         }
     }
     out
@@ -90,7 +91,7 @@ fn tail(trace: &Trace, from: usize) -> Trace {
     let mut short = Trace { states: trace.states.iter().skip(from).collect(), ..trace.clone() };
     short.loop_start = trace.loop_start.and_then(|start| start.checked_sub(from));
     let Some(harness) = &mut short.harness else { return short };
-    // Every part is named, so that a new one does not compile until its step numbers are dealt with.
+    // Destructure every field, so that adding one is a compile error until its step numbers are handled here.
     let Harness {
         schema: _,
         check,
@@ -161,8 +162,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_page_has_one_place_for_a_trace_and_one_for_the_policy() {
-        assert_eq!(PAGE.matches(PLACE).count(), 1);
+    fn the_page_has_one_trace_element_and_one_connect_policy() {
+        assert_eq!(PAGE.matches(TRACE_ELEMENT).count(), 1);
         assert_eq!(PAGE.matches("connect-src 'self'").count(), 1);
         assert!(PAGE.contains("default-src 'none'"));
     }
@@ -176,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn text_of_a_trace_cannot_end_its_element() {
+    fn trace_text_cannot_close_its_script_element() {
         let text = r##"{"#meta":{"description":"</script><script>alert(1)</script>"},"states":[{"x":1}]}"##;
         let page = page(&Trace::from_json(text).unwrap(), MAX_PAGE_BYTES);
         assert!(page.contains("\\u003c/script>\\u003cscript>alert(1)"));
@@ -185,22 +186,22 @@ mod tests {
     }
 
     #[test]
-    fn reasons_stay_with_their_states_when_the_beginning_is_left_out() {
+    fn reasons_are_renumbered_when_a_trace_is_truncated() {
         use crate::engine::{Options, search};
         use crate::trace::{CheckInfo, Form, Recorder};
         use quorate_harness_tests::Toy;
         let toy = Toy { durable: false };
         let report = search(&toy, &Options::single());
-        let run = report.finding("T-S1").and_then(|finding| finding.verdict.run()).expect("it is broken");
+        let run = report.finding("T-S1").and_then(|finding| finding.verdict.run()).expect("T-S1 is violated");
         let mut trace = Recorder::new(&toy, Form::serde()).trace(&run.init, &run.steps, CheckInfo::default());
-        let rows = &mut trace.harness.as_mut().expect("it is ours").properties;
+        let rows = &mut trace.harness.as_mut().expect("a harness section").properties;
         rows[0].why = [(1, "early".to_owned()), (run.len(), "late".to_owned())].into();
-        let short = tail(&trace, 3).harness.expect("it is ours").properties.remove(0);
+        let short = tail(&trace, 3).harness.expect("a harness section").properties.remove(0);
         assert_eq!(short.why, [(run.len() - 3, "late".to_owned())].into());
     }
 
     #[test]
-    fn a_long_trace_is_compressed_and_a_page_too_large_says_what_it_left_out() {
+    fn a_long_trace_is_compressed_and_an_oversized_one_is_truncated_with_a_notice() {
         let states: Vec<String> =
             (0..4000).map(|n| format!(r#"{{"x":"{}"}}"#, n.to_string().repeat(200))).collect();
         let text = format!(r#"{{"vars":["x"],"states":[{}]}}"#, states.join(","));

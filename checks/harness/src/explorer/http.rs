@@ -1,49 +1,49 @@
 //! The part of HTTP/1.1 that the explorer needs: one request per connection, with limits on its size and time.
 //!
-//! Any program that can reach the port may send anything. So nothing is allocated by an announced length: the head and
-//! the body have limits, a body without an announced length is refused, and the whole request must arrive before a
-//! deadline.
+//! Any program that can reach the port may send anything, so no allocation depends on a declared length. The head
+//! and the body have size limits, a body without `Content-Length` is refused, and the whole request must arrive
+//! before a deadline.
 
 use super::site::{HttpRequest, HttpResponse};
 use std::io::{self, Read, Write};
 use std::net::{Shutdown, TcpStream};
 use std::time::{Duration, Instant};
 
-/// The most bytes of a request line and its headers.
-const MOST_HEAD: usize = 16 << 10;
+/// The maximum size of the request line and the headers, in bytes.
+const MAX_HEAD_BYTES: usize = 16 << 10;
 
-/// The most headers.
-const MOST_HEADERS: usize = 64;
+/// The maximum number of headers.
+const MAX_HEADERS: usize = 64;
 
-/// The most bytes of a body.
-const MOST_BODY: usize = 1 << 20;
+/// The maximum size of a body, in bytes.
+const MAX_BODY_BYTES: usize = 1 << 20;
 
-/// The time limit for receiving a request, and for sending an answer.
-const PATIENCE: Duration = Duration::from_secs(10);
+/// The time limit for receiving a request, and for sending a response.
+const TIMEOUT: Duration = Duration::from_secs(10);
 
-/// After a refusal, up to this much of the remaining input is read, so that the client receives the answer.
-const MOST_REST: usize = 1 << 20;
+/// The maximum number of unread input bytes that are drained after a response, so that the client receives it.
+const MAX_DRAIN_BYTES: usize = 1 << 20;
 
-/// The reason why a request is not passed on.
+/// Why reading a request failed.
 #[derive(Debug)]
-pub(super) enum Trouble {
-    /// It is refused with this answer.
+pub(super) enum ReadError {
+    /// The request is refused with this response.
     Refused(HttpResponse),
-    /// The client has gone, or sent nothing.
+    /// The client disconnected, or sent nothing.
     Gone,
 }
 
-impl From<io::Error> for Trouble {
+impl From<io::Error> for ReadError {
     fn from(error: io::Error) -> Self {
         match error.kind() {
             io::ErrorKind::TimedOut | io::ErrorKind::WouldBlock => refused(408, "The request took too long."),
-            _ => Trouble::Gone,
+            _ => ReadError::Gone,
         }
     }
 }
 
-fn refused(status: u16, sentence: &str) -> Trouble {
-    Trouble::Refused(HttpResponse::text(status, sentence))
+fn refused(status: u16, sentence: &str) -> ReadError {
+    ReadError::Refused(HttpResponse::text(status, sentence))
 }
 
 /// Reads a request from a socket, up to a deadline.
@@ -53,15 +53,15 @@ struct Wire<'s> {
 }
 
 impl Wire<'_> {
-    /// Appends at least one byte to `bytes`, and at most `most`.
-    fn more(&mut self, bytes: &mut Vec<u8>, most: usize) -> Result<(), Trouble> {
+    /// Appends between 1 and `max_bytes` bytes to `bytes`.
+    fn more(&mut self, bytes: &mut Vec<u8>, max_bytes: usize) -> Result<(), ReadError> {
         let left = self.deadline.saturating_duration_since(Instant::now());
         // A timeout of zero is not allowed.
         self.socket.set_read_timeout(Some(left.max(Duration::from_millis(1))))?;
         let mut chunk = [0; 4096];
-        let most = most.min(chunk.len());
-        match self.socket.read(&mut chunk[..most])? {
-            0 => Err(Trouble::Gone),
+        let max_bytes = max_bytes.min(chunk.len());
+        match self.socket.read(&mut chunk[..max_bytes])? {
+            0 => Err(ReadError::Gone),
             count => {
                 bytes.extend_from_slice(&chunk[..count]);
                 Ok(())
@@ -98,8 +98,8 @@ impl Head {
         self.headers.iter().find(|(own, _)| own == name).map(|(_, value)| value.as_str())
     }
 
-    /// The announced length of the body, if it is acceptable.
-    fn length(&self) -> Result<usize, Trouble> {
+    /// The declared length of the body, if it is acceptable.
+    fn length(&self) -> Result<usize, ReadError> {
         if self.get("transfer-encoding").is_some() {
             return Err(refused(411, "A body needs a Content-Length."));
         }
@@ -111,20 +111,20 @@ impl Head {
         }
         // A number that does not fit is also too long.
         match length.parse() {
-            Ok(length) if length <= MOST_BODY => Ok(length),
+            Ok(length) if length <= MAX_BODY_BYTES => Ok(length),
             _ => Err(refused(413, "The body is too long.")),
         }
     }
 }
 
 /// Reads one request. Also returns whether its method is `HEAD`.
-pub(super) fn read(socket: &TcpStream) -> Result<(HttpRequest, bool), Trouble> {
-    let mut wire = Wire { socket, deadline: Instant::now() + PATIENCE };
+pub(super) fn read(socket: &TcpStream) -> Result<(HttpRequest, bool), ReadError> {
+    let mut wire = Wire { socket, deadline: Instant::now() + TIMEOUT };
     let (head, mut body) = read_head(&mut wire)?;
     let (post, is_head) = match head.method.as_str() {
         "POST" => (true, false),
         method @ ("GET" | "HEAD") => (false, method == "HEAD"),
-        _ => return Err(refused(405, "The methods here are GET, HEAD and POST.")),
+        _ => return Err(refused(405, "Only GET, HEAD and POST are supported.")),
     };
     let length = head.length()?;
     if head.get("expect").is_some() && body.len() < length {
@@ -135,7 +135,7 @@ pub(super) fn read(socket: &TcpStream) -> Result<(HttpRequest, bool), Trouble> {
         wire.more(&mut body, missing)?;
     }
     body.truncate(length);
-    let ask = HttpRequest {
+    let request = HttpRequest {
         post,
         host: head.get("host").unwrap_or_default().to_owned(),
         origin: head.get("origin").map(str::to_owned),
@@ -144,18 +144,18 @@ pub(super) fn read(socket: &TcpStream) -> Result<(HttpRequest, bool), Trouble> {
         body: if post { String::from_utf8(body).unwrap_or_default() } else { String::new() },
         url: head.url,
     };
-    Ok((ask, is_head))
+    Ok((request, is_head))
 }
 
 /// Reads to the end of the headers. Also returns the part of the body that was read with them.
-fn read_head(wire: &mut Wire<'_>) -> Result<(Head, Vec<u8>), Trouble> {
+fn read_head(wire: &mut Wire<'_>) -> Result<(Head, Vec<u8>), ReadError> {
     let mut bytes = Vec::new();
     let end = loop {
-        wire.more(&mut bytes, MOST_HEAD)?;
+        wire.more(&mut bytes, MAX_HEAD_BYTES)?;
         if let Some(end) = bytes.windows(4).position(|window| window == b"\r\n\r\n") {
             break end;
         }
-        if bytes.len() > MOST_HEAD {
+        if bytes.len() > MAX_HEAD_BYTES {
             return Err(refused(431, "The headers are too long."));
         }
     };
@@ -163,40 +163,40 @@ fn read_head(wire: &mut Wire<'_>) -> Result<(Head, Vec<u8>), Trouble> {
     bytes.truncate(end);
     let head = String::from_utf8(bytes).ok().and_then(|text| Head::parse(&text));
     let head = head.ok_or_else(|| refused(400, "This is not an HTTP request."))?;
-    if head.headers.len() > MOST_HEADERS {
+    if head.headers.len() > MAX_HEADERS {
         return Err(refused(431, "There are too many headers."));
     }
     Ok((head, body))
 }
 
-/// Writes an answer, without its body if `bare`, and closes the connection.
-pub(super) fn write(socket: &TcpStream, answer: &HttpResponse, bare: bool) -> io::Result<()> {
-    socket.set_write_timeout(Some(PATIENCE))?;
+/// Writes a response, without its body if `bare` is set, and closes the connection.
+pub(super) fn write(socket: &TcpStream, response: &HttpResponse, bare: bool) -> io::Result<()> {
+    socket.set_write_timeout(Some(TIMEOUT))?;
     let head = format!(
         "HTTP/1.1 {} {}\r\nContent-Type: {}\r\nContent-Length: {}\r\nCache-Control: no-store\r\n\
          X-Content-Type-Options: nosniff\r\nCross-Origin-Resource-Policy: same-origin\r\n\
          Referrer-Policy: no-referrer\r\nConnection: close\r\n\r\n",
-        answer.status,
-        reason(answer.status),
-        answer.kind,
-        answer.body.len()
+        response.status,
+        reason(response.status),
+        response.kind,
+        response.body.len()
     );
     let mut wire = socket;
     wire.write_all(head.as_bytes())?;
     if !bare {
-        wire.write_all(answer.body.as_bytes())?;
+        wire.write_all(response.body.as_bytes())?;
     }
     wire.flush()?;
     socket.shutdown(Shutdown::Write)?;
     drain(socket)
 }
 
-/// Reads the rest of the client's input, within limits. If the connection were closed first, the client might lose the
-/// answer.
+/// Drains the rest of the client's input, within limits. Closing a socket with unread input could reset the
+/// connection before the client has read the response.
 fn drain(mut socket: &TcpStream) -> io::Result<()> {
     let deadline = Instant::now() + Duration::from_secs(1);
     let (mut chunk, mut rest) = ([0; 4096], 0);
-    while rest < MOST_REST {
+    while rest < MAX_DRAIN_BYTES {
         let left = deadline.saturating_duration_since(Instant::now());
         if left.is_zero() {
             break;

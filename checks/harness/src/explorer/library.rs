@@ -1,5 +1,5 @@
-//! The stored runs: the traces in a folder that may change at any time, or one file, and runs that exist only in
-//! memory. The folder also says which failures have no trace.
+//! The explorer's index of traces: those in a folder that may change at any time (or in one file), and those that
+//! exist only in memory. It also holds the folder's lists of failures without a trace.
 
 use super::listed::{ListedRun, listed, unreadable};
 use crate::registry::Untraced;
@@ -9,11 +9,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, SystemTime};
 
-/// Identifies the version of a file that was read.
-type Stamp = (Option<SystemTime>, u64);
+/// The modification time and the size of a file, to detect that it has changed.
+type FileVersion = (Option<SystemTime>, u64);
 
 struct Known {
-    stamp: Stamp,
+    file_version: FileVersion,
     content: Content,
 }
 
@@ -30,7 +30,7 @@ pub struct Library {
     files: BTreeMap<PathBuf, Known>,
     made: BTreeMap<String, String>,
     version: u64,
-    looked: Option<Instant>,
+    last_scan: Option<Instant>,
 }
 
 impl Library {
@@ -41,7 +41,7 @@ impl Library {
             files: BTreeMap::new(),
             made: BTreeMap::new(),
             version: 0,
-            looked: None,
+            last_scan: None,
         };
         library.refresh();
         library
@@ -57,31 +57,31 @@ impl Library {
         self.version
     }
 
-    /// Looks for new, changed and removed files, unless someone did so within `age`: every open page asks again and again.
+    /// Rescans the folder, unless the last scan is younger than `age`. Every open page polls, so scans are throttled.
     pub(super) fn refresh_after(&mut self, age: Duration) {
-        if self.looked.is_none_or(|looked| looked.elapsed() >= age) {
+        if self.last_scan.is_none_or(|last_scan| last_scan.elapsed() >= age) {
             self.refresh();
         }
     }
 
     /// Looks for new, changed and removed files.
     pub fn refresh(&mut self) {
-        self.looked = Some(Instant::now());
+        self.last_scan = Some(Instant::now());
         let now = found(&self.place);
         let before = self.files.len();
         let there: HashSet<&Path> = now.iter().map(|(path, _)| path.as_path()).collect();
         self.files.retain(|path, _| there.contains(path.as_path()));
         let mut changed = self.files.len() != before || self.version == 0;
-        for (path, stamp) in now {
-            if self.files.get(&path).is_some_and(|known| known.stamp == stamp) {
+        for (path, file_version) in now {
+            if self.files.get(&path).is_some_and(|known| known.file_version == file_version) {
                 continue;
             }
             let mut content = read(&path);
             if let Content::Run(run) = &mut content {
-                let since = stamp.0.and_then(|time| time.duration_since(SystemTime::UNIX_EPOCH).ok());
+                let since = file_version.0.and_then(|time| time.duration_since(SystemTime::UNIX_EPOCH).ok());
                 run.written = since.map_or(0, |since| since.as_secs());
             }
-            self.files.insert(path, Known { stamp, content });
+            self.files.insert(path, Known { file_version, content });
             changed = true;
         }
         if changed {
@@ -115,7 +115,7 @@ impl Library {
         }
     }
 
-    /// The text of a run, by its id.
+    /// The JSON text of the trace with this id.
     pub fn text(&self, id: &str) -> Option<String> {
         if let Some(text) = self.made.get(id) {
             return Some(text.clone());
@@ -125,7 +125,7 @@ impl Library {
         Trace::text(path).ok()
     }
 
-    /// The reason why the folder cannot be read, if it cannot. One that is not there yet is no problem.
+    /// An error message if the folder exists but cannot be read.
     pub(super) fn problem(&self) -> Option<String> {
         let is_there = self.place.is_dir();
         let error = fs::read_dir(&self.place).err().filter(|_| is_there)?;
@@ -144,13 +144,16 @@ fn has_ending(path: &Path, ending: &str) -> bool {
     path.file_name().and_then(|name| name.to_str()).is_some_and(|name| name.ends_with(ending))
 }
 
-fn found(place: &Path) -> Vec<(PathBuf, Stamp)> {
-    let stamp = |path: &Path| {
+fn found(place: &Path) -> Vec<(PathBuf, FileVersion)> {
+    let file_version = |path: &Path| {
         let data = fs::metadata(path).ok()?;
         Some((data.modified().ok(), data.len()))
     };
     if place.is_file() {
-        return stamp(place).map(|stamp| (place.to_owned(), stamp)).into_iter().collect();
+        return file_version(place)
+            .map(|file_version| (place.to_owned(), file_version))
+            .into_iter()
+            .collect();
     }
     let entries = |folder: &Path| -> Vec<PathBuf> {
         fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path()).collect()
@@ -164,7 +167,7 @@ fn found(place: &Path) -> Vec<(PathBuf, Stamp)> {
         }
     }
     all.retain(|path| has_ending(path, ".itf.json") || has_ending(path, Untraced::ENDING));
-    all.into_iter().filter_map(|path| stamp(&path).map(|stamp| (path, stamp))).collect()
+    all.into_iter().filter_map(|path| file_version(&path).map(|file_version| (path, file_version))).collect()
 }
 
 fn read(path: &Path) -> Content {
@@ -193,11 +196,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_folder_is_followed_as_it_changes() {
+    fn refresh_tracks_added_and_removed_files() {
         let folder = tempfile::tempdir().unwrap();
         let place = folder.path().join("traces");
         let mut library = Library::new(&place);
-        assert_eq!((library.version(), library.runs().len()), (1, 0), "a folder that is not there yet");
+        assert_eq!((library.version(), library.runs().len()), (1, 0), "the folder does not exist yet");
         fs::create_dir_all(place.join("inner")).unwrap();
         fs::write(place.join("inner/a.itf.json"), r#"{"states":[{"x":1},{"x":2}]}"#).unwrap();
         fs::write(place.join("broken.itf.json"), "{").unwrap();

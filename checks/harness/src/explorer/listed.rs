@@ -1,12 +1,12 @@
-//! A run as the page of runs lists it: the subject of its trace, its failing step, and the size of each step.
+//! One entry of the explorer's list of runs: the check that produced it, its failing step, and a sparkline.
 
 use crate::trace::{Trace, changes};
 use serde::Serialize;
 
-/// The most bars of a sparkline. Longer runs share bars.
+/// The maximum number of bars in a sparkline. In longer runs, several steps share a bar.
 const BARS: usize = 60;
 
-/// A run on the page of runs.
+/// One entry of the list of runs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Default)]
 pub(super) struct ListedRun {
     pub(super) id: String,
@@ -32,12 +32,12 @@ pub(super) struct ListedRun {
     problem: Option<String>,
 }
 
-/// A file that cannot be read.
+/// The entry for a file that cannot be read.
 pub(super) fn unreadable(id: String, file: String, problem: String) -> ListedRun {
     ListedRun { id, file, group: "failure", problem: Some(problem), ..ListedRun::default() }
 }
 
-/// The run of a trace.
+/// The entry for a trace.
 pub(super) fn listed(id: String, file: String, trace: &Trace) -> ListedRun {
     let steps = trace.states.len() - 1;
     let plain = ListedRun {
@@ -71,8 +71,8 @@ pub(super) fn listed(id: String, file: String, trace: &Trace) -> ListedRun {
     }
 }
 
-/// The group in which the page lists a run. `failure` is shown as "Unexpected". For a single trace, the page applies the same
-/// rule itself: keep `groupOf` in `checks/explorer/src/core/words.ts` equal to this function.
+/// The group in which the page lists a run. `failure` is shown as "Unexpected". For a single trace, the page
+/// applies the same rule itself: keep `groupOf` in `checks/explorer/src/core/words.ts` equal to this function.
 fn group(trace: &Trace) -> &'static str {
     let Some(check) = trace.harness.as_ref().map(|harness| &harness.check) else { return "foreign" };
     let is_broken = matches!(check.verdict.as_str(), "violated" | "panicked");
@@ -89,7 +89,7 @@ fn group(trace: &Trace) -> &'static str {
 /// The number of changes in each step. In runs longer than [`BARS`], each bar shows the largest of several steps.
 fn spark(trace: &Trace, at: usize) -> Vec<usize> {
     let shown = trace.states.len().min(at.max(1) + 1);
-    // Comparing every state of a long run would be too slow for a small picture.
+    // Diffing every state of a long run is too slow for a sparkline.
     if shown > 2000 {
         return Vec::new();
     }

@@ -1,14 +1,13 @@
-//! The explorer, which the command `quorate explore` starts: a server on this machine, and the board, its page in the
-//! browser. The board shows every stored run, and lets you step through any registered model.
+//! The explorer that `quorate explore` starts: a local web server and its page. The page shows every stored run,
+//! and lets you step through any registered model.
 //!
-//! The board is one self-contained file ([`PAGE`], whose source is `checks/explorer` in the repository). The server sends
-//! it, and `trace export` writes it with a trace inside; then it needs no server and no network.
+//! The page is one self-contained file ([`PAGE`], built from `checks/explorer` in the repository). The server sends
+//! it, and `trace export` writes it with a trace embedded. An exported page needs no server and no network.
 //!
-//! The server only listens on the loopback interface. It only answers requests whose host is that interface, so that a
-//! foreign page cannot reach it through a domain name that resolves to it. It sends no cross-origin headers, and
-//! accepts no `POST` without the header `X-Board: 1`, which a foreign page cannot send without permission. The size of
-//! requests is limited before they are read, so one request costs at most a little memory and one thread for a few
-//! seconds.
+//! The server listens only on the loopback interface. It answers only requests whose `Host` is that interface,
+//! which defeats DNS rebinding. It sends no CORS headers, and requires the header `X-Board: 1` on every `POST`,
+//! which a cross-origin page cannot send without CORS permission. Request sizes are limited before they are read,
+//! so one request costs at most a little memory and one thread for a few seconds.
 //!
 //! ```
 //! use quorate::prelude::*;

@@ -1,4 +1,4 @@
-//! Answers requests as a plain function, so that tests need no socket.
+//! Routes requests. It is a plain function from request to response, so that tests need no socket.
 
 use super::drive;
 use super::export::{MAX_PAGE_BYTES, PAGE, page, with_test};
@@ -13,25 +13,25 @@ use std::sync::{Arc, MutexGuard, PoisonError};
 
 impl Site<'_> {
     /// Answers a request to a server on `port`.
-    pub fn answer(&self, ask: &HttpRequest, port: u16) -> HttpResponse {
-        if let Some(refusal) = refuse(ask, port) {
+    pub fn answer(&self, request: &HttpRequest, port: u16) -> HttpResponse {
+        if let Some(refusal) = refuse(request, port) {
             return refusal;
         }
-        // Models are user code: if one panics, the answer reports it, and the server continues.
-        let answer = caught(|| self.route(ask));
-        answer.unwrap_or_else(|said| HttpResponse::broken(format!("the model panicked: {said}")))
+        // Models are user code: if one panics, the response reports it, and the server continues.
+        let answer = caught(|| self.route(request));
+        answer.unwrap_or_else(|message| HttpResponse::broken(format!("the model panicked: {message}")))
     }
 
-    /// The stored runs. Poison is ignored, because they are only ever replaced as a whole.
+    /// Locks the stored runs. Lock poisoning is ignored, because entries are only ever replaced as a whole.
     pub(super) fn runs(&self) -> MutexGuard<'_, Library> {
         self.library.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn route(&self, ask: &HttpRequest) -> HttpResponse {
-        let (path, query) = ask.url.split_once('?').unwrap_or((&ask.url, ""));
+    fn route(&self, request: &HttpRequest) -> HttpResponse {
+        let (path, query) = request.url.split_once('?').unwrap_or((&request.url, ""));
         let parts: Vec<String> = path.split('/').skip(1).map(unescape).collect();
         let parts: Vec<&str> = parts.iter().map(String::as_str).collect();
-        match (ask.post, parts.as_slice()) {
+        match (request.post, parts.as_slice()) {
             (false, [""] | ["index.html"]) => {
                 HttpResponse { status: 200, kind: "text/html; charset=utf-8", body: PAGE.to_owned() }
             }
@@ -61,10 +61,10 @@ impl Site<'_> {
             (true, ["api", "t", id, "nearest"]) => self.remake(id, |live, trace| {
                 let nearest = live.nearest(trace).map_err(|divergence| divergence.to_string())?;
                 nearest.ok_or_else(|| {
-                    "No run was found nearby that triggers the property and passes.".to_owned()
+                    "No similar run was found that triggers the property and satisfies it.".to_owned()
                 })
             }),
-            (post, ["api", "m", name, what]) => self.drive(name, what, post, query, &ask.body),
+            (post, ["api", "m", name, what]) => self.drive(name, what, post, query, &request.body),
             _ => HttpResponse::missing(format!("There is no {path} here.")),
         }
     }
@@ -74,7 +74,7 @@ impl Site<'_> {
         runs.refresh();
         let order = |name: &str| self.registry.protocols().iter().position(|known| known.name == name);
         let mut listed = runs.runs();
-        // The order of the registry; files of other tools come last.
+        // Sort protocols in registration order, with files of other tools last.
         listed.sort_by_key(|run| order(&run.protocol).unwrap_or(usize::MAX));
         let all = json!({
             "folder": runs.place().display().to_string(),
@@ -183,34 +183,37 @@ impl Site<'_> {
                 let cap = query.split('&').find_map(|part| part.strip_prefix("cap=")?.parse().ok());
                 drive::graph(&**live, cap.unwrap_or(3000))
             }
-            _ => HttpResponse::missing(format!("A model has no {what}.")),
+            _ => HttpResponse::missing(format!("There is no model endpoint {what} for this method.")),
         }
     }
 }
 
 fn no_trace(id: &str) -> HttpResponse {
     HttpResponse::missing(format!(
-        "There is no trace {id} here. It may have been written again by a later check, under another id."
+        "There is no trace {id} here. A later check may have replaced it with a trace that has another id."
     ))
 }
 
-/// Refuses requests from foreign pages: the host and the origin must be this server, and a `POST` needs a special
-/// header.
-pub(super) fn refuse(ask: &HttpRequest, port: u16) -> Option<HttpResponse> {
+/// Refuses cross-origin requests: `Host` and `Origin` must name this server, and a `POST` needs `X-Board: 1`.
+pub(super) fn refuse(request: &HttpRequest, port: u16) -> Option<HttpResponse> {
     let own = [format!("127.0.0.1:{port}"), format!("localhost:{port}"), format!("[::1]:{port}")];
-    if !own.contains(&ask.host) {
-        return Some(HttpResponse::text(403, "This server answers to 127.0.0.1 and localhost alone."));
+    if !own.contains(&request.host) {
+        return Some(HttpResponse::text(
+            403,
+            "The Host header must be 127.0.0.1, localhost or [::1], with this server's port.",
+        ));
     }
-    if ask.origin.as_ref().is_some_and(|origin| !own.iter().any(|own| *origin == format!("http://{own}"))) {
-        return Some(HttpResponse::text(403, "This server does not answer other pages."));
+    if request.origin.as_ref().is_some_and(|origin| !own.iter().any(|own| *origin == format!("http://{own}")))
+    {
+        return Some(HttpResponse::text(403, "Cross-origin requests are not allowed."));
     }
-    if ask.post && !ask.board {
+    if request.post && !request.board {
         return Some(HttpResponse::text(403, "POST needs the header X-Board: 1."));
     }
     None
 }
 
-/// Decodes `%XX` in a part of a path. If the result is not UTF-8, the part is returned unchanged.
+/// Percent-decodes a path segment. If the result is not UTF-8, the segment is returned unchanged.
 fn unescape(part: &str) -> String {
     let bytes = part.as_bytes();
     let mut out = Vec::with_capacity(bytes.len());

@@ -1,6 +1,6 @@
-//! The server: one thread accepts connections, and each connection has its own thread.
+//! The server: one thread per listener accepts connections, and each connection has its own thread.
 
-use super::http::{self, Trouble};
+use super::http::{self, ReadError};
 use super::library::Library;
 use super::route::refuse;
 use super::site::{HttpRequest, HttpResponse, Site};
@@ -13,29 +13,29 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::thread::Scope;
 use std::time::{Duration, Instant};
 
-/// The most concurrent connections.
-const MOST_CONNECTIONS: usize = 128;
+/// The maximum number of concurrent connections.
+const MAX_CONNECTIONS: usize = 128;
 
-/// How long a request for changes waits for one.
-const PATIENCE: Duration = Duration::from_secs(25);
+/// How long a long-poll request waits for a change.
+const LONG_POLL_TIMEOUT: Duration = Duration::from_secs(25);
 
-/// How often the folder is checked while a request waits.
-const LOOK: Duration = Duration::from_millis(400);
+/// How often the folder is scanned during a long poll.
+const SCAN_INTERVAL: Duration = Duration::from_millis(400);
 
 /// The settings of the server.
 #[derive(Clone, Debug)]
 pub struct Start {
     /// The folder of traces, or one trace file.
     pub place: PathBuf,
-    /// The port; 0 takes a free one.
+    /// The port; 0 picks a free one.
     pub port: u16,
     /// The file with the table of known defects, which need not exist yet.
     pub defects: Option<PathBuf>,
 }
 
-/// A server that listens, and answers once [`Server::run`] is called.
+/// A server that is bound to its port, and serves requests once [`Server::run`] is called.
 pub struct Server<'r> {
-    /// On the loopback interface, by IPv4 and, where there is one, by IPv6: `localhost` may mean either.
+    /// The IPv4 loopback listener and, if available, the IPv6 one: `localhost` may resolve to either.
     listeners: Vec<TcpListener>,
     site: Site<'r>,
     port: u16,
@@ -74,7 +74,7 @@ impl<'r> Server<'r> {
         self.site.runs().only().map(str::to_owned)
     }
 
-    /// Answers until [`Server::stop`] is called.
+    /// Serves requests until [`Server::stop`] is called.
     pub fn run(&self) {
         std::thread::scope(|scope| {
             for listener in &self.listeners {
@@ -94,17 +94,16 @@ impl<'r> Server<'r> {
                     // If no thread can be started, the connection is closed.
                     drop(std::thread::Builder::new().spawn_scoped(scope, serve));
                 }
-                // The client has gone, or no socket is free. Wait, because other connections may be closed in the
-                // meantime.
+                // The client disconnected, or file descriptors ran out. Back off while other connections close.
                 Err(_) => std::thread::sleep(Duration::from_millis(10)),
             }
         }
     }
 
-    /// Ends [`Server::run`] after the current answers are sent.
+    /// Makes [`Server::run`] return once the responses in progress are sent.
     pub fn stop(&self) {
         self.stopped.store(true, Ordering::Relaxed);
-        // `run` is blocked until connections arrive, so make them. If that fails, the server no longer listens.
+        // Connect to each listener to wake its blocked `accept`. A failure means that it no longer listens.
         for address in self.listeners.iter().filter_map(|listener| listener.local_addr().ok()) {
             drop(TcpStream::connect(address));
         }
@@ -112,10 +111,10 @@ impl<'r> Server<'r> {
 
     fn serve(&self, socket: &TcpStream) {
         let others = self.connections.fetch_add(1, Ordering::Relaxed);
-        let (answer, bare) = match (others < MOST_CONNECTIONS).then(|| http::read(socket)) {
-            Some(Ok((ask, bare))) => (Some(self.answer(&ask)), bare),
-            Some(Err(Trouble::Refused(answer))) => (Some(answer), false),
-            Some(Err(Trouble::Gone)) => (None, false),
+        let (answer, bare) = match (others < MAX_CONNECTIONS).then(|| http::read(socket)) {
+            Some(Ok((request, bare))) => (Some(self.answer(&request)), bare),
+            Some(Err(ReadError::Refused(answer))) => (Some(answer), false),
+            Some(Err(ReadError::Gone)) => (None, false),
             None => (Some(HttpResponse::text(503, "Too many connections.")), false),
         };
         // The client may have gone; the error is ignored.
@@ -123,28 +122,29 @@ impl<'r> Server<'r> {
         self.connections.fetch_sub(1, Ordering::Relaxed);
     }
 
-    fn answer(&self, ask: &HttpRequest) -> HttpResponse {
-        let waits = ask.url.strip_prefix("/api/events?after=").and_then(|after| after.parse().ok());
-        match (waits, refuse(ask, self.port)) {
+    fn answer(&self, request: &HttpRequest) -> HttpResponse {
+        let waits = request.url.strip_prefix("/api/events?after=").and_then(|after| after.parse().ok());
+        match (waits, refuse(request, self.port)) {
             (Some(_), Some(refusal)) => refusal,
-            (Some(after), None) => self.news(after),
-            (None, _) => self.site.answer(ask, self.port),
+            (Some(after), None) => self.wait_for_change(after),
+            (None, _) => self.site.answer(request, self.port),
         }
     }
 
-    /// Waits until the folder is newer than `after`, or the time limit passes.
-    fn news(&self, after: u64) -> HttpResponse {
+    /// Long poll: waits until the library's version differs from `after`, or the time limit passes.
+    fn wait_for_change(&self, after: u64) -> HttpResponse {
         let begin = Instant::now();
         loop {
             let version = {
                 let mut runs = self.site.runs();
-                runs.refresh_after(LOOK);
+                runs.refresh_after(SCAN_INTERVAL);
                 runs.version()
             };
-            if version != after || begin.elapsed() > PATIENCE || self.stopped.load(Ordering::Relaxed) {
+            if version != after || begin.elapsed() > LONG_POLL_TIMEOUT || self.stopped.load(Ordering::Relaxed)
+            {
                 return HttpResponse::value(&serde_json::json!({ "version": version }));
             }
-            std::thread::sleep(LOOK);
+            std::thread::sleep(SCAN_INTERVAL);
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The server's requests and answers, and the things that it needs to answer.
+//! The server's request and response types, and the data that it serves.
 
 use super::library::Library;
 use crate::registry::Registry;
@@ -6,14 +6,14 @@ use serde_json::Value;
 use std::path::PathBuf;
 use std::sync::Mutex;
 
-/// The data from which the server answers.
+/// The data that the server serves.
 pub struct Site<'r> {
     /// The models.
     pub registry: &'r Registry,
     /// The stored runs.
     pub library: Mutex<Library>,
-    /// The table of known defects, which `quorate check` and `quorate defects` write: a JSON file of `title`, `says`, `layers`
-    /// and `defects`.
+    /// The path of the table of known defects, which `quorate check` and `quorate defects` write. It is a JSON
+    /// object with the keys `title`, `says`, `layers` and `defects`.
     pub defects: Option<PathBuf>,
 }
 
@@ -34,7 +34,7 @@ pub struct HttpRequest {
     pub body: String,
 }
 
-/// An answer.
+/// An HTTP response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HttpResponse {
     /// The status code.

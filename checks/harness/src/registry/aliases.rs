@@ -1,6 +1,6 @@
 //! Earlier names of models and scopes, which command lines and stored traces may still use.
 
-/// A name of a protocol's model or scope that another has replaced.
+/// An old name of a protocol's model or scope, with its current name.
 struct Alias {
     protocol: String,
     old: String,

@@ -1,4 +1,4 @@
-//! The one implementation of [`LiveModel`]: an [`Untyped`] model, with everything that its traces need.
+//! The only implementation of [`LiveModel`]: an [`Untyped`] model, with what is needed to record its traces.
 
 use super::context::Context;
 use super::identity::Identity;
@@ -24,10 +24,10 @@ pub(super) struct Shortened {
     pub(super) trace: Trace,
     pub(super) steps: usize,
     /// The first difference, if the trace does not replay.
-    pub(super) astray: Option<Divergence>,
+    pub(super) divergence: Option<Divergence>,
 }
 
-/// A registered model without its types, with everything that a trace needs.
+/// A type-erased registered model, with what is needed to record its traces.
 pub(super) struct AnyLive {
     pub(super) model: Untyped,
     pub(super) form: Form<Untyped>,
@@ -45,8 +45,9 @@ impl AnyLive {
         AnyLive { model, form, identity, rust, panics: Mutex::default() }
     }
 
-    /// Records the trace of a run, and writes it to the file for `stem` and the property `name`. Returns the file, if one was
-    /// written, and the finding in one sentence. A failure to record or write is reported in that sentence.
+    /// Records the trace of a run, and writes it to the file for `stem` and the property `name`. Returns the
+    /// file, if one was written, and the finding in one sentence. A failure to record or write is reported in
+    /// that sentence.
     pub(super) fn save(
         &self,
         run: &dyn Fn() -> Run<Untyped>,
@@ -58,7 +59,7 @@ impl AnyLive {
         let file = destination(&mut about, context, stem, name);
         match quietly(|| self.record(&run(), about)) {
             Ok(trace) => write(trace, file),
-            Err(message) => (None, format!("its trace cannot be made: {message}")),
+            Err(message) => (None, format!("recording the trace panicked: {message}")),
         }
     }
 
@@ -72,12 +73,12 @@ impl AnyLive {
     ) -> (usize, Option<PathBuf>, String) {
         let file = destination(&mut about, context, stem, name);
         // Shorten first, then record: recording a long run is slow.
-        let Shortened { trace, steps, astray } = match quietly(|| self.shortened(about, &run(), 0)) {
+        let Shortened { trace, steps, divergence } = match quietly(|| self.shortened(about, &run(), 0)) {
             Ok(shortened) => shortened,
-            Err(message) => return (length, None, format!("its trace cannot be made: {message}")),
+            Err(message) => return (length, None, format!("recording the trace panicked: {message}")),
         };
         let (file, mut sentence) = write(trace, file);
-        if let Some(divergence) = astray {
+        if let Some(divergence) = divergence {
             sentence.push_str(&format!("; its trace does not replay: {divergence}"));
         }
         (steps, file, sentence)
@@ -200,7 +201,7 @@ fn check_of(trace: &Trace) -> CheckInfo {
     trace.harness.as_ref().map(|harness| harness.check.clone()).unwrap_or_default()
 }
 
-/// The file for a trace. Also adds the command that replays it to `about`.
+/// Returns the path for a trace, and adds the command that replays that file to `about`.
 fn destination(about: &mut CheckInfo, context: &Context, stem: &str, name: &str) -> Option<PathBuf> {
     let file = context.trace_file(stem, name)?;
     if !context.program.is_empty() {
@@ -210,7 +211,7 @@ fn destination(about: &mut CheckInfo, context: &Context, stem: &str, name: &str)
     Some(file)
 }
 
-/// Writes a trace if it has a file. Returns the file and the finding in one sentence.
+/// Writes a trace to `file`, if given. Returns the file and the finding in one sentence.
 fn write(trace: Trace, file: Option<PathBuf>) -> (Option<PathBuf>, String) {
     match file.map(|file| trace.save(&file).map(|()| file)) {
         Some(Ok(file)) => (Some(file), trace.description),

@@ -1,4 +1,4 @@
-//! A check of any kind: its subject, its expectations, and how to run it.
+//! A check of any kind: its identity, its expected results, and the function that runs it.
 
 use super::context::Context;
 use super::identity::Identity;
@@ -21,8 +21,9 @@ pub struct Property {
 }
 
 impl Property {
-    /// The claim under which a check of all `claims` is listed: `chosen`, or else `refines`, or else the first that can be broken.
-    pub(super) fn standing_for(claims: &[ClaimInfo], chosen: Option<&str>, expect: Expect) -> Property {
+    /// The property under which a check that evaluates all `claims` reports its one result: `chosen`, or else
+    /// `refines`, or else the first claim that is not a `sometimes` claim.
+    pub(super) fn representative(claims: &[ClaimInfo], chosen: Option<&str>, expect: Expect) -> Property {
         let named = |id: &str| claims.iter().find(|claim| claim.id == id);
         let breakable = claims.iter().find(|claim| claim.kind != "sometimes");
         let default = named("refines").or(breakable).or(claims.first());
@@ -39,7 +40,7 @@ pub struct Outcome {
     pub results: Vec<PropertyResult>,
     /// Remarks, printed below the results.
     pub lines: Vec<String>,
-    /// The odds that a state was missed because two share a fingerprint; 0 if no fingerprints are used.
+    /// The probability that a fingerprint collision hid a state; 0 if no fingerprints are used.
     pub collision_odds: f64,
 }
 
@@ -67,8 +68,8 @@ pub struct Check {
 }
 
 impl Check {
-    /// A check with its own code, where no builder of this module fits. `run` gets the context, and the beginning
-    /// of the name of each file that it writes.
+    /// A check with custom code, for cases that no builder of this module covers. `run` receives the context
+    /// and the prefix for the names of the files that it writes.
     pub fn custom(
         identity: Identity,
         properties: Vec<Property>,
@@ -88,7 +89,7 @@ impl Check {
         self.in_tier(Tier::Deep)
     }
 
-    /// Marks a check that makes random runs. It must take their seeds from [`Context::seeds`] if there are any.
+    /// Marks the check as randomized. It must use [`Context::seeds`] if that is set.
     pub fn sampled(mut self) -> Self {
         self.sampled = true;
         self
@@ -100,7 +101,7 @@ impl Check {
         self
     }
 
-    /// The model and the scope.
+    /// The check's protocol, kind, model and scope.
     pub fn identity(&self) -> &Identity {
         &self.identity
     }
@@ -120,7 +121,7 @@ impl Check {
         self.tier == Tier::Deep
     }
 
-    /// Whether it makes random runs, whose seeds can be chosen.
+    /// Whether the check is randomized, so that `--seeds` applies to it.
     pub fn is_sampled(&self) -> bool {
         self.sampled
     }
@@ -136,7 +137,7 @@ impl Check {
         let mut outcome =
             caught(|| (self.run)(context, stem)).unwrap_or_else(|message| self.panicked(context, &message));
         let gaps = self.live.iter().flat_map(|live| live.take_panics());
-        let gaps: Vec<String> = gaps.map(|gap| format!("while a trace was written, {gap}")).collect();
+        let gaps: Vec<String> = gaps.map(|gap| format!("while recording a trace, {gap}")).collect();
         if !gaps.is_empty() {
             self.no_panic(&mut outcome, &gaps.join("; "));
         }
@@ -156,7 +157,7 @@ impl Check {
         outcome
     }
 
-    /// Reports that the property `no-panic` is broken, in its existing result or in a new one.
+    /// Reports a violation of `no-panic`, by extending its existing result or adding a new one.
     fn no_panic(&self, outcome: &mut Outcome, sentence: &str) {
         if let Some(result) = outcome.results.iter_mut().find(|result| result.property == NO_PANIC) {
             let before = result.sentence.take().map_or_else(String::new, |before| format!("{before}; "));

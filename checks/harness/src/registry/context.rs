@@ -1,4 +1,4 @@
-//! The context shared by all checks of one run: threads, folders, the flag raised by Ctrl-C.
+//! The settings shared by all checks of one run: threads, folders, limits and the Ctrl-C flag.
 
 use super::untraced::Untraced;
 use crate::engine::{Limits, Options, Store, ThreadBudget};
@@ -24,15 +24,15 @@ pub struct Context {
     pub progress: bool,
     /// Check only this property.
     pub property: Option<String>,
-    /// The program's name, for the commands that replay a trace or repeat a run. Empty: no program has this check.
+    /// The program's name, used in the commands that replay a trace or repeat a run. Empty in tests.
     pub program: String,
-    /// Random runs take these seeds instead of their own.
+    /// Overrides the seeds of randomized checks.
     pub seeds: Option<Range<u64>>,
     /// Limits for searches that have none of their own. Random runs only use the memory limits.
     pub limits: Limits,
-    /// Raised to stop early.
+    /// A flag that stops the checks when it is set.
     pub interrupt: Option<Arc<AtomicBool>>,
-    /// The free threads of checks that run at the same time. `None`: this one runs alone.
+    /// The idle threads that concurrent checks share. `None` if the check runs alone.
     pub crew: Option<Arc<ThreadBudget>>,
 }
 
@@ -54,14 +54,14 @@ impl Default for Context {
 }
 
 impl Context {
-    /// The file of a trace about property `name`, from the check whose files begin with `stem`; `None` if no traces are
-    /// written. The file lies in the traces folder, whatever the names are.
+    /// The path of the trace for property `name` of the check whose files begin with `stem`; `None` if no traces
+    /// are written. The names are sanitized, so the path is always inside the traces folder.
     pub fn trace_file(&self, stem: &str, name: &str) -> Option<PathBuf> {
         let folder = self.traces.as_ref()?;
         Some(folder.join(format!("{}.itf.json", file_name(&[stem, name]))))
     }
 
-    /// The file that lists the failures without a trace of such a check; `None` if no traces are written.
+    /// The path of the [`Untraced`] list of the check whose files begin with `stem`; `None` if no traces are written.
     pub fn untraced_file(&self, stem: &str) -> Option<PathBuf> {
         let folder = self.traces.as_ref()?;
         Some(folder.join(file_name(&[stem]) + Untraced::ENDING))

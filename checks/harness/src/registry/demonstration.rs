@@ -1,5 +1,5 @@
-//! A check that shows a run worth looking at: found at random in a scope too large for a search, and then shortened, event
-//! by event, until each remaining event is needed.
+//! A check that produces an example run. It finds the run at random, in a scope too large to search, and
+//! shrinks it until every remaining event is needed.
 
 use super::check::{Check, Outcome, Property};
 use super::context::Context;
@@ -19,7 +19,8 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Instant;
 
-/// Random runs up to one that reaches a claim. The conversion to a [`Check`] panics if the model has no such claim.
+/// A random search for a run that reaches a claim. Converting it to a [`Check`] panics if the model has no
+/// such claim.
 #[must_use = "a check runs only in a registry, or in `quorate::test::check`"]
 pub struct Demonstration<M: Spec> {
     identity: Identity,
@@ -32,8 +33,9 @@ pub struct Demonstration<M: Spec> {
 }
 
 impl<M: Spec> Demonstration<M> {
-    /// Looks for a run of `model` that reaches its `sometimes` claim `reaches`, in at most 2,000 runs of 200 steps. The model
-    /// belongs to `protocol` and is registered as `name`. `form` defines the format of the trace.
+    /// Looks for a run of `model` that reaches its `sometimes` claim `reaches`, in at most 2,000 runs of 200
+    /// steps. The model belongs to `protocol` and is registered as `name`. `form` defines the format of the
+    /// trace.
     pub fn new(protocol: &str, name: &str, model: M, form: Form<M>, reaches: &'static str) -> Self {
         let identity = Identity::of(protocol, "demonstration", name, &model);
         let plan = Plan { seeds: 0..2_000, steps: 200 };
@@ -48,22 +50,22 @@ impl<M: Spec> Demonstration<M> {
         self
     }
 
-    /// The most steps of a run.
+    /// The maximum number of steps per run.
     pub fn steps(mut self, steps: usize) -> Self {
         self.plan.steps = steps;
         self
     }
 
-    /// The number of runs that are shortened, 10 by default. The shortest one is kept.
+    /// The number of runs to shrink and compare, 10 by default. The shortest one is kept.
     pub fn compared(mut self, runs: usize) -> Self {
         self.compared = runs;
         self
     }
 }
 
-/// The run that was kept.
+/// The shortest run that [`find`] found.
 pub struct SelectedRun<M: Spec> {
-    /// The seed that led to it.
+    /// The seed that produced the run.
     pub seed: u64,
     /// Its length before it was shortened.
     pub from: usize,
@@ -125,7 +127,7 @@ where
     found.take(compared).min_by_key(|kept| kept.run.len())
 }
 
-/// A random run up to the first state that `shows` it; `None` if none does.
+/// A random run that ends as soon as `shows` accepts it; `None` if that never happens.
 fn random_run<M>(model: &M, seed: u64, steps: usize, shows: &impl Fn(&Run<M>) -> bool) -> Option<Run<M>>
 where
     M: Spec,
@@ -140,7 +142,7 @@ where
         if actions.is_empty() {
             return None;
         }
-        // First the kind, then the action: some kinds have many actions on offer, others few.
+        // Choose the kind first, so that kinds with many enabled actions do not crowd out the others.
         let mut kinds: Vec<Kind> = actions.iter().map(|action| model.kind(action)).collect();
         kinds.sort_unstable();
         kinds.dedup();
@@ -157,7 +159,7 @@ where
     None
 }
 
-/// The run that takes those of `actions` that are on offer, in order.
+/// The run that takes `actions` in order, skipping those that are not enabled.
 fn follow<M>(model: &M, init: &M::State, actions: &[M::Action]) -> Run<M>
 where
     M: Spec,

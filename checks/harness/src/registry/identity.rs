@@ -4,7 +4,7 @@ use crate::world::UNNAMED;
 use quorate_spec::Spec;
 use serde_json::{Map, Value};
 
-/// Identifies a check: by its protocol, kind, model and scope. No two checks agree in all four.
+/// Identifies a check by its protocol, kind, model and scope. The combination is unique within a registry.
 #[derive(Clone, Debug, PartialEq, Default)]
 pub struct Identity {
     /// The protocol.
@@ -26,20 +26,20 @@ pub struct Identity {
 }
 
 impl Identity {
-    /// The checks of `model`, of `protocol`, that are of this kind: `random`, `lockstep`, `demonstration`.
+    /// The identity of a check of `model` in `protocol`. `kind` is, for example, `random` or `lockstep`.
     pub fn new(protocol: &str, kind: &str, model: &str) -> Identity {
         let [protocol, kind, model] = [protocol, kind, model].map(str::to_owned);
         Identity { protocol, kind, model, ..Identity::default() }
     }
 
-    /// As [`Identity::new`]; `model` says whether the check runs production code, and names its own bounds.
+    /// Like [`Identity::new`], and takes `runs_code` and the bounds from `model`.
     pub(super) fn of(protocol: &str, kind: &str, name: &str, model: &impl Spec) -> Identity {
         let identity = Identity { runs_code: model.runs_code(), ..Identity::new(protocol, kind, name) };
         let bounds = model.bounds();
         if bounds.is_empty() { identity } else { identity.bound("scope", bounds) }
     }
 
-    /// The scope: its name, and what it is in one sentence.
+    /// Sets the scope's name and its one-sentence description.
     #[must_use]
     pub fn scope(mut self, name: &str, says: &str) -> Identity {
         name.clone_into(&mut self.scope);
@@ -47,15 +47,15 @@ impl Identity {
         self
     }
 
-    /// One bound, by name: `ballots`, 3.
+    /// Adds a named bound, as in `.bound("ballots", 3)`.
     #[must_use]
     pub fn bound(mut self, name: &str, value: impl Into<Value>) -> Identity {
         self.bounds.insert(name.to_owned(), value.into());
         self
     }
 
-    /// A defect is planted in the model; `defect` is its id. The kind of the check becomes `planted`, and a scope without
-    /// a name is named after the defect.
+    /// Marks the model as having the planted defect with the id `defect`. The check's kind becomes `planted`, and
+    /// an unnamed scope is named after the defect.
     #[must_use]
     pub fn planted(mut self, defect: &str) -> Identity {
         "planted".clone_into(&mut self.kind);

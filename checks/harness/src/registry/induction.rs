@@ -37,7 +37,8 @@ type StatesFn<M> = fn() -> Box<dyn Iterator<Item = <M as Model>::State> + Send>;
 impl<M: Spec> Inductive<M> {
     /// Checks that `invariant` is inductive in `model`, which belongs to `protocol` and is registered as `name`.
     ///
-    /// `states` lists every type-correct state, reachable or not. Traces name their initial state by its index in this order.
+    /// `states` lists every type-correct state, reachable or not. Traces name their initial state by its index
+    /// in this order.
     pub fn new(protocol: &str, name: &str, model: M, invariant: StateFn<M>, states: StatesFn<M>) -> Self {
         let identity = Identity::of(protocol, "inductive", name, &model);
         let property = ("inductive", "the invariant holds initially, and is preserved by every step");
@@ -52,7 +53,7 @@ impl<M: Spec> Inductive<M> {
         self
     }
 
-    /// Says which states are type-correct; by default all are. The check fails if it meets a state that is not.
+    /// Sets the type invariant; by default every state satisfies it. The check fails on a state that does not.
     pub fn typed(mut self, typed: StateFn<M>) -> Self {
         self.typed = typed;
         self
@@ -171,8 +172,9 @@ where
         Induction::NotInitially(init) => Run { init, steps: Vec::new() },
         Induction::NotClosed(_) | Induction::Vacuous => {
             result.conclusion = Conclusion::Unreached;
-            result.sentence =
-                Some("nothing was shown: the states enumerated are not closed, or too few".to_owned());
+            result.sentence = Some(
+                "inconclusive: the enumerated states are too few, or not closed under the steps".to_owned(),
+            );
             return result.judge(false);
         }
     };

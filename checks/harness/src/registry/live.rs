@@ -1,4 +1,4 @@
-//! A registered model together with its type: [`Live`], for checks with code of their own.
+//! [`Live`]: a registered model that keeps its type, for custom checks.
 
 use super::any_live::AnyLive;
 use super::context::Context;
@@ -14,7 +14,7 @@ use std::hash::Hash;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-/// A model of type `M`, with its identity and the format of its runs, for checks with their own code.
+/// A model of type `M`, with its identity and its trace format. Custom checks use it to write traces.
 pub struct Live<M: Spec> {
     model: Arc<M>,
     pub(super) untyped: Arc<AnyLive>,
@@ -41,7 +41,7 @@ where
         &self.model
     }
 
-    /// The model without its type, for [`Check::replays_in`](super::Check::replays_in).
+    /// The type-erased model, for [`Check::replays_in`](super::Check::replays_in).
     pub fn replays(&self) -> Arc<dyn LiveModel> {
         Arc::<AnyLive>::clone(&self.untyped)
     }
@@ -56,11 +56,12 @@ where
         stem: &str,
         name: &str,
     ) -> (Option<PathBuf>, String) {
-        // The run is converted inside a closure, so that a panic in a state's `Clone` only costs the trace.
+        // Convert the run inside a closure, so that a panic in a state's `Clone` loses only the trace.
         self.untyped.save(&|| Untyped::run(run), about, context, stem, name)
     }
 
-    /// As [`Live::save`], without the steps that the finding does not need. Also returns the number of remaining steps.
+    /// Like [`Live::save`], but first removes the steps that the finding does not need. Also returns the number of
+    /// remaining steps.
     pub fn save_shortened(
         &self,
         run: &Run<M>,
@@ -77,7 +78,7 @@ where
         self.untyped.about()
     }
 
-    /// The message, if examining the last state of `run` panics.
+    /// The panic message, if examining the last state of `run` panics.
     pub(super) fn panics_at_end(&self, run: &Run<M>) -> Option<String> {
         self.untyped.panics_at_end(&Untyped::run(run))
     }

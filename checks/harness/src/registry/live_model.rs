@@ -16,7 +16,7 @@ pub struct ClaimInfo {
     pub text: String,
     /// `always`, `always step`, `at end` or `sometimes`.
     pub kind: &'static str,
-    /// The file and the line in which it is stated: `model/src/lock/recipe/property.rs:11`.
+    /// The file and line that define the claim: `model/src/lock/recipe/property.rs:11`.
     pub place: String,
 }
 
@@ -43,8 +43,8 @@ pub trait LiveModel: Send + Sync {
     /// The number of its initial states.
     fn init_count(&self) -> usize;
 
-    /// The path along `tokens`: first `init` (may be omitted), then actions, as named in the alternatives of the path
-    /// so far. It ends at a token that names no action, or at a step that leaves the boundary.
+    /// Follows `tokens` through the model: an optional `init`, then the token of one enabled action per step. The
+    /// path ends at a token that matches no action, or at a step that leaves the boundary.
     fn walk(&self, tokens: &[String]) -> Walk;
 
     /// Replays a trace and compares all of its contents.
@@ -53,15 +53,15 @@ pub trait LiveModel: Send + Sync {
     /// [`Divergence`] at the first difference.
     fn verify(&self, trace: &Trace) -> Result<Verified, Divergence>;
 
-    /// The trace, with the values on which its violation rests, and with each step marked: whether it belongs to those that
-    /// show the finding by themselves, and of which none can be left out.
+    /// Annotates the trace with the values that cause its violation, and marks a minimal set of steps that
+    /// reproduces the finding.
     ///
     /// # Errors
     /// If the trace does not replay.
     fn explain(&self, trace: &Trace) -> Result<Trace, Divergence>;
 
-    /// The run that passes the property which `trace` breaks, and is most similar to it: see the module `nearest`. `None` if
-    /// there is none.
+    /// Finds a run that is as similar to `trace` as possible but satisfies the violated property. Returns `None` if
+    /// it finds no such run.
     ///
     /// # Errors
     /// If the trace does not replay.
@@ -73,7 +73,7 @@ pub trait LiveModel: Send + Sync {
     /// If the trace does not replay.
     fn minimise(&self, trace: &Trace, states: u64) -> Result<Trace, Divergence>;
 
-    /// The trace, with the share of random continuations of each state that end in the same finding.
+    /// Annotates each state of the trace with the percentage of random continuations that reach the same finding.
     ///
     /// # Errors
     /// If the trace does not replay.
@@ -85,7 +85,7 @@ pub trait LiveModel: Send + Sync {
     /// The first `cap` states, level by level, with the steps between them.
     fn graph(&self, cap: usize) -> Graph;
 
-    /// The Rust source of the model, if registered.
+    /// The Rust expression that builds the model, if one was registered.
     fn rust(&self) -> Option<&RustModel>;
 
     /// Serves stateright's own Explorer for the model until the process ends.
@@ -99,7 +99,7 @@ pub trait LiveModel: Send + Sync {
         to_rust(trace, self.rust())
     }
 
-    /// The panics of the model while traces were recorded, for example in the text of an action, since the last call.
+    /// Returns and clears the panics that occurred while recording traces, for example in formatting an action.
     /// The affected traces have gaps.
     fn take_panics(&self) -> Vec<String> {
         Vec::new()

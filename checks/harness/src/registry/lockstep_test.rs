@@ -1,4 +1,4 @@
-//! A check that the code can be made to follow its specification: a lockstep in which the specification leads.
+//! A lockstep test as a registered check: the specification picks each step, and the code must follow.
 
 use super::check::{Check, Outcome, Property};
 use super::context::Context;
@@ -18,9 +18,9 @@ use std::time::Instant;
 
 const ID: &str = "follows";
 const TEXT: &str =
-    "the code can be made to take every kind of step of the specification, and agrees with it on the way";
+    "the code can take every kind of step of the specification, and agrees with it at each step";
 
-/// Random walks of a specification that the code must follow. Refinement does not notice missing behaviour; this does.
+/// Random walks of a specification that the code must follow. Unlike refinement, this detects missing behaviour.
 ///
 /// `examples/lock.rs` registers one. With a planted defect, the code is expected not to follow.
 #[must_use = "a check runs only in a registry, or in `quorate::test::check`"]
@@ -41,7 +41,8 @@ where
     <R::Abstract as Model>::Action: Debug,
     <R::Abstract as Model>::State: Debug,
 {
-    /// 30 walks of 14 steps through the specification of `refinement`, which belongs to `protocol` and is registered as `name`.
+    /// 30 walks of 14 steps through the specification of `refinement`, which belongs to `protocol` and is
+    /// registered as `name`.
     pub fn new(protocol: &str, name: &str, refinement: Refinement<R>) -> Self {
         let identity = Identity::of(protocol, "lockstep", name, &refinement);
         let (walks, reach) = (Plan { seeds: 0..30, steps: 14 }, Reach { events: 6, states: 10_000 });
@@ -56,13 +57,14 @@ where
         self
     }
 
-    /// The most steps of a walk.
+    /// The maximum number of steps per walk.
     pub fn steps(mut self, steps: usize) -> Self {
         self.walks.steps = steps;
         self
     }
 
-    /// How far the code may be pushed to follow one step. The default is 6 events and 10,000 states.
+    /// Bounds the search for code events that match one specification step. The default is 6 events and 10,000
+    /// states.
     pub fn reach(mut self, reach: Reach) -> Self {
         self.reach = reach;
         self
@@ -78,8 +80,8 @@ where
     <R::Abstract as Model>::Action: Debug,
     <R::Abstract as Model>::State: Debug,
 {
-    fn from(following: LockstepTest<R>) -> Check {
-        let LockstepTest { identity, tier, refinement, walks, reach } = following;
+    fn from(test: LockstepTest<R>) -> Check {
+        let LockstepTest { identity, tier, refinement, walks, reach } = test;
         let (about, expect) = (identity.clone(), Expect::of(&identity));
         let listed = Property { id: ID.to_owned(), text: TEXT.to_owned(), expect };
         let run = move |_: &Context, _: &str| {
@@ -105,13 +107,13 @@ fn outcome(lockstep: &Lockstep, mut result: PropertyResult) -> Outcome {
         let steps: String = steps.filter(|_| result.expect == Expect::Holds).collect();
         result.sentence = Some(failures.join("; ") + &steps);
     }
-    // A planted defect is caught only if the code disagrees, or is asked for a kind of step in vain.
+    // A planted defect counts as caught only if the code disagrees, or never follows a kind of step that was tried.
     let is_refused = lockstep.never.iter().any(|kind| lockstep.followed.contains_key(kind));
     let never_began = lockstep.broken.is_some() && lockstep.followed.is_empty();
     if lockstep.panicked || never_began || !lockstep.premises.is_empty() {
         result.conclusion = Conclusion::Unsound { why: failures.join("; ") };
     } else if let (None, false, Some(kind)) = (&lockstep.broken, is_refused, lockstep.never.first()) {
-        let why = format!("no walk asked the code for {kind}: add seeds or steps, or waive this kind");
+        let why = format!("no walk tried a step of kind {kind}: add seeds or steps, or waive this kind");
         (result.conclusion, result.sentence) = (Conclusion::Unsound { why }, None);
     }
     let counts = lockstep.followed.iter().map(|(kind, (yes, no))| format!("{kind} {yes} of {}", yes + no));
@@ -120,33 +122,35 @@ fn outcome(lockstep: &Lockstep, mut result: PropertyResult) -> Outcome {
     Outcome { results: vec![result.judge(false)], lines, ..Outcome::default() }
 }
 
-/// The remedies for failures that may come from too few walks, or from walks that are too short.
+/// Advice for failures that may be caused by too few or too short walks.
 fn advice(lockstep: &Lockstep) -> impl Iterator<Item = String> {
     const FEW: u64 = 10;
-    let tries = lockstep.never.iter().filter(|_| lockstep.broken.is_none());
-    let tries = tries.filter_map(|kind| Some((kind, lockstep.followed.get(kind)?.1)));
-    let rare = tries.filter(|(_, tries)| *tries < FEW).map(|(kind, tries)| {
+    let attempts = lockstep.never.iter().filter(|_| lockstep.broken.is_none());
+    let attempts = attempts.filter_map(|kind| Some((kind, lockstep.followed.get(kind)?.1)));
+    let rare = attempts.filter(|(_, attempts)| *attempts < FEW).map(|(kind, attempts)| {
         format!(
-            "only {} asked for {kind}, so correct code may fail, too: raise `.seeds(…)`",
-            plural(tries, "step")
+            "{kind} was tried in only {}, so correct code may fail too: raise `.seeds(…)`",
+            plural(attempts, "step")
         )
     });
     let behind = lockstep.never.iter().filter(|kind| lockstep.broken.is_none() && lockstep.behind.contains(kind)).map(|kind| {
-        format!("the code performs {kind} behind another action of the same step, which does not count: make them one action of the model")
+        format!("the code performs {kind} only after another action in the same step, which does not count: merge them into one action of the model")
     });
-    let is_unasked = lockstep.premises.iter().any(|failure| failure.contains("is never asked"));
-    rare.chain(behind).chain(is_unasked.then(|| "raise `.steps(…)`, or shorten `.requests(…)`".to_owned()))
+    let is_unsent = lockstep.premises.iter().any(|failure| failure.contains("is never sent"));
+    rare.chain(behind).chain(is_unsent.then(|| "raise `.steps(…)`, or shorten `.requests(…)`".to_owned()))
 }
 
-/// The actions that the code never followed, the most frequent ones first. Walks that ended at a disagreement were too few to tell.
+/// Lists the actions that the code never followed, most frequent first. Returns `None` after a disagreement,
+/// because the walks then stopped too early to tell.
 fn unfollowed(lockstep: &Lockstep) -> Option<String> {
     const SHOWN: usize = 4;
     let mut all: Vec<_> = lockstep.actions.iter().filter(|(_, (yes, _))| *yes == 0).collect();
     all.sort_by_key(|(_, (_, no))| Reverse(*no));
-    let mut told: Vec<_> =
+    let mut listed: Vec<_> =
         all.iter().take(SHOWN).map(|(action, (_, no))| format!("{action} 0 of {no}")).collect();
-    told.extend((all.len() > SHOWN).then(|| format!("and {} more", all.len() - SHOWN)));
-    (!told.is_empty() && lockstep.broken.is_none()).then(|| format!("never followed: {}", told.join(", ")))
+    listed.extend((all.len() > SHOWN).then(|| format!("and {} more", all.len() - SHOWN)));
+    (!listed.is_empty() && lockstep.broken.is_none())
+        .then(|| format!("never followed: {}", listed.join(", ")))
 }
 
 #[cfg(test)]
@@ -161,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn an_action_that_is_never_followed_is_named_although_its_kind_is_followed() {
+    fn an_unfollowed_action_is_reported_even_if_its_kind_is_followed() {
         let actions = [("Lead(0)".to_owned(), (9, 2)), ("Lead(1)".to_owned(), (0, 7))].into_iter().collect();
         let lockstep = Lockstep { actions, ..Lockstep::default() };
         assert_eq!(unfollowed(&lockstep).as_deref(), Some("never followed: Lead(1) 0 of 7"));
@@ -169,15 +173,15 @@ mod tests {
     }
 
     #[test]
-    fn a_failure_that_rests_on_few_steps_says_so() {
-        let advised = |tries| {
-            let followed = [(Kind("Read"), (0, tries))].into_iter().collect();
+    fn a_failure_after_few_attempts_advises_more_seeds() {
+        let advised = |attempts| {
+            let followed = [(Kind("Read"), (0, attempts))].into_iter().collect();
             advice(&Lockstep { never: vec![Kind("Read")], followed, ..Lockstep::default() })
                 .collect::<Vec<_>>()
         };
         assert_eq!(
             advised(1),
-            ["only 1 step asked for Read, so correct code may fail, too: raise `.seeds(…)`"]
+            ["Read was tried in only 1 step, so correct code may fail too: raise `.seeds(…)`"]
         );
         assert_eq!(advised(10), [""; 0]);
     }

@@ -16,29 +16,30 @@
 //!
 //! [`crate::cli::main`] turns a registry into a command line.
 //!
-//! | file | what it holds |
+//! | file | contents |
 //! |---|---|
-//! | `check.rs`, `identity.rs`, `naming.rs` | a check of any kind, its names, and the methods that set them in every builder |
-//! | `search.rs`, `running.rs` | the check that searches a model: its settings, and one run of it |
-//! | `sampling.rs`, `choosing.rs` | the checks by random runs, and by runs that proptest chooses |
-//! | `induction.rs`, `following.rs`, `demonstration.rs` | the checks of an inductive invariant, of a lockstep led by the specification, and of a run worth showing |
+//! | `check.rs`, `identity.rs`, `naming.rs` | a check of any kind, its identity, and the setters that all builders share |
+//! | `search.rs`, `running.rs` | exhaustive search: its builder, and the code that runs it |
+//! | `sampling.rs`, `proptest_check.rs` | checks by seeded random runs, and by proptest |
+//! | `induction.rs`, `lockstep_test.rs`, `demonstration.rs` | inductive invariants, lockstep tests, and example runs |
 //! | `aliases.rs` | earlier names of models and scopes |
 //! | `context.rs` | the settings that all checks of one run share |
 //! | `result.rs` | the result of one property in one check, and whether it was expected |
-//! | `untraced.rs` | the list of failures that no trace shows |
-//! | `recorded.rs` | the results of defects in source code, from separate runs |
+//! | `untraced.rs` | the list of failures that have no trace |
+//! | `recorded.rs` | recorded results of source mutants |
 //!
-//! A registered model is used in two ways. A search needs the model's types, to be fast. The code that replays, shortens, draws
-//! and exports runs does not need them, so it is compiled once for all models. A *live* model is one that this code can execute:
+//! A registered model is used in two ways. A search needs the model's concrete types for speed. The code that
+//! replays, shortens, draws and exports runs does not, so it is compiled once for all models. A *live* model is
+//! a type-erased model that this code can execute:
 //!
-//! | file | what it holds |
+//! | file | contents |
 //! |---|---|
-//! | `live_model.rs` | `LiveModel`: what can be done with a registered model of any type |
-//! | `any_live.rs`, `shorten.rs` | `AnyLive`: its one implementation |
-//! | `untyped.rs` | `Untyped`: any model as one type, on which `AnyLive` is built |
-//! | `live.rs` | `Live<M>`: an `AnyLive` together with the typed model, for checks with code of their own |
-//! | `stateright.rs` | any model in stateright's own Explorer |
-//! | `small_search.rs`, `risk.rs` | searches and random runs from one state, for a user who steps through a model |
+//! | `live_model.rs` | `LiveModel`: the operations on a registered model of any type |
+//! | `any_live.rs`, `shorten.rs`, `nearest.rs` | `AnyLive`: the only implementation of `LiveModel` |
+//! | `untyped.rs` | `Untyped`: the type-erased model on which `AnyLive` is built |
+//! | `live.rs` | `Live<M>`: an `AnyLive` together with the typed model, for custom checks |
+//! | `stateright.rs` | an adapter that shows any model in stateright's Explorer |
+//! | `small_search.rs`, `risk.rs` | searches and random runs from one state, for the explorer |
 
 mod aliases;
 mod any_live;
@@ -86,7 +87,7 @@ use crate::trace::{CheckInfo, digest};
 use aliases::Aliases;
 use std::sync::Arc;
 
-/// A protocol in the list.
+/// A registered protocol.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Protocol {
     /// Its name.
@@ -124,10 +125,10 @@ impl Registry {
 
     /// Adds a protocol, or replaces its description.
     pub fn protocol(&mut self, name: &str, says: &str) -> &mut Self {
-        let said = Protocol { name: name.to_owned(), says: says.to_owned() };
+        let protocol = Protocol { name: name.to_owned(), says: says.to_owned() };
         match self.protocols.iter_mut().find(|known| known.name == name) {
-            Some(known) => *known = said,
-            None => self.protocols.push(said),
+            Some(known) => *known = protocol,
+            None => self.protocols.push(protocol),
         }
         self
     }
@@ -149,12 +150,12 @@ impl Registry {
             "{protocol} {model} {kind} {scope} is registered twice: give each check its own `.scope(name, says)`"
         );
         let named = !protocol.trim().is_empty() && !model.trim().is_empty();
-        assert!(named, "a check names its protocol and its model: {:?}", check.identity);
+        assert!(named, "a check needs a protocol name and a model name, got {:?}", check.identity);
         for (index, property) in check.properties.iter().enumerate() {
             let id = &property.id;
             assert!(
                 !id.trim().is_empty(),
-                "{protocol} {model} {kind} {scope}: a property without an id: {property:?}"
+                "{protocol} {model} {kind} {scope}: a property needs an id, got {property:?}"
             );
             let twin = check.properties[..index].iter().find(|other| other.id == *id);
             assert!(twin.is_none(), "{protocol} {model} {kind} {scope}: two properties are named {id:?}");
@@ -166,25 +167,26 @@ impl Registry {
         self
     }
 
-    /// Adds source-level defects, which were checked in separate runs, to the table of defects.
+    /// Adds the recorded results of source mutants to the table of defects.
     pub fn record(&mut self, recorded: impl IntoIterator<Item = Recorded>) -> &mut Self {
         self.recorded.extend(recorded);
         self
     }
 
-    /// Keeps the name `old` working for the model of `protocol` that is now called `new`: on the command line, and in stored traces.
+    /// Makes `old` an alias of the model `new` of `protocol`, on the command line and in stored traces.
     pub fn model_alias(&mut self, protocol: &str, old: &str, new: &str) -> &mut Self {
         self.model_aliases.add(protocol, old, new);
         self
     }
 
-    /// Keeps the name `old` working for the scopes of `protocol` that are now called `new`.
+    /// Makes `old` an alias of the scope `new` of `protocol`, on the command line and in stored traces.
     pub fn scope_alias(&mut self, protocol: &str, old: &str, new: &str) -> &mut Self {
         self.scope_aliases.add(protocol, old, new);
         self
     }
 
-    /// Names checks that this program does not contain, and how to run them. `check` lists them with the others that it did not run.
+    /// Describes checks that this program does not contain, and the command that runs them. `check` prints both
+    /// under "Not run:".
     pub fn omits(&mut self, checks: &str, command: &str) -> &mut Self {
         self.omitted.push(format!("{checks}: `{command}`"));
         self
@@ -200,24 +202,24 @@ impl Registry {
         self.scope_aliases.of(&own.protocol, &own.scope)
     }
 
-    /// Every pair of a name of a check's model and a name of its scope, present or earlier.
+    /// Every (model, scope) pair of names, current or earlier, that refers to the check.
     fn names<'a>(&'a self, own: &'a Identity) -> impl Iterator<Item = (&'a str, &'a str)> {
         let models = self.model_aliases.of(&own.protocol, &own.model);
         models.flat_map(|model| self.scope_names(own).map(move |scope| (model, scope)))
     }
 
-    /// The source-level defects, in order.
+    /// The recorded source mutants, in order.
     pub fn recorded(&self) -> &[Recorded] {
         &self.recorded
     }
 
-    /// The program's name, as commands for users begin: with its path, if the shell would not find it.
+    /// The program's name as it appears in printed commands. It includes the path if the program was started by one.
     pub fn program(&self) -> &'static str {
         self.program
     }
 
-    /// Commands for users are printed so that they can be pasted: with the path under which the program was started, unless the shell
-    /// found it by its name. A path with spaces would have to be quoted differently in each place, so the name stays.
+    /// Records the path by which the program was started, so that printed commands can be pasted into a shell. A
+    /// path with whitespace would need quoting, so the plain name is kept in that case.
     pub(crate) fn started_as(&mut self, path: &std::path::Path) {
         if path.display().to_string().contains(char::is_whitespace) {
             return;
@@ -225,9 +227,9 @@ impl Registry {
         if path.components().count() > 1 || path.file_stem().is_some_and(|stem| stem != self.program) {
             let here = std::env::current_dir().unwrap_or_default();
             let short = path.strip_prefix(here).unwrap_or(path);
-            let place = if short.components().count() == 1 && path.is_absolute() { "./" } else { "" };
-            // Once in the life of the program.
-            self.program = Box::leak(format!("{place}{}", short.display()).into_boxed_str());
+            let prefix = if short.components().count() == 1 && path.is_absolute() { "./" } else { "" };
+            // This runs once per process, so the leak is bounded.
+            self.program = Box::leak(format!("{prefix}{}", short.display()).into_boxed_str());
         }
     }
 
@@ -246,15 +248,14 @@ impl Registry {
         &self.checks
     }
 
-    /// The beginning of the names of a check's files: protocol and model, and further parts if needed to make it
-    /// unique.
+    /// The prefix of a check's file names: its protocol and model, plus whatever is needed to make it unique.
     pub fn stem(&self, check: &Check) -> String {
         let stem = self.short_stem(check);
         let is_other = |other: &&Check| other.identity != check.identity;
         if self.checks.iter().filter(is_other).all(|other| self.short_stem(other) != stem) {
             return stem;
         }
-        // The joined names are ambiguous: `a-b` of `c` and `a` of `b-c` read the same. A hash makes them unique.
+        // The joined names are ambiguous: (`a-b`, `c`) and (`a`, `b-c`) both give `a-b-c`. Append a hash.
         let Identity { protocol, kind, model, scope, .. } = &check.identity;
         file_name(&[&stem, &digest(&format!("{protocol:?} {kind:?} {model:?} {scope:?}"))[..8]])
     }
@@ -282,14 +283,14 @@ impl Registry {
     /// The model in which a trace replays.
     pub fn model_of(&self, about: &CheckInfo) -> Option<&Arc<dyn LiveModel>> {
         let CheckInfo { protocol, kind, model, scope, .. } = about;
-        let was_so = |live: &&Arc<dyn LiveModel>| {
+        let had_these_names = |live: &&Arc<dyn LiveModel>| {
             let own = live.identity();
             own.protocol == *protocol
                 && own.kind == *kind
                 && self.names(own).any(|names| names == (model, scope))
         };
-        let is_so = |live: &&Arc<dyn LiveModel>| live.identity().is(protocol, kind, model, scope);
-        self.models().find(is_so).or_else(|| self.models().find(was_so))
+        let has_these_names = |live: &&Arc<dyn LiveModel>| live.identity().is(protocol, kind, model, scope);
+        self.models().find(has_these_names).or_else(|| self.models().find(had_these_names))
     }
 
     /// The model with this name: `naive-n1`, `paxos/naive-n3/one-crash`, `paxos/exhaustive/naive-n3/one-crash`, or a

@@ -10,10 +10,10 @@ use std::collections::VecDeque;
 /// A search for a similar run takes at most this many steps.
 const STEPS: usize = 30_000;
 
-/// The most steps examined in search of a continuation that triggers the property.
+/// The maximum number of steps examined in search of a continuation that triggers the property.
 const FURTHER: usize = 10_000;
 
-/// The same limit for each single state of the failing run.
+/// The maximum number of steps examined for such a continuation from any one state of the failing run.
 const FROM_EACH: usize = 2_000;
 
 /// A search for a run in which `property` holds.
@@ -26,9 +26,10 @@ struct Search<'a> {
 }
 
 impl AnyLive {
-    /// The run that passes `property` and is most similar to `run`, which breaks it at step `at`. It leaves out one step, or
-    /// takes another one instead, as late as possible, and then goes on as before. After that step the property is put to the
-    /// test, and holds. A run that ends with the same action is preferred. `None` if no such run was found.
+    /// Finds a run that satisfies `property` and is most similar to `run`, which violates it at step `at`.
+    ///
+    /// The result drops or replaces one step, as late as possible, and then continues like `run`. The property must
+    /// be triggered after that step. A run that ends with the same action is preferred.
     pub(super) fn nearest_to(&self, run: &Run<Untyped>, at: usize, property: &str) -> Option<Run<Untyped>> {
         let recorder = Recorder::new(&self.model, self.form);
         let actions: Vec<Action> = run.actions().take(at).cloned().collect();
@@ -57,7 +58,7 @@ impl AnyLive {
 }
 
 impl Search<'_> {
-    /// The actions that can happen after `shared` instead of that of the failing run. `None`: nothing happens.
+    /// The alternatives to the failing run's action after the prefix `shared`. `None` stands for dropping the step.
     fn others(&self, shared: &Run<Untyped>, fork: usize) -> Vec<Option<Action>> {
         let (offers, texts) = self.recorder.on_offer(shared.last());
         let own = self.recorder.text(&self.actions[fork]);
@@ -66,9 +67,9 @@ impl Search<'_> {
         [None].into_iter().chain(others).collect()
     }
 
-    /// The run that takes `other` after `shared`, and then the rest of the failing run, as far as that is possible and breaks
-    /// nothing; and whether it ends with the same action. `None` if the property is not triggered on the way, or if
-    /// `other` is impossible or breaks it.
+    /// Takes `other` after `shared`, then each remaining step of the failing run that is enabled and keeps the
+    /// property. Returns that run, and whether it ends with the same action as the failing run. Returns `None` if
+    /// `other` is disabled or violates the property, or if the property is never triggered.
     fn passing(
         &mut self,
         shared: &Run<Untyped>,
@@ -128,7 +129,7 @@ impl Search<'_> {
         None
     }
 
-    /// The value of the property over a step; `None` if the step breaks it, or reaches what the failing run reaches.
+    /// The value of the property over a step; `None` if the step violates it or, for `sometimes`, reaches it.
     fn value(&mut self, before: &State, action: &Action, after: &State) -> Option<char> {
         self.taken += 1;
         if self.recorder.shows(self.property, Some((before, action)), after) {

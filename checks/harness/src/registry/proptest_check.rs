@@ -1,4 +1,4 @@
-//! A check by runs that proptest chooses and shrinks.
+//! A check whose runs proptest generates and shrinks.
 
 use super::check::{Check, Outcome, Property};
 use super::context::Context;
@@ -15,7 +15,8 @@ use std::hash::Hash;
 use std::sync::Arc;
 use std::time::Instant;
 
-/// [`choice_driven`](crate::lockstep::choice_driven) as a registered check. A run that breaks a claim is saved as a trace.
+/// [`choice_driven`](crate::lockstep::choice_driven) as a registered check. A run that breaks a claim is saved
+/// as a trace.
 ///
 /// `examples/lock.rs` registers one. Every claim is evaluated, and the result is listed under one of them
 /// ([`ProptestCheck::property`]). With a planted defect, some run must break the listed claim.
@@ -32,8 +33,8 @@ pub struct ProptestCheck<M: Spec> {
 }
 
 impl<M: Spec> ProptestCheck<M> {
-    /// 200 runs of at most 100 steps of `model`, which belongs to `protocol` and is registered as `name`. `form` defines the
-    /// format of its traces.
+    /// 200 runs of at most 100 steps of `model`, which belongs to `protocol` and is registered as `name`.
+    /// `form` defines the format of its traces.
     pub fn new(protocol: &str, name: &str, model: M, form: Form<M>) -> Self {
         let identity = Identity::of(protocol, "choices", name, &model);
         let choices = Choices { cases: 200, longest: 100, seed: 0 };
@@ -57,7 +58,7 @@ impl<M: Spec> ProptestCheck<M> {
         self
     }
 
-    /// The most steps of a run.
+    /// The maximum number of steps per run.
     pub fn steps(mut self, steps: usize) -> Self {
         self.choices.longest = steps;
         self
@@ -75,7 +76,7 @@ impl<M: Spec> ProptestCheck<M> {
         self
     }
 
-    /// Some run is expected to break this claim. A run ends at its first broken claim, so no other may break before it.
+    /// Expects some run to violate this claim. A run ends at its first violation, so no other claim may fail first.
     pub fn violated(mut self, id: &'static str) -> Self {
         self.expect = Some(Expect::Violated { steps: None });
         self.property(id)
@@ -94,8 +95,8 @@ where
     M::State: Clone + Hash + Send + Sync + 'static,
     M::Action: Clone + Debug + Send + Sync + 'static,
 {
-    fn from(choosing: ProptestCheck<M>) -> Check {
-        let ProptestCheck { identity, tier, model, form, choices, property, expect, untested } = choosing;
+    fn from(check: ProptestCheck<M>) -> Check {
+        let ProptestCheck { identity, tier, model, form, choices, property, expect, untested } = check;
         let identity = identity
             .bound("cases", choices.cases)
             .bound("steps", choices.longest)
@@ -103,7 +104,7 @@ where
         let live = Live::new(Arc::new(model), form, identity.clone());
         // A panic of the model is ignored here; it occurs again when the check runs, and is reported there.
         let claims = quietly(|| live.claims()).unwrap_or_default();
-        let listed = Property::standing_for(&claims, property, expect.unwrap_or(Expect::of(&identity)));
+        let listed = Property::representative(&claims, property, expect.unwrap_or(Expect::of(&identity)));
         let (properties, replays) = (vec![listed.clone()], live.replays());
         let run = move |context: &Context, stem: &str| {
             let start = Instant::now();
@@ -128,7 +129,7 @@ where
     }
 }
 
-/// The result of runs that did not pass. Only a violation of the listed claim can be the expected one.
+/// Turns a proptest failure into a result. Only a violation of the listed claim can be the expected result.
 fn failed<M>(
     live: &Live<M>,
     failure: Failure<M>,

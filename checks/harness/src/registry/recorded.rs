@@ -1,9 +1,9 @@
-//! Defects planted in source code, which were checked in separate runs.
+//! Recorded results of mutants: defects that are patched into source code and checked in separate runs.
 
 use serde::Deserialize;
 
-/// A defect in the source of production code, with the check that found it. The source cannot be changed while a
-/// program runs, so the table of defects shows the recorded result.
+/// A mutant of production code, with the check that caught it. A running program cannot patch its own source,
+/// so the table of defects shows this recorded result.
 #[derive(Clone, PartialEq, Eq, Debug, Deserialize)]
 pub struct Recorded {
     /// Its name.
@@ -16,7 +16,7 @@ pub struct Recorded {
     pub bounds: String,
     /// The property that it breaks.
     pub property: String,
-    /// The claim that it endangers, where another property breaks first.
+    /// The claim that the defect targets, if another property is violated first.
     #[serde(default)]
     pub rule: Option<String>,
     /// The length of the shortest run that shows it.
@@ -24,13 +24,13 @@ pub struct Recorded {
     /// The source file in which it is planted.
     #[serde(default)]
     pub file: String,
-    /// The line that it changes there, as it is without the defect.
+    /// The original text of the line that the defect changes.
     #[serde(default)]
     pub line: String,
-    /// The file with the defect as a patch.
+    /// The patch file that applies the defect.
     #[serde(default)]
     pub patch: String,
-    /// The command that shows it again.
+    /// The command that reproduces the result.
     #[serde(default)]
     pub again: String,
 }

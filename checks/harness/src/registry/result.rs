@@ -7,21 +7,21 @@ use serde::Serialize;
 use serde_json::{Map, Value};
 use std::path::PathBuf;
 
-/// The property that a panic breaks.
+/// The id of the property that a panic violates.
 pub(super) const NO_PANIC: &str = "no-panic";
 
 /// The expected result of a property.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Expect {
-    /// It holds everywhere, and was triggered.
+    /// The property holds everywhere, and is triggered at least once.
     Holds,
-    /// It is broken: by a mistake in the original algorithm, or by a defect planted to test the check. A `sometimes` claim
-    /// is broken if a complete search never reaches it.
+    /// The property is violated, by a mistake in the original algorithm or by a planted defect. A `sometimes`
+    /// claim is violated if a complete search never reaches it.
     Violated {
         /// The length of the shortest run that breaks it, if known.
         steps: Option<u32>,
     },
-    /// It can be reached.
+    /// The property is reachable.
     Reachable {
         /// The length of the shortest run that reaches it, if known.
         steps: Option<u32>,
@@ -29,7 +29,7 @@ pub enum Expect {
 }
 
 impl Expect {
-    /// The default of a check with one property: it holds, unless a defect is planted.
+    /// The default for a check with one property: `Violated` if a defect is planted, otherwise `Holds`.
     pub(super) fn of(identity: &Identity) -> Expect {
         if identity.defect.is_some() { Expect::Violated { steps: None } } else { Expect::Holds }
     }
@@ -73,9 +73,9 @@ pub enum Conclusion {
     Unreached,
     /// The property was never triggered. Also used for a fault of the check itself, which the [`Judgement`] then names.
     Vacuous,
-    /// Nothing is known, because a premise of the search does not hold.
+    /// Nothing is known, because an assumption of the search does not hold.
     Unsound {
-        /// The premise, in one sentence.
+        /// The failed assumption, in one sentence.
         why: String,
     },
 }
@@ -98,11 +98,11 @@ impl Conclusion {
 /// Whether the expectation is met.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Judgement {
-    /// It is met.
+    /// The result is as expected.
     Met,
-    /// It is not met, for this reason.
+    /// The result is not as expected, for this reason.
     Unmet(String),
-    /// Undecided: the check should have been complete, but this limit cut it.
+    /// Undecided: the check should have run to completion, but this limit cut it short.
     Cut(String),
 }
 
@@ -131,7 +131,7 @@ pub struct PropertyResult {
     pub unique_states: u64,
     /// Steps examined.
     pub transitions: u64,
-    /// Levels of the search.
+    /// The number of levels of the breadth-first search.
     pub depth: u32,
     /// The length of the counterexample or witness.
     pub trace_steps: Option<usize>,
@@ -213,11 +213,11 @@ impl PropertyResult {
         }
     }
 
-    /// Compares the actual with the expected result. `deep` says that the check runs only under `--deep`; a cut search then
-    /// meets [`Expect::Holds`].
+    /// Compares the actual result with the expected one. If `deep` is set, the check is in the deep tier, and a
+    /// search that was cut short still meets [`Expect::Holds`].
     pub fn judge(mut self, deep: bool) -> PropertyResult {
         self.judgement = judge(self.expect, &self.conclusion, self.trace_steps, deep);
-        // A planted defect often breaks claims that nobody thought of.
+        // A planted defect often violates more claims than its author listed.
         if let (true, Conclusion::Violated, Expect::Holds, Some(steps)) = (
             self.check == "planted" && self.property != NO_PANIC,
             &self.conclusion,
@@ -225,7 +225,8 @@ impl PropertyResult {
             self.trace_steps,
         ) {
             let add = format!(".violated({:?}, {steps})", self.property);
-            let reason = format!("the planted defect breaks it, too: add `{add}` if it should");
+            let reason =
+                format!("the planted defect also violates this property: add `{add}` if that is intended");
             self.judgement = Judgement::Unmet(reason);
         }
         self
@@ -276,7 +277,7 @@ fn judge(expect: Expect, conclusion: &Conclusion, steps: Option<usize>, deep: bo
         (Expect::Violated { steps: want }, Conclusion::Violated)
         | (Expect::Reachable { steps: want }, Conclusion::Reached) => match (want, steps) {
             (Some(want), Some(got)) if want as usize != got => {
-                unmet(format!("the shortest run takes {}, and not the expected {want}", plural(got, "step")))
+                unmet(format!("expected a shortest run of {}, found one of {got}", plural(want, "step")))
             }
             _ => Judgement::Met,
         },
@@ -284,8 +285,8 @@ fn judge(expect: Expect, conclusion: &Conclusion, steps: Option<usize>, deep: bo
             unmet("a refutation was expected, and none was found: more random runs may find one".to_owned())
         }
         (Expect::Violated { .. }, _) => unmet("a refutation was expected, and none was found".to_owned()),
-        (Expect::Reachable { .. }, _) => unmet("it is expected to be reached, and never is".to_owned()),
-        (Expect::Holds, _) => unmet("it does not hold".to_owned()),
+        (Expect::Reachable { .. }, _) => unmet("expected to be reachable, but never reached".to_owned()),
+        (Expect::Holds, _) => unmet("expected to hold, but does not".to_owned()),
     }
 }
 
@@ -312,7 +313,7 @@ mod tests {
         assert!(met(broken(None), Conclusion::Violated, Some(6)));
         assert!(met(reachable, Conclusion::Reached, Some(2)));
 
-        assert!(!met(broken(Some(6)), Conclusion::Violated, Some(7)), "another count is another finding");
+        assert!(!met(broken(Some(6)), Conclusion::Violated, Some(7)), "the length must match");
         assert!(!met(broken(None), Conclusion::Complete, None), "a defect that was missed");
         assert!(!met(Expect::Holds, Conclusion::Violated, Some(1)));
         assert!(!met(Expect::Holds, Conclusion::Vacuous, None), "an untriggered claim fails");
@@ -321,13 +322,13 @@ mod tests {
     }
 
     #[test]
-    fn a_cut_search_is_green_only_in_deep_checks() {
+    fn a_cut_search_passes_only_in_the_deep_tier() {
         let holds = |deep| judge(Expect::Holds, &cut(), None, deep);
         assert_eq!(holds(false), Judgement::Cut("10 states".to_owned()));
         assert_eq!(holds(true), Judgement::Met);
         let refuted = judge(Expect::Violated { steps: None }, &cut(), None, true);
-        assert!(matches!(refuted, Judgement::Unmet(_)), "a defect not found is not found");
+        assert!(matches!(refuted, Judgement::Unmet(_)), "an expected violation must be found");
         let reached = judge(Expect::Reachable { steps: None }, &cut(), None, true);
-        assert!(matches!(reached, Judgement::Unmet(_)), "nor is a state that was not reached");
+        assert!(matches!(reached, Judgement::Unmet(_)), "an expected state must be reached");
     }
 }

@@ -11,7 +11,7 @@ use std::hash::Hash;
 /// The number of random continuations of each state.
 const WALKS: u32 = 200;
 
-/// The most steps of one continuation.
+/// The maximum number of steps per continuation.
 const DEPTH: usize = 30;
 
 /// The method behind the numbers of [`risk`], as text.
@@ -19,8 +19,8 @@ pub(super) fn method() -> String {
     format!("{WALKS} random continuations of each state, at most {DEPTH} steps each, seed 1")
 }
 
-/// For each state of `run`, the percentage of random continuations that break `property` (or reach it); 100 from the
-/// state on in which it is broken. Only steps within the bounds are taken.
+/// For each state of `run`, the percentage of random continuations that violate (or reach) `property`. It is 100
+/// from the violating state onwards. Only steps within the bounds are taken.
 pub(super) fn risk<M>(model: &M, form: &Form<M>, run: &Run<M>, property: &str) -> Vec<u32>
 where
     M: Spec,

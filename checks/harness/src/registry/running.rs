@@ -1,4 +1,4 @@
-//! One run of a check that searches a model: turns the engine's report into results and traces.
+//! Runs a [`Search`], and turns the engine's report into results and traces.
 
 use super::any_live::AnyLive;
 use super::check::{Check, Outcome, Property};
@@ -46,7 +46,7 @@ where
 
 type SearchFn = Box<dyn Fn(&Options, &[Claim<Untyped>]) -> Report<Untyped> + Send + Sync>;
 
-/// The steps of a check that need the types of its model. All else is compiled once for all models.
+/// The parts of a check that need the model's concrete types. Everything else is compiled once for all models.
 struct Typed {
     search: SearchFn,
     after: Option<Box<dyn Fn() -> Remarks + Send + Sync>>,
@@ -75,13 +75,13 @@ fn check(typed: Typed, live: Arc<AnyLive>, terms: Terms, (stop, limits): (Stop, 
     Check { identity, properties, tier, sampled: false, live: Some(replays), run: Box::new(run) }
 }
 
-/// One run of the check. The model is without its types, so that this is compiled once.
+/// One run of the check. The model is type-erased, so that this code is compiled once.
 struct Running<'a> {
     terms: &'a Terms,
-    /// The model without its types, which records the traces.
+    /// The type-erased model, which records the traces.
     live: &'a AnyLive,
     context: &'a Context,
-    /// The beginning of the name of each file that the check writes.
+    /// The prefix of the names of the files that the check writes.
     stem: &'a str,
 }
 
@@ -92,13 +92,13 @@ impl Running<'_> {
         Options { stop, limits, ..self.context.options(&format!("{protocol} {model}")) }
     }
 
-    /// The results. `after` holds the remarks of the check's own function, or the message of its panic.
+    /// Builds the results. `after` is the result of the [`Search::after`] callback, or its panic message.
     fn outcome(&self, report: &Report<Untyped>, after: Option<Result<Remarks, String>>) -> Outcome {
         let mut outcome = Outcome::default();
         let mut remarks = vec![report.remarks.clone()];
         remarks.extend(after.map(|after| {
             after.unwrap_or_else(|message| Remarks {
-                failures: vec![format!("the remarks after the search panic: {message}")],
+                failures: vec![format!("the `after` callback panicked: {message}")],
                 ..Remarks::default()
             })
         }));
@@ -121,11 +121,11 @@ impl Running<'_> {
             outcome.results.extend(self.coverage(report));
             outcome.results.extend(self.audit(report));
             if self.terms.overlooks_its_defect() {
-                let why = "a defect is planted, and no claim is expected to break: add `.violated(id, None)`, or `.survives()`";
+                let why = "a defect is planted, but no violation is expected: add `.violated(id, None)` or `.survives()`";
                 outcome.results.push(self.failure(report, "planted", why.to_owned()));
             }
             if report.findings.is_empty() {
-                outcome.results.push(self.failure(report, "claims", "the model claims nothing".to_owned()));
+                outcome.results.push(self.failure(report, "claims", "the model has no claims".to_owned()));
             }
         }
         outcome.lines.extend(report.lines());
@@ -162,7 +162,7 @@ impl Running<'_> {
         };
         if let (Verdict::Unreached, Expect::Violated { steps }) = (&finding.verdict, expect) {
             result.sentence =
-                Some("it is never reached, so it has no run: pass `None` as the number of steps".to_owned());
+                Some("an unreachable claim has no run: pass `None` as the number of steps".to_owned());
             if steps.is_none() && report.ended.is_complete() {
                 result.conclusion = Conclusion::Violated;
                 result.sentence = Some(format!("{} is never reached", claim.id()));
@@ -170,7 +170,7 @@ impl Running<'_> {
         }
         if result.conclusion == Conclusion::Vacuous && self.terms.identity.defect.is_some() {
             result.sentence = Some(
-                "if the planted defect keeps the trigger away, name the claims to report with `.only(&[…])`"
+                "if the planted defect keeps this claim from being triggered, select the others with `.only(&[…])`"
                     .to_owned(),
             );
         }
@@ -183,8 +183,8 @@ impl Running<'_> {
         result.judge(self.terms.is_deep())
     }
 
-    /// Whether the model has a known defect, which may also break claims that the check does not list. If the check expects
-    /// violations, one of them must have been found. If it expects none, a defect must be planted.
+    /// Whether a known defect explains violations of claims that the check does not list. That is so if an
+    /// expected violation was found or, where none is expected, if a defect is planted.
     fn is_flawed(&self, report: &Report<Untyped>) -> bool {
         let expected = |id: &str| matches!(self.terms.expect.get(id), Some(Expect::Violated { .. }));
         let mut broken = report
@@ -238,7 +238,7 @@ impl Running<'_> {
             result.judgement = Judgement::Unmet(match (unhit.is_empty(), undeclared.is_empty()) {
                 (false, _) => format!("never taken: {}", unhit.join(", ")),
                 (true, false) => format!("taken, but not declared: {}", undeclared.join(", ")),
-                (true, true) => "nothing was ever taken".to_owned(),
+                (true, true) => "no action was ever taken".to_owned(),
             });
         }
         let reasons: Vec<String> = self
@@ -256,8 +256,7 @@ impl Running<'_> {
     fn audit(&self, report: &Report<Untyped>) -> Option<PropertyResult> {
         let audit = report.audit.as_ref().or((!report.sample.is_clean()).then_some(&report.sample))?;
         let expect = if self.terms.hash_broken { Expect::Violated { steps: None } } else { Expect::Holds };
-        let mut result =
-            self.result(report, "hash", "states that differ hash differently, and equal ones alike", expect);
+        let mut result = self.result(report, "hash", "`Hash` agrees with `Eq` on states", expect);
         result.triggers = audit.compared;
         let cut = |limit: &str, frontier| Conclusion::Bounded { limit: limit.to_owned(), frontier };
         result.conclusion = match &report.ended {
@@ -274,8 +273,8 @@ impl Running<'_> {
         Some(result.judge(self.terms.is_deep()))
     }
 
-    /// Reports violations of the search's other premises: that the model is a function of its state, and that a
-    /// canonical form merges only equivalent states.
+    /// Reports violations of the search's other assumptions: that the model is a pure function of its state, and
+    /// that a canonical form merges only equivalent states.
     fn premises(&self, report: &Report<Untyped>) -> Vec<PropertyResult> {
         let mut results = Vec::new();
         for impurity in &report.impure {

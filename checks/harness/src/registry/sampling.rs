@@ -20,7 +20,7 @@ use std::hash::Hash;
 use std::ops::Range;
 use std::sync::Arc;
 
-/// The kinds of a world's events that are faults.
+/// The kinds of world events that count as faults.
 const FAULTS: [&str; 8] =
     ["crash", "crash-during", "wipe", "cut", "link-down", "partition", "duplicate", "drop"];
 
@@ -54,9 +54,9 @@ const FAULTS: [&str; 8] =
 /// quorate::test::check(runs().violated("lucky"));
 /// ```
 ///
-/// Every claim is evaluated, and the result is listed under one of them ([`Sampling::property`]). An unexpected violation has the name of the
-/// claim that broke. By default, the runs must trigger every claim and take every kind of action. With a planted defect, some run must break the listed claim, and the
-/// check stops at that run.
+/// Every claim is evaluated, and the result is listed under one of them ([`Sampling::property`]). An unexpected
+/// violation is listed under the violated claim instead. By default, the runs must trigger every claim and take
+/// every kind of action. With a planted defect, some run must violate the listed claim, and the check stops there.
 #[must_use = "a check runs only in a registry, or in `quorate::test::check`"]
 pub struct Sampling<M: Spec> {
     identity: Identity,
@@ -74,8 +74,8 @@ pub struct Sampling<M: Spec> {
 }
 
 impl<M: Spec> Sampling<M> {
-    /// 200 runs of 200 steps of `model`, which belongs to `protocol` and is registered as `name`. `form` defines the format of
-    /// its traces.
+    /// 200 runs of 200 steps of `model`, which belongs to `protocol` and is registered as `name`. `form`
+    /// defines the format of its traces.
     pub fn new(protocol: &str, name: &str, model: M, form: Form<M>) -> Self {
         Sampling {
             identity: Identity::of(protocol, "random", name, &model),
@@ -101,13 +101,13 @@ impl<M: Spec> Sampling<M> {
         self
     }
 
-    /// The most steps of a run.
+    /// The maximum number of steps per run.
     pub fn steps(mut self, steps: usize) -> Self {
         self.plan.steps = steps;
         self
     }
 
-    /// The seeds and the steps at once.
+    /// Sets both the seeds and the number of steps.
     pub fn plan(mut self, plan: Plan) -> Self {
         self.plan = plan;
         self
@@ -119,18 +119,20 @@ impl<M: Spec> Sampling<M> {
         self
     }
 
-    /// Some run is expected to break this claim. A run ends at its first broken claim, so no other may break before it.
+    /// Expects some run to violate this claim. A run ends at its first violation, so no other claim may fail first.
     pub fn violated(mut self, id: &'static str) -> Self {
         self.expect = Some(Expect::Violated { steps: None });
         self.property(id)
     }
 
-    /// The kinds of action that are faults. They are counted, and rare, so that they occur throughout a run. The default is
-    /// every fault that a world has a budget for. Add `timer` if timers use up their budgets before messages arrive, and `request` if
-    /// the requests are used up before the service is ready.
+    /// Sets the kinds of action that count as faults. Faults are counted and chosen rarely, so that their budgets
+    /// last for the whole run. The default is every fault that a world has a budget for.
+    ///
+    /// Add `timer` if timers use up their budgets before messages arrive. Add `request` if the requests are used
+    /// up before the service is ready.
     ///
     /// # Panics
-    /// If a name is neither a kind of the model nor a fault of worlds.
+    /// If a name is neither one of the model's kinds nor one of a world's faults.
     pub fn faults(mut self, kinds: &'static [&'static str]) -> Self {
         kinds.iter().filter(|kind| !FAULTS.contains(kind)).for_each(|kind| must_declare(&self.model, kind));
         self.faults = Some(kinds);
@@ -143,13 +145,12 @@ impl<M: Spec> Sampling<M> {
         self
     }
 
-    /// The claims, by id, whose trigger counts are printed. Like all others, they must be triggered.
+    /// Prints the trigger counts of the claims with these ids. Like all other claims, they must be triggered.
     ///
-    /// A claim that no run triggered, or an action that none took, fails the check. This does not mean that the claim
-    /// is wrong; it means that these runs could not have broken it. Either its trigger is rare and the seeds missed it,
-    /// or a change has made it impossible, which may be a defect. The printed number of runs that exercised it before
-    /// tells which: an effect seen in many runs does not vanish by chance, one seen in a few of hundreds may. Claims
-    /// that fewer than five runs exercised are printed as "near the edge".
+    /// The check fails if no run triggers a claim or takes a kind of action. That does not mean that the claim is
+    /// false, only that these runs could not have violated it. Either the seeds missed a rare trigger, or a change
+    /// made the trigger impossible, which may be a defect. Earlier counts tell the two apart: a trigger that fired
+    /// in many runs does not vanish by chance. Claims triggered in fewer than five runs are flagged as rare.
     pub fn triggered(mut self, claims: &'static [&'static str]) -> Self {
         self.triggered = claims;
         self
@@ -161,7 +162,7 @@ impl<M: Spec> Sampling<M> {
         self
     }
 
-    /// Lets `pick` propose the actions, instead of choosing among all on offer.
+    /// Lets `pick` propose the actions, instead of choosing among all enabled ones.
     pub fn pick(mut self, pick: Pick<M>) -> Self {
         self.steering.pick = Some(pick);
         self
@@ -173,7 +174,7 @@ impl<M: Spec> Sampling<M> {
         self
     }
 
-    /// Adds remarks after the runs, beside those of the model itself ([`Spec::after_runs`]).
+    /// Adds remarks after the runs, in addition to the model's own ([`Spec::after_runs`]).
     pub fn after(mut self, after: fn(&M) -> Remarks) -> Self {
         self.after = Some(after);
         self
@@ -195,7 +196,7 @@ where
         let kinds = quietly(|| live.model().kinds()).unwrap_or_default();
         let kinds: Vec<&str> = kinds.iter().map(|kind| kind.0).collect();
         let expect = sampling.expect.unwrap_or(Expect::of(&identity));
-        let listed = Property::standing_for(&claims, sampling.property, expect);
+        let listed = Property::representative(&claims, sampling.property, expect);
         steering.rare = sampling.faults.unwrap_or_else(|| faults_among(&kinds));
         let exercised = sampling.exercised.map_or(kinds, <[_]>::to_vec);
         let demands = Demands { listed: listed.clone(), exercised, triggered, after };
@@ -210,7 +211,7 @@ where
     }
 }
 
-/// The faults among `kinds`. The list is made once for each check, and kept until the program ends.
+/// The fault kinds among `kinds`. The list is leaked, once per check.
 fn faults_among(kinds: &[&str]) -> &'static [&'static str] {
     FAULTS.into_iter().filter(|fault| kinds.contains(fault)).collect::<Vec<_>>().leak()
 }

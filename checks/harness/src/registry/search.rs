@@ -33,11 +33,11 @@ pub struct Search<M: Spec> {
     pub(super) limits: Limits,
     pub(super) after: Option<AfterFn<M>>,
     pub(super) rust: Option<RustModel>,
-    /// The search of symmetry classes. It is compiled only for the models that have one.
+    /// The symmetry-reduced search. It is compiled only for models that declare a symmetry.
     pub(super) symmetric: Option<SearchFn<M>>,
 }
 
-/// The names of a search, and what is expected of its result.
+/// The identity of a search and its expected results.
 pub(super) struct Terms {
     pub(super) identity: Identity,
     pub(super) expect: BTreeMap<String, Expect>,
@@ -80,7 +80,7 @@ where
 
     naming_methods!(terms);
 
-    /// Its traces also show intervals, whose beginnings and ends `marks` derives from each step.
+    /// Adds intervals to the traces. `marks` derives their starts and ends from each step.
     pub fn marked(mut self, marks: MarksFn<M>) -> Self {
         self.form = self.form.marked(marks);
         self
@@ -100,15 +100,15 @@ where
         self.terms.must_have(&claims_of(&*self.model), property);
     }
 
-    /// The planted defect is expected to break no reported claim, because this scope is too small for it. Without this, a search with a planted
-    /// defect must expect a violation.
+    /// Expects the planted defect to violate no reported claim, because this scope is too small to expose it. Without
+    /// this call, a search with a planted defect must expect a violation.
     pub fn survives(mut self) -> Self {
         self.terms.survives = true;
         self
     }
 
-    /// The property is expected to be broken, in `steps` steps if given. For a `sometimes` claim, pass `None`: it is broken if the search
-    /// is complete and never reaches it.
+    /// Expects the property to be violated, in `steps` steps if given. For a `sometimes` claim, pass `None`: such a
+    /// claim is violated if a complete search never reaches it.
     pub fn violated(self, property: &str, steps: impl Into<Option<u32>>) -> Self {
         self.expect(property, Expect::Violated { steps: steps.into() })
     }
@@ -118,8 +118,8 @@ where
         self.expect(property, Expect::Reachable { steps: steps.into() })
     }
 
-    /// Reports only these properties, and does not ask that every kind of action was taken. A violation of another property is
-    /// reported all the same, unless a known defect explains it. So is a property that is expected to break.
+    /// Reports only these properties, and does not require every kind of action to be taken. Two more are still
+    /// reported: a property that is expected to be violated, and a violation that no known defect explains.
     ///
     /// # Panics
     /// If the model lacks one of them.
@@ -128,8 +128,9 @@ where
         self
     }
 
-    /// Searches one state of each symmetry class, as [`search_symmetric`](crate::engine::search_symmetric) does. For a world, pass
-    /// [`Symmetry::of_roles`]. The check fails if the model or a claim tells the compared members of a class apart.
+    /// Searches one state of each symmetry class, as [`search_symmetric`](crate::engine::search_symmetric)
+    /// does. For a world, pass [`Symmetry::of_roles`]. The check fails if the model or a claim distinguishes
+    /// two states of one class.
     pub fn symmetric<C: Hash + 'static>(mut self, symmetry: Symmetry<M, C>) -> Self {
         self.symmetric = Some(Box::new(move |model, options, claims| {
             search_symmetric_as((model, &symmetry), options, (State::of, Action::of), claims)
@@ -137,7 +138,7 @@ where
         self
     }
 
-    /// When to end early.
+    /// Sets when the search ends early.
     pub fn stop(mut self, stop: Stop) -> Self {
         self.stop = stop;
         self
@@ -149,7 +150,7 @@ where
         self
     }
 
-    /// The kind of action need not be taken, for this reason, which the output repeats.
+    /// Allows this kind of action never to be taken. The output repeats the `reason`.
     ///
     /// # Panics
     /// If the model has no such kind.
@@ -165,14 +166,14 @@ where
         self
     }
 
-    /// Adds remarks after the search, beside those of the model itself ([`Spec::after_search`]). `after` is called before any trace is
-    /// recorded.
+    /// Adds remarks after the search, in addition to the model's own ([`Spec::after_search`]). `after` is called before
+    /// any trace is recorded.
     pub fn after(mut self, after: impl Fn(&M) -> Remarks + Send + Sync + 'static) -> Self {
         self.after = Some(Box::new(after));
         self
     }
 
-    /// The Rust source of the model, for exported tests: the `use` lines, and an expression.
+    /// Sets the Rust source that builds the model in exported tests: the `use` lines and an expression.
     pub fn rust(mut self, uses: &str, expression: &str) -> Self {
         self.rust = Some(RustModel { uses: uses.to_owned(), expression: expression.to_owned() });
         self
@@ -186,8 +187,8 @@ where
     Event<R::Machine>: Serialize,
     <R::Abstract as Model>::State: Serialize,
 {
-    /// Searches every state of `world`, and whether its machines refine the specification of `mapping`. The scope is the
-    /// world's.
+    /// Searches every state of `world`, and checks that its machines refine the specification of `mapping`. The
+    /// check takes its scope from the world.
     #[track_caller]
     pub fn refinement(
         protocol: &str,

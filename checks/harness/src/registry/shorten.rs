@@ -1,4 +1,4 @@
-//! Shortens a run of a model while its finding remains.
+//! Shrinks a run of a model while preserving its finding.
 
 use super::any_live::{AnyLive, Shortened};
 use super::small_search::{self, Goal};
@@ -19,8 +19,8 @@ impl AnyLive {
         };
         let whole = |about| {
             let trace = self.record(run, about);
-            let astray = verify(&self.model, &self.form, &trace).err();
-            Shortened { trace, steps: run.len(), astray }
+            let divergence = verify(&self.model, &self.form, &trace).err();
+            Shortened { trace, steps: run.len(), divergence }
         };
         let Some(at) = shows(run) else { return whole(about) };
         let actions: Vec<Action> = run.actions().take(at).cloned().collect();
@@ -40,15 +40,15 @@ impl AnyLive {
             (short, method) = (found, "search");
         }
         let panic = is_panic.then(|| self.panics_at_end(&short)).flatten();
-        let mut retold = self.record(&short, CheckInfo { panic, ..about.clone() });
-        if verify(&self.model, &self.form, &retold).is_err() {
+        let mut shortened = self.record(&short, CheckInfo { panic, ..about.clone() });
+        if verify(&self.model, &self.form, &shortened).is_err() {
             return whole(about);
         }
-        if let Some(harness) = &mut retold.harness {
+        if let Some(harness) = &mut shortened.harness {
             let from = run.len();
             harness.check.minimised = Some(crate::trace::Minimised { from, method: method.to_owned() });
         }
-        Shortened { trace: retold, steps: short.len(), astray: None }
+        Shortened { trace: shortened, steps: short.len(), divergence: None }
     }
 
     /// The index of the state in which `run` breaks or reaches `property`, if it does.
@@ -57,7 +57,7 @@ impl AnyLive {
         recorder.found_at(property, &run.init, &run.steps)
     }
 
-    /// The message, if examining the last state of `run` panics.
+    /// The panic message, if examining the last state of `run` panics.
     pub(super) fn panics_at_end(&self, run: &Run<Untyped>) -> Option<String> {
         Recorder::new(&self.model, self.form).panic_in(run.last())
     }

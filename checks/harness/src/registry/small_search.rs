@@ -1,7 +1,7 @@
 //! Small searches: from any state of a model, up to a limit, on one thread.
 //!
-//! The engine answers questions about a whole model. These searches answer the questions that come up while somebody steps
-//! through a model: where a link leads, whether a property can be broken from here, and what the first states look like.
+//! The engine answers questions about a whole model. These searches serve a user who steps through a model in the
+//! explorer: where a link leads, whether a property can be violated from here, and what the first states are.
 
 use crate::engine::fingerprint;
 use crate::steps::{self, Attempt};
@@ -17,9 +17,9 @@ use std::hash::Hash;
 /// The goal of a small search.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Goal {
-    /// The properties of which one is to be broken (or, for `sometimes`, reached).
+    /// The search ends when any of these properties is violated or, for `sometimes`, reached.
     pub properties: Vec<String>,
-    /// The most steps from the start of the search.
+    /// The maximum number of steps from the start of the search.
     pub depth: usize,
 }
 
@@ -34,7 +34,7 @@ pub struct Found {
     pub states: u64,
     /// Whether everything within the depth was examined. Otherwise the goal may exist although it was not found.
     pub exhausted: bool,
-    /// Whether every state that can be reached was examined: a deeper search would find no more.
+    /// Whether every reachable state was examined, so that a deeper search would find nothing more.
     pub ended: bool,
 }
 
@@ -58,7 +58,7 @@ pub struct Node {
     pub level: u32,
     /// The previous state on a shortest path; `None` for an initial one.
     pub parent: Option<u32>,
-    /// The token of the step from there, or of the initial state.
+    /// The token of the step from the parent, or of the initial state.
     pub token: String,
     /// The properties that fail here.
     pub breaks: Vec<String>,
@@ -77,7 +77,7 @@ pub struct Edge {
     pub kind: &'static str,
 }
 
-/// The actions on offer in `state`, with their texts.
+/// The actions enabled in `state`, with their formatted texts.
 fn offers<M: Spec>(model: &M, state: &M::State) -> (Vec<M::Action>, Vec<String>)
 where
     M::Action: Debug,
@@ -100,7 +100,7 @@ where
     let mut inits = steps::initial(model);
     assert!(!inits.is_empty(), "the model has no initial state within its boundary");
     let chosen = tokens.first().and_then(|token| init_index(token));
-    let known = chosen.and_then(|place| inits.iter().position(|(own, _)| *own == place));
+    let known = chosen.and_then(|index| inits.iter().position(|(own, _)| *own == index));
     let mut run = Run { init: inits.swap_remove(known.unwrap_or(0)).1, steps: Vec::new() };
     let skip = usize::from(chosen.is_some());
     if chosen.is_some() && known.is_none() {
@@ -109,8 +109,8 @@ where
     let mut followed = skip;
     for token in &tokens[skip..] {
         let (mut actions, texts) = offers(model, run.last());
-        let Some(place) = named(&texts, token) else { break };
-        let action = actions.swap_remove(place);
+        let Some(index) = named(&texts, token) else { break };
+        let action = actions.swap_remove(index);
         let Some(next) = steps::take(model, run.last(), action.clone()) else { break };
         run.steps.push((action, next));
         followed += 1;
@@ -212,21 +212,21 @@ where
     let mut states: Vec<M::State> = Vec::new();
     let mut known: HashMap<u128, u32> = HashMap::new();
     let mut add = |all: &mut Graph, states: &mut Vec<M::State>, state: M::State, node: Node| -> Option<u32> {
-        if let Some(place) = known.get(&fingerprint(&state)) {
-            return Some(*place);
+        if let Some(index) = known.get(&fingerprint(&state)) {
+            return Some(*index);
         }
         if states.len() >= cap {
             all.cut = true;
             return None;
         }
-        let place = states.len() as u32;
-        known.insert(fingerprint(&state), place);
+        let index = states.len() as u32;
+        known.insert(fingerprint(&state), index);
         let level = node.level as usize;
         all.levels.resize(all.levels.len().max(level + 1), 0);
         all.levels[level] += 1;
         all.nodes.push(node);
         states.push(state);
-        Some(place)
+        Some(index)
     };
     for (index, state) in steps::initial(model) {
         let token = crate::trace::init_token(index);

@@ -1,4 +1,4 @@
-//! Any registered model in stateright's own Explorer.
+//! Shows any registered model in stateright's Explorer.
 
 use super::untyped::{Action, State, Untyped};
 use crate::{escape::visible, trace::Form};
@@ -16,7 +16,7 @@ pub(super) fn serve(model: Untyped, form: Form<Untyped>, address: SocketAddr) {
     let model = Explorable::new(model, form);
     for claim in model.rest().iter().filter(|claim| is_sometimes(claim)) {
         eprintln!(
-            "{} is not shown: there is room for {} `sometimes` claims",
+            "{} is not shown: at most {} `sometimes` claims are supported",
             visible(claim.id()),
             CONDITIONS.len()
         );
@@ -24,12 +24,12 @@ pub(super) fn serve(model: Untyped, form: Form<Untyped>, address: SocketAddr) {
     drop(model.checker().serve(address));
 }
 
-/// A model that stateright can show: its states have texts, and its claims are stateright's properties.
+/// An adapter for stateright: it makes states printable, and turns claims into stateright properties.
 struct Explorable {
     model: Untyped,
     form: Form<Untyped>,
-    /// The claims about single states: stateright has none about steps, and its `eventually` is not a claim about ends.
-    /// The `sometimes` claims come first, because only the others can share a property.
+    /// The claims about single states. stateright has no step properties, and its `eventually` differs from `at_end`.
+    /// The `sometimes` claims come first, because only `always` claims can be merged into [`REST`].
     claims: Vec<Claim<Untyped>>,
 }
 
@@ -82,7 +82,7 @@ impl Explorable {
         Explorable { model, form, claims }
     }
 
-    /// The claims without a property of their own.
+    /// The claims that do not fit into [`CONDITIONS`].
     fn rest(&self) -> &[Claim<Untyped>] {
         self.claims.get(CONDITIONS.len()..).unwrap_or_default()
     }
@@ -110,12 +110,12 @@ fn is_sometimes(claim: &Claim<Untyped>) -> bool {
 /// The property that stands for the `always` claims beyond [`CONDITIONS`].
 const REST: &str = "all other claims";
 
-/// stateright takes a plain function for each property, which cannot know its index by itself.
+/// Generates one function per index, because a stateright property is a function pointer and cannot capture one.
 macro_rules! conditions {
     ($($at:literal)*) => { [$(|model, shown| model.holds($at, &shown.state)),*] };
 }
 
-/// The conditions of the first claims of a model.
+/// The predicates for the first 40 claims of a model.
 const CONDITIONS: [fn(&Explorable, &Shown) -> bool; 40] = conditions!(
     0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31 32 33 34 35 36 37 38 39
 );
@@ -164,7 +164,7 @@ mod tests {
     use std::{collections::BTreeSet, sync::Arc};
 
     #[test]
-    fn stateright_decides_the_claims_about_single_states() {
+    fn stateright_checks_the_state_claims() {
         let (model, form) = Untyped::new(Arc::new(Toy { durable: false }), Form::serde());
         let checked = Explorable::new(model, form).checker().spawn_bfs().join();
         let found: BTreeSet<&str> = checked.discoveries().into_keys().collect();
@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn a_claim_beyond_the_last_condition_is_still_decided() {
+    fn claims_beyond_the_first_forty_are_still_checked() {
         for durable in [false, true] {
             let (model, form) = Untyped::new(Arc::new(Toy { durable }), Form::serde());
             let mut model = Explorable::new(model, form);

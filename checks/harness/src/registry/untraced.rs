@@ -1,11 +1,11 @@
-//! Failures that no trace shows. `quorate check` lists them in a file next to the traces of the check, so that the explorer
-//! can show them too.
+//! Failures that have no trace. `quorate check` lists them in a file next to the check's traces, so that the
+//! explorer can show them too.
 
 use super::result::{Judgement, PropertyResult};
 use serde::{Deserialize, Serialize};
 use std::{fs, io, path::Path};
 
-/// A result that is not as expected, and has no trace: there is no run to look at.
+/// An unexpected result that has no trace, such as a vacuous claim.
 #[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Untraced {
     /// The protocol.
@@ -22,12 +22,12 @@ pub struct Untraced {
     pub text: String,
     /// The reason why the result is not as expected.
     pub reason: String,
-    /// Whether the check was cut before it could tell. Otherwise it failed.
+    /// Whether the check was cut short and is undecided. Otherwise it failed.
     pub cut: bool,
 }
 
 impl Untraced {
-    /// How the names of the files end.
+    /// The suffix of the files that hold these lists.
     pub const ENDING: &str = ".untraced.json";
 
     /// The failure, if `result` is one and has no trace.
@@ -50,10 +50,10 @@ impl Untraced {
         })
     }
 
-    /// Reads the file of a check. Without a file there are no such failures.
+    /// Reads a check's list. A missing file is an empty list.
     ///
     /// # Errors
-    /// If the file cannot be read, or is no list of failures.
+    /// If the file cannot be read, or is not a list of failures.
     pub fn load(file: &Path) -> io::Result<Vec<Untraced>> {
         match fs::read_to_string(file) {
             Ok(text) => Ok(serde_json::from_str(&text)?),

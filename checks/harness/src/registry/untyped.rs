@@ -1,6 +1,5 @@
-//! Any model as one type: [`Untyped`], a model itself. The code that replays, shortens, draws and exports runs is compiled
-//! once for this type instead of once for every model. Searches use the typed model, because they would be slower without
-//! types.
+//! [`Untyped`], a type-erased model. The code that replays, shortens, draws and exports runs is compiled once for
+//! this type instead of once per model. Searches use the typed model, which is faster.
 
 mod model;
 
@@ -18,7 +17,7 @@ use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
 use std::sync::{Arc, OnceLock};
 
-/// Any model.
+/// A type-erased model.
 #[derive(Clone)]
 pub(super) struct Untyped(Arc<dyn Object>);
 
@@ -31,11 +30,11 @@ pub(super) struct State(Arc<dyn AnyState>);
 pub(super) struct Action(Arc<dyn AnyAction>);
 
 trait AnyState: Any + Send + Sync {
-    fn print(&self) -> u128;
+    fn fingerprint(&self) -> u128;
 }
 
 impl<S: Hash + Any + Send + Sync> AnyState for S {
-    fn print(&self) -> u128 {
+    fn fingerprint(&self) -> u128 {
         fingerprint(self)
     }
 }
@@ -46,7 +45,7 @@ impl<A: Any + Debug + Send + Sync> AnyAction for A {}
 
 impl Hash for State {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
-        self.0.print().hash(hasher);
+        self.0.fingerprint().hash(hasher);
     }
 }
 
@@ -81,13 +80,13 @@ impl Action {
 /// Whether a claim holds; if not, with the reason if the claim gives one.
 type Says = Result<(), Option<Reason>>;
 
-/// The place at which a claim is stated.
-type Place = &'static std::panic::Location<'static>;
+/// The source location that defines a claim.
+type SourceLocation = &'static std::panic::Location<'static>;
 
 /// A claim, converted for the untyped model.
-type Listed = (&'static str, &'static str, Shape<Untyped>, Trigger<Untyped>, Place);
+type Listed = (&'static str, &'static str, Shape<Untyped>, Trigger<Untyped>, SourceLocation);
 
-/// The operations of a model and its form, without types.
+/// The object-safe interface of a model and its [`Form`].
 trait Object: Send + Sync {
     fn names(&self) -> [&'static str; 3];
     fn init_states(&self) -> Vec<State>;
@@ -118,7 +117,7 @@ trait Object: Send + Sync {
     fn beside(&self, step: Option<(&State, &Action)>, state: &State) -> Option<Expected>;
 }
 
-/// A model with its types.
+/// A model with its concrete types.
 struct Typed<M: Spec> {
     model: Arc<M>,
     form: Form<M>,
@@ -291,7 +290,7 @@ fn or_silent(holds: bool) -> Says {
     or_else(holds, || None)
 }
 
-/// The claim with the index `at`, evaluated through the untyped model: as one about states, and as one about steps.
+/// The state predicate and the step predicate that evaluate the claim at index `at` through the erased model.
 fn predicates(at: usize) -> (OfState<Untyped>, OfStep<Untyped>) {
     let of_state = OfState::at(at, |model: &Untyped, state, at| model.0.says(at, state));
     (
@@ -318,7 +317,7 @@ fn trigger(at: usize, shape: Shape<Untyped>) -> Trigger<Untyped> {
 }
 
 impl Untyped {
-    /// `model` without its types, and the format of its runs.
+    /// Erases the types of `model` and of its trace format.
     pub(super) fn new<M>(model: Arc<M>, form: Form<M>) -> (Untyped, Form<Untyped>)
     where
         M: Spec + Send + Sync + 'static,
@@ -329,7 +328,7 @@ impl Untyped {
         (Untyped(Arc::new(Typed { model, form, claims: OnceLock::new() })), untyped)
     }
 
-    /// `run` without its types.
+    /// Erases the types of `run`.
     pub(super) fn run<M>(run: &Run<M>) -> Run<Untyped>
     where
         M: Model,
@@ -342,7 +341,7 @@ impl Untyped {
     }
 }
 
-/// The format that passes every call on to the model's own.
+/// A form that delegates every call to the typed model's form.
 fn untyped_form(has_marks: bool, has_beside: bool, fidelity: &'static str) -> Form<Untyped> {
     Form {
         names: |model: &Untyped| model.0.names(),

@@ -1,6 +1,6 @@
 //! Builds the trace of one run, step by step.
 
-use super::explain::{SOON, describe};
+use super::explain::{MAX_EXPLAINED_STEPS, describe};
 use super::form::model_hash;
 use super::format::{
     ACTION_TAKEN, Alternative, Annotation, CheckInfo, Expected, Harness, Lane, PICKS, PropertyRow, SCHEMA,
@@ -41,7 +41,7 @@ where
         let mut trace = builder.finish(about);
         let run = Run { init: init.clone(), steps: steps.to_vec() };
         self.look_back(&run, &mut trace);
-        let is_guess = self.explain(&run, &mut trace, SOON);
+        let is_guess = self.explain(&run, &mut trace, MAX_EXPLAINED_STEPS);
         trace.description = describe(&trace, is_guess);
         trace
     }
@@ -53,7 +53,7 @@ pub(crate) struct Builder<'r, 'm, M: Spec> {
     written: Written,
 }
 
-/// The trace so far. It has no type of the model, so that its code is compiled once.
+/// The trace so far. It is not generic over the model, so that its code is compiled once.
 struct Written {
     vars: Vec<String>,
     states: States,
@@ -77,7 +77,7 @@ where
     M::State: Clone,
 {
     pub(crate) fn new(recorder: &'r Recorder<'m, M>, init: &M::State, length: usize) -> Self {
-        let actors = recorder.guarded("who acts", || recorder.model.actors(init), |_| Vec::new());
+        let actors = recorder.guarded("listing the actors", || recorder.model.actors(init), |_| Vec::new());
         let written = Written::new(actors, recorder.claims.as_slice().len(), length);
         let mut builder = Builder { recorder, now: init.clone(), written };
         builder.note_beside(None, init);
@@ -92,21 +92,21 @@ where
     pub(crate) fn step(&mut self, action: &M::Action, after: &M::State) {
         let recorder = self.recorder;
         let index = self.written.steps.len();
-        let picture = recorder.picture(&self.now, action, after);
+        let diagram = recorder.picture(&self.now, action, after);
         let text = recorder.text(action);
         let token = self.token(action, &text);
         let (vars, kind) = (recorder.vars(after), Value::from(recorder.kind(action)));
         let picks = || recorder.form.picks(recorder.model, action);
-        let picks = recorder.guarded("the form of an action", picks, |_| Map::new());
+        let picks = recorder.guarded("serializing an action", picks, |_| Map::new());
         let fp = self.written.state(vars, kind, picks);
         self.written.step(
-            picture,
+            diagram,
             Step { token, action: text, event: recorder.event(action), fp, ..Step::default() },
         );
         let now = self.now.clone();
         self.note_values(Some((&now, action)), after);
         let marks = || recorder.form.marks.map(|marks| marks(recorder.model, &self.now, action, after));
-        let marks = recorder.guarded("what begins and ends with a step", marks, |_| None);
+        let marks = recorder.guarded("computing the marks of a step", marks, |_| None);
         self.written.mark(marks, index);
         self.note_beside(Some((&now, action)), after);
         self.now = after.clone();
@@ -132,21 +132,21 @@ where
     fn init_position(&self, init: &M::State, fp: &str) -> usize {
         let recorder = self.recorder;
         let states =
-            recorder.guarded("the initial states", || steps::initial(recorder.model), |_| Vec::new());
+            recorder.guarded("listing the initial states", || steps::initial(recorder.model), |_| Vec::new());
         let mut alike = Vec::new();
-        for (place, state) in &states {
+        for (index, state) in &states {
             if fingerprint(&recorder.vars(state)) == fp {
-                alike.push((*place, state));
+                alike.push((*index, state));
             }
         }
         let print = |state: &M::State| quietly(|| (recorder.print)(state)).ok();
         let own = if alike.len() > 1 { print(init) } else { None };
-        for (place, state) in &alike {
+        for (index, state) in &alike {
             if own.is_some() && print(state) == own {
-                return *place;
+                return *index;
             }
         }
-        alike.first().map_or(0, |(place, _)| *place)
+        alike.first().map_or(0, |(index, _)| *index)
     }
 
     /// The token of the action taken. Also records the alternatives.
@@ -160,8 +160,8 @@ where
             }
             None => {
                 let (actions, texts) = recorder.on_offer(&self.now);
-                let place = recorder.find(&self.now, &actions, &texts, action);
-                place.map(|place| token_at(&texts, place))
+                let index = recorder.find(&self.now, &actions, &texts, action);
+                index.map(|index| token_at(&texts, index))
             }
         };
         token.unwrap_or_else(|| token_at(&[text.to_owned()], 0))
@@ -171,20 +171,20 @@ where
         let recorder = self.recorder;
         let Some(beside) = recorder.form.beside else { return };
         let look = || beside(recorder.model, step, state);
-        self.written.expected.push(recorder.guarded("the specification's side of a state", look, |_| None));
+        self.written.expected.push(recorder.guarded("mapping a state to the specification", look, |_| None));
     }
 
     fn note_values(&mut self, step: Option<(&M::State, &M::Action)>, state: &M::State) {
         let recorder = self.recorder;
         let at = self.written.values.first().map_or(0, String::len);
         let values = recorder.values(step, state);
-        for (place, claim) in recorder.claims.as_slice().iter().enumerate() {
-            self.written.values[place].push(values[place]);
-            if values[place] == 'F'
+        for (index, claim) in recorder.claims.as_slice().iter().enumerate() {
+            self.written.values[index].push(values[index]);
+            if values[index] == 'F'
                 && let Some(why) = recorder.why(claim, step, state)
                 && !why.text.is_empty()
             {
-                self.written.whys[place].insert(at, why.text);
+                self.written.whys[index].insert(at, why.text);
             }
         }
     }
@@ -221,20 +221,20 @@ impl Written {
         fp
     }
 
-    /// Adds `step`, completed by its picture.
-    fn step(&mut self, picture: Diagram, step: Step) {
+    /// Adds `step`, with the fields that come from its diagram.
+    fn step(&mut self, diagram: Diagram, step: Step) {
         let index = self.steps.len();
-        let recv = picture.receives.as_ref().map(|message| self.messages.receive(message, index));
+        let recv = diagram.receives.as_ref().map(|message| self.messages.receive(message, index));
         let read: Vec<usize> =
-            picture.reads.iter().filter_map(|message| self.messages.read(message, index)).collect();
-        let drops = picture.drops.iter().map(|message| self.messages.lose(message, index)).collect();
-        let sends = picture.sends.iter().map(|message| self.messages.send(message, index)).collect();
+            diagram.reads.iter().filter_map(|message| self.messages.read(message, index)).collect();
+        let drops = diagram.drops.iter().map(|message| self.messages.lose(message, index)).collect();
+        let sends = diagram.sends.iter().map(|message| self.messages.send(message, index)).collect();
         let sent = recv.as_ref().and_then(|id| self.messages.sent(id));
-        let previous = picture.actor.as_ref().and_then(|actor| self.last_of.insert(actor.clone(), index));
+        let previous = diagram.actor.as_ref().and_then(|actor| self.last_of.insert(actor.clone(), index));
         let mut causes: Vec<usize> = previous.into_iter().chain(sent).chain(read).collect();
         causes.sort_unstable();
         causes.dedup();
-        let Diagram { kind, label, actor, fault, refines, .. } = picture;
+        let Diagram { kind, label, actor, fault, refines, .. } = diagram;
         if let Some(fault) = &fault {
             self.annotations.push(Annotation { at: index, actor: actor.clone(), text: fault.clone() });
         }
@@ -245,7 +245,7 @@ impl Written {
         marks.into_iter().flatten().for_each(|mark| self.intervals.note(mark, index));
     }
 
-    /// The trace of the model `source`. Each of the `claims` is an id, a text and the name of a shape.
+    /// Finishes the trace of the model named `source`. Each of the `claims` is an id, a text and a shape name.
     fn finish(self, mut about: CheckInfo, claims: &[[&str; 3]], source: &str) -> Trace {
         let rows = claims.iter().zip(self.values.into_iter().zip(self.whys)).map(|(claim, (values, why))| {
             let [name, text, kind] = claim.map(str::to_owned);

@@ -1,7 +1,7 @@
-//! Any serde value without its type.
+//! Captures any serde value as a type-erased tree.
 //!
-//! A state has hundreds of types, and serde compiles each of them once for each writer. So there is one writer, which does next to
-//! nothing. The forms of a trace are made from what it has captured, by code that is compiled once.
+//! A state has hundreds of types, and serde instantiates each of them once per serializer. To keep compile times
+//! down there is only one serializer, and it is minimal. Non-generic code converts its output to the trace formats.
 
 use serde::ser::{self, Serialize, Serializer};
 use std::fmt::Display;
@@ -39,17 +39,17 @@ pub(super) enum Captured {
     Whole(Whole),
 }
 
-/// A value that has parts.
+/// A compound value.
 pub(super) struct Whole {
     pub(super) shape: Shape,
-    /// The variant, if the value is one of an enum.
+    /// The variant's name, if the value is an enum.
     pub(super) tag: Option<&'static str>,
     /// The names of the parts, if it is a record. A map has an empty name for each key.
     pub(super) names: Vec<&'static str>,
     pub(super) parts: Vec<Captured>,
 }
 
-/// How the parts of a value belong together.
+/// The kind of a compound value.
 #[derive(Clone, Copy)]
 pub(super) enum Shape {
     /// One part.
@@ -58,32 +58,32 @@ pub(super) enum Shape {
     Newtype(&'static str),
     List,
     Tuple,
-    /// Keys and values in turn.
+    /// Alternating keys and values.
     Map,
     Record,
 }
 
-/// `value` without its type.
+/// Captures `value` as a type-erased tree.
 pub(super) fn capture<T: Serialize + ?Sized>(value: &T) -> Result<Captured, CaptureError> {
     capture_by(&|writer| value.serialize(writer))
 }
 
 fn capture_by(write: &dyn Fn(&mut Writer) -> Done) -> Result<Captured, CaptureError> {
     let mut writer = Writer { open: Vec::new(), root: None };
-    write(&mut writer).map_err(|unfit| *unfit)?;
+    write(&mut writer).map_err(|error| *error)?;
     writer.root.ok_or_else(unbalanced)
 }
 
-/// The `Serialize` of a value has gone on after the error of a part.
+/// The error for a `Serialize` implementation that ignored the error of a part and continued.
 fn unbalanced() -> CaptureError {
-    CaptureError("a value lacks a part that it has begun".to_owned())
+    CaptureError("a `Serialize` implementation left a compound value incomplete".to_owned())
 }
 
-/// The error is one pointer, so that little code passes it on.
+/// The error is boxed, so that the generated code that propagates it stays small.
 type Done = Result<(), Box<CaptureError>>;
 
 struct Writer {
-    /// The values that have begun and not ended, the outermost first.
+    /// The stack of unfinished compound values, outermost first.
     open: Vec<Whole>,
     root: Option<Captured>,
 }
@@ -104,15 +104,15 @@ impl Writer {
         self
     }
 
-    /// Begins a part. Returns whether it is to be written, or lies too deep.
+    /// Begins a part. Returns `false` if the part is nested too deeply to be written.
     #[inline(never)]
     fn enters(&mut self, name: Option<&'static str>) -> bool {
-        let has_room = self.open.len() < LEVELS;
+        let is_shallow = self.open.len() < LEVELS;
         if let Some(whole) = self.open.last_mut() {
             whole.names.extend(name);
-            whole.parts.extend((!has_room).then_some(Captured::TooDeep));
+            whole.parts.extend((!is_shallow).then_some(Captured::TooDeep));
         }
-        has_room
+        is_shallow
     }
 
     #[inline(never)]
@@ -127,8 +127,8 @@ impl Writer {
         self.put(Captured::Whole(whole))
     }
 
-    /// Writes a value of one part.
-    fn around<T: Serialize + ?Sized>(&mut self, shape: Shape, tag: Option<&'static str>, part: &T) -> Done {
+    /// Writes a compound value with exactly one part.
+    fn wrap<T: Serialize + ?Sized>(&mut self, shape: Shape, tag: Option<&'static str>, part: &T) -> Done {
         if self.begin(shape, tag).enters(None) {
             match part.serialize(&mut *self) {
                 Ok(()) => {}
@@ -172,7 +172,7 @@ impl Serializer for &mut Writer {
     }
 
     fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Done {
-        self.around(Shape::Some, None, value)
+        self.wrap(Shape::Some, None, value)
     }
 
     fn serialize_unit(self) -> Done {
@@ -188,14 +188,14 @@ impl Serializer for &mut Writer {
     }
 
     fn serialize_newtype_struct<T: Serialize + ?Sized>(self, name: &'static str, value: &T) -> Done {
-        self.around(Shape::Newtype(name), None, value)
+        self.wrap(Shape::Newtype(name), None, value)
     }
 
     fn serialize_newtype_variant<T>(self, _: &'static str, _: u32, tag: &'static str, value: &T) -> Done
     where
         T: Serialize + ?Sized,
     {
-        self.around(Shape::Newtype(""), Some(tag), value)
+        self.wrap(Shape::Newtype(""), Some(tag), value)
     }
 
     fn serialize_seq(self, _: Option<usize>) -> Begun<Self> {
@@ -292,7 +292,7 @@ impl ser::SerializeMap for &mut Writer {
     }
 }
 
-/// Writes as much as JSON tells of the original: not the names of types, and not the numbers of variants.
+/// Preserves everything that JSON keeps of the original value, so not type names or variant indices.
 impl Serialize for Captured {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
         match self {

@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn both_forms_of_debug_read_the_same() {
+    fn compact_and_pretty_debug_parse_to_the_same_tree() {
         let value = BTreeMap::from([
             (1u8, vec![Message::Prepare, Message::Accept(3, "a \"b\" \u{1} \\")]),
             (2, vec![Message::Promise { ballot: (1, 2), value: Some(-7) }]),
@@ -232,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn plain_collections_read_as_serde_shows_them() {
+    fn plain_collections_parse_to_the_same_tree_as_with_serde() {
         let value = (vec![1u8, 2], "text", 'c', true, BTreeMap::from([("k", 1u64)]));
         assert_eq!(parse(&format!("{value:?}")), Some(to_itf(&value).unwrap()));
     }
@@ -252,6 +252,6 @@ mod tests {
             }
         }
         assert_eq!(from_debug(&Odd), Value::String("<odd: 3 of 4>".to_owned()));
-        assert_eq!(parse(&"[".repeat(10_000)), None, "deep nesting is refused, not followed");
+        assert_eq!(parse(&"[".repeat(10_000)), None, "deep nesting must be rejected");
     }
 }

@@ -13,7 +13,7 @@ pub enum TraceError {
         /// The system's error.
         source: std::io::Error,
     },
-    /// The text ends in the middle.
+    /// The file is truncated.
     #[error("the file is cut short: it ends at line {line}, column {column}, in the middle of a value")]
     CutShort {
         /// The last line.
@@ -24,7 +24,7 @@ pub enum TraceError {
     /// The text is not JSON.
     #[error("not JSON: {0}")]
     NotJson(String),
-    /// A part has the wrong form.
+    /// A part of the file has the wrong structure.
     #[error("{at}: {problem}")]
     Malformed {
         /// The part, as a path: `harness.steps[3]`.

@@ -1,10 +1,10 @@
 //! Explains a finding: marks the steps that are necessary for it, and names the values that break the claim.
 //!
-//! The run is replayed with steps left out. A claim may name the values itself. Otherwise the failing state is compared with the
-//! states that the shorter runs reach, in which the claim holds, and the values that differ are named.
+//! The run is replayed with steps left out. If the claim does not name the values itself, they are guessed: the
+//! failing state is compared with the states that the shorter runs reach, and the values that differ are named.
 
 use super::diff::changes;
-use super::evidence::{MOST, Place, in_specification, in_states, in_words};
+use super::evidence::{Location, MAX_VALUES, in_specification, in_states, in_words};
 use super::format::{Evidence, Trace};
 use super::minimise::minimise;
 use super::record::Recorder;
@@ -17,17 +17,17 @@ use quorate_spec::{Counterpart, Reason, Spec};
 use serde_json::{Map, Value};
 use std::fmt::Debug;
 
-/// Findings that come later in a run are explained only on request.
-pub(crate) const SOON: usize = 200;
+/// A finding that occurs after more steps than this is explained only on request.
+pub(crate) const MAX_EXPLAINED_STEPS: usize = 200;
 
-/// The variables of a world that hold what is around its nodes. They differ after almost every step that is left out, so
-/// they are no evidence if there is any other.
-const AROUND: [&str; 4] = ["network", "connections", "clocks", "left"];
+/// The variables of a world that hold the nodes' environment. They differ after almost any step is left out, so
+/// they count as evidence only if nothing else differs.
+const ENVIRONMENT: [&str; 4] = ["network", "connections", "clocks", "left"];
 
-/// The run without one of its steps.
+/// The run with some steps left out.
 struct Without<M: Spec> {
     run: Run<M>,
-    /// Whether the finding is still there.
+    /// Whether the shorter run still has the finding.
     shows: bool,
 }
 
@@ -36,11 +36,12 @@ where
     M::Action: Clone + Debug,
     M::State: Clone,
 {
-    /// Marks the steps that the finding of `trace` needs, and names the values on which a violation rests. Does nothing if
-    /// nothing was found, or only after more than `most` steps. Returns whether the claim gave no reason, so that the values are a guess.
-    pub(crate) fn explain(&self, run: &Run<M>, trace: &mut Trace, most: usize) -> bool {
+    /// Marks the steps that the finding of `trace` needs, and names the values that cause a violation. Does nothing
+    /// if there is no finding within `max_steps` steps. Returns `true` if the claim gave no reason, in which case the
+    /// values are a guess.
+    pub(crate) fn explain(&self, run: &Run<M>, trace: &mut Trace, max_steps: usize) -> bool {
         let Some(check) = trace.harness.as_ref().map(|harness| harness.check.clone()) else { return false };
-        let Some(at) = check.at.filter(|at| *at <= most) else { return false };
+        let Some(at) = check.at.filter(|at| *at <= max_steps) else { return false };
         let actions: Vec<M::Action> = run.actions().take(at).cloned().collect();
         let all: Vec<usize> = (0..at).collect();
         let mut needed = all.clone();
@@ -87,7 +88,7 @@ where
         self.why(claim, before, run.states().nth(at)?)
     }
 
-    /// Adds to the reason for a violation what the whole run tells about its step.
+    /// Appends the model's [`Spec::hindsight`] remark to the reason for a violation.
     pub(super) fn look_back(&self, run: &Run<M>, trace: &mut Trace) {
         let Some(harness) = &mut trace.harness else { return };
         let (property, at) = (&harness.check.property, harness.check.at.unwrap_or(0));
@@ -125,19 +126,25 @@ where
         })
     }
 
-    /// The places in which `least`, the failing state of the run with the needed steps alone, differs from the states that are
-    /// reached without one of them. The fewest are taken that some step accounts for alone.
-    fn differences(&self, trace: &Trace, at: usize, least: &M::State, without: &[Without<M>]) -> Vec<Place> {
+    /// The locations in which `least` differs from the states reached when one necessary step is left out. `least` is
+    /// the failing state of the run that has only the necessary steps. The smallest sets of differences are preferred.
+    fn differences(
+        &self,
+        trace: &Trace,
+        at: usize,
+        least: &M::State,
+        without: &[Without<M>],
+    ) -> Vec<Location> {
         let mut others = Vec::new();
         for without in without {
             if !without.shows {
                 others.push(self.vars(without.run.last()));
             }
         }
-        telling(differing(self.vars(least), others), trace, at)
+        informative(differing(self.vars(least), others), trace, at)
     }
 
-    /// The run that takes as many of `actions` as possible, in order. Actions that are not on offer, or that leave the
+    /// The run that takes as many of `actions` as possible, in order. Actions that are not enabled, or that leave the
     /// boundary, are skipped.
     pub(crate) fn take_possible(&self, init: &M::State, actions: &[M::Action]) -> Run<M> {
         let mut run: Run<M> = Run { init: init.clone(), steps: Vec::new() };
@@ -147,8 +154,8 @@ where
                 Counterpart::Gone => None,
                 Counterpart::Look => {
                     let (mut offers, texts) = self.on_offer(run.last());
-                    let place = self.find(run.last(), &offers, &texts, action);
-                    place.map(|place| offers.swap_remove(place))
+                    let index = self.find(run.last(), &offers, &texts, action);
+                    index.map(|index| offers.swap_remove(index))
                 }
             };
             if let Some(action) = here
@@ -161,8 +168,8 @@ where
     }
 }
 
-/// The fewest places in which the state `failing` differs from one of the `others`.
-fn differing(failing: Map<String, Value>, others: Vec<Map<String, Value>>) -> Vec<Place> {
+/// The smallest sets of locations in which the state `failing` differs from one of the `others`.
+fn differing(failing: Map<String, Value>, others: Vec<Map<String, Value>>) -> Vec<Location> {
     let own = |mut vars: Map<String, Value>| {
         vars.retain(|name, _| !name.starts_with("mbt::") && name != "#meta");
         Value::Object(vars)
@@ -172,31 +179,33 @@ fn differing(failing: Map<String, Value>, others: Vec<Map<String, Value>>) -> Ve
         let changes = changes(&own(other), &failing);
         let is_there = changes.iter().any(|change| change.after.is_some());
         let changes = changes.iter().filter(|change| !is_there || change.after.is_some());
-        let places: Set<Place> = changes.map(|change| Place::written(change, &failing)).collect();
-        let inner = |place: &&Place| !AROUND.contains(&place.variable());
-        let inside: Set<Place> = places.iter().filter(inner).cloned().collect();
-        if inside.is_empty() { places } else { inside }
+        let locations: Set<Location> = changes.map(|change| Location::written(change, &failing)).collect();
+        let inner = |location: &&Location| !ENVIRONMENT.contains(&location.variable());
+        let inside: Set<Location> = locations.iter().filter(inner).cloned().collect();
+        if inside.is_empty() { locations } else { inside }
     };
-    let sets: Vec<Set<Place>> = others.into_iter().map(written).filter(|set| !set.is_empty()).collect();
-    let is_least = |set: &&Set<Place>| !sets.iter().any(|other| other != *set && other.is_subset(set));
-    let mut least: Vec<&Set<Place>> = sets.iter().filter(is_least).collect();
+    let sets: Vec<Set<Location>> = others.into_iter().map(written).filter(|set| !set.is_empty()).collect();
+    let is_least = |set: &&Set<Location>| !sets.iter().any(|other| other != *set && other.is_subset(set));
+    let mut least: Vec<&Set<Location>> = sets.iter().filter(is_least).collect();
     least.sort_by_key(|set| set.len());
     least.dedup();
-    let mut places: Vec<Place> = Vec::new();
+    let mut locations: Vec<Location> = Vec::new();
     for set in least {
-        let new: Vec<&Place> = set.iter().filter(|place| !places.contains(place)).collect();
-        if places.is_empty() || places.len() + new.len() <= MOST {
-            places.extend(new.into_iter().take(MOST).cloned());
-        } else if places.len() < MOST {
-            // Of a set that is too large, the history is what a claim most likely reads.
-            let room = MOST - places.len();
-            places.extend(new.into_iter().filter(|place| place.variable() == "ghost").take(room).cloned());
+        let new: Vec<&Location> = set.iter().filter(|location| !locations.contains(location)).collect();
+        if locations.is_empty() || locations.len() + new.len() <= MAX_VALUES {
+            locations.extend(new.into_iter().take(MAX_VALUES).cloned());
+        } else if locations.len() < MAX_VALUES {
+            // If a set does not fit, keep its ghost variables: a claim most likely reads those.
+            let room = MAX_VALUES - locations.len();
+            locations.extend(
+                new.into_iter().filter(|location| location.variable() == "ghost").take(room).cloned(),
+            );
         }
     }
-    places
+    locations
 }
 
-/// Writes into `trace` which steps up to `at` are `needed`, and what the violation rests on.
+/// Records in `trace` which steps up to `at` are `needed`, and the evidence for the violation.
 fn mark(trace: &mut Trace, at: usize, needed: &[usize], reason: Option<Reason>, evidence: Vec<Evidence>) {
     let Some(harness) = &mut trace.harness else { return };
     for (index, step) in harness.steps.iter_mut().enumerate().take(at + 1).skip(1) {
@@ -209,33 +218,36 @@ fn mark(trace: &mut Trace, at: usize, needed: &[usize], reason: Option<Reason>, 
     harness.evidence = evidence;
 }
 
-/// The values that `reason` names, or else those of the specification. Names that the state lacks go to `problem`.
+/// The values that `reason` names, or else the mismatches with the specification. Unknown variables are reported
+/// to `problem`.
 fn named(reason: Option<&Reason>, trace: &Trace, at: usize, problem: &dyn Fn(String)) -> Vec<Evidence> {
     let property = trace.harness.as_ref().map_or("", |harness| &harness.check.property);
     let reads = reason.iter().flat_map(|reason| &reason.reads);
-    let places: Vec<Place> = reads.map(|path| Place::at(path)).collect();
+    let locations: Vec<Location> = reads.map(|path| Location::at(path)).collect();
     let state = trace.states.get(at).unwrap_or_default();
-    for place in places.iter().filter(|place| state.get(place.variable()).is_none()) {
-        let variable = place.variable();
-        problem(format!("{property} rests on {variable}, which the state does not have"));
+    for location in locations.iter().filter(|location| state.get(location.variable()).is_none()) {
+        let variable = location.variable();
+        problem(format!(
+            "the reason of {property} names the variable {variable}, which the state does not have"
+        ));
     }
-    let evidence = in_states(&places, trace, at);
+    let evidence = in_states(&locations, trace, at);
     if evidence.is_empty() { in_specification(trace, at) } else { evidence }
 }
 
-/// `places` without those that say little, unless nothing else remains: a value of which a part is listed too, a count that
-/// rises with every step, and a digest.
-fn telling(places: Vec<Place>, trace: &Trace, at: usize) -> Vec<Place> {
+/// Drops uninformative locations, unless nothing else remains: a value of which a part is also listed, a step
+/// counter, and a digest.
+fn informative(locations: Vec<Location>, trace: &Trace, at: usize) -> Vec<Location> {
     let states: Vec<Value> = trace.states.iter().take(at + 1).collect();
-    let says_more = |place: &&Place| {
-        let is_whole = places.iter().any(|other| other.is_within(place));
-        !is_whole && !place.is_digest(&states[at]) && !place.counts_steps(&states)
+    let says_more = |location: &&Location| {
+        let is_whole = locations.iter().any(|other| other.is_within(location));
+        !is_whole && !location.is_digest(&states[at]) && !location.counts_steps(&states)
     };
-    let telling: Vec<Place> = places.iter().filter(says_more).cloned().collect();
-    if telling.is_empty() { places } else { telling }
+    let informative: Vec<Location> = locations.iter().filter(says_more).cloned().collect();
+    if informative.is_empty() { locations } else { informative }
 }
 
-/// The finding in one sentence. `is_guess` says that the claim has not named the evidence.
+/// The finding in one sentence. `is_guess` means that the evidence was inferred, not named by the claim.
 pub(super) fn describe(trace: &Trace, is_guess: bool) -> String {
     let Some(harness) = &trace.harness else { return String::new() };
     let (check, steps) = (&harness.check, &harness.steps);

@@ -35,10 +35,10 @@ pub enum ExportError {
     #[error("the file has no steps to replay: it is a plain trace of another tool")]
     Foreign,
     /// No property fails in the run.
-    #[error("the run breaks no property, so there is nothing that a regression test could hold")]
+    #[error("the run violates no property, so there is nothing for a regression test to assert")]
     NothingBroken,
     /// The registry has no Rust source for the model.
-    #[error("model {0} does not say how it is written in Rust; register it with `.rust(uses, expression)`")]
+    #[error("model {0} has no Rust source for exported tests; register it with `.rust(uses, expression)`")]
     NoSource(String),
 }
 
@@ -59,8 +59,8 @@ pub fn to_rust(trace: &Trace, model: Option<&RustModel>) -> Result<String, Expor
     write_test(trace, model, if by_value { "replay" } else { "replay_by_text" }, event)
 }
 
-/// As [`to_rust`], for runs in which several actions on offer have the same text. Each action is named by its text and
-/// its position among those with the same text.
+/// Like [`to_rust`], for runs in which several enabled actions have the same text. Each action is identified by
+/// its text and its index among the actions with that text.
 ///
 /// # Errors
 /// [`ExportError`] says what is missing.
@@ -84,7 +84,8 @@ fn write_test(
     let init = harness.steps.first().and_then(|step| super::init_index(&step.token)).unwrap_or(0);
     let mut out = String::new();
     let _ = writeln!(out, "//! {}.", one_line(&trace.description));
-    let _ = writeln!(out, "//!\n//! Made from trace {} of model {}.\n", trace.id(), one_line(&check.model));
+    let _ =
+        writeln!(out, "//!\n//! Generated from trace {} of model {}.\n", trace.id(), one_line(&check.model));
     let _ = writeln!(out, "{}\n", model.uses.trim());
     let name = format!("{}_does_not_break_{}", check.model, check.property);
     let _ = writeln!(out, "#[test]\nfn {}() {{", identifier(&name));
@@ -130,9 +131,11 @@ pub fn to_markdown(trace: &Trace) -> String {
     }
     let mut before = trace.states.get(0);
     for (index, (step, state)) in harness.steps.iter().zip(trace.states.iter()).enumerate().skip(1) {
-        let falls = harness.properties.iter().filter(|row| row.values.as_bytes().get(index) == Some(&b'F'));
-        let falls: Vec<String> = falls.map(|row| format!("**{} fails**", one_line(&row.name))).collect();
-        let _ = writeln!(out, "{index}. {} {}", one_line(&step.label), falls.join(" "));
+        let violated =
+            harness.properties.iter().filter(|row| row.values.as_bytes().get(index) == Some(&b'F'));
+        let violated: Vec<String> =
+            violated.map(|row| format!("**{} fails**", one_line(&row.name))).collect();
+        let _ = writeln!(out, "{index}. {} {}", one_line(&step.label), violated.join(" "));
         for change in before.iter().flat_map(|before| changes(before, &state)) {
             if !change.path.starts_with("mbt::") {
                 let _ = writeln!(out, "   - `{}`", one_line(&change.to_string()).replace('`', "'"));
@@ -171,7 +174,7 @@ fn mermaid(harness: &Harness) -> String {
     out
 }
 
-/// Text without characters that have a meaning in a diagram.
+/// Replaces the characters that are special in Mermaid.
 fn plain(text: &str) -> String {
     one_line(text).replace([';', '#'], " ")
 }
@@ -185,19 +188,19 @@ fn heading(text: &str) -> &str {
     if text.is_empty() { "A run" } else { text }
 }
 
-/// Text on a single line, without characters that could break it.
+/// Collapses `text` to one line, and escapes control characters.
 fn one_line(text: &str) -> String {
     visible(&text.split_whitespace().collect::<Vec<_>>().join(" ")).into_owned()
 }
 
-/// A Rust name made of `text`.
+/// Converts `text` to a Rust identifier.
 fn identifier(text: &str) -> String {
     let name: String =
         text.chars().map(|c| if c.is_ascii_alphanumeric() { c.to_ascii_lowercase() } else { '_' }).collect();
     if name.starts_with(|c: char| c.is_ascii_digit()) { format!("_{name}") } else { name }
 }
 
-/// A Rust string literal: raw with as many `#` as needed, or escaped if the text has harmful characters.
+/// A Rust string literal: raw with as many `#` as needed, or escaped if the text has control characters.
 fn literal(text: &str) -> String {
     if visible(text) != text {
         return format!("{text:?}");
@@ -212,7 +215,7 @@ fn literal(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn the_text_of_a_diagram_keeps_its_colons() {
+    fn mermaid_text_keeps_colons_and_drops_special_characters() {
         assert_eq!(super::plain("Grant { epoch: 1 };#"), "Grant { epoch: 1 }  ");
     }
 }

@@ -11,8 +11,8 @@ use serde_json::{Map, Value};
 use stateright::Model;
 use std::fmt::Debug;
 
-/// Writes a model's states and actions into traces. An action is read back by finding the one on offer that is written
-/// alike.
+/// How a model's states and actions are written to traces. To read an action back, replay looks for the enabled
+/// action that is written the same way.
 ///
 /// Use [`Form::serde`] if the types implement serde, and [`Form::debug`] if they derive only `Debug`. It is a plain
 /// struct of functions, so that code that records traces needs no serde bound.
@@ -35,7 +35,7 @@ impl<M: Model> Clone for Form<M> {
 impl<M: Model> Copy for Form<M> {}
 
 impl<M: Model> Form<M> {
-    /// Uses serde: every field by name, and each event replays by its value.
+    /// Uses serde: fields are stored by name, and an action replays by its serialized value.
     pub fn serde() -> Self
     where
         M::State: Serialize + Debug,
@@ -52,7 +52,7 @@ impl<M: Model> Form<M> {
         }
     }
 
-    /// Uses the text of `Debug`: an event replays by finding the action on offer with the same text.
+    /// Uses `Debug` output: an action replays by finding the enabled action with the same text.
     pub fn debug() -> Self
     where
         M::State: Debug,
@@ -69,7 +69,7 @@ impl<M: Model> Form<M> {
         }
     }
 
-    /// Also draws intervals, whose beginnings and ends `marks` derives from each step.
+    /// Adds intervals to the traces. `marks` derives their starts and ends from each step.
     pub fn marked(mut self, marks: MarksFn<M>) -> Self {
         self.marks = Some(marks);
         self
@@ -80,7 +80,7 @@ impl<M: Model> Form<M> {
         variables((self.state)(model, state))
     }
 
-    /// As [`Form::vars`]. If the state's own code panics, the panic is written instead and returned.
+    /// Like [`Form::vars`]. If serializing the state panics, the message replaces the state and is also returned.
     pub(crate) fn vars_or_panic(&self, model: &M, state: &M::State) -> (Map<String, Value>, Option<String>) {
         variables_or_panic(&|| self.vars(model, state))
     }
@@ -137,7 +137,7 @@ fn picks(action: &Value) -> Map<String, Value> {
     }
 }
 
-/// The text of an action. If its own code panics, the panic is the text, and is returned.
+/// Formats an action. If that panics, the message replaces the text and is also returned.
 pub(super) fn text_or_panic<M: Model>(model: &M, action: &M::Action) -> (String, Option<String>)
 where
     M::Action: Debug,

@@ -1,12 +1,12 @@
 //! The data types of a trace file.
 //!
-//! `states` and the keys beside it are pure ITF. Everything else is under the one extra key `harness`, whose parts are
-//! defined here. If a file lacks a part, the board lacks a row but still opens; fields that this version does not know
-//! are preserved.
+//! `states` and its sibling keys are pure ITF. Everything else is under one extra key, `harness`, whose parts are
+//! defined here. The explorer still opens a file that lacks a part. Fields that this version does not know are
+//! preserved.
 //!
-//! A new part is filled in by `builder.rs`, and renumbered in `explorer/export.rs` if it refers to steps; the compiler asks
-//! for both, and for the comparison in `verify.rs`. The explorer's page reads it in `checks/explorer/src/core/itf.ts`, and
-//! its hand-made runs in `checks/explorer/fixtures` show it.
+//! To add a part, fill it in `builder.rs`, compare it in `verify.rs`, and renumber it in `explorer/export.rs` if it
+//! refers to steps. The compiler enforces all three. The explorer's page reads it in
+//! `checks/explorer/src/core/itf.ts`, and the fixtures in `checks/explorer/fixtures` should show it.
 
 use super::states::States;
 use serde::{Deserialize, Serialize};
@@ -16,8 +16,8 @@ use std::collections::BTreeMap;
 /// The schema that this version writes: its name and major version.
 pub const SCHEMA: &str = "protocol-trace/1";
 
-/// The optional key of [`Harness::extra`] that numbers the wording of labels and sentences, and its value in this version. Raise the
-/// value with a change of wording: `replay` then tolerates other descriptions in earlier files.
+/// The key in [`Harness::extra`] that versions the wording of labels and sentences, and its current value. Increase
+/// the value when the wording changes: `replay` then tolerates different descriptions in earlier files.
 pub(super) const WORDING: (&str, u64) = ("wording", 2);
 
 /// The variable that holds the kind of the action taken, as Quint names it.
@@ -43,18 +43,18 @@ pub struct Trace {
     pub states: States,
     /// The data that only this harness writes; `None` for a file of another tool.
     pub harness: Option<Harness>,
-    /// Remarks of the reader about the file, for example an unknown schema. Not written.
+    /// Warnings from reading the file, for example about an unknown schema. They are not written back.
     pub notices: Vec<String>,
 }
 
-/// The extra key, which other readers ignore.
+/// The contents of the `harness` key, which other ITF readers ignore.
 #[derive(Clone, Debug, PartialEq, Default, Serialize, Deserialize)]
 pub struct Harness {
     /// [`SCHEMA`].
     pub schema: String,
-    /// The question and the answer of the check.
+    /// The check that produced the run, and its result.
     pub check: CheckInfo,
-    /// The lanes, in order.
+    /// The actors, one per lane of the diagram, in order.
     #[serde(default)]
     pub actors: Vec<Lane>,
     /// The messages, in the order in which they were sent.
@@ -66,31 +66,31 @@ pub struct Harness {
     /// The value of each property at each state.
     #[serde(default)]
     pub properties: Vec<PropertyRow>,
-    /// Every possible step in each state, also the one taken. Left out of long runs.
+    /// The enabled actions in each state, including the one taken. Omitted for long runs.
     #[serde(default)]
     pub alternatives: Vec<Vec<Alternative>>,
     /// Faults and other remarks, by step.
     #[serde(default)]
     pub annotations: Vec<Annotation>,
-    /// The requests of clients, from call to answer.
+    /// Client operations, each from its call to its response.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub ops: Vec<Operation>,
-    /// Roles that actors had for a while: leader of a ballot, holder of a lock.
+    /// Roles that actors held for an interval: leader of a ballot, holder of a lock.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub spans: Vec<Span>,
-    /// The specification's side of each state, if code is checked against one.
+    /// The specification's state for each state of the code, in a refinement check.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub expected: Vec<Option<Expected>>,
-    /// The values on which a violation rests, in the order in which they were written.
+    /// The state values that cause the violation, in the order in which they were written.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub evidence: Vec<Evidence>,
-    /// Unknown fields, preserved as read, and those that the explorer adds on request: `risk`, `risk_method`, `rust_test`,
-    /// `notices`. Never verified.
+    /// Unknown fields, preserved as read; the `wording` version; and the fields that the explorer adds on request:
+    /// `risk`, `risk_method`, `rust_test` and `notices`. None of them is verified.
     #[serde(flatten)]
     pub extra: Map<String, Value>,
 }
 
-/// The question of a check, the model, and the answer.
+/// The check that produced a run: its model, its property and its result.
 #[derive(Clone, Debug, PartialEq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct CheckInfo {
@@ -113,7 +113,7 @@ pub struct CheckInfo {
     pub text: String,
     /// The expected result: `holds`, `violated` or `reachable`.
     pub expect: String,
-    /// The reason why the check fails; `None` if this run is what it expects.
+    /// Why the check fails; `None` if this run is the expected result.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unmet: Option<String>,
     /// `violated`, `reached`, `panicked`, or `open` for a run that shows none of these.
@@ -140,7 +140,7 @@ pub struct CheckInfo {
     pub minimised: Option<Minimised>,
     /// Whether the whole state space was searched.
     pub exhaustive: bool,
-    /// Groups the same failure found by several checks: property and causal skeleton.
+    /// A hash of the property and the causal skeleton, which groups the same failure found by several checks.
     pub signature: String,
     /// The message of a panic.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -153,13 +153,13 @@ pub struct CheckInfo {
 /// How a run was shortened.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Minimised {
-    /// The number of steps before.
+    /// The number of steps before shortening.
     pub from: usize,
     /// `drop-one` or `search`.
     pub method: String,
 }
 
-/// One lane.
+/// One actor, drawn as a lane of the diagram.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Lane {
     /// A short id.
@@ -171,7 +171,7 @@ pub struct Lane {
     pub role: String,
 }
 
-/// The fate of a message.
+/// What happened to a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Delivery {
@@ -203,7 +203,7 @@ pub struct Message {
     /// The step that received or lost it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recv: Option<usize>,
-    /// Its fate.
+    /// What happened to the message.
     pub fate: Delivery,
 }
 
@@ -248,8 +248,8 @@ pub struct Step {
     pub event: Option<Value>,
     /// Fingerprint of the state reached.
     pub fp: String,
-    /// Whether the step belongs to those that show the violation by themselves, and of which none can be left out. `None` if
-    /// that was not examined.
+    /// Whether the step belongs to a minimal set of steps that reproduces the finding. `None` if that was not
+    /// computed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub necessary: Option<bool>,
     /// Fields that this version does not know, preserved as read.
@@ -269,12 +269,12 @@ pub struct PropertyRow {
     pub kind: String,
     /// One character per state: `T` holds, `F` fails, `?` not evaluated, `.` does not apply here.
     pub values: String,
-    /// The claim's own words on why it fails, by state, if it has any. The values on which that rests are [`Harness::evidence`].
+    /// The reason that the claim gives for failing, by state index. See also [`Harness::evidence`].
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub why: BTreeMap<usize, String>,
 }
 
-/// A possible step.
+/// An enabled action in a state of the run.
 #[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Alternative {
     /// The hash of the formatted action.
@@ -298,13 +298,13 @@ pub struct Alternative {
     pub breaks: Vec<String>,
 }
 
-/// A value on which a violation rests.
+/// A state value that causes a violation.
 #[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Evidence {
-    /// Its path in the state; `specification.` begins one in the specification's state.
+    /// The path in the state. Paths into the specification's state begin with `specification.`.
     pub path: String,
-    /// The value, short; `None` if there is none.
+    /// The value, abbreviated; `None` if it is absent.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub value: Option<String>,
     /// Whether the value is an element of the set at the path.
@@ -337,21 +337,21 @@ pub struct Operation {
     pub label: String,
     /// The step of the call.
     pub call: usize,
-    /// The step of the answer; `None` if there is none.
+    /// The step of the response; `None` if there is none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ret: Option<usize>,
-    /// The answer, short.
+    /// The response, abbreviated.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub result: Option<String>,
-    /// The step at which it takes effect, if known.
+    /// The linearization point: the step at which the operation takes effect, if known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub point: Option<usize>,
-    /// Whether no order of the operations explains this one.
+    /// Whether this operation makes the history non-linearizable.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refused: Option<bool>,
 }
 
-/// A role that an actor had for a while.
+/// A role that an actor held for an interval.
 #[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Span {
     /// The actor.
@@ -360,18 +360,18 @@ pub struct Span {
     pub label: String,
     /// The step at which it began.
     pub from: usize,
-    /// The step at which it ended; `None` if it lasts.
+    /// The step at which it ended; `None` if it lasts until the end of the run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub to: Option<usize>,
 }
 
-/// The specification's side of one state of the code.
+/// The specification's state that corresponds to one state of the code.
 #[derive(Clone, Debug, PartialEq, Default, Serialize, Deserialize)]
 pub struct Expected {
-    /// The specification's state, reached by its own steps.
+    /// The state that the specification reaches by its own steps.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub state: Option<Value>,
-    /// The specification's state that corresponds to the code's state, if it is a different one.
+    /// The abstraction of the code's state, if it differs from `state`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub found: Option<Value>,
     /// The paths at which the two differ.

@@ -16,7 +16,7 @@ pub(super) fn text(bytes: Vec<u8>) -> Result<String, TraceError> {
         let units = bytes.chunks_exact(2).map(|pair| to_unit([pair[0], pair[1]]));
         let text = char::decode_utf16(units).collect::<Result<String, _>>();
         let whole = text.ok().filter(|_| bytes.len().is_multiple_of(2));
-        whole.ok_or_else(|| "not UTF-16, as its first bytes say".to_owned())
+        whole.ok_or_else(|| "invalid UTF-16 after a UTF-16 byte order mark".to_owned())
     };
     let text = if let Some(rest) = bytes.strip_prefix(&[0xff, 0xfe]) {
         wide(rest, u16::from_le_bytes)
@@ -201,8 +201,8 @@ impl Reader<'_> {
     fn end(mut self, value: Value) -> Result<Value, TraceError> {
         match self.peek() {
             Err(_) => Ok(value),
-            Ok(b'{') => Err(self.wrong("a second value begins; a file is one trace")),
-            Ok(_) => Err(self.wrong("something follows the value")),
+            Ok(b'{') => Err(self.wrong("expected one trace per file, found a second value")),
+            Ok(_) => Err(self.wrong("expected the end of the file")),
         }
     }
 
@@ -264,7 +264,7 @@ mod tests {
         }
 
         #[test]
-        fn serde_and_we_refuse_the_same(text in r#"[\[\]{}:,"\\u0-9a-f.eE+ \n-]{0,12}|(true|null|tru|"a":|[\[\]{},])*"#) {
+        fn the_parser_accepts_the_same_inputs_as_serde_json(text in r#"[\[\]{}:,"\\u0-9a-f.eE+ \n-]{0,12}|(true|null|tru|"a":|[\[\]{},])*"#) {
             let theirs = serde_json::from_str::<Value>(&text);
             prop_assert_eq!(parse(&text).is_ok(), theirs.is_ok(), "{} {:?}", &text, theirs);
         }
@@ -298,11 +298,14 @@ mod tests {
     }
 
     #[test]
-    fn errors_say_where() {
+    fn errors_give_the_line_and_column() {
         let of = |text: &str| parse(text).expect_err(text).to_string();
         assert_eq!(of("{\"a\": 1,\n \"b\" 2}"), "not JSON: expected `:` at line 2, column 6");
         assert_eq!(of("[1\n 2]"), "not JSON: expected `,` or `]` at line 2, column 2");
-        assert_eq!(of("{} {}"), "not JSON: a second value begins; a file is one trace at line 1, column 4");
+        assert_eq!(
+            of("{} {}"),
+            "not JSON: expected one trace per file, found a second value at line 1, column 4"
+        );
         assert_eq!(of("[yes]"), "not JSON: yes is not a value at line 1, column 2");
         assert!(of("[1, ").starts_with("the file is cut short: it ends at line 1, column 4"));
     }

@@ -4,10 +4,10 @@ use super::format::{Expected, Operation, Span};
 use stateright::Model;
 use std::collections::BTreeMap;
 
-/// The previous state and the action that led on from it; `None` for a first state.
+/// The previous state and the action taken from it; `None` for an initial state.
 pub(crate) type Arrival<'a, M> = Option<(&'a <M as Model>::State, &'a <M as Model>::Action)>;
 
-/// Computes the specification's side of a state, given the step that led to it.
+/// Computes the specification's state for a state of the code, given the step that led to it.
 pub(crate) type BesideFn<M> = fn(&M, Arrival<'_, M>, &<M as Model>::State) -> Option<Expected>;
 
 /// Derives the beginnings and ends of intervals from the step between two states.
@@ -32,16 +32,16 @@ pub enum Mark {
         /// A short description of the request.
         label: String,
     },
-    /// The request takes effect. Only the first time counts.
+    /// The request takes effect (its linearization point). Only the first such mark counts.
     TakesEffect {
-        /// The request.
+        /// The request's id.
         id: String,
     },
     /// The request is answered. Only the first answer counts; an answer without a request is ignored.
     Returned {
-        /// The request.
+        /// The request's id.
         id: String,
-        /// The answer, short.
+        /// The response, abbreviated.
         result: String,
     },
 }

@@ -1,4 +1,4 @@
-//! Tracks the fate of each message: matches receipts and losses with sendings by the keys that pictures give.
+//! Tracks what happens to each message, by matching receives and losses to sends by [`DiagramMessage::key`].
 
 use super::format::{Delivery, Message};
 use quorate_spec::DiagramMessage;
@@ -35,8 +35,8 @@ impl Messages {
         }
     }
 
-    /// Records that a message is taken into account at `step`, and returns the step that sent it. It arrives then, unless it
-    /// did before. `None` if it is not in flight.
+    /// Records that `step` reads a message, such as one reply of a quorum. If a copy is in flight, marks it as
+    /// delivered and returns the step that sent it. Otherwise returns `None`.
     pub(crate) fn read(&mut self, message: &DiagramMessage, step: usize) -> Option<usize> {
         let index = self.oldest(message, Delivery::InFlight)?;
         let message = &mut self.messages[index];
@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn receipts_and_losses_set_the_fate_of_each_message() {
+    fn receives_and_losses_set_each_messages_delivery() {
         let mut messages = Messages::default();
         let (first, second) = (messages.send(&message("a"), 1), messages.send(&message("b"), 1));
         let third = messages.send(&message("c"), 2);

@@ -1,8 +1,8 @@
 //! Traces: each run that a check reports, as one file.
 //!
-//! A trace is a file of the Informal Trace Format (`*.itf.json`, read by Apalache, Quint and the `itf` crate) with one
-//! extra key, `harness`, which those tools ignore. It holds the check and its verdict, the actors, the messages and
-//! their fates, the action of each step, the value of every property in every state, and the possible steps.
+//! A trace is a file in the Informal Trace Format (`*.itf.json`, read by Apalache, Quint and the `itf` crate) with one
+//! extra key, `harness`, which those tools ignore. That key holds the check and its verdict, the actors, the messages,
+//! the action of each step, the value of every property in every state, and the enabled actions.
 //!
 //! * [`Recorder`] turns a run of a model into a [`Trace`]; [`Trace::save`] and [`Trace::load`] write and read the file.
 //! * [`verify()`] replays a trace and compares all of its contents, so an edited file does not pass.
@@ -26,10 +26,10 @@
 //! |---|---|
 //! | `format.rs` | the parts of a trace file |
 //! | `record.rs`, `builder.rs` | observe a model, and put the trace of a run together |
-//! | `form.rs`, `tree.rs`, `debug.rs` | turn states and actions into data |
-//! | `marks.rs`, `messages.rs`, `beside.rs` | intervals of a run, the fates of messages, the specification's states |
-//! | `explain.rs`, `evidence.rs` | the steps that a violation needs, and the values on which it rests |
-//! | `write.rs`, `read.rs`, `json.rs`, `states.rs` | files |
+//! | `form.rs`, `captured.rs`, `tree.rs`, `debug.rs` | turn states and actions into data |
+//! | `marks.rs`, `messages.rs`, `beside.rs` | track intervals, message deliveries and the specification's states |
+//! | `explain.rs`, `evidence.rs` | find the steps that a violation needs, and the values that cause it |
+//! | `write.rs`, `read.rs`, `json.rs`, `states.rs` | write and read files |
 //! | `tlc.rs`, `plain.rs` | traces of other tools |
 //! | `verify.rs`, `tokens.rs` | replay a file, and compare all of it |
 //! | `minimise.rs`, `signature.rs` | shorten runs, and group equal failures |

@@ -1,4 +1,4 @@
-//! The steps of a trace of another tool, in words.
+//! Formats the steps of a trace that another tool wrote.
 
 use super::diff::{changes, show};
 use super::format::{ACTION_TAKEN, PICKS, Trace};
@@ -22,7 +22,7 @@ pub(crate) fn plain_steps(trace: &Trace) -> impl Iterator<Item = (String, Vec<St
     })
 }
 
-/// The action, and what it picked.
+/// The action's name, followed by its nondeterministic picks.
 fn label(state: &Value) -> String {
     let name = state.get(ACTION_TAKEN).and_then(Value::as_str).unwrap_or("step");
     let picks = state.get(PICKS).and_then(Value::as_object).into_iter().flatten();

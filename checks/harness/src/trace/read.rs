@@ -1,4 +1,4 @@
-//! Reads a trace. Errors name the problem and its place; no input causes a panic.
+//! Reads a trace. Errors name the problem and its location; no input causes a panic.
 
 use super::error::TraceError;
 use super::format::{Harness, SCHEMA, Trace};
@@ -19,7 +19,7 @@ impl Trace {
     /// Reads a file.
     ///
     /// # Errors
-    /// [`TraceError`] names the problem and its place.
+    /// [`TraceError`] names the problem and its location.
     pub fn load(path: &Path) -> Result<Trace, TraceError> {
         Trace::from_json(&Trace::text(path)?)
     }
@@ -38,13 +38,13 @@ impl Trace {
         json::text(bytes)
     }
 
-    /// Reads a file's text.
+    /// Parses the text of a trace file.
     ///
     /// # Errors
-    /// [`TraceError`] names the problem and its place.
+    /// [`TraceError`] names the problem and its location.
     pub fn from_json(text: &str) -> Result<Trace, TraceError> {
         let Value::Object(mut top) = tlc::from_tlc(json::parse(text)?) else {
-            return Err(malformed("the file", "a trace is a JSON object"));
+            return Err(malformed("the file", "expected a JSON object"));
         };
         let meta: Map<String, Value> = part(&mut top, "#meta", "")?.unwrap_or_default();
         let text_of = |name: &str| meta.get(name).and_then(Value::as_str).unwrap_or_default().to_owned();
@@ -57,7 +57,7 @@ impl Trace {
             ..Trace::default()
         };
         let states: Vec<Value> =
-            part(&mut top, "states", "")?.ok_or_else(|| malformed("states", "a trace has states"))?;
+            part(&mut top, "states", "")?.ok_or_else(|| malformed("states", "this key is required"))?;
         let harness: Option<Map<String, Value>> = part(&mut top, "harness", "")?;
         let deltas = read_harness(&mut trace, harness)?;
         trace.states = read_states(states, deltas)?;
@@ -69,7 +69,7 @@ impl Trace {
     fn check_references(&self) -> Result<(), TraceError> {
         let count = self.states.len();
         if count == 0 {
-            return Err(malformed("states", "a trace has at least one state"));
+            return Err(malformed("states", "expected at least one state"));
         }
         let inside = |at: String, step: Option<usize>| match step {
             Some(step) if step >= count => Err(malformed(
@@ -110,7 +110,10 @@ impl Trace {
                 row.values.chars().enumerate().filter(|(_, c)| *c == 'F').map(|(at, _)| at).collect();
             if let Some(at) = row.why.keys().find(|at| !fails.contains(at)) {
                 let part = format!("harness.properties.{}.why", row.name);
-                return Err(malformed(part, format!("a reason for state {at}, in which it does not fail")));
+                return Err(malformed(
+                    part,
+                    format!("state {at} has a reason, but the property does not fail there"),
+                ));
             }
         }
         let known: BTreeSet<&String> = harness.messages.iter().map(|message| &message.id).collect();
@@ -131,7 +134,7 @@ fn same_length(at: &str, length: usize, count: usize) -> Result<(), TraceError> 
     if length == count {
         return Ok(());
     }
-    Err(malformed(at, format!("{} for {}", plural(length, "entry"), plural(count, "state"))))
+    Err(malformed(at, format!("expected {}, one per state, got {length}", plural(count, "entry"))))
 }
 
 /// Removes one part from an object and parses it.
@@ -175,7 +178,7 @@ fn read_harness(
     let Some(mut parts) = harness else { return Ok(Vec::new()) };
     let schema: String = part(&mut parts, "schema", "harness.")?.unwrap_or_default();
     if schema != SCHEMA {
-        trace.notices.push(format!("written as {schema:?}, read here is {SCHEMA:?}: shown as a plain trace"));
+        trace.notices.push(format!("expected the schema {SCHEMA:?}, got {schema:?}: shown as a plain trace"));
         return Ok(Vec::new());
     }
     let deltas = list(&mut parts, "deltas")?;
@@ -201,7 +204,7 @@ fn read_states(states: Vec<Value>, deltas: Vec<Option<Vec<Edit>>>) -> Result<Sta
     let mut whole = Vec::new();
     for (index, state) in states.into_iter().enumerate() {
         let Value::Object(mut vars) = state else {
-            return Err(malformed(format!("states[{index}]"), "a state is a JSON object"));
+            return Err(malformed(format!("states[{index}]"), "expected a JSON object"));
         };
         vars.remove("#meta");
         whole.push(Value::Object(vars));

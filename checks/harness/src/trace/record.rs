@@ -1,4 +1,4 @@
-//! Observes a model for a trace: texts, values of claims, possible steps. `builder.rs` puts them together.
+//! Queries a model for the contents of a trace: texts, claim values and enabled actions. `builder.rs` assembles them.
 //!
 //! Every property is evaluated in every state by calling its claim.
 
@@ -19,7 +19,7 @@ pub struct Recorder<'a, M: Spec> {
     pub(crate) model: &'a M,
     pub(crate) form: Form<M>,
     pub(crate) claims: Claims<M>,
-    /// Distinguishes states that print alike.
+    /// The state's fingerprint, which distinguishes states that serialize identically.
     pub(crate) print: fn(&M::State) -> u128,
     /// Panics that occurred while runs were recorded, and evidence that names a variable which the state does not have.
     problems: RefCell<Vec<String>>,
@@ -40,8 +40,8 @@ where
         Recorder { model, form, claims, print: fingerprint, problems: RefCell::default() }
     }
 
-    /// The problems while runs were recorded, each once: a panic, for example in `Debug` or in the list of actions, or evidence that
-    /// names a variable which the state does not have.
+    /// The distinct problems that occurred while recording: panics, for example in `Debug` or in `actions`, and
+    /// evidence that names a variable which the state does not have.
     pub fn problems(&self) -> Vec<String> {
         self.problems.borrow().clone()
     }
@@ -73,40 +73,41 @@ where
     /// The state as the variables of a trace.
     pub(crate) fn vars(&self, state: &M::State) -> Map<String, Value> {
         let (vars, panic) = self.form.vars_or_panic(self.model, state);
-        panic.iter().for_each(|message| self.note("the form of a state", message));
+        panic.iter().for_each(|message| self.note("serializing a state", message));
         vars
     }
 
     /// The action as text.
     pub(crate) fn text(&self, action: &M::Action) -> String {
         let (text, panic) = text_or_panic(self.model, action);
-        panic.iter().for_each(|message| self.note("the text of an action", message));
+        panic.iter().for_each(|message| self.note("formatting an action", message));
         text
     }
 
     /// The action as its serde value, if it has one.
     pub(crate) fn event(&self, action: &M::Action) -> Option<Value> {
-        self.guarded("the form of an action", || (self.form.event)(self.model, action), |_| None)
+        self.guarded("serializing an action", || (self.form.event)(self.model, action), |_| None)
     }
 
-    /// The picture of a step.
+    /// The diagram of a step.
     pub(crate) fn picture(&self, before: &M::State, action: &M::Action, after: &M::State) -> Diagram {
         let plain = |_: &str| Diagram {
             kind: self.kind(action).to_owned(),
             label: self.text(action),
             ..Diagram::default()
         };
-        self.guarded("the picture of a step", || self.model.picture(before, action, after), plain)
+        self.guarded("drawing a step", || self.model.picture(before, action, after), plain)
     }
 
     /// The name of the action's kind.
     pub(crate) fn kind(&self, action: &M::Action) -> &'static str {
-        self.guarded("the kind of an action", || self.model.kind(action).0, |_| "panics")
+        self.guarded("classifying an action", || self.model.kind(action).0, |_| "panics")
     }
 
-    /// The actions on offer, with their texts.
+    /// The enabled actions, with their formatted texts.
     pub(crate) fn on_offer(&self, state: &M::State) -> (Vec<M::Action>, Vec<String>) {
-        let actions = self.guarded("what is on offer", || steps::offers(self.model, state), |_| Vec::new());
+        let actions =
+            self.guarded("listing the actions", || steps::offers(self.model, state), |_| Vec::new());
         let texts = actions.iter().map(|action| self.text(action)).collect();
         (actions, texts)
     }
@@ -235,9 +236,8 @@ where
         (list.collect(), token)
     }
 
-    /// The index in `actions`, which are on offer in `state`, of the action that prints like `wanted`. If there are
-    /// several, it is the one that leads to the same state with the same values of all claims; no observer could tell
-    /// such actions apart.
+    /// The index in `actions`, which are enabled in `state`, of the action with the same text as `wanted`. Among
+    /// several, it picks one with the same next state and claim values, since no observer can tell those apart.
     pub(crate) fn find(
         &self,
         state: &M::State,
@@ -282,12 +282,12 @@ where
                 Attempt::Outside(next) => (next, true),
                 Attempt::To(next) => (next, false),
             };
-            let picture = self.model.picture(state, &action, &next);
+            let diagram = self.model.picture(state, &action, &next);
             // Most steps change the hash. The others are compared in full, which takes a hundred times as long.
             let effect = (self.print)(&next) != (self.print)(state)
                 || self.form.vars(self.model, &next) != self.form.vars(self.model, state);
             let breaks = self.broken(state, &action, &next);
-            let (label, actor) = (picture.label, picture.actor);
+            let (label, actor) = (diagram.label, diagram.actor);
             Some(Alternative { token: String::new(), label, actor, taken, effect, outside, breaks })
         };
         let blind = || Alternative { label: text, taken, ..Alternative::default() };

@@ -22,7 +22,7 @@ pub const WHOLE: usize = 500;
 /// The distance between keyframes.
 const KEYFRAME: usize = 100;
 
-/// One step of a path in a tree: a field's name or an index.
+/// One segment of a path in a tree: a field name or an index.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(untagged)]
 pub enum PathSegment {
@@ -99,14 +99,14 @@ impl States {
         }
     }
 
-    /// Adds the next state in the form that a file has it.
+    /// Adds the next state in its stored form.
     ///
     /// # Errors
     /// If the edits do not fit the previous state; the message names the edit and the reason.
     pub fn push_frame(&mut self, frame: Frame) -> Result<(), String> {
         match &frame {
             Frame::Whole(state) => self.last = state.clone(),
-            Frame::Edits(_) if self.is_empty() => return Err("the first state is not whole".to_owned()),
+            Frame::Edits(_) if self.is_empty() => return Err("the first state must be a keyframe".to_owned()),
             Frame::Edits(edits) => apply_all(&mut self.last, edits)?,
         }
         self.frames.push(frame);
@@ -221,7 +221,7 @@ fn apply_all(state: &mut Value, edits: &[Edit]) -> Result<(), String> {
 }
 
 fn apply(state: &mut Value, edit: &Edit) -> Result<(), String> {
-    let nowhere = || format!("no such place: {}", path_text(&edit.path));
+    let nowhere = || format!("the path {} does not exist in the previous state", path_text(&edit.path));
     if let Some((at, gone)) = edit.splice {
         let items = resolve(state, &edit.path).and_then(Value::as_array_mut).ok_or_else(nowhere)?;
         let end = at.checked_add(gone).filter(|end| *end <= items.len()).ok_or_else(nowhere)?;
@@ -229,11 +229,11 @@ fn apply(state: &mut Value, edit: &Edit) -> Result<(), String> {
         items.splice(at..end, come);
         return Ok(());
     }
-    let Some((place, parents)) = edit.path.split_last() else {
+    let Some((segment, parents)) = edit.path.split_last() else {
         *state = edit.value.clone().ok_or_else(nowhere)?;
         return Ok(());
     };
-    match (resolve(state, parents).ok_or_else(nowhere)?, place, &edit.value) {
+    match (resolve(state, parents).ok_or_else(nowhere)?, segment, &edit.value) {
         (Value::Object(fields), PathSegment::Field(name), Some(value)) => {
             fields.insert(name.clone(), value.clone());
         }
@@ -249,7 +249,7 @@ fn apply(state: &mut Value, edit: &Edit) -> Result<(), String> {
 }
 
 fn resolve<'a>(state: &'a mut Value, path: &[PathSegment]) -> Option<&'a mut Value> {
-    path.iter().try_fold(state, |value, place| match place {
+    path.iter().try_fold(state, |value, segment| match segment {
         PathSegment::Field(name) => value.get_mut(name),
         PathSegment::Index(index) => value.get_mut(*index),
     })
@@ -257,7 +257,7 @@ fn resolve<'a>(state: &'a mut Value, path: &[PathSegment]) -> Option<&'a mut Val
 
 /// A readable path: `servers.s0.epoch`. The format's own wrappers are left out.
 pub fn path_text(path: &[PathSegment]) -> String {
-    let parts = path.iter().filter_map(|place| match place {
+    let parts = path.iter().filter_map(|segment| match segment {
         PathSegment::Field(name) if name.starts_with('#') || name == "value" => None,
         PathSegment::Field(name) => Some(name.clone()),
         PathSegment::Index(index) => Some(index.to_string()),

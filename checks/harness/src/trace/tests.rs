@@ -53,7 +53,7 @@ fn a_trace_records_verdict_values_messages_and_alternatives() {
     assert_eq!(harness.steps[7].causes, [2, 6]);
     let offered = &harness.alternatives[6];
     assert!(offered.iter().any(|a| a.taken && a.effect && a.breaks == ["T-S1"]), "{offered:?}");
-    assert_eq!(harness.alternatives[7].len(), 0, "nothing can happen at the end");
+    assert_eq!(harness.alternatives[7].len(), 0, "no action is enabled in the last state");
 }
 
 #[test]
@@ -172,7 +172,7 @@ fn every_edit_of_a_trace_is_detected() {
 }
 
 #[test]
-fn a_file_of_the_wrong_form_names_the_place() {
+fn a_malformed_file_is_rejected_with_the_location() {
     type Edit = fn(&mut Value);
     let edits: [(Edit, &str); 11] = [
         (
@@ -198,19 +198,19 @@ fn a_file_of_the_wrong_form_names_the_place() {
         ),
         (
             |f| f["harness"]["properties"][0]["values"] = json!("TTTT"),
-            "harness.properties.T-S1.values: 4 entries for 8 states",
+            "harness.properties.T-S1.values: expected 8 entries, one per state, got 4",
         ),
         (|f| f["harness"]["properties"][0]["values"] = json!("TTTTxTTF"), "'x' is not one of T, F, ? and ."),
-        (|f| f["states"] = json!([]), "states: a trace has at least one state"),
-        (|f| f["states"][1] = json!("x"), "states[1]: a state is a JSON object"),
-        (|f| drop(f.as_object_mut().unwrap().remove("states")), "states: a trace has states"),
+        (|f| f["states"] = json!([]), "states: expected at least one state"),
+        (|f| f["states"][1] = json!("x"), "states[1]: expected a JSON object"),
+        (|f| drop(f.as_object_mut().unwrap().remove("states")), "states: this key is required"),
     ];
     for (edit, message) in edits {
         let error = edited(edit).expect_err(message).to_string();
         assert!(error.contains(message), "{error}");
     }
     for (text, message) in
-        [("[]", "a trace is a JSON object"), ("{\"a\": 1e9999}", "not JSON"), ("", "cut short")]
+        [("[]", "the file: expected a JSON object"), ("{\"a\": 1e9999}", "not JSON"), ("", "cut short")]
     {
         let error = Trace::from_json(text).unwrap_err().to_string();
         assert!(error.contains(message), "{error}");
@@ -218,7 +218,7 @@ fn a_file_of_the_wrong_form_names_the_place() {
 }
 
 #[test]
-fn a_file_cut_anywhere_is_an_error_and_never_a_panic() {
+fn a_truncated_file_is_an_error_and_never_a_panic() {
     let text = violation().to_json();
     for end in (0..text.len() - 3).step_by(7).filter(|end| text.is_char_boundary(*end)) {
         assert!(Trace::from_json(&text[..end]).is_err(), "cut at {end}");
@@ -229,10 +229,10 @@ fn a_file_cut_anywhere_is_an_error_and_never_a_panic() {
 
 /// Input in the forms that other tools write.
 #[test]
-fn a_trace_with_nulls_marks_or_wide_text_is_read() {
+fn a_trace_with_nulls_a_byte_order_mark_or_utf16_is_read() {
     let text = r##"{"#meta": null, "vars": ["x"], "loop": null, "params": null,
         "states": [{"#meta": {"index": 0}, "x": null}, {"x": 99999999999999999999}]}"##;
-    let plain = Trace::from_json(text).expect("nulls are nothing");
+    let plain = Trace::from_json(text).expect("null counts as absent");
     assert_eq!((plain.states.len(), plain.loop_start), (2, None));
     assert_eq!(plain.states.get(1), Some(json!({ "x": { "#bigint": "99999999999999999999" } })));
     let folder = tempfile::tempdir().unwrap();
@@ -258,7 +258,7 @@ fn a_trace_with_nulls_marks_or_wide_text_is_read() {
 
 /// A linked list of nested cells. Our own writer produces such values, so the reader must accept them.
 #[test]
-fn deep_values_are_read_as_they_were_written_and_deeper_ones_are_cut() {
+fn deep_values_round_trip_and_deeper_ones_are_truncated() {
     #[derive(serde::Serialize)]
     struct Cell(u8, Option<Box<Cell>>);
     let list = |cells: u32| (0..cells).fold(Cell(0, None), |next, _| Cell(1, Some(Box::new(next))));
@@ -280,7 +280,7 @@ fn deep_values_are_read_as_they_were_written_and_deeper_ones_are_cut() {
 
 /// A reader of the folder only ever sees complete traces, and no other files remain.
 #[test]
-fn a_trace_is_written_beside_its_place_and_renamed() {
+fn saving_a_trace_is_atomic_and_leaves_no_temporary_file() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("inner/run.itf.json");
     violation().save(&file).unwrap();
@@ -290,7 +290,7 @@ fn a_trace_is_written_beside_its_place_and_renamed() {
     assert_eq!(names, ["run.itf.json"]);
     std::fs::create_dir(folder.path().join("taken.itf.json")).unwrap();
     assert!(violation().save(&folder.path().join("taken.itf.json")).is_err());
-    assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 2, "no draft is left");
+    assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 2, "no temporary file may remain");
 }
 
 #[test]
@@ -303,13 +303,16 @@ fn an_unknown_schema_is_shown_as_a_plain_trace() {
 }
 
 #[test]
-fn an_old_trace_says_that_the_model_changed() {
+fn verifying_an_old_trace_reports_that_the_model_changed() {
     let changed = Toy { durable: true };
     let error = verify(&changed, &Form::serde(), &violation()).unwrap_err();
     assert_eq!(error.replayed, 4, "the restart keeps the owner, so step 5 leads elsewhere: {error}");
     let other = edited(|file| file["harness"]["check"]["model_hash"] = json!("b3:0")).unwrap();
     let verified = verify(&TOY, &Form::serde(), &other).unwrap();
-    assert_eq!(verified.notices, ["the model has changed since; the run is still the same"]);
+    assert_eq!(
+        verified.notices,
+        ["the model has changed since the trace was written, but the run is the same"]
+    );
 }
 
 #[test]
@@ -330,7 +333,7 @@ fn a_long_run_is_kept_as_keyframes_and_edits() {
     assert!(Trace::from_json(&broken).unwrap_err().to_string().contains("harness.deltas["));
 }
 
-/// The harness part of a trace with as many states.
+/// A `harness` section with one empty step for each state of `trace`.
 fn long_harness(trace: &Trace) -> Harness {
     let mut harness = trace.harness.clone().unwrap();
     (harness.messages, harness.alternatives) = (Vec::new(), Vec::new());

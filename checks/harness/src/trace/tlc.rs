@@ -1,12 +1,12 @@
-//! Counterexamples of TLC, as its option `-dumpTrace json` writes them, in the form of ITF.
+//! Converts the counterexamples that TLC writes with `-dumpTrace json` to ITF.
 //!
-//! Such a file has the states as pairs of a number and a record, in no order, and the actions as edges between them. The last
-//! edge of a lasso leads back.
+//! Such a file lists the states as unordered pairs of a number and a record, and the actions as edges between them.
+//! The last edge of a lasso leads back to an earlier state.
 
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 
-/// The trace in the form of ITF, if `top` is one of TLC; otherwise `top` itself.
+/// Converts `top` to ITF if it is a TLC counterexample; otherwise returns it unchanged.
 pub(super) fn from_tlc(top: Value) -> Value {
     let run = top.get("counterexample").unwrap_or(&top);
     let (Some(states), Some(actions)) = (run.get("state"), run.get("action")) else { return top };
@@ -24,8 +24,8 @@ pub(super) fn from_tlc(top: Value) -> Value {
         if let Some(module) =
             of("location/module").and_then(|module| Some(format!("{}.tla", module.as_str()?)))
         {
-            let place = of("location/beginLine").unwrap_or_default();
-            taken.insert("#meta".to_owned(), json!({ "source": format!("{module}:{place}") }));
+            let line = of("location/beginLine").unwrap_or_default();
+            taken.insert("#meta".to_owned(), json!({ "source": format!("{module}:{line}") }));
             trace["#meta"]["source"] = module.into();
         }
         if to <= from {
@@ -33,7 +33,7 @@ pub(super) fn from_tlc(top: Value) -> Value {
         }
         match to.cmp(&from) {
             std::cmp::Ordering::Greater => _ = states.insert(to, taken),
-            // The step back is one of those that repeat. One that stays where it is changes nothing.
+            // A back edge is part of the loop, so it becomes the last step. A self-loop adds no step.
             std::cmp::Ordering::Less => _ = states.insert(last + 1, taken),
             std::cmp::Ordering::Equal => {}
         }
@@ -55,7 +55,7 @@ mod tests {
     use crate::trace::{Trace, plain_steps};
 
     #[test]
-    fn a_lasso_of_tlc_is_read_in_order_with_its_actions() {
+    fn a_tlc_lasso_is_read_in_order_with_its_actions() {
         let text = r#"{ "vars": ["x"], "counterexample": { "state": [[2, {"x": 1}], [1, {"x": 0}]], "action": [
             [[1, {"x": 0}], {"name": "Inc", "location": {"beginLine": 9, "module": "M"}, "context": {"p": 3}},
              [2, {"x": 1}]],

@@ -1,7 +1,7 @@
 //! Short names for actions that remain valid when the model changes.
 //!
-//! A token is the beginning of the hash of the formatted action. A link made of tokens still finds its run if the order
-//! of the actions on offer has changed; a link made of indices would silently show another run.
+//! A token is a prefix of the hash of the formatted action. A link made of tokens still finds its run if the order
+//! of the enabled actions changes; a link made of indices would silently show another run.
 
 use super::write::digest;
 
@@ -21,14 +21,13 @@ pub(crate) fn init_index(token: &str) -> Option<usize> {
     }
 }
 
-/// One token for each formatted action on offer: as short as possible while unique, with `~1`, `~2` … for repeated
-/// ones.
+/// One token per formatted action: the shortest unique hash prefix, with `~1`, `~2` … for repeated texts.
 pub(crate) fn tokens(texts: &[String]) -> Vec<String> {
     let hashes: Vec<String> = texts.iter().map(|text| digest(text)).collect();
     (0..hashes.len()).map(|index| token(&hashes, index)).collect()
 }
 
-/// The token of one of the formatted actions on offer.
+/// The token of the formatted action at `index`.
 pub(crate) fn token_at(texts: &[String], index: usize) -> String {
     let hashes: Vec<String> = texts.iter().map(|text| digest(text)).collect();
     token(&hashes, index)
@@ -47,13 +46,13 @@ fn token(hashes: &[String], index: usize) -> String {
     }
 }
 
-/// The number in a token: how many actions on offer with the same text come before the named one.
+/// The number after `~` in a token: how many enabled actions with the same text come before this one.
 pub(crate) fn ordinal(token: &str) -> usize {
     token.split_once('~').and_then(|(_, number)| number.parse().ok()).unwrap_or(0)
 }
 
-/// The index of the action that a token names among the formatted actions on offer. The token may be longer or shorter
-/// than the ones made here, if other actions were on offer when it was made. If it fits several texts, it names none.
+/// The index in `texts` of the action that a token names, or `None` if the token matches no text or several. The
+/// token's length may differ from the current one, because other actions may have been enabled when it was made.
 pub(crate) fn named(texts: &[String], wanted: &str) -> Option<usize> {
     let begin = wanted.split('~').next().unwrap_or(wanted);
     let fits = |index: &usize| digest(&texts[*index]).starts_with(begin);
@@ -88,7 +87,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_finds_its_action_among_others() {
+    fn a_token_resolves_to_its_action_unless_it_is_ambiguous() {
         let texts: Vec<String> =
             ["tick", "tock", "tick", "tick"].iter().map(|text| (*text).to_owned()).collect();
         for (index, token) in tokens(&texts).iter().enumerate() {
@@ -96,18 +95,18 @@ mod tests {
             assert_eq!(token_at(&texts, index), *token);
         }
         let longer = &digest("tock")[..9];
-        assert_eq!(named(&texts, longer), Some(1), "made where another text began alike");
+        assert_eq!(named(&texts, longer), Some(1), "a longer prefix must match too");
         let few = [digest("tick")[..4].to_owned() + "~3", digest("tick")[..3].to_owned(), String::new()];
         assert_eq!(few.map(|token| named(&texts, &token)), [None; 3]);
         let many: Vec<String> = (0..2000).map(|number| format!("Deliver {number}")).collect();
         let long: Vec<String> = tokens(&many).into_iter().filter(|token| token.len() > 4).collect();
         let clash = |text: &&String| long.iter().any(|token| digest(text).starts_with(token));
         let clashing = many.iter().find(clash).expect("2000 actions clash in 16 bits");
-        assert_eq!(named(&many, &digest(clashing)[..4]), None, "it fits several");
+        assert_eq!(named(&many, &digest(clashing)[..4]), None, "an ambiguous token must match nothing");
     }
 
     #[test]
-    fn initial_states_are_named() {
+    fn initial_state_tokens_round_trip() {
         assert_eq!(init_index(&init_token(0)), Some(0));
         assert_eq!(init_index(&init_token(7)), Some(7));
         assert_eq!(init_index("9d31"), None);

@@ -56,7 +56,7 @@ fn joined(Whole { shape, tag, names, parts }: Whole) -> Value {
     }
 }
 
-/// A record of these fields. To `collect` them would compile a sort for each kind of iterator.
+/// A record of these fields. It avoids `collect`, which would instantiate a sort for each iterator type.
 pub(crate) fn record(fields: impl IntoIterator<Item = (String, Value)>) -> Map<String, Value> {
     let mut record = Map::new();
     record.extend(fields);

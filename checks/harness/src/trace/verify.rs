@@ -19,7 +19,7 @@ use std::hash::Hash;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{at}: {what}")]
 pub struct Divergence {
-    /// The place: `step 5`, `harness.messages[2]`.
+    /// The location: `step 5`, `harness.messages[2]`.
     pub at: String,
     /// The difference.
     pub what: String,
@@ -28,8 +28,10 @@ pub struct Divergence {
 }
 
 impl Divergence {
-    /// Whether every step, state and property value of `trace` agrees, and only the description of the run differs, because a
-    /// release with another wording wrote the file.
+    /// Whether only the description of the run differs, in a file that has another [`WORDING`] version or none.
+    ///
+    /// [`verify`] compares steps, states and property values first, and reports those at `step N`. A divergence
+    /// under `harness.` or `#meta.` therefore means that all of them agree.
     pub(crate) fn is_in_wording(&self, trace: &Trace) -> bool {
         let wording = trace.harness.as_ref().and_then(|harness| harness.extra.get(WORDING.0)?.as_u64());
         wording != Some(WORDING.1) && (self.at.starts_with("harness.") || self.at.starts_with("#meta."))
@@ -65,21 +67,21 @@ where
     };
     let token = harness.steps.first().map(|step| step.token.as_str()).unwrap_or_default();
     let chosen = guarded(0, || init_index(token).and_then(|index| steps::initial_at(model, index)))?;
-    let init = chosen.ok_or_else(|| part_ways(0, format!("the model has no initial state {token:?}")))?;
+    let init = chosen.ok_or_else(|| diverges_at(0, format!("the model has no initial state {token:?}")))?;
     agree(0, &init)?;
     let mut run = Run { init, steps: Vec::with_capacity(harness.steps.len()) };
     for (index, step) in harness.steps.iter().enumerate().skip(1) {
         let wanted = Named { event: step.event.as_ref(), text: &step.action, ordinal: ordinal(&step.token) };
         let action = guarded(index, || offered(model, form, run.last(), &wanted))?
-            .ok_or_else(|| part_ways(index, format!("the model does not offer {}", step.action)))?;
+            .ok_or_else(|| diverges_at(index, format!("the model does not offer {}", step.action)))?;
         let next = match guarded(index, || steps::attempt(model, run.last(), action.clone()))? {
             Attempt::To(next) => next,
             Attempt::Ignored => {
-                return Err(part_ways(index, format!("the model ignores {}", step.action)));
+                return Err(diverges_at(index, format!("the model ignores {}", step.action)));
             }
             Attempt::Outside(_) => {
-                let what = format!("{} leaves the boundary of the model, so it is no step", step.action);
-                return Err(part_ways(index, what));
+                let what = format!("{} leaves the boundary of the model, so it cannot be taken", step.action);
+                return Err(diverges_at(index, what));
             }
         };
         agree(index, &next)?;
@@ -88,35 +90,35 @@ where
     Ok(run)
 }
 
-/// The answer of the model. If it panics, the run cannot be replayed beyond the previous step.
-fn guarded<T>(step: usize, ask: impl FnOnce() -> T) -> Result<T, Divergence> {
-    quietly(ask).map_err(|message| part_ways(step, format!("the model panics: {message}")))
+/// Calls into the model. If it panics, the run cannot be replayed beyond the previous step.
+fn guarded<T>(step: usize, call: impl FnOnce() -> T) -> Result<T, Divergence> {
+    quietly(call).map_err(|message| diverges_at(step, format!("the model panics: {message}")))
 }
 
-/// The names under which a file stores an action.
+/// The ways in which a file identifies an action.
 pub(crate) struct Named<'a> {
     /// Its serde value, if it has one.
     pub(crate) event: Option<&'a Value>,
     /// Its text.
     pub(crate) text: &'a str,
-    /// How many actions on offer with the same text come before it.
+    /// How many enabled actions with the same text come before it.
     pub(crate) ordinal: usize,
 }
 
-/// The action on offer in `state` with these names.
+/// The action enabled in `state` that matches `wanted`.
 pub(crate) fn offered<M>(model: &M, form: &Form<M>, state: &M::State, wanted: &Named<'_>) -> Option<M::Action>
 where
     M: Spec,
     M::Action: Debug,
 {
     let mut actions = steps::offers(model, state);
-    let place = place_of(model, form, &actions, wanted)?;
-    Some(actions.swap_remove(place))
+    let index = index_of(model, form, &actions, wanted)?;
+    Some(actions.swap_remove(index))
 }
 
 /// The index of the named action in `actions`. It is found by its text. If no text fits, it is found by its serde
 /// value, because the text may have changed since.
-fn place_of<M>(model: &M, form: &Form<M>, actions: &[M::Action], wanted: &Named<'_>) -> Option<usize>
+fn index_of<M>(model: &M, form: &Form<M>, actions: &[M::Action], wanted: &Named<'_>) -> Option<usize>
 where
     M: Spec,
     M::Action: Debug,
@@ -153,7 +155,7 @@ where
             true => Named { event, text: "", ordinal: 0 },
             false => Named { event: None, text, ordinal: 0 },
         };
-        place_of(model, form, &actions, &full) == place_of(model, form, &actions, &short)
+        index_of(model, form, &actions, &full) == index_of(model, form, &actions, &short)
     })
 }
 
@@ -172,9 +174,9 @@ where
     let changed = recorded.check.model_hash != hash;
     let run = replay(model, form, trace).map_err(|mut divergence| {
         if changed {
-            divergence
-                .what
-                .push_str(&format!("; the model has changed since the trace was made ({hash} now)"));
+            divergence.what.push_str(&format!(
+                "; the model has changed since the trace was written (its hash is now {hash})"
+            ));
         }
         divergence
     })?;
@@ -183,13 +185,13 @@ where
     let last = run.len();
     compare_truth(recorded, harness_of(&fresh)?)?;
     compare_harness(recorded, harness_of(&fresh)?, last).map_err(|mut divergence| {
-        let hint = "; every step replays: if the file is older than this program, run its check again";
+        let hint = "; every step replays, so if the file is older than this program, rerun its check";
         divergence.what.push_str(hint);
         divergence
     })?;
     let mut notices = Vec::new();
     if changed {
-        notices.push("the model has changed since; the run is still the same".to_owned());
+        notices.push("the model has changed since the trace was written, but the run is the same".to_owned());
     }
     same("vars", &trace.vars, &fresh.vars, last)?;
     same("#meta.status", &trace.status, &fresh.status, last)?;
@@ -205,7 +207,7 @@ fn harness_of(trace: &Trace) -> Result<&Harness, Divergence> {
     })
 }
 
-fn part_ways(step: usize, what: String) -> Divergence {
+fn diverges_at(step: usize, what: String) -> Divergence {
     Divergence { at: format!("step {step}"), what, replayed: step.saturating_sub(1) }
 }
 
@@ -219,7 +221,7 @@ fn compare_states(step: usize, recorded: &Value, actual: &Value) -> Result<(), D
     }
     let found = changes(actual, &recorded);
     let first = found.first().map_or_else(
-        || "the form".to_owned(),
+        || "its structure".to_owned(),
         |change| match (&change.before, &change.after) {
             (Some(actual), Some(recorded)) => {
                 format!("{} is {actual}, the trace says {recorded}", change.path)
@@ -233,12 +235,12 @@ fn compare_states(step: usize, recorded: &Value, actual: &Value) -> Result<(), D
         0 | 1 => String::new(),
         count => format!(" (and {} more)", count - 1),
     };
-    Err(part_ways(step, format!("the state differs: {first}{more}")))
+    Err(diverges_at(step, format!("the state differs: {first}{more}")))
 }
 
 /// Compares everything in the file that can be derived from the run.
 fn compare_harness(recorded: &Harness, actual: &Harness, last: usize) -> Result<(), Divergence> {
-    // Every part is named, so that a new one does not compile until it is compared.
+    // Destructure every field, so that adding one is a compile error until it is compared here.
     let Harness {
         schema: _,
         check,
@@ -255,7 +257,7 @@ fn compare_harness(recorded: &Harness, actual: &Harness, last: usize) -> Result<
         extra: _,
     } = recorded;
     each("harness.actors", actors, &actual.actors, last)?;
-    // Steps are marked in short runs. Other marks were made on request, and files of earlier versions have none.
+    // Compare `necessary` only if both sides have it: long runs get it only on request, and old files lack it.
     let is_marked = |steps: &[Step]| steps.iter().any(|step| step.necessary.is_some());
     let are_marked = is_marked(steps) && is_marked(&actual.steps);
     for (index, (recorded, actual)) in steps.iter().zip(&actual.steps).enumerate() {
@@ -292,7 +294,7 @@ fn compare_harness(recorded: &Harness, actual: &Harness, last: usize) -> Result<
 fn compare_truth(recorded: &Harness, actual: &Harness) -> Result<(), Divergence> {
     for row in &recorded.properties {
         let Some(truth) = row_of(actual, &row.name) else {
-            return Err(part_ways(0, format!("the model has no property {}", row.name)));
+            return Err(diverges_at(0, format!("the model has no property {}", row.name)));
         };
         let values = row.values.chars().zip(truth.values.chars()).enumerate();
         if let Some((step, (recorded, actual))) =
@@ -300,7 +302,7 @@ fn compare_truth(recorded: &Harness, actual: &Harness) -> Result<(), Divergence>
         {
             let what =
                 format!("{} {} here, the trace says it {}", row.name, meaning(actual), meaning(recorded));
-            return Err(part_ways(step, what));
+            return Err(diverges_at(step, what));
         }
     }
     Ok(())

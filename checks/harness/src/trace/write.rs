@@ -8,7 +8,7 @@ use serde::Serialize;
 use serde_json::{Map, Value, json};
 use std::path::Path;
 
-/// The description of the format.
+/// The URL of the ITF specification.
 const FORMAT_DESCRIPTION: &str = "https://apalache-mc.org/docs/adr/015adr-trace.html";
 
 impl Trace {
@@ -50,16 +50,16 @@ impl Trace {
         if let Some(folder) = path.parent() {
             std::fs::create_dir_all(folder).map_err(failed)?;
         }
-        // A draft would take the place of a device or a pipe.
+        // Write to a device or a pipe directly, because a rename would replace it.
         if path.exists() && !path.is_file() {
             return std::fs::write(path, self.to_json()).map_err(failed);
         }
-        // Writes to a draft first, so that a reader of the folder never sees half a trace.
+        // Write a temporary file and rename it, so that a reader of the folder never sees half a trace.
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let draft = path.with_file_name(format!(".{name}.{}", std::process::id()));
         std::fs::write(&draft, self.to_json()).map_err(failed)?;
         std::fs::rename(&draft, path).map_err(|source| {
-            // If the draft cannot be removed either, it stays; no reader uses it.
+            // If the temporary file cannot be removed either, it stays; readers ignore it.
             drop(std::fs::remove_file(&draft));
             failed(source)
         })

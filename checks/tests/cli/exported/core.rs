@@ -1,9 +1,9 @@
-//! The test that is exported from a run of the planted core.
+//! The test exported from a counterexample of the Paxos core with a planted defect.
 
 use quorate_checks::paxos::{log::{planted::*, scopes}, refine::claim::*};
 
 #[test]
-#[should_panic(expected = "refines (every step of the code is a step of the specification, or none) is broken at step 4")]
+#[should_panic(expected = "refines (every step of the code is a step of the specification, or a stutter) is broken at step 4")]
 fn core_does_not_break_refines() {
     let model = refining(scopes::planted(&P05, scopes::crash()));
     let events = [

@@ -1,4 +1,4 @@
-//! The test that is exported from a run of the article's protocol.
+//! The test exported from a counterexample of a naive Paxos variant.
 
 use quorate_model::paxos::naive::{Naive, Variant::*};
 

@@ -1,4 +1,4 @@
-//! The test that is exported from a run of a planted model.
+//! The test exported from a counterexample of two-phase commit with a planted defect.
 
 use quorate_checks::calibration::two_phase_commit::TwoPhaseCommit;
 

@@ -1,4 +1,4 @@
-//! The numbers of random runs, in words. Nothing here has the type of a model, so it is compiled once.
+//! Formats the statistics of random runs. Nothing here is generic over a model, so it is compiled once.
 
 use crate::plural::plural;
 use crate::registry::result::Conclusion;
@@ -6,10 +6,11 @@ use quorate_flat::Map;
 use quorate_spec::Kind;
 use std::ops::Range;
 
-/// A claim that fewer runs exercised than this is near the edge: other seeds might not exercise it at all.
-const EDGE: u64 = 5;
+/// A claim triggered in fewer runs than this is flagged as rare: other seeds might not trigger it at all.
+const MIN_RUNS: u64 = 5;
 
-/// The numbers of a [`Sample`](crate::simulate::Sample), and the two lists of its [`Steering`](crate::simulate::Steering).
+/// The counters of a [`Sample`](crate::simulate::Sample), with the `rare` and `untested` lists of its
+/// [`Steering`](crate::simulate::Steering).
 pub(super) struct Counts<'a> {
     pub(super) claims: Vec<Exercised>,
     pub(super) runs: u64,
@@ -21,22 +22,22 @@ pub(super) struct Counts<'a> {
     pub(super) untested: &'static [(&'static str, &'static str)],
 }
 
-/// The numbers of one claim.
+/// The counters of one claim.
 pub(super) struct Exercised {
     pub(super) id: &'static str,
-    /// How often it was triggered, or reached.
+    /// How often the claim was triggered or reached.
     pub(super) tested: u64,
-    /// The runs in which that happened.
+    /// The number of runs in which that happened.
     pub(super) runs: u64,
 }
 
 impl Counts<'_> {
-    /// The conclusion, unless a run has broken a claim.
+    /// The conclusion if no run violated a claim.
     pub(super) fn conclusion(&self) -> Conclusion {
         Conclusion::Sampled { seeds: self.runs, steps: self.steps, faults: self.taken(self.rare) }
     }
 
-    /// The kinds in `exercised`, the events and the claims that no run exercised.
+    /// Lists what no run covered: kinds of action in `exercised`, tallied events, and claims.
     pub(super) fn idle(&self, exercised: &[&'static str]) -> Vec<String> {
         let untaken = exercised.iter().filter(|kind| self.taken(&[kind]) == 0).copied();
         let tallied = self.tally.iter().filter(|(_, count)| *count == 0).map(|(name, _)| *name);
@@ -55,10 +56,10 @@ impl Counts<'_> {
             kinds.chain(self.tally.iter().copied()).map(|(name, count)| format!("{name} {count}")).collect();
         let each = 1e3 * seconds / self.runs.max(1) as f64;
         let step = 1e6 * seconds / self.steps.max(1) as f64;
-        format!("seeds {seeds:?}, {each:.1} ms a run, {step:.0} us a step: {}", counted.join(", "))
+        format!("seeds {seeds:?}, {each:.1} ms per run, {step:.0} µs per step: {}", counted.join(", "))
     }
 
-    /// The remedies for budgets that the runs use up before the protocol gets anywhere. They do not help a check that has `.pick(…)`.
+    /// Advice for runs that use up a budget before the protocol makes progress. It does not apply with `.pick(…)`.
     pub(super) fn advice(&self) -> Vec<String> {
         let are_timers_early = (1..self.taken(&["timer"])).contains(&self.taken(&["deliver"]));
         let are_requests_early = (1..self.steps / 3 * 2).contains(&self.until_last_request);
@@ -78,11 +79,14 @@ impl Counts<'_> {
         let (tested, runs) = (|id| of(id, |claim| claim.tested), |id| of(id, |claim| claim.runs));
         let counts: Vec<String> =
             triggered.iter().map(|id| format!("{id} {} in {}", tested(id), runs(id))).collect();
-        let head = format!("times triggered, and in how many of {}", plural(self.runs, "run"));
+        let head = format!("trigger counts (times in runs, out of {})", plural(self.runs, "run"));
         let counts = (!counts.is_empty()).then(|| format!("{head}: {}", counts.join(", ")));
-        let edge: Vec<String> =
-            triggered.iter().filter(|id| runs(id) < EDGE).map(|id| format!("{id} in {}", runs(id))).collect();
-        let head = format!("near the edge, exercised by fewer than {EDGE} runs");
+        let edge: Vec<String> = triggered
+            .iter()
+            .filter(|id| runs(id) < MIN_RUNS)
+            .map(|id| format!("{id} in {}", runs(id)))
+            .collect();
+        let head = format!("rarely triggered, in fewer than {MIN_RUNS} runs");
         let edge = (!edge.is_empty()).then(|| format!("{head}: {}", edge.join(", ")));
         let waived = self.untested.iter().filter(|(id, _)| tested(id) == 0);
         let waived = waived.map(|(id, why)| format!("{id} need not be triggered: {why}"));

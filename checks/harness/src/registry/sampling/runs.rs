@@ -1,4 +1,4 @@
-//! One run of a check by random runs: turns the sample into results and traces.
+//! Runs a [`Sampling`](super::Sampling) check, and turns the sample into results and traces.
 
 use super::counts::{Counts, Exercised};
 use crate::engine::{Limits, full, resident_bytes};
@@ -18,11 +18,11 @@ use std::fmt::Debug;
 use std::hash::Hash;
 use std::time::Instant;
 
-/// The memory by which this process may grow during the random runs of one check, unless [`Context::limits`] says
-/// otherwise. It is more than any check needs, because caches are cleared after each run.
-const MOST_BYTES: u64 = 4 << 30;
+/// The default limit on memory growth during one check's random runs; [`Context::limits`] overrides it. No check
+/// should need this much, because caches are cleared after each run.
+const MAX_BYTES: u64 = 4 << 30;
 
-/// The demands on the runs of a check.
+/// What the runs of a check must achieve for it to pass.
 pub(super) struct Demands<M: Spec> {
     pub(super) listed: Property,
     pub(super) exercised: Vec<&'static str>,
@@ -83,13 +83,14 @@ where
         (result.wall_seconds, result.cpu_seconds) = (elapsed, cpu_seconds.unwrap_or(elapsed));
         lines.insert(0, counts.summary(&self.plan.seeds, elapsed));
         if result.expect == Expect::Holds && result.property == id && known.len() > 1 && sample.steps > 0 {
-            lines.push(format!("{id} stands for all {} claims that the runs evaluate", known.len()));
+            lines
+                .push(format!("the result of {id} covers all {} claims that the runs evaluate", known.len()));
         }
         if self.steering.pick.is_none() {
             lines.extend(counts.advice());
         }
         lines.extend(counts.triggers(self.demands.triggered));
-        lines.extend(self.again(&sample, panicked.as_ref()));
+        lines.extend(self.reproduce_hint(&sample, panicked.as_ref()));
         let mut results = vec![result];
         results.extend(panicked.map(|panicked| self.panic(panicked)));
         Outcome { results, lines, ..Outcome::default() }
@@ -104,7 +105,7 @@ where
     /// Returns a function that gives a reason to stop, if there is one: an interrupt, or full memory.
     fn stopper(&self) -> impl Fn() -> Option<String> {
         let held = resident_bytes().unwrap_or(0);
-        let limits = self.context.limits.or(Limits { bytes: Some(MOST_BYTES), ..Limits::default() });
+        let limits = self.context.limits.or(Limits { bytes: Some(MAX_BYTES), ..Limits::default() });
         move || match self.context.is_interrupted() {
             true => Some("interrupted".to_owned()),
             false => full(&limits, held),
@@ -119,38 +120,38 @@ where
     /// The remarks after the runs, from the model and from the check.
     fn after(&self) -> Remarks {
         let model = self.live.model();
-        let said = caught(|| {
+        let result = caught(|| {
             let mut remarks = model.after_runs();
             let more = self.demands.after.map(|after| after(model)).unwrap_or_default();
             remarks.lines.extend(more.lines);
             remarks.failures.extend(more.failures);
             remarks
         });
-        said.unwrap_or_else(|message| Remarks {
-            failures: vec![format!("the remarks after the runs panic: {message}")],
+        result.unwrap_or_else(|message| Remarks {
+            failures: vec![format!("the `after` callback or `after_runs` panicked: {message}")],
             ..Remarks::default()
         })
     }
 
-    /// How to repeat the run that broke a claim, or in which the model panicked: a command, if a program has this check.
-    fn again(&self, sample: &Sample<M>, panicked: Option<&Panicked<M>>) -> Option<String> {
+    /// A hint on how to reproduce the run that violated a claim or panicked: a command, or a builder call in a test.
+    fn reproduce_hint(&self, sample: &Sample<M>, panicked: Option<&Panicked<M>>) -> Option<String> {
         let broken = sample.broken().map(|(_, seed, _)| seed).next();
         let seed = broken.or_else(|| panicked.and_then(|panicked| panicked.seed))?;
         let own = self.live.identity();
         let (program, next) = (&self.context.program, seed.saturating_add(1));
         if program.is_empty() {
-            return Some(format!("again: the same check with `.seeds({seed}..{next})`"));
+            return Some(format!("reproduce: add `.seeds({seed}..{next})` to the check"));
         }
         let scope = if own.scope.is_empty() { String::new() } else { format!(" --scope {}", own.scope) };
-        Some(format!("again: {program} check {}{scope} --seeds {seed}..{next}", own.protocol))
+        Some(format!("reproduce: {program} check {}{scope} --seeds {seed}..{next}", own.protocol))
     }
 
-    /// Judges runs that broke nothing. If something was not exercised, the check fails. If the seeds were chosen by the
-    /// user, there may be too few of them to conclude this, so the result is undecided instead.
+    /// Judges runs without a violation. The check fails if something was not exercised. With `--seeds` the result is
+    /// undecided instead, because the user may have chosen too few seeds.
     fn judge(&self, mut result: PropertyResult, idle: &[String]) -> PropertyResult {
-        let is_asked = self.context.seeds.is_some();
+        let has_custom_seeds = self.context.seeds.is_some();
         let is_idle = !idle.is_empty();
-        if is_idle && !is_asked {
+        if is_idle && !has_custom_seeds {
             result.conclusion = Conclusion::Unreached;
             result.sentence = Some(idle.join("; "));
             result.judgement = Judgement::Unmet("not everything was exercised".to_owned());
@@ -161,7 +162,7 @@ where
             Expect::Violated { .. } => "none of these runs refutes it".to_owned(),
             _ => idle.join("; "),
         };
-        let is_open = is_asked && (is_idle || result.judgement != Judgement::Met);
+        let is_open = has_custom_seeds && (is_idle || result.judgement != Judgement::Met);
         let judgement = Judgement::Cut(format!("seeds {:?}: {why}", self.plan.seeds));
         if is_open { PropertyResult { judgement, ..result } } else { result }
     }
@@ -201,7 +202,7 @@ where
             return;
         }
         if claim.id() != result.property {
-            // One result stands for all claims while they hold. A failure has the name of the one that broke.
+            // While all claims hold, one result covers them. A violation is listed under the violated claim.
             (result.property, result.text) = (claim.id().to_owned(), claim.text().to_owned());
         }
         result.conclusion = Conclusion::Violated;
@@ -214,7 +215,7 @@ where
         self.save(result, seed, run, about, claim.id());
     }
 
-    /// The run in which the model panicked, up to the state whose examination panics.
+    /// The `no-panic` result for a run that panicked. Its trace ends at the state whose examination panics.
     fn panic(&self, panicked: Panicked<M>) -> PropertyResult {
         let Panicked { seed, run, message } = panicked;
         let mut result = self.result(NO_PANIC, "the model does not panic", Expect::Holds);
@@ -249,7 +250,7 @@ where
     }
 }
 
-/// The problem with the first of the claims that a check names and its model lacks.
+/// An error message if the check names a claim that its model does not have.
 fn unknown(
     known: &[ClaimInfo],
     listed: &str,

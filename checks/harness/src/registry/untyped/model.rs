@@ -1,4 +1,4 @@
-//! A model without its types is a model, too.
+//! Implements `Model` and `Spec` for the type-erased model.
 
 use super::{Action, State, Untyped};
 use quorate_spec::{Actor, Claims, Counterpart, Diagram, Kind, Remarks, Spec};

@@ -1,4 +1,4 @@
-//! A captured value says all that the original says to a writer of JSON, and a faulty `Serialize` ends in an error.
+//! A captured value serializes to the same JSON as the original, and a faulty `Serialize` gives an error.
 
 use super::super::to_itf;
 use super::capture;
@@ -36,16 +36,16 @@ fn same_json(value: &impl Serialize) -> Option<Value> {
 }
 
 #[test]
-fn the_json_of_a_captured_value_is_that_of_the_value() {
+fn a_captured_value_serializes_to_the_same_json() {
     assert!(same_json(&every_shape()).is_some());
     assert!(same_json(&(i64::MIN, u64::MAX, 0.1_f32, 0.1_f64, "text", c"bytes", vec![(); 2])).is_some());
     assert!(same_json(&BTreeMap::from([(Id(7), BTreeMap::from([(Variant::Bare, -1)]))])).is_some());
-    assert_eq!(same_json(&BTreeMap::from([((1, 2), 3)])), None, "JSON has no such keys");
-    assert_eq!(same_json(&u128::MAX), None, "nor such numbers");
+    assert_eq!(same_json(&BTreeMap::from([((1, 2), 3)])), None, "JSON has no tuple keys");
+    assert_eq!(same_json(&u128::MAX), None, "`Value` has no 128-bit numbers");
 }
 
 #[test]
-fn every_shape_has_its_tree() {
+fn every_serde_shape_converts_to_itf() {
     let (unit, number) = (json!({ "#tup": [] }), |digits: &str| json!({ "#bigint": digits }));
     let named =
         json!({ "first": { "tag": "None", "value": unit }, "second": { "tag": "Some", "value": "ü" } });
@@ -105,6 +105,6 @@ fn a_faulty_serialize_ends_in_an_error() {
         Faulty::IgnoresTwoFailedValues,
         Faulty::GivesNoKey,
     ] {
-        assert_eq!(problem(faulty), "a value lacks a part that it has begun");
+        assert_eq!(problem(faulty), "a `Serialize` implementation left a compound value incomplete");
     }
 }

@@ -22,7 +22,7 @@ fn any_tree() -> impl Strategy<Value = Value> {
 
 proptest! {
     #[test]
-    fn edits_make_the_next_state(a in any_tree(), b in any_tree()) {
+    fn applying_the_difference_gives_the_next_state(a in any_tree(), b in any_tree()) {
         let mut states = States::default();
         states.push_frame(states::Frame::Whole(a.clone())).unwrap();
         states.push_frame(states::Frame::Edits(difference(&a, &b))).unwrap();
@@ -37,7 +37,7 @@ proptest! {
     }
 
     #[test]
-    fn any_text_is_read_or_refused(text in "\\PC{0,200}") {
+    fn random_text_is_rejected_without_a_panic(text in "\\PC{0,200}") {
         prop_assert!(Trace::from_json(&text).is_err());
     }
 

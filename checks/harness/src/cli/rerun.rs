@@ -1,5 +1,5 @@
-//! One run of a check on the command line. It replaces the files of the run before: the traces of the check, and the list of
-//! its failures that have no trace.
+//! Runs one check for the command line, and replaces the files of its previous run: its traces, and its list
+//! of failures without a trace.
 
 use crate::registry::{Check, Context, Expect, Outcome, PropertyResult, Untraced};
 use std::collections::BTreeSet;
@@ -21,14 +21,14 @@ pub(super) fn run(check: &Check, context: &Context, stem: &str) -> Outcome {
         outcome.results.push(silent);
     }
     if let Err(error) = list_untraced(context, stem, &outcome) {
-        outcome.lines.push(format!("the failures without a trace were not written: {error}"));
+        outcome.lines.push(format!("cannot write the list of failures without a trace: {error}"));
     }
     outcome
 }
 
-/// Renames the traces that this run may write again. Returns each with its new name.
+/// Renames the traces that this run may overwrite. Returns pairs of the original and the temporary path.
 fn set_aside(check: &Check, context: &Context, stem: &str) -> Vec<(PathBuf, PathBuf)> {
-    // A broken claim has a trace also where the check does not list it.
+    // A violated claim gets a trace even if the check does not list it.
     let claims = check.live().map(|live| live.claims()).unwrap_or_default();
     let claims = claims.iter().map(|claim| claim.id.as_str());
     let ids: BTreeSet<&str> = check.properties().iter().map(|own| own.id.as_str()).chain(claims).collect();
@@ -41,7 +41,7 @@ fn set_aside(check: &Check, context: &Context, stem: &str) -> Vec<(PathBuf, Path
     files.filter_map(aside).collect()
 }
 
-/// Failures of properties that this run did not select stay in the list.
+/// Updates the list of failures without a trace. Entries for properties that this run did not select are kept.
 fn list_untraced(context: &Context, stem: &str, outcome: &Outcome) -> std::io::Result<()> {
     let Some(file) = context.untraced_file(stem) else { return Ok(()) };
     // A list that cannot be read is replaced.

@@ -1,7 +1,9 @@
-//! Runs as many checks at a time as there are threads. Each has one thread, and the last ones share those that are left over. The
-//! larger checks, which may need most of the memory, run one after the other at the end.
+//! Schedules checks on threads.
+//!
+//! Checks run in parallel, one per thread, and the last ones borrow the threads that have become idle. Deep
+//! checks may need most of the memory, so they run at the end, one at a time.
 
-use super::{Failure, fail, renew};
+use super::{Failure, fail, rerun};
 use crate::{
     engine::ThreadBudget,
     registry::{Check, Context, Outcome, Registry},
@@ -17,11 +19,11 @@ use std::{
     thread::{Builder, scope},
 };
 
-/// As much as the first thread of a process has, since traces of deeply nested states are written there.
+/// The stack size of a worker. It matches a main thread's, because writing deeply nested states recurses.
 const STACK: usize = 8 << 20;
 
-/// Runs `checks`, and gives their outcomes to `take` in the same order. Returns the number that did not run, because the
-/// run was interrupted.
+/// Runs `checks`, and passes their outcomes to `take` in the same order. Returns the number of checks that
+/// did not run because of an interrupt.
 ///
 /// # Errors
 /// If `take` fails, or no thread can be started.
@@ -32,45 +34,47 @@ pub(super) fn run<'c>(
     mut take: impl FnMut(&'c Check, Outcome) -> Result<(), Failure>,
 ) -> Result<usize, Failure> {
     let (large, small): (Vec<usize>, _) = (0..checks.len()).partition(|at| checks[*at].is_deep());
-    let (mut results, mut not_run) = (Results { early: BTreeMap::new(), turn: 0 }, checks.len());
-    for (list, most) in [(small, context.threads.max(1)), (large, 1)] {
+    let (mut results, mut not_run) = (Results { buffered: BTreeMap::new(), next_index: 0 }, checks.len());
+    for (list, max_workers) in [(small, context.threads.max(1)), (large, 1)] {
         let crew = Some(Arc::new(ThreadBudget::new(context.threads.max(1))));
         let context = Context { crew, ..context.clone() };
-        side_by_side(
+        in_parallel(
             &list,
-            most,
+            max_workers,
             &context,
-            &|at| renew::run(checks[at], &context, &registry.stem(checks[at])),
+            &|at| rerun::run(checks[at], &context, &registry.stem(checks[at])),
             |at, outcome| {
                 not_run -= 1;
-                results.early.insert(at, outcome);
-                results.hand_over(false, &context, &mut |at, outcome| take(checks[at], outcome))
+                results.buffered.insert(at, outcome);
+                results.deliver(false, &context, &mut |at, outcome| take(checks[at], outcome))
             },
         )?;
     }
-    // After an interrupt, some are missing in between.
-    results.hand_over(true, context, &mut |at, outcome| take(checks[at], outcome))?;
+    // After an interrupt the sequence has gaps, so flush the outcomes that are still buffered.
+    results.deliver(true, context, &mut |at, outcome| take(checks[at], outcome))?;
     Ok(not_run)
 }
 
-/// Outcomes that wait for those of earlier checks.
+/// A reorder buffer: it holds each outcome until those of all earlier checks have been delivered.
 struct Results {
-    early: BTreeMap<usize, Outcome>,
-    turn: usize,
+    buffered: BTreeMap<usize, Outcome>,
+    next_index: usize,
 }
 
 impl Results {
-    fn hand_over(
+    fn deliver(
         &mut self,
         is_last: bool,
         context: &Context,
         take: &mut dyn FnMut(usize, Outcome) -> Result<(), Failure>,
     ) -> Result<(), Failure> {
-        while let Some(next) = self.early.first_entry().filter(|next| is_last || *next.key() == self.turn) {
+        while let Some(next) =
+            self.buffered.first_entry().filter(|next| is_last || *next.key() == self.next_index)
+        {
             let (at, outcome) = next.remove_entry();
-            self.turn = at + 1;
+            self.next_index = at + 1;
             if context.progress {
-                // The progress line of a search is drawn again below the results.
+                // Erase the progress line; the search redraws it below the results.
                 eprint!("\r\x1b[2K");
             }
             take(at, outcome)?;
@@ -79,31 +83,31 @@ impl Results {
     }
 }
 
-/// Does `work` for each item of `list`, a limited number at a time, and gives the outcomes to `take` as they come.
-fn side_by_side(
+/// Calls `work` for each item of `list` on up to `max_workers` threads. Passes outcomes to `take` as they arrive.
+fn in_parallel(
     list: &[usize],
-    most: usize,
+    max_workers: usize,
     context: &Context,
     work: &(dyn Fn(usize) -> Outcome + Sync),
     mut take: impl FnMut(usize, Outcome) -> Result<(), Failure>,
 ) -> Result<(), Failure> {
     let (next, is_over) = (AtomicUsize::new(0), AtomicBool::new(false));
     let worker = |ended: Sender<(usize, Outcome)>| {
-        let _place = ThreadBudget::wait(context.crew.as_deref(), &|| is_over.load(Relaxed));
+        let _thread = ThreadBudget::wait(context.crew.as_deref(), &|| is_over.load(Relaxed));
         while !is_over.load(Relaxed) && !context.is_interrupted() {
             let Some(at) = list.get(next.fetch_add(1, Relaxed)) else { return };
-            // Nobody listens once something has failed.
+            // The receiver is gone after an error, so a failed send is ignored.
             drop(ended.send((*at, work(*at))));
         }
     };
     scope(|scope| {
         let (ended, outcomes) = channel();
         let mut workers = Vec::new();
-        let result = (0..most.min(list.len()))
+        let result = (0..max_workers.min(list.len()))
             .try_for_each(|_| {
                 let (worker, ended) = (&worker, ended.clone());
                 let thread = Builder::new().stack_size(STACK).spawn_scoped(scope, move || worker(ended));
-                workers.push(thread.map_err(|error| fail(format!("no thread for a check: {error}")))?);
+                workers.push(thread.map_err(|error| fail(format!("cannot start a worker thread: {error}")))?);
                 Ok(())
             })
             .and_then(|()| {
@@ -127,9 +131,9 @@ mod tests {
         time::Duration,
     };
 
-    /// A check that does `act`.
+    /// A check that only calls `act`.
     fn small(name: &str, act: impl Fn() + Send + Sync + 'static) -> Check {
-        let identity = Identity::new("turns", "custom", name);
+        let identity = Identity::new("schedule", "custom", name);
         let listed = Property { id: "done".to_owned(), text: "it ends".to_owned(), expect: Expect::Holds };
         let about = identity.clone();
         Check::custom(identity, vec![listed], move |_, _| {
@@ -141,7 +145,7 @@ mod tests {
 
     /// The names of the checks, in the order of their outcomes.
     fn order(threads: usize, checks: [Check; 2]) -> Vec<String> {
-        let mut registry = Registry::new("turns", "turns");
+        let mut registry = Registry::new("schedule", "schedule");
         for check in checks {
             registry.add(check);
         }
@@ -149,7 +153,7 @@ mod tests {
         let context = Context { threads, traces: None, ..Context::default() };
         let mut order = Vec::new();
         let not_run = run(&registry, &checks, &context, |check, outcome| {
-            assert_eq!(outcome.results[0].property, "done", "a panic would be another result");
+            assert_eq!(outcome.results[0].property, "done", "the check must not panic");
             order.push(check.identity().model.clone());
             Ok(())
         });
@@ -158,17 +162,17 @@ mod tests {
     }
 
     #[test]
-    fn two_threads_do_two_checks_at_a_time() {
+    fn two_threads_run_two_checks_in_parallel() {
         let (begins, begun) = channel();
         let begun = Mutex::new(begun);
-        // It could not end if the second waited for it.
+        // The first check blocks until the second starts, so it ends only if both run in parallel.
         let wait = move || begun.lock().unwrap().recv_timeout(Duration::from_mins(1)).unwrap();
         let checks = [small("first", wait), small("second", move || begins.send(()).unwrap())];
         assert_eq!(order(2, checks), ["first", "second"]);
     }
 
     #[test]
-    fn one_thread_does_one_check_at_a_time() {
+    fn one_thread_runs_checks_sequentially() {
         let is_over = Arc::new(AtomicBool::new(false));
         let ends = Arc::clone(&is_over);
         let first = small("first", move || ends.store(true, SeqCst));

@@ -1,0 +1,72 @@
+//! Tests of the table that summarizes the results of more than 20 checks.
+
+use super::toys::run_registry;
+use quorate::prelude::*;
+use quorate_harness_tests::Toy;
+
+/// Registers `count` checks that cycle through the models `a-one`, `b-one` and `a-two`, so that the protocols
+/// `alpha` and `beta` interleave. `a-two` has the toy's defect.
+///
+/// Each check has three safety claims and two reachability results: `T-R1` and `coverage`.
+fn interleaved(count: usize) -> Registry {
+    let mut registry = Registry::new("toys", "Toys");
+    registry.protocol("alpha", "the first protocol").protocol("beta", "the second protocol");
+    let models = [("alpha", "a-one", true), ("beta", "b-one", true), ("alpha", "a-two", false)];
+    for (index, (protocol, model, durable)) in models.into_iter().cycle().take(count).enumerate() {
+        let search =
+            Search::new(protocol, model, Toy { durable }, Form::serde()).scope(&format!("s{index}"), "");
+        registry.add(if durable { search } else { search.violated("T-S1", 7) });
+    }
+    registry
+}
+
+fn check(registry: &Registry, arguments: &[&str]) -> (u8, String) {
+    run_registry(tempfile::tempdir().unwrap().path(), registry, arguments)
+}
+
+/// The beginning of a row of the table, up to the column `reached`.
+fn row(mark: char, model: &str, [hold, refuted, reached]: [&str; 3]) -> String {
+    format!("{mark} {model}  {:<15}{hold:>9}{refuted:>9}{reached:>9}", "model")
+}
+
+#[test]
+fn interleaved_checks_are_grouped_by_protocol_with_one_row_per_model() {
+    let (code, text) = check(&interleaved(21), &["check"]);
+    assert_eq!(code, 0, "{text}");
+    let table: Vec<&str> = text.lines().take_while(|line| !line.is_empty()).collect();
+    let headers: Vec<&str> = table[0].split_whitespace().collect();
+    assert_eq!(headers, ["hold", "refuted", "reached", "sampled", "states", "time"], "{text}");
+    let expected = [
+        "alpha: the first protocol".to_owned(),
+        row('✓', "a-one", ["21", "", "14"]),
+        row('✓', "a-two", ["14", "7", "14"]),
+        "beta: the second protocol".to_owned(),
+        row('✓', "b-one", ["21", "", "14"]),
+    ];
+    assert_eq!(table.len(), 1 + expected.len(), "{text}");
+    for (line, beginning) in table[1..].iter().zip(&expected) {
+        assert!(line.starts_with(beginning.as_str()), "expected {beginning:?}, got {line:?} in:\n{text}");
+    }
+    assert!(text.contains("Ran 21 checks in ") && text.contains("105 properties"), "{text}");
+}
+
+#[test]
+fn twenty_checks_or_the_verbose_flag_print_every_property() {
+    for (count, arguments) in [(20, &["check"][..]), (21, &["check", "--verbose"][..])] {
+        let (code, text) = check(&interleaved(count), arguments);
+        assert_eq!(code, 0, "{text}");
+        assert_eq!(text.lines().filter(|line| line.starts_with('✓')).count(), 5 * count, "{text}");
+    }
+}
+
+#[test]
+fn an_unexpected_result_is_printed_in_full_and_marks_only_its_row() {
+    let mut registry = interleaved(21);
+    registry.add(Search::new("alpha", "a-one", Toy { durable: false }, Form::serde()).scope("surprise", ""));
+    let (code, text) = check(&registry, &["check"]);
+    assert_eq!(code, 1, "{text}");
+    assert!(text.contains("✗ alpha a-one  T-S1      VIOLATED in 7 steps"), "{text}");
+    for beginning in ["✗ a-one  model", "✓ a-two  model", "✓ b-one  model"] {
+        assert_eq!(text.lines().filter(|line| line.starts_with(beginning)).count(), 1, "{beginning}: {text}");
+    }
+}

@@ -1,0 +1,92 @@
+//! Tests that `replay` tolerates other labels in the traces of other releases, and nothing else that affects the
+//! run. The key `harness.wording` tells which version of the labels a trace has.
+
+use super::toys::{run_in, toy};
+use serde_json::{Value, json};
+
+/// Writes the toy's counterexample, applies `edit` to the file, and runs `command` on it.
+fn run_edited(command: &[&str], edit: impl FnOnce(&mut Value)) -> (u8, String) {
+    let folder = tempfile::tempdir().unwrap();
+    let checks = || vec![toy().violated("T-S1", 7).into()];
+    let (code, text) = run_in(folder.path(), checks(), &["check"]);
+    assert_eq!(code, 0, "{text}");
+    let path = folder.path().join("traces/toy-toy-T-S1.itf.json");
+    let mut trace: Value = serde_json::from_str(&std::fs::read_to_string(&path).unwrap()).unwrap();
+    edit(&mut trace);
+    std::fs::write(&path, trace.to_string()).unwrap();
+    run_in(folder.path(), checks(), &[command, &[path.to_str().unwrap()]].concat())
+}
+
+type Edit = fn(&mut Value);
+
+fn remove_wording(trace: &mut Value) {
+    trace["harness"].as_object_mut().unwrap().remove("wording").expect("a trace has a wording version");
+}
+
+fn lower_wording(trace: &mut Value) {
+    let current = trace["harness"]["wording"].as_u64().expect("a trace has a wording version");
+    trace["harness"]["wording"] = json!(current - 1);
+}
+
+/// The ways in which the file of another release differs in its version.
+const OTHER_VERSIONS: [Edit; 2] = [remove_wording, lower_wording];
+
+/// Edits of text for people, each with the location at which replay notices it.
+const REWORDINGS: [(Edit, &str); 3] = [
+    (|trace| trace["harness"]["steps"][1]["label"] = json!("another label"), "harness.steps[1]"),
+    (
+        |trace| trace["harness"]["properties"][0]["text"] = json!("another sentence"),
+        "harness.properties.T-S1",
+    ),
+    (|trace| trace["#meta"]["description"] = json!("another description"), "#meta.description"),
+];
+
+#[test]
+fn other_labels_are_accepted_with_a_warning_if_the_wording_version_differs() {
+    for set_version in OTHER_VERSIONS {
+        for (reword, location) in REWORDINGS {
+            let (code, text) = run_edited(&["replay"], |trace| {
+                set_version(trace);
+                reword(trace);
+            });
+            assert_eq!(code, 0, "{text}");
+            assert!(text.contains(&format!("describes the run differently: {location}")), "{text}");
+            assert!(text.contains("Replays: every state and property value agrees"), "{text}");
+        }
+    }
+}
+
+#[test]
+fn other_labels_are_refused_with_the_current_wording_version() {
+    for (reword, location) in REWORDINGS {
+        let (code, text) = run_edited(&["replay"], reword);
+        assert_eq!(code, 1, "{text}");
+        assert!(text.contains(&format!("DOES NOT REPLAY: {location}")), "{text}");
+    }
+}
+
+#[test]
+fn a_changed_state_or_property_value_is_refused_whatever_the_wording_version() {
+    let changes: [(Edit, &str); 2] = [
+        (|trace| trace["states"][1]["holds"][0] = json!(true), "step 1: the state differs"),
+        (|trace| trace["harness"]["properties"][0]["values"] = json!("TTTTTTTT"), "step 7: T-S1 fails here"),
+    ];
+    for set_version in OTHER_VERSIONS {
+        for (change, problem) in changes {
+            let (code, text) = run_edited(&["replay"], |trace| {
+                set_version(trace);
+                // A different label at the first step must not hide the difference that matters.
+                trace["harness"]["steps"][1]["label"] = json!("another label");
+                change(trace);
+            });
+            assert_eq!(code, 1, "{text}");
+            assert!(text.contains(&format!("DOES NOT REPLAY: {problem}")), "{text}");
+        }
+    }
+}
+
+#[test]
+fn a_trace_without_a_wording_version_verifies_if_its_labels_are_current() {
+    let (code, text) = run_edited(&["trace", "verify"], remove_wording);
+    assert!(code == 0 && text.starts_with("verified "), "{text}");
+}
