@@ -1,4 +1,4 @@
-//! Servers on Paxos with every fault at once: the settings that the random runs of each service share.
+//! Fault injection that the random runs of all services on Paxos share: settings, faults and event weights.
 
 use quorate::{
     simulate::Random,
@@ -12,13 +12,13 @@ use quorate_core::paxos::{
 };
 use quorate_machine::{Connected, Machine};
 
-/// The settings of the log, so small that queues are full and servers are brought forward by snapshots.
+/// A log configuration with limits so small that queues fill up and servers catch up by snapshot.
 pub fn log(servers: u16) -> server::Config {
     let log = paxos::Config { window: 4, batch: 2, queue: 4, retain: 2, ..paxos::Config::new(servers) };
     server::Config { log, clients: Limits { residents: 0, sessions: 64, pipeline: 4 }, compact_every: 8 }
 }
 
-/// Adds the faults to a scope, with the timers of the log and these of the clients.
+/// Adds every fault to `scope`, with budgets for the log's timers and for the client timers in `clients`.
 pub fn add<M, G, T>(scope: &mut Scope<M, G>, clients: impl IntoIterator<Item = T>)
 where
     M: Connected + Machine<TimerKind = Member<Timer, T>>,
@@ -33,7 +33,7 @@ where
     (scope.streams, scope.cuts) = (Some(Streams::of()), 20);
 }
 
-/// A command with its name: the client of the log, and the number that this one gave it.
+/// A command with its request id: the log client and its sequence number.
 type Named<'n, C> = ((u64, u64), &'n C);
 
 /// The slots that a server announces as chosen, each with its command, if it has one.
@@ -51,7 +51,8 @@ pub fn chosen<C, D>(notice: &server::Notice<C, D>) -> impl Iterator<Item = (u64,
     })
 }
 
-/// Frequent events of a real cluster are frequent here.
+/// Picks the next event at random, weighted so that events that are frequent in a real cluster are frequent
+/// here.
 pub fn pick<M, G, T>(model: &WorldModel<M, G>, world: &World<M, G>, random: &mut Random) -> Option<Event<M>>
 where
     M: Checkable + Machine<TimerKind = Member<Timer, T>>,

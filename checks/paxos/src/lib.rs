@@ -1,14 +1,17 @@
-//! Paxos: the checks that the production code agrees with the models.
+//! Checks that the production Paxos code agrees with its models.
 //!
 //! | subject | kind | what it is |
 //! |---|---|---|
 //! | `log` | machine | the bare core, called `core` in results, which agrees on a log; it refines the model `log` |
 //! | `server` | machine | the server, which executes the log for clients; it refines the model `agreed` |
-//! | `desk` | shared value | the handle through which threads reach a machine; loom checks it, in `checks/tests/paxos/threads.rs` |
+//! | `channel` | shared value | the request channel through which threads reach a machine; loom checks it, in `checks/tests/paxos/threads.rs` |
 //!
-//! `refine/` holds the mappings from the core to the models, and is the only folder that uses both: `refine/log.rs` for the
-//! bare core, `refine/agreed` for the server. The package in `checks/models` checks the models alone,
-//! and has the half of the server's mapping that all logs share.
+//! `refine/` holds the mappings from the core to the models, and is the only folder that uses both:
+//! `refine/log.rs` for the bare core, `refine/agreed` for the server. The package in `checks/models` checks
+//! the models alone, and has the part of the server's mapping that all logs share.
+//!
+//! Registrations are `#[inline]`, so that only a program that calls them compiles their searches (see
+//! `checks/registry/src/lib.rs`).
 
 pub mod log;
 pub mod refine;

@@ -1,5 +1,5 @@
-//! The reductions of a search are sound. Without dead messages, every abstract state is still reached. With foretold
-//! crashes, every abstract state is still reached in which nothing waits to be synced.
+//! The reductions of a search are sound. Dropping dead messages leaves every abstract state reachable.
+//! Choosing crashes in advance (`foretold`) leaves every abstract state without unsynced writes reachable.
 
 use quorate::{
     engine::{Ended, Options, fingerprint, search},
@@ -42,18 +42,18 @@ fn dropping_dead_messages_leaves_every_abstract_state_reachable() {
             let scope = Scope { reduced, ..scope.clone() };
             let model = refining(scope);
             let report = search(&model, &Options::default());
-            assert!(matches!(report.ended, Ended::Complete), "{name} was cut");
+            assert!(matches!(report.ended, Ended::Complete), "{name}: the search did not complete");
             (report.unique_states, model.adequacy().image)
         });
-        assert!(lean.0 < whole.0, "{name}: nothing was dropped");
-        // Every run of the reduced world is a run of the whole one. So if both reach the same number of abstract states,
-        // they reach the same ones.
+        assert!(lean.0 < whole.0, "{name}: the reduction removed no state");
+        // Every run of the reduced world is a run of the unreduced one. So if both reach the same number of
+        // abstract states, they reach the same ones.
         assert_eq!(lean.1, whole.1, "{name}: some abstract state is no longer reached");
     }
 }
 
-/// The reachable abstract states in which nothing waits to be synced.
-fn at_rest(scope: Scope) -> HashSet<impl Debug + Eq + Hash> {
+/// The reachable abstract states of the worlds without unsynced writes.
+fn synced_states(scope: Scope) -> HashSet<impl Debug + Eq + Hash> {
     let model = refining(scope);
     let mut queue = VecDeque::<World>::from(model.init_states());
     let mut seen: HashSet<u128> = queue.iter().map(fingerprint).collect();
@@ -76,23 +76,23 @@ fn at_rest(scope: Scope) -> HashSet<impl Debug + Eq + Hash> {
 }
 
 #[test]
-fn foretold_crashes_reach_every_state_that_is_at_rest() {
+fn choosing_crashes_in_advance_leaves_every_synced_state_reachable() {
     for (count, least) in tier().select([(Quick, (1, 20)), (Full, (2, 100))]) {
         let mut scope = campaigns(scopes::crash(), count);
         scope.requests.truncate(1);
         assert_eq!(scope.persistence, Persistence::Asynchronous);
-        let free = at_rest(Scope { foretold: false, ..scope.clone() });
-        let foretold = at_rest(scope);
-        assert!(free.len() > least, "only {} states", free.len());
+        let free = synced_states(Scope { foretold: false, ..scope.clone() });
+        let foretold = synced_states(scope);
+        assert!(free.len() > least, "expected more than {least} states, found {}", free.len());
         let missed: Vec<_> = free.difference(&foretold).collect();
         assert!(
             missed.is_empty(),
-            "{} of {} states are missed, {:?}",
+            "{} of {} states are unreachable, for example {:?}",
             missed.len(),
             free.len(),
             missed.first()
         );
-        // The search with foretold crashes reaches a few more states. There, the disk of a replica that will not crash again
-        // syncs at once, also writes that nothing waits for.
+        // With crashes chosen in advance, the search reaches a few more states: a replica that will not crash
+        // again syncs all its writes at once, even those that no effect waits for.
     }
 }

@@ -1,13 +1,13 @@
-//! Runs that once broke a claim on the core. In each case the claim was too strong and the core was right. The runs are
-//! kept, so that the corrected claims do not become too strong again: every event must still be possible, the last one must
-//! trigger the claim, and no claim may break.
+//! Stored runs of a correct core that an overly strong claim would reject. They guard the claims against
+//! being strengthened by mistake: every event must be possible, the last one must trigger the claim, and no
+//! claim may be violated.
 //!
-//! | run | what happens | why the claim was too strong |
+//! | run | what happens | what the claim must allow |
 //! |---|---|---|
-//! | stops | a leader that finishes its commands before it stops hears of a higher ballot | it can finish nothing more, so it may stop and tell its clients |
-//! | stops, without a quorum | no replica answers such a leader for a period | the same, without a higher ballot |
-//! | hands-over | a leader crashes right after it asked its successor to campaign | the claim looked at the memory of the restarted replica |
-//! | window | a new leader sends proposals to a replica that lacks slots below the leader's floor | the claim counted the window from slot 0 |
+//! | stops | a leader that is finishing its commands before it stops sees a higher ballot | it cannot finish them, so it may stop and notify its clients |
+//! | stops, without a quorum | no replica answers such a leader for an election period | the leader may stop for the same reason |
+//! | hands-over | a leader crashes right after it asked its successor to campaign | the restarted replica remembers nothing of the transfer |
+//! | window | a new leader sends proposals to a replica that lacks slots below the leader's floor | the window starts at the floor, not at slot 0 |
 
 use quorate_checks::paxos::{
     log::{history::Scope, machine::Event, scopes},
@@ -19,16 +19,17 @@ use quorate_checks::paxos::{
 use quorate_spec::{Claims, Spec, Truth};
 use stateright::Model;
 
-/// Replays the events of `run`. Each must be possible, no claim may break, and the last event must trigger `claim`.
+/// Replays the events of `run`. Each must be possible, no claim may be violated, and the last event must
+/// trigger `claim`.
 fn replay(run: &str, claim: &str) {
     let mut scope = scopes::wild_mechanisms(1);
-    // These mechanisms did not exist when the runs were found.
+    // The stored runs need these mechanisms switched off.
     let config = &mut scope.config.core;
     (config.quorum_check, config.message_bytes, config.pin_bytes) = (false, 0, 0);
     replay_in(&scope, run, claim);
 }
 
-/// The same in any scope.
+/// Like `replay`, in the given scope.
 fn replay_in(scope: &Scope, run: &str, claim: &str) {
     let mapping = RefinesLog::new(scope.replicas, scope.crashes);
     let model = refining_by(scope.clone(), executing(scope, mapping).without_clients());
@@ -37,17 +38,17 @@ fn replay_in(scope: &Scope, run: &str, claim: &str) {
     let mut state = model.init_states().remove(0);
     let mut last = Vec::new();
     for (number, line) in run.lines().enumerate() {
-        let event: Event = serde_json::from_str(line).expect("an event");
+        let event: Event = serde_json::from_str(line).expect("each line of the run is an event");
         let next = model.next_state(&state, event.clone());
         let next = next.unwrap_or_else(|| panic!("event {number} is not possible: {line}"));
         last.clear();
         for each in claims.as_slice() {
             let truth = each.over_step(&model, &state, &event, &next);
-            assert_ne!(truth, Truth::Broken, "{} breaks at event {number}: {line}", each.id());
+            assert_ne!(truth, Truth::Broken, "{} is violated at event {number}: {line}", each.id());
             assert_ne!(
                 each.at_state(&model, &next),
                 Truth::Broken,
-                "{} breaks after event {number}",
+                "{} is violated after event {number}",
                 each.id()
             );
             if truth == Truth::Holds {
@@ -56,7 +57,10 @@ fn replay_in(scope: &Scope, run: &str, claim: &str) {
         }
         state = next;
     }
-    assert!(last.contains(&claim), "the last event only triggers {last:?}");
+    assert!(
+        last.contains(&claim),
+        "expected the last event to trigger {claim}, but it triggers only {last:?}"
+    );
 }
 
 #[test]

@@ -17,13 +17,15 @@ fn the_core_refines_the_model_in_runs_picked_by_proptest() {
     let refines = &["refines"];
     let found = choice_driven_for(&refining(scopes::two_slots()), choices, refines);
     found.expect("the core refines the model");
-    choice_driven_for(&refining(scopes::crash()), choices, refines).expect("with crashes too");
+    choice_driven_for(&refining(scopes::crash()), choices, refines)
+        .expect("the core refines the model with crashes");
 }
 
 #[test]
 fn proptest_catches_a_planted_defect_and_shrinks_it() {
     let choices = Choices { cases: 4_000, longest: 60, seed: 7 };
-    let text = choice_driven(&refining(scopes::planted(&P01, scopes::duel())), choices).expect_err("planted");
-    assert!(text.contains("seed 7"), "the failure names its seed:\n{text}");
-    assert!(text.lines().count() <= 20, "the run was shrunk:\n{text}");
+    let text =
+        choice_driven(&refining(scopes::planted(&P01, scopes::duel())), choices).expect_err("P01 is caught");
+    assert!(text.contains("seed 7"), "expected the failure to name seed 7:\n{text}");
+    assert!(text.lines().count() <= 20, "expected a shrunk run of at most 20 lines:\n{text}");
 }

@@ -4,13 +4,13 @@ use quorate_checks::paxos::log::defects;
 use std::collections::BTreeSet;
 
 #[test]
-fn the_table_names_every_defect_and_some_escapes() {
-    let killed: BTreeSet<_> =
+fn the_defect_table_lists_the_expected_catches_and_escapes() {
+    let caught: BTreeSet<_> =
         defects::all().iter().filter(|case| case.steps.is_some()).map(|case| case.id).collect();
     let escaped: BTreeSet<_> =
         defects::all().iter().filter(|case| case.steps.is_none()).map(|case| case.id).collect();
     assert_eq!(
-        killed,
+        caught,
         BTreeSet::from([
             "P01",
             "P03",

@@ -1,4 +1,4 @@
-//! The scope of a mechanism catches defects in it.
+//! The scope of a mechanism catches defects in that mechanism.
 
 use quorate::engine::{Options, search};
 use quorate::verdict::Verdict;
@@ -43,14 +43,14 @@ macro_rules! broken {
 
 broken!(
     /// A replica campaigns without pre-votes.
-    Unasked,
+    NoPreVote,
     fn config(&self, config: &Config) -> Config {
         Config { pre_vote: false, ..*config }
     }
 );
 
 broken!(
-    /// A leader notes an index for its reads that is too low.
+    /// A leader uses a read index that is too low.
     Stale,
     fn input(&self, _: &mut Notes, replica: &mut Core, input: Input<Core>) -> Input<Core> {
         match input {
@@ -66,7 +66,7 @@ broken!(
 
 #[test]
 fn a_campaign_without_pre_votes_is_caught() {
-    assert_eq!(violated(scopes::planted(&Unasked, scopes::pre_vote())), ["pre-vote"]);
+    assert_eq!(violated(scopes::planted(&NoPreVote, scopes::pre_vote())), ["pre-vote"]);
 }
 
 #[test]

@@ -1,4 +1,5 @@
-//! A refinement check of the core is not green if it was cut, or if it missed an action of the model.
+//! A refinement check of the core does not pass if its search was cut short, or if it missed an action of the
+//! model.
 
 use quorate::registry::{Context, Judgement, Registry};
 use quorate_checks::paxos::{
@@ -7,7 +8,7 @@ use quorate_checks::paxos::{
 };
 
 #[test]
-fn every_scope_is_complete_or_not_green() {
+fn an_interrupted_search_does_not_pass() {
     // The result of a search that was cut must not look like one that holds.
     let mut registry = Registry::new("quorate", "the refinement checks");
     log::register(&mut registry);
@@ -15,7 +16,7 @@ fn every_scope_is_complete_or_not_green() {
     context.interrupt = Some(std::sync::Arc::new(std::sync::atomic::AtomicBool::new(true)));
     let check = registry.checks().iter().find(|check| check.identity().scope == "duel").expect("listed");
     let results = check.run(&context, "cut").results;
-    assert!(results.iter().all(|result| result.judgement != Judgement::Met), "a cut search is not green");
+    assert!(results.iter().all(|result| result.judgement != Judgement::Met), "an interrupted search passed");
 }
 
 #[test]

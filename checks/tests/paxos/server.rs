@@ -15,9 +15,9 @@ fn silent() -> Context {
     Context { traces: None, ..Context::default() }
 }
 
-/// The layer that holds the defects is not what is noticed.
+/// The control for the planted defects: the layer that plants them causes no violation by itself.
 #[test]
-fn a_layer_without_a_defect_is_not_noticed() {
+fn the_defect_layer_alone_violates_nothing() {
     let plan = Plan { seeds: 0..100, steps: 1_000 };
     let check = random(scopes::planted(Defect::Nothing, scopes::wild()), "nothing", "", plan);
     let result = run(&check, &silent()).remove(0);
@@ -29,19 +29,19 @@ fn a_layer_without_a_defect_is_not_noticed() {
 }
 
 #[test]
-fn a_mechanism_that_no_run_exercised_is_not_green() {
+fn random_runs_fail_if_a_mechanism_never_acts() {
     let check = random(scopes::wild(), "short", "", Plan { seeds: 0..3, steps: 40 });
     let result = run(&check, &silent()).remove(0);
     assert!(matches!(result.judgement, Judgement::Unmet(_)), "{:?}", result.judgement);
-    let sentence = result.sentence.expect("it says what");
+    let sentence = result.sentence.expect("the result explains the failure");
     assert!(sentence.contains("snapshot installed (PX-R6)"), "{sentence}");
 }
 
 #[test]
-fn a_defect_that_breaks_another_property_does_not_count() {
+fn a_defect_is_not_caught_by_violating_another_property() {
     let result = run(&caught(Defect::AtProposalOnly, "other", "PX-S1"), &silent()).remove(0);
     assert!(matches!(result.judgement, Judgement::Unmet(_)), "{:?}", result.judgement);
-    assert!(result.sentence.is_some_and(|said| said.contains("and not PX-S1")));
+    assert!(result.sentence.is_some_and(|sentence| sentence.contains("and not PX-S1")));
 }
 
 #[test]
@@ -63,8 +63,8 @@ fn each_planted_defect_has_a_short_trace_that_replays() {
             );
             if matches!(result.expect, Expect::Violated { .. }) {
                 assert!(result.trace_steps.is_some_and(|steps| steps < 100), "{:?}", result.sentence);
-                let trace = Trace::load(&result.trace.expect("a file")).unwrap();
-                let verified = check.live().expect("it replays").verify(&trace);
+                let trace = Trace::load(&result.trace.expect("the result has a trace file")).unwrap();
+                let verified = check.live().expect("the check can replay traces").verify(&trace);
                 assert!(verified.is_ok(), "{}: {verified:?}", result.scope);
                 caught.push((result.scope, result.property));
             }

@@ -12,26 +12,26 @@ fn run(check: &Check, context: &Context) -> PropertyResult {
 }
 
 #[test]
-fn a_mechanism_that_never_acted_is_not_green() {
+fn random_runs_fail_if_a_mechanism_never_acts() {
     let plan = Plan { seeds: 0..2, steps: 5 };
     let runs = random::mechanisms(scopes::wild_mechanisms(1), plan);
     let result = run(&runs.into(), &Context { traces: None, ..Context::default() });
     assert!(matches!(result.judgement, Judgement::Unmet(_)), "{:?}", result.judgement);
-    let said = result.sentence.expect("it says what was missed");
-    assert!(said.contains("read-index") && said.contains("Install"), "{said}");
+    let sentence = result.sentence.expect("the result lists what was missed");
+    assert!(sentence.contains("read-index") && sentence.contains("Install"), "{sentence}");
 }
 
 #[test]
-fn a_claim_that_few_runs_trigger_is_said_to_be_near_the_edge() {
+fn a_rarely_triggered_claim_is_reported() {
     let plan = Plan { seeds: 0..2, steps: 5 };
     let runs = Check::from(random::mechanisms(scopes::wild_mechanisms(1), plan));
     let lines = runs.run(&Context { traces: None, ..Context::default() }, "random").lines;
-    let edge = lines.iter().find(|line| line.starts_with("near the edge, exercised by fewer than 5 runs: "));
-    assert!(edge.is_some_and(|edge| edge.contains("read-index in 0")), "{lines:?}");
+    let rare = lines.iter().find(|line| line.starts_with("rarely triggered, in fewer than 5 runs: "));
+    assert!(rare.is_some_and(|rare| rare.contains("read-index in 0")), "{lines:?}");
 }
 
 #[test]
-fn a_random_run_that_fails_is_shortened_and_its_trace_replays() {
+fn a_failing_random_run_is_shrunk_and_its_trace_replays() {
     let folder = tempfile::tempdir().unwrap();
     let context = Context { traces: Some(folder.path().to_owned()), ..Context::default() };
     let plan = Plan { seeds: 0..300, steps: 300 };
@@ -41,16 +41,16 @@ fn a_random_run_that_fails_is_shortened_and_its_trace_replays() {
     let sentence = result.sentence.expect("a finding has a sentence");
     assert!(sentence.starts_with("seed "), "{sentence}");
     assert!(result.trace_steps.expect("a run") < 60, "{sentence}");
-    let trace = Trace::load(&result.trace.expect("a file")).unwrap();
-    let verified = check.live().expect("it replays").verify(&trace);
+    let trace = Trace::load(&result.trace.expect("the result has a trace file")).unwrap();
+    let verified = check.live().expect("the check can replay traces").verify(&trace);
     assert!(verified.is_ok(), "{verified:?}");
 }
 
 #[test]
-fn a_mechanism_that_no_run_exercised_is_not_green() {
+fn random_runs_fail_if_an_event_kind_never_happens() {
     let plan = Plan { seeds: 0..1, steps: 3 };
     let runs = random::random(scopes::wild(), plan);
     let result = run(&runs.into(), &Context { traces: None, ..Context::default() });
     assert!(matches!(result.judgement, Judgement::Unmet(_)), "{:?}", result.judgement);
-    assert!(result.sentence.is_some_and(|said| said.starts_with("never exercised: ")));
+    assert!(result.sentence.is_some_and(|sentence| sentence.starts_with("never exercised: ")));
 }

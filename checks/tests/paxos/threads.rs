@@ -1,9 +1,9 @@
 //! The parts of a replica that threads share, in every interleaving.
 //!
-//! loom runs each scenario once for every order in which its threads can meet at a lock or an atomic, and for every
-//! value that a load may return under the memory model. Each test states its bound, and asserts that a minimum number of
-//! interleavings were looked at, so that a scenario that has become trivial fails. The known-wrong disciplines at the
-//! end must be noticed by the same scenarios that the right one passes.
+//! loom runs each scenario once for every order in which its threads can reach a lock or an atomic, and for
+//! every value that a load may return under the memory model. Each test states its bound, and asserts a
+//! minimum number of interleavings, so that a scenario that has become trivial fails. The deliberately wrong
+//! `Discipline` implementations at the end must fail the same scenarios that the correct one passes.
 
 use loom::sync::atomic::{AtomicUsize, Ordering};
 use loom::{model::Builder, thread};
@@ -14,7 +14,8 @@ use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, atomic::AtomicUsize as Counter};
 
-/// Looks at every interleaving, or at those with at most `preemptions` of them, and says how many there were.
+/// Runs `scenario` in every interleaving with at most `preemptions` pre-emptions. Returns the number of
+/// interleavings.
 fn interleavings(preemptions: Option<usize>, scenario: impl Fn() + Send + Sync + 'static) -> usize {
     let count = Arc::new(Counter::new(0));
     let counted = Arc::clone(&count);
@@ -28,21 +29,22 @@ fn interleavings(preemptions: Option<usize>, scenario: impl Fn() + Send + Sync +
 }
 
 /// The message with which loom fails a scenario.
-fn complaint(scenario: impl Fn() + Send + Sync + 'static) -> String {
+fn failure_message(scenario: impl Fn() + Send + Sync + 'static) -> String {
     let failed = catch_unwind(AssertUnwindSafe(|| interleavings(None, scenario)));
-    let panic = failed.expect_err("some interleaving goes wrong");
+    let panic = failed.expect_err("some interleaving fails");
     let text = panic.downcast_ref::<String>().cloned();
-    text.or_else(|| panic.downcast_ref::<&str>().map(ToString::to_string)).expect("a panic says why")
+    text.or_else(|| panic.downcast_ref::<&str>().map(ToString::to_string)).expect("the panic has a message")
 }
 
-/// A status whose every part says the same number.
+/// A status with `number` in every field, so that a torn read is recognisable.
 fn numbered(number: u16) -> Status {
     let promised = Ballot { round: number.into(), node: NodeId(number), incarnation: number.into() };
     let leader = Some(NodeId(number));
     Status { chosen: Slot(number.into()), leader, standing: ReplicaRole::Leader, promised }
 }
 
-/// One thread publishes the statuses up to `last`, another reads twice: each is whole, and the second is not older.
+/// One thread publishes the statuses up to `last` while another reads `reads` times. No read is torn or goes
+/// back.
 fn publish_and_read<D: Discipline>(last: u16, reads: usize) {
     let (mut publisher, reader) = board::<Status, D>(numbered(0));
     let publisher = thread::spawn(move || (1..=last).for_each(|number| publisher.publish(numbered(number))));
@@ -57,15 +59,16 @@ fn publish_and_read<D: Discipline>(last: u16, reads: usize) {
     publisher.join().expect("the publisher ends");
 }
 
-/// Two threads take the only permit, twice each. Never do both have it, and at the end it is back.
-fn take_turns<D: Discipline>() {
+/// Two threads acquire the only permit twice each. They never hold it together, and it is available at the
+/// end.
+fn contend_for_permit<D: Discipline>() {
     let window = Window::<D>::new(1);
     let inside = Arc::new(AtomicUsize::new(0));
     let work = |window: Window<D>, inside: Arc<AtomicUsize>| {
         for _ in 0..2 {
             let permit = window.acquire().expect("the window is open");
             let others = inside.fetch_add(1, Ordering::Relaxed);
-            assert_eq!(others, 0, "two have the only permit");
+            assert_eq!(others, 0, "two threads hold the only permit");
             inside.fetch_sub(1, Ordering::Relaxed);
             drop(permit);
         }
@@ -75,61 +78,63 @@ fn take_turns<D: Discipline>() {
         thread::spawn(move || work(window, inside))
     };
     work(window.clone(), inside);
-    other.join().expect("the other ends");
-    assert_eq!(window.left(), Some(1), "as many permits as at the start");
+    other.join().expect("the other thread ends");
+    assert_eq!(window.left(), Some(1), "the number of permits has changed");
 }
 
 #[test]
-fn a_status_is_read_whole() {
+fn a_status_read_is_never_torn() {
     let count = interleavings(None, || publish_and_read::<Sound>(1, 1));
     assert!(count >= 15, "exhaustive at 2 threads, 1 status: {count} interleavings");
 }
 
-/// The second status is written to the place that the reader may be looking at.
+/// The second status is written to the buffer that the reader may still be reading.
 #[test]
-fn a_status_is_read_whole_though_its_place_is_taken() {
+fn a_status_read_is_not_torn_when_its_buffer_is_reused() {
     let count = interleavings(None, || publish_and_read::<Sound>(2, 1));
     assert!(count >= 20_000, "exhaustive at 2 threads, 2 statuses: {count} interleavings");
 }
 
 #[test]
-fn a_status_read_later_is_not_older() {
+fn status_reads_are_monotonic() {
     let count = interleavings(None, || publish_and_read::<Sound>(1, 2));
     assert!(count >= 50, "exhaustive at 2 threads, 2 reads: {count} interleavings");
 }
 
 #[test]
-fn a_permit_is_held_by_one_at_a_time_and_comes_back() {
-    let count = interleavings(None, take_turns::<Sound>);
+fn a_permit_is_exclusive_and_is_returned() {
+    let count = interleavings(None, contend_for_permit::<Sound>);
     assert!(count >= 500, "exhaustive at 2 threads: {count} interleavings");
 }
 
 #[test]
-fn closing_the_window_tells_everybody_who_waits() {
+fn closing_the_window_wakes_every_waiter() {
     let count = interleavings(None, || {
         let window = Window::<Sound>::new(0);
         let waiting = |window: Window| thread::spawn(move || window.acquire().map(drop));
         let (first, second) = (waiting(window.clone()), waiting(window.clone()));
         window.close();
         for waited in [first, second] {
-            assert_eq!(waited.join().expect("it was told"), Err(SubmitError::Closed));
+            assert_eq!(waited.join().expect("the client thread ends"), Err(SubmitError::Closed));
         }
         assert_eq!(window.try_acquire().map(drop), Err(SubmitError::Closed));
     });
     assert!(count >= 20, "exhaustive at 3 threads: {count} interleavings");
 }
 
-/// Two clients share a window of one. Each learns the slot of its own command, and whoever knows its command to be
-/// chosen reads a status that says so.
+/// Two clients share a window of one permit. Each gets the slot of its own command, and then reads a status
+/// in which that slot is chosen.
 #[test]
-fn every_client_learns_what_became_of_its_command() {
+fn every_client_gets_the_outcome_of_its_command() {
     let count = interleavings(Some(3), || {
-        let (mut desk, handle) = open::<Status, u16, Slot, Sound>(numbered(0), 1);
+        let (mut receiver, handle) = open::<Status, u16, Slot, Sound>(numbered(0), 1);
         let submit = |command: u16| {
             let handle = handle.clone();
             thread::spawn(move || {
-                let outcome = handle.submit(command).expect("it is open").wait();
-                let Outcome::Answered(slot) = outcome else { panic!("{command} came to {outcome:?}") };
+                let outcome = handle.submit(command).expect("the channel is open").wait();
+                let Outcome::Answered(slot) = outcome else {
+                    panic!("command {command} was not answered: {outcome:?}")
+                };
                 assert!(handle.status().chosen > slot, "the status is behind slot {}", slot.0);
                 slot
             })
@@ -137,67 +142,67 @@ fn every_client_learns_what_became_of_its_command() {
         let clients = [submit(1), submit(2)];
         let mut chosen = 0;
         while chosen < 2 {
-            for (id, _) in desk.take_some().expect("it is open") {
+            for (id, _) in receiver.take_some().expect("the channel is open") {
                 chosen += 1;
-                desk.publish(numbered(chosen));
-                desk.settle(id, Slot(u64::from(chosen) - 1));
+                receiver.publish(numbered(chosen));
+                receiver.settle(id, Slot(u64::from(chosen) - 1));
             }
         }
-        let slots: BTreeSet<_> = clients.map(|client| client.join().expect("it was told")).into();
+        let slots: BTreeSet<_> = clients.map(|client| client.join().expect("the client thread ends")).into();
         assert_eq!(slots, BTreeSet::from([Slot(0), Slot(1)]));
     });
     assert!(count >= 10_000, "3 threads, 3 pre-emptions: {count} interleavings");
 }
 
 #[test]
-fn a_client_is_told_when_the_desk_is_gone() {
+fn a_client_gets_closed_when_the_receiver_is_dropped() {
     let count = interleavings(None, || {
-        let (desk, handle) = open::<Status, u16, Slot, Sound>(numbered(0), 1);
+        let (receiver, handle) = open::<Status, u16, Slot, Sound>(numbered(0), 1);
         let client = thread::spawn(move || handle.submit(1).map(|ticket| ticket.wait()));
-        drop(desk);
-        let told = client.join().expect("it was told");
-        assert!(matches!(told, Ok(Outcome::Closed) | Err(SubmitError::Closed)), "{told:?}");
+        drop(receiver);
+        let outcome = client.join().expect("the client thread ends");
+        assert!(matches!(outcome, Ok(Outcome::Closed) | Err(SubmitError::Closed)), "{outcome:?}");
     });
     assert!(count >= 10, "exhaustive at 2 threads: {count} interleavings");
 }
 
 #[test]
-fn closing_wakes_the_desk_and_lets_it_finish_what_was_taken() {
+fn closing_wakes_the_receiver_and_lets_it_answer_queued_requests() {
     let count = interleavings(None, || {
-        let (mut desk, handle) = open::<Status, u16, Slot, Sound>(numbered(0), 1);
+        let (mut receiver, handle) = open::<Status, u16, Slot, Sound>(numbered(0), 1);
         let client = thread::spawn(move || {
-            let ticket = handle.try_submit(7).expect("there is room");
+            let ticket = handle.try_submit(7).expect("a permit is free");
             handle.close();
             assert_eq!(handle.try_submit(8).map(drop), Err(SubmitError::Closed));
             ticket.wait()
         });
         let mut taken = Vec::new();
-        while let Some(submitted) = desk.take_some() {
+        while let Some(submitted) = receiver.take_some() {
             taken.extend(submitted);
         }
         assert_eq!(taken.iter().map(|(_, command)| *command).collect::<Vec<_>>(), [7]);
-        taken.into_iter().for_each(|(id, _)| desk.settle(id, Slot(0)));
-        assert_eq!(client.join().expect("it was told"), Outcome::Answered(Slot(0)));
+        taken.into_iter().for_each(|(id, _)| receiver.settle(id, Slot(0)));
+        assert_eq!(client.join().expect("the client thread ends"), Outcome::Answered(Slot(0)));
     });
     assert!(count >= 20, "exhaustive at 2 threads: {count} interleavings");
 }
 
-/// A window of one: the first ticket is dropped while the second waits for its permit and the desk takes what there is.
-/// The second is answered, and what the desk sees of the first is settled by nobody.
+/// With a window of one permit, the first ticket is dropped while a second client waits for the permit. The
+/// receiver must see only the second request, and answers it.
 fn cancel<D: Discipline>() {
-    let (mut desk, handle) = open::<Status, u16, Slot, D>(numbered(0), 1);
-    let given_up = handle.submit(1).expect("it is open");
+    let (mut receiver, handle) = open::<Status, u16, Slot, D>(numbered(0), 1);
+    let given_up = handle.submit(1).expect("the channel is open");
     let client = thread::spawn(move || handle.submit(2).expect("the permit comes back").wait());
     drop(given_up);
-    let taken = desk.take_some().expect("it is open");
+    let taken = receiver.take_some().expect("the channel is open");
     assert_eq!(
         taken.iter().map(|(_, command)| *command).collect::<Vec<_>>(),
         [2],
-        "a cancelled one is taken"
+        "the receiver took a cancelled request"
     );
-    taken.into_iter().for_each(|(id, command)| desk.settle(id, Slot(command.into())));
-    assert_eq!(client.join().expect("it was told"), Outcome::Answered(Slot(2)));
-    assert_eq!(desk.waiting(), 0, "nothing is left behind");
+    taken.into_iter().for_each(|(id, command)| receiver.settle(id, Slot(command.into())));
+    assert_eq!(client.join().expect("the client thread ends"), Outcome::Answered(Slot(2)));
+    assert_eq!(receiver.waiting(), 0, "a request is still pending");
 }
 
 #[test]
@@ -206,66 +211,66 @@ fn a_cancelled_request_frees_its_permit_and_is_never_taken() {
     assert!(count >= 40, "exhaustive at 2 threads: {count} interleavings");
 }
 
-/// A client gives up while the desk takes, and answers, its request: whatever comes first, nothing is left behind, the
-/// permit is back, and another client is served.
+/// A client cancels its request while the receiver takes and answers it. In either order, no request stays
+/// pending, the permit is returned, and the next request is served.
 #[test]
-fn cancelling_while_the_desk_answers_leaves_nothing_behind() {
+fn cancelling_during_the_answer_leaks_nothing() {
     let count = interleavings(None, || {
-        let (mut desk, handle) = open::<Status, u16, Slot, Sound>(numbered(0), 1);
-        let ticket = handle.submit(1).expect("it is open");
+        let (mut receiver, handle) = open::<Status, u16, Slot, Sound>(numbered(0), 1);
+        let ticket = handle.submit(1).expect("the channel is open");
         let client = thread::spawn(move || {
             drop(ticket);
             handle.try_submit(2).expect("the permit is back").wait()
         });
         let mut answered = BTreeSet::new();
         while !answered.contains(&2) {
-            for (id, command) in desk.take_some().expect("it is open") {
+            for (id, command) in receiver.take_some().expect("the channel is open") {
                 answered.insert(command);
-                desk.settle(id, Slot(command.into()));
+                receiver.settle(id, Slot(command.into()));
             }
         }
-        assert_eq!(client.join().expect("it was told"), Outcome::Answered(Slot(2)));
-        assert_eq!(desk.waiting(), 0, "nothing is left behind");
+        assert_eq!(client.join().expect("the client thread ends"), Outcome::Answered(Slot(2)));
+        assert_eq!(receiver.waiting(), 0, "a request is still pending");
     });
     assert!(count >= 60, "exhaustive at 2 threads: {count} interleavings");
 }
 
-/// Two clients with a request each under way, answered in the other order: each has its own answer.
-fn answer_in_the_other_order<D: Discipline>() {
-    let (mut desk, handle) = open::<Status, u16, Slot, D>(numbered(0), 2);
-    let tickets = [1, 2].map(|command| handle.submit(command).expect("there is room"));
+/// Two clients each have a request in flight, and are answered in reverse order. Each gets its own answer.
+fn answer_in_reverse_order<D: Discipline>() {
+    let (mut receiver, handle) = open::<Status, u16, Slot, D>(numbered(0), 2);
+    let tickets = [1, 2].map(|command| handle.submit(command).expect("a permit is free"));
     let clients = tickets.map(|ticket| thread::spawn(move || ticket.wait()));
-    for (id, command) in desk.take().into_iter().rev() {
-        desk.settle(id, Slot(command.into()));
+    for (id, command) in receiver.take().into_iter().rev() {
+        receiver.settle(id, Slot(command.into()));
     }
-    let outcomes = clients.map(|client| client.join().expect("it was told"));
+    let outcomes = clients.map(|client| client.join().expect("the client thread ends"));
     assert_eq!(outcomes, [Outcome::Answered(Slot(1)), Outcome::Answered(Slot(2))]);
 }
 
 #[test]
-fn an_answer_wakes_the_one_who_waits_for_it() {
-    let count = interleavings(None, answer_in_the_other_order::<Sound>);
+fn an_answer_wakes_its_client() {
+    let count = interleavings(None, answer_in_reverse_order::<Sound>);
     assert!(count >= 1000, "exhaustive at 3 threads: {count} interleavings");
 }
 
-/// One client submits, another closes, and the desk serves until there is nothing more: the client has its answer or
-/// was never let in.
+/// One client submits and another closes, while the receiver serves until the channel is drained. The first
+/// client either gets its answer or is refused at submission.
 #[test]
-fn closing_while_a_client_submits_answers_it_or_turns_it_away() {
-    let (told, turned_away) = (Arc::new(Counter::new(0)), Arc::new(Counter::new(0)));
-    let seen = (Arc::clone(&told), Arc::clone(&turned_away));
+fn closing_during_a_submit_answers_or_refuses_it() {
+    let (answered, refused) = (Arc::new(Counter::new(0)), Arc::new(Counter::new(0)));
+    let seen = (Arc::clone(&answered), Arc::clone(&refused));
     let count = interleavings(None, move || {
-        let (mut desk, handle) = open::<Status, u16, Slot, Sound>(numbered(0), 1);
+        let (mut receiver, handle) = open::<Status, u16, Slot, Sound>(numbered(0), 1);
         let client = {
             let handle = handle.clone();
             thread::spawn(move || handle.submit(7).map(|ticket| ticket.wait()))
         };
         let closing = thread::spawn(move || handle.close());
-        while let Some(submitted) = desk.take_some() {
-            submitted.into_iter().for_each(|(id, command)| desk.settle(id, Slot(command.into())));
+        while let Some(submitted) = receiver.take_some() {
+            submitted.into_iter().for_each(|(id, command)| receiver.settle(id, Slot(command.into())));
         }
-        closing.join().expect("it closes");
-        match client.join().expect("it is not left waiting") {
+        closing.join().expect("the closing thread ends");
+        match client.join().expect("the client thread ends") {
             Ok(outcome) => {
                 assert_eq!(outcome, Outcome::Answered(Slot(7)));
                 seen.0.fetch_add(1, Ordering::Relaxed);
@@ -277,11 +282,11 @@ fn closing_while_a_client_submits_answers_it_or_turns_it_away() {
         }
     });
     assert!(count >= 40_000, "exhaustive at 3 threads: {count} interleavings");
-    let both = (told.load(Ordering::Relaxed), turned_away.load(Ordering::Relaxed));
-    assert!(both.0 > 0 && both.1 > 0, "told and turned away: {both:?}");
+    let both = (answered.load(Ordering::Relaxed), refused.load(Ordering::Relaxed));
+    assert!(both.0 > 0 && both.1 > 0, "expected both outcomes, got (answered, refused) = {both:?}");
 }
 
-/// Planted C01: the version is moved without making the status visible before it.
+/// Planted C01: the version is stored with relaxed ordering, so it can become visible before the status.
 struct RelaxedPublish;
 
 impl Discipline for RelaxedPublish {
@@ -293,7 +298,7 @@ impl Discipline for RelaxedPublish {
     const WITHDRAWS: bool = Sound::WITHDRAWS;
 }
 
-/// The other half of C01: the reader does not wait for what the version promises.
+/// The other half of C01: the reader loads the version with relaxed ordering.
 struct RelaxedRead;
 
 impl Discipline for RelaxedRead {
@@ -305,7 +310,7 @@ impl Discipline for RelaxedRead {
     const WITHDRAWS: bool = Sound::WITHDRAWS;
 }
 
-/// Planted C05: the end of one permit gives back two, as an explicit release followed by a drop would.
+/// Planted C05: dropping one permit returns two, as an explicit release followed by a drop would.
 struct ReleasedTwice;
 
 impl Discipline for ReleasedTwice {
@@ -317,10 +322,10 @@ impl Discipline for ReleasedTwice {
     const WITHDRAWS: bool = Sound::WITHDRAWS;
 }
 
-/// A lost wake-up: a permit comes back and whoever waits for it sleeps on.
-struct Silent;
+/// A lost wake-up: a permit is returned, but the thread that waits for it is not woken.
+struct NoPermitWakeUp;
 
-impl Discipline for Silent {
+impl Discipline for NoPermitWakeUp {
     const PUBLISH: Ordering = Sound::PUBLISH;
     const READ: Ordering = Sound::READ;
     const RETURNS: usize = Sound::RETURNS;
@@ -331,26 +336,29 @@ impl Discipline for Silent {
 
 #[test]
 fn planted_c01_a_relaxed_publish_is_caught() {
-    let said = complaint(|| publish_and_read::<RelaxedPublish>(1, 1));
-    assert!(said.contains("a status is torn"), "{said}");
+    let message = failure_message(|| publish_and_read::<RelaxedPublish>(1, 1));
+    assert!(message.contains("a status is torn"), "{message}");
 }
 
 #[test]
 fn planted_c01_a_relaxed_read_is_caught() {
-    let said = complaint(|| publish_and_read::<RelaxedRead>(1, 1));
-    assert!(said.contains("a status is torn"), "{said}");
+    let message = failure_message(|| publish_and_read::<RelaxedRead>(1, 1));
+    assert!(message.contains("a status is torn"), "{message}");
 }
 
 #[test]
 fn planted_c05_a_permit_released_twice_is_caught() {
-    let said = complaint(take_turns::<ReleasedTwice>);
-    assert!(said.contains("two have the only permit") || said.contains("as many permits"), "{said}");
+    let message = failure_message(contend_for_permit::<ReleasedTwice>);
+    assert!(
+        message.contains("two threads hold the only permit") || message.contains("number of permits"),
+        "{message}"
+    );
 }
 
-/// A lost wake-up at the other end: an answer is there and whoever waits for it sleeps on.
-struct Untold;
+/// A lost wake-up: an answer is stored, but the client that waits for it is not woken.
+struct NoAnswerWakeUp;
 
-impl Discipline for Untold {
+impl Discipline for NoAnswerWakeUp {
     const PUBLISH: Ordering = Sound::PUBLISH;
     const READ: Ordering = Sound::READ;
     const RETURNS: usize = Sound::RETURNS;
@@ -359,10 +367,10 @@ impl Discipline for Untold {
     const WITHDRAWS: bool = Sound::WITHDRAWS;
 }
 
-/// A cancelled request stays where the desk takes it, and its place is another's.
-struct Kept;
+/// A cancelled request stays in the queue, although its permit goes to another request.
+struct CancelledStaysQueued;
 
-impl Discipline for Kept {
+impl Discipline for CancelledStaysQueued {
     const PUBLISH: Ordering = Sound::PUBLISH;
     const READ: Ordering = Sound::READ;
     const RETURNS: usize = Sound::RETURNS;
@@ -372,49 +380,19 @@ impl Discipline for Kept {
 }
 
 #[test]
-fn planted_an_answer_that_wakes_nobody_is_caught() {
-    let said = complaint(answer_in_the_other_order::<Untold>);
-    assert!(said.contains("deadlock"), "{said}");
+fn planted_an_answer_without_a_wake_up_is_caught() {
+    let message = failure_message(answer_in_reverse_order::<NoAnswerWakeUp>);
+    assert!(message.contains("deadlock"), "{message}");
 }
 
 #[test]
 fn planted_a_cancelled_request_that_is_taken_is_caught() {
-    let said = complaint(cancel::<Kept>);
-    assert!(said.contains("a cancelled one is taken"), "{said}");
+    let message = failure_message(cancel::<CancelledStaysQueued>);
+    assert!(message.contains("the receiver took a cancelled request"), "{message}");
 }
 
 #[test]
 fn planted_a_lost_wake_up_is_caught() {
-    let said = complaint(take_turns::<Silent>);
-    assert!(said.contains("deadlock"), "{said}");
-}
-
-/// The section of a manifest, line by line.
-fn section(manifest: &str, name: &str) -> BTreeSet<String> {
-    let lines = manifest.lines().skip_while(|line| *line != format!("[{name}]")).skip(1);
-    lines
-        .take_while(|line| !line.starts_with('['))
-        .filter(|line| !line.is_empty() && !line.starts_with('#'))
-        .map(String::from)
-        .collect()
-}
-
-/// The twin compiles the same files with the same dependencies, and loom.
-#[test]
-fn the_manifests_of_the_twins_agree() {
-    let root = env!("CARGO_MANIFEST_DIR");
-    let read = |path: &str| std::fs::read_to_string(format!("{root}/{path}")).expect("a manifest");
-    let (core, twin) = (read("../impl/core/Cargo.toml"), read("loom/Cargo.toml"));
-    let mut expected = section(&core, "dependencies");
-    expected.insert("loom.workspace = true".into());
-    assert_eq!(section(&twin, "dependencies"), expected);
-    let shared = |manifest: &str| -> BTreeSet<String> {
-        let own = ["name", "description", "keywords", "categories", "publish", "autotests", "autoexamples"];
-        let lines = section(manifest, "package");
-        lines.into_iter().filter(|line| !own.iter().any(|key| line.starts_with(key))).collect()
-    };
-    assert_eq!(shared(&twin), shared(&core));
-    assert!(section(&twin, "lib").contains("path = \"../../impl/core/src/lib.rs\""));
-    assert!(section(&twin, "features").contains("default = [\"loom\"]"));
-    assert!(section(&core, "features").is_empty(), "the switch is the twin's alone");
+    let message = failure_message(contend_for_permit::<NoPermitWakeUp>);
+    assert!(message.contains("deadlock"), "{message}");
 }

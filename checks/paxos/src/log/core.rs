@@ -3,21 +3,21 @@
 use quorate_core::paxos::{Replica, Value};
 use serde::{Deserialize, Serialize};
 
-/// The production core, with small chunks of snapshots.
+/// The production core, with one-byte commands and [`Part`] as its snapshot chunk.
 pub type Core = Replica<u8, Part>;
 
-/// One chunk of a snapshot: the values of every n-th slot. So every chunk differs between two snapshots, and a mixture of
-/// their chunks is noticed.
+/// One chunk of a snapshot: the values of every n-th slot. With this striping, every chunk differs between
+/// two snapshots, so a check notices if their chunks are mixed.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Part(pub Vec<Value<u8>>);
 
 impl Part {
-    /// Chunk `at` of `of` chunks of the state after these values.
+    /// Returns chunk number `at` of a snapshot of `values` that is split into `of` chunks.
     pub fn of(values: &[Value<u8>], at: u32, of: u32) -> Part {
         Part(values.iter().skip(at as usize).step_by(of as usize).cloned().collect())
     }
 
-    /// The values of a snapshot, from all its chunks in order.
+    /// Reassembles the values of a snapshot from all its chunks, in order.
     pub fn join(parts: &[Part]) -> Vec<Value<u8>> {
         let slots = parts.iter().map(|Part(values)| values.len()).sum();
         let value = |slot: usize| parts[slot % parts.len()].0.get(slot / parts.len());

@@ -1,9 +1,10 @@
 //! Dead messages: those that can have no effect on their receiver any more.
 //!
-//! A search drops them, because worlds that differ only in dead messages behave alike. In small scopes the harness derives
-//! by itself which messages are dead. Where the core has too many local states for that, it uses the predicate in this
-//! file, which describes the correct core. The search does not trust it: it tries each dropped message on the core at hand,
-//! in every local state that the core reaches later, and stops using the predicate once a message has an effect.
+//! A search drops dead messages, because worlds that differ only in them behave alike. In small scopes the
+//! harness derives which messages are dead. Where the core has too many local states for that, the harness
+//! uses the predicate in this file, which describes the correct core. The search does not trust the
+//! predicate: it delivers each dropped message to the core under test, in every local state that the core
+//! reaches later, and stops using the predicate once a message has an effect.
 
 use crate::log::core::Part;
 use crate::log::machine::Wrapped;
@@ -20,39 +21,41 @@ pub fn dead(node: &Node<Wrapped>, crashes: u8, envelope: &Envelope<Message<u8, P
 /// Whether `replica` will never react to the message again. It may crash up to `crashes` more times, and `promised` is the
 /// promise on its disk.
 ///
-/// With rejects, a message of a low ballot is answered, so it is never dead.
+/// If `Config::rejects` is on, a message with a low ballot gets a `Reject`, so a low ballot does not make it
+/// dead.
 pub fn is_dead<C: Plain, S: Plain>(
     replica: &Replica<C, S>,
     promised: Ballot,
     crashes: u8,
     message: &Message<C, S>,
 ) -> bool {
-    // A crash erases what is in memory alone, so only the disk is relied on if there may be one.
+    // A crash erases the memory, so only the disk counts while the replica may still crash.
     let is_silent = !replica.config().rejects;
     let outbid = |ballot: &Ballot| is_silent && promised > *ballot;
     let keeps_memory = crashes == 0;
     let heard = replica.promised().max(replica.heard());
     match message {
-        // A ballot belongs to one life of a replica. A replica that no longer campaigns or leads at it never does again.
+        // A ballot belongs to one incarnation. A replica that has stopped campaigning or leading at a ballot
+        // never resumes.
         Message::Promise { ballot, .. } => {
             replica.standing() != ReplicaRole::Candidate || replica.promised() != *ballot
         }
         Message::Accepted { ballot, upto } => {
             replica.standing() != ReplicaRole::Leader
                 || replica.promised() != *ballot
-                // With windows per peer, the message also tells the leader how far the sender is; with a quorum check,
-                // that the sender is alive.
+                // With per-peer windows, the message also reports the sender's progress. With the quorum
+                // check, it shows that the sender is alive.
                 || (!replica.config().quorum_check
                     && replica.config().peer_window == 0
                     && *upto <= replica.chosen())
         }
         Message::Prepare { ballot, .. } | Message::Accept { ballot, .. } => outbid(ballot),
         Message::Commit { ballot, chosen } => {
-            // The leader may be another one than this replica has thought.
-            let is_news =
+            // The message may reveal a leader other than the one that this replica follows.
+            let is_new_leader =
                 [replica.promised(), replica.heard()].contains(ballot) && *ballot != replica.follows();
-            let is_told = *ballot <= heard && *chosen <= replica.chosen() && !is_news;
-            outbid(ballot) || (keeps_memory && is_told)
+            let is_known = *ballot <= heard && *chosen <= replica.chosen() && !is_new_leader;
+            outbid(ballot) || (keeps_memory && is_known)
         }
         Message::Learn { chosen, .. } => keeps_memory && *chosen <= replica.chosen(),
         Message::Snapshot { upto, .. } => keeps_memory && *upto <= replica.chosen(),
@@ -66,7 +69,7 @@ pub fn is_dead<C: Plain, S: Plain>(
         // An admitted replica does not introduce itself again, unless it loses its disk.
         Message::Known { .. } => crashes == 0 && replica.durable().may_vote(),
         Message::Introduce { .. } => false,
-        // The receiver may know more later, and would then send more.
+        // The receiver may learn more slots later, and would then send a longer reply.
         Message::CatchUp { .. } | Message::Fetch { .. } => false,
         Message::Reject { promised: other } => promised >= *other || (keeps_memory && heard >= *other),
     }

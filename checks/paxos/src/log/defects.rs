@@ -1,4 +1,5 @@
-//! Each defect planted around the core, in the smallest scope that catches it, and with one bound lowered, where it escapes.
+//! The checks of the defects planted around the core. Each defect runs in the smallest scope that catches it.
+//! Some also run with one bound lowered, where they escape.
 
 use super::{
     USES, check,
@@ -21,9 +22,9 @@ pub struct Case {
     pub what: &'static str,
     /// The scope's name.
     pub scope: &'static str,
-    /// The length of the shortest run that shows it; `None` if it escapes this scope.
+    /// The length of the shortest counterexample; `None` if the defect escapes this scope.
     pub steps: Option<u32>,
-    /// The check that verifies it.
+    /// The check that the defect is caught, or escapes, as expected.
     pub check: Check,
 }
 
@@ -64,19 +65,20 @@ fn agreement() -> Vec<Case> {
         case!(P03, scopes::duel(), Some(12)).in_tier(Tier::Full),
         case!(P03, scopes::two_ballots(scopes::duel()), None),
         case!(P05, scopes::crash(), Some(4)),
-        // A foretold crash restricts the search. The defect is also caught without that restriction, with one campaign
-        // less.
+        // Choosing the crashing replica in advance (`foretold`) restricts the search. The defect is also
+        // caught without that restriction.
         case!(P05, scopes::at_any_time(scopes::crash()), Some(7)),
         case!(P07, scopes::duel(), Some(3)),
         case!(P09, scopes::duel(), Some(2)),
-        // The first campaign already shows it, so there is no smaller scope to escape.
+        // The first campaign already exposes this defect, so there is no smaller scope for it to escape.
         case!(P11, scopes::duel(), Some(1)),
         case!(P13, scopes::five(), Some(5)),
-        // Of three replicas, a quorum is the leader and one other. Counting that other one twice changes nothing.
+        // With three replicas, a quorum is the leader and one follower. Counting that follower twice changes
+        // nothing.
         case!(P13, scopes::duel(), None).in_tier(Tier::Full),
-        // With three replicas, the defect counts the leader's own vote and a vote of an earlier ballot. At that earlier
-        // ballot its leader had voted too, so the value was chosen there, and every later ballot proposes it. The models
-        // catch this defect.
+        // With three replicas, the defect counts the leader's own vote and a vote from an earlier ballot. The
+        // leader of that earlier ballot had voted too, so the value was already chosen, and every later
+        // ballot proposes it. The model checks catch this defect.
         case!(P15, scopes::duel(), None).in_tier(Tier::Full),
         case!(P17, scopes::holes(), "PX-L2", Some(11)),
         // With one slot there is no hole.
@@ -92,10 +94,10 @@ fn mechanisms() -> Vec<Case> {
     vec![
         case!(P09Observer, scopes::observer(), Some(1)),
         case!(P21, scopes::snapshot(), Some(10)),
-        // The only leader never needs a promise from a replica that has compacted.
+        // A single leader never needs a promise from a replica that has compacted its log.
         case!(P21, scopes::one_leader(scopes::snapshot()), None),
         case!(P23, scopes::reads(), "PX-S17", Some(10)),
-        // A leader that is never replaced answers correctly without asking.
+        // A leader that is never replaced answers reads correctly without a quorum round.
         case!(P23, scopes::one_leader(scopes::reads()), "PX-S17", None),
     ]
 }

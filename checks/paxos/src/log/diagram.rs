@@ -1,4 +1,4 @@
-//! The intervals that the board draws for a run of the core: the times of leaders, and the requests of clients.
+//! The intervals that the explorer draws for a run of the core: leader terms and client requests.
 
 use super::{
     history::{Asked, Model, World, slots},
@@ -8,8 +8,9 @@ use quorate::trace::Mark;
 use quorate_core::paxos::{Notice, ReplicaRole, Request, Response, Value};
 use quorate_machine::{NodeId, RequestId};
 
-/// The intervals that begin or end with `event`. A replica is drawn as a leader as long as it believes to lead. A request
-/// lasts from its arrival until its replica announces that the command is chosen, answers the read, or refuses it.
+/// The intervals that begin or end with `event`. A replica is drawn as a leader as long as it believes that
+/// it leads. A request lasts from its arrival until its replica announces that the command is chosen, answers
+/// the read, or refuses it.
 pub fn marks(model: &Model, before: &World, event: &Event, after: &World) -> Vec<Mark> {
     let Some(node) = event.node() else { return Vec::new() };
     let replica = after.node(node).driver().map(|driver| driver.machine().inner());
@@ -28,7 +29,8 @@ pub fn marks(model: &Model, before: &World, event: &Event, after: &World) -> Vec
                 asked = Some((id, name.clone()));
                 marks.push(Mark::Called { id: name, actor: actor(node), label });
             }
-            // A command is refused in the step in which it arrives, or never; a read at any time.
+            // A command can only be refused in the step in which it arrives. A read can be refused at any
+            // time.
             Observation::Replied { id, response } => {
                 let here = asked.as_ref().filter(|(asked, _)| *asked == id);
                 let name = here.map_or_else(|| read(id), |(_, name)| name.clone());

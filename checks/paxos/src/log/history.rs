@@ -25,7 +25,8 @@ pub type Scope = quorate::world::Scope<Wrapped, History>;
 /// The model of such a world.
 pub type Model = WorldModel<Wrapped, History>;
 
-/// One life of one replica, from a start to the next crash: the replica, and the number of its starts so far.
+/// One incarnation of a replica, from a start to the next crash: the replica's id and its number of starts so
+/// far.
 pub type NodeIncarnation = (NodeId, u8);
 
 /// The observations of a run, as far as claims need them.
@@ -33,9 +34,9 @@ pub type NodeIncarnation = (NodeId, u8);
 pub struct History {
     /// How often each replica has started.
     pub starts: Map<NodeId, u8>,
-    /// The commands that clients handed to a replica.
+    /// The commands that clients submitted to any replica.
     pub submitted: Set<u8>,
-    /// The life that sent the first `Prepare` of each ballot.
+    /// The incarnation that started each ballot.
     pub started: Map<Ballot, NodeIncarnation>,
     /// The votes that ever became durable.
     pub votes: Map<(NodeId, Slot, Ballot), Value<u8>>,
@@ -45,7 +46,8 @@ pub struct History {
     pub learned: Map<(NodeId, Slot), Value<u8>>,
     /// Admitted and lost disks.
     pub disks: Disks,
-    /// Execution, snapshots and client requests, in the scopes with mechanisms beside agreement.
+    /// Execution, snapshots and client requests. Recorded only in the scopes of mechanisms other than
+    /// agreement.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub execution: Option<Execution>,
 }
@@ -55,25 +57,25 @@ pub struct History {
 pub struct Disks {
     /// The epochs of each replica's disks that were admitted in this run.
     pub admitted: Map<NodeId, Set<u64>>,
-    /// The highest promise on the lost disks of each replica, if there was any.
+    /// The highest promise on the lost disks of each replica, if they held one.
     pub lost: Map<NodeId, Ballot>,
 }
 
 impl History {
-    /// The initial history of a scope with mechanisms beside agreement.
+    /// An initial history that also records an [`Execution`].
     pub fn with_execution() -> History {
         History { execution: Some(Execution::default()), ..History::default() }
     }
 
-    /// The current life of `node`.
+    /// The current incarnation of `node`.
     pub fn life(&self, node: NodeId) -> NodeIncarnation {
         (node, self.starts.get(&node).copied().unwrap_or_default())
     }
 
     /// Records that `node` started `ballot`, unless the ballot was started before.
     pub fn start(&mut self, node: NodeId, ballot: Ballot) {
-        let life = self.life(node);
-        self.started.entry(ballot).or_insert(life);
+        let incarnation = self.life(node);
+        self.started.entry(ballot).or_insert(incarnation);
     }
 
     /// The slots that were proposed at `ballot`, in order.
@@ -90,14 +92,14 @@ impl History {
         voters.values().any(|voters| *voters >= QUORUM)
     }
 
-    /// The last ballot that `node` started in its current life.
+    /// The last ballot that `node` started in its current incarnation.
     pub fn own_ballot(&self, node: NodeId) -> Option<Ballot> {
-        let life = self.life(node);
-        self.started.iter().rev().find(|(_, of)| **of == life).map(|(ballot, _)| *ballot)
+        let incarnation = self.life(node);
+        self.started.iter().rev().find(|(_, of)| **of == incarnation).map(|(ballot, _)| *ballot)
     }
 }
 
-/// Values in consecutive slots, each with its slot.
+/// Pairs each of `values` with its slot, counting from `first`.
 pub fn slots<T>(first: Slot, values: &[T]) -> impl Iterator<Item = (Slot, &T)> {
     (first.0..).map(Slot).zip(values)
 }

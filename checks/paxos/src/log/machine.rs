@@ -25,7 +25,7 @@ pub type Observation = quorate::world::Observation<Wrapped>;
 /// The configuration of a core with its layers.
 #[derive(Clone, Debug)]
 pub struct Setup {
-    /// The core's own.
+    /// The configuration of the core.
     pub core: paxos::Config,
     /// The number of chunks of each snapshot; 0 for no snapshots.
     pub chunks: u32,
@@ -40,7 +40,8 @@ impl Setup {
     }
 }
 
-/// The layers around a core: the planted defect next to it, and around both the layer that takes snapshots.
+/// The optional layers around a core. The planted defect is the inner one, and the snapshot layer the outer
+/// one.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct Layers {
     #[serde(skip_serializing_if = "Option::is_none")]

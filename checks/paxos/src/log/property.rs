@@ -1,21 +1,21 @@
-//! The claims on each mechanism of the core that agreement does not need.
+//! The claims on the core's mechanisms other than agreement.
 //!
 //! Agreement itself is claimed by the specification, which the core refines (`refine/`). The specification has no windows,
 //! pre-votes or transfers, so a refinement would accept any behaviour of these that does not break agreement. Each
 //! mechanism therefore has claims of its own here, with the paper that they come from.
 //!
-//! Most of them are claims on steps. The trigger of such a claim is that the mechanism acts, so the number of triggers
-//! says how often it did. A claim uses what can be seen from outside (messages, disks, timers, the history) rather than
-//! the core's own bookkeeping, which may be what is wrong.
+//! Most of them are step claims. Such a claim is triggered when the mechanism acts, so its trigger count says
+//! how often the mechanism acted. A claim uses what can be seen from outside (messages, disks, timers, the
+//! history) rather than the core's own bookkeeping, which could itself be wrong.
 
 mod admission;
 mod answers;
-mod contact;
-mod ends;
 pub mod faults;
 mod hand_over;
-mod kept;
-mod rest;
+mod learned;
+mod liveness;
+mod quiescence;
+mod quorum_check;
 mod sizes;
 mod timers;
 
@@ -29,16 +29,19 @@ use quorate_core::paxos::{Ballot, Config, Message, Notice, Request, Response, Sl
 use quorate_machine::NodeId;
 use quorate_spec::Claims;
 
-type Claiming = fn(&mut Claims<Model>);
+type AddClaims = fn(&mut Claims<Model>);
 
 /// Adds the claims on the mechanisms that are switched on in the model's scope.
 ///
 /// # Panics
 ///
-/// If the scope has timer budgets for single roles.
+/// If the scope has per-role timer budgets.
 pub fn claims(mut model: Model) -> Model {
     let scope = model.scope();
-    assert!(scope.role_timers.is_empty(), "the claims on the log know one budget for each kind of timer");
+    assert!(
+        scope.role_timers.is_empty(),
+        "expected one budget for each kind of timer, found per-role budgets"
+    );
     let executes = keeps_execution(scope);
     let Config { reads, observers, peer_window, pre_vote, heartbeats, quorum_check, .. } = scope.config.core;
     let Config { message_bytes, pin_bytes, .. } = scope.config.core;
@@ -46,30 +49,30 @@ pub fn claims(mut model: Model) -> Model {
     let asks = |wanted: fn(&Request<u8>) -> bool| scope.requests.iter().any(wanted);
     let hands_over = asks(|request| matches!(request, Request::Transfer { .. }));
     let stops = asks(|request| *request == Request::Stop);
-    let tells_disks_apart = (scope.disk)(NodeId(0), 0).epoch > 0;
+    let has_disk_epochs = (scope.disk)(NodeId(0), 0).epoch > 0;
     let (keeps_pins, loses) = (u64::from(pin_bytes) > Config::SLOT, scope.network != NetworkKind::Monotone);
-    let wanted: [(bool, Claiming); 21] = [
-        (rest::is_small(scope) && !executes, rest::progress),
-        (rest::is_small(scope) && executes, rest::answers_at_last),
+    let wanted: [(bool, AddClaims); 21] = [
+        (quiescence::is_small(scope) && !executes, quiescence::progress),
+        (quiescence::is_small(scope) && executes, quiescence::requests_are_answered),
         (executes, answers::owed_by_leaders),
         (heartbeats || reads > 0, timers::rearms),
         (reads > 0, answers::confirms),
-        (tells_disks_apart, admission::admits_one_disk),
+        (has_disk_epochs, admission::admits_one_disk),
         (observers > 0, observes),
         (peer_window > 0, within_window),
-        (pre_vote, asks_first),
-        (quorum_check, contact::checks_quorum),
-        (quorum_check && executes && ends::has_links(scope), ends::around_links),
+        (pre_vote, pre_votes),
+        (quorum_check, quorum_check::checks_quorum),
+        (quorum_check && executes && liveness::has_links(scope), liveness::with_failed_links),
         (message_bytes > 0, sizes::within_weight),
-        (pin_bytes > 0, sizes::keeps_little),
+        (pin_bytes > 0, sizes::pins_within_limit),
         (keeps_pins && has_one_sender, sizes::finishes),
-        (keeps_pins && has_one_sender && loses && executes, ends::of_snapshots),
+        (keeps_pins && has_one_sender && loses && executes, liveness::of_snapshots),
         (hands_over || stops, hand_over::when_done),
         (hands_over, hand_over::gives_up),
         (stops, hand_over::stops_for_good),
-        (loses, turns_away),
+        (loses, back_pressure),
         (scope.crashes > 0 && executes, resumes),
-        (scope.crashes > 0 && scope.config.core.commit_messages, kept::learned),
+        (scope.crashes > 0 && scope.config.core.commit_messages, learned::learned),
     ];
     for (is_wanted, claims) in wanted {
         if is_wanted {
@@ -100,11 +103,11 @@ fn execution(world: &World) -> Option<&Execution> {
 /// never votes.
 fn observes(claims: &mut Claims<Model>) {
     claims
-        .every_step("observes", "an observer learns and teaches, and does nothing else", only_learns)
+        .every_step("observes", "an observer only learns the log and helps others catch up", only_learns)
         .on(observer_learns);
 }
 
-/// The observer at which `event` happens, if it is one.
+/// The node at which `event` happens, if that node is an observer.
 fn observer(model: &Model, event: &Event) -> Option<NodeId> {
     event.node().filter(|node| !model.scope().config.core.members().votes(*node))
 }
@@ -136,8 +139,9 @@ fn only_learns(step: &Step) -> bool {
     observer(step.model, step.event).is_none() || step.seen().iter().all(learner)
 }
 
-/// Flow control: a leader must not send a slow replica proposals without limit. A proposal that is the next one for the
-/// replica may always be sent. Any other must end within `peer_window` slots after the first slot that the replica lacks.
+/// Flow control: a leader must not send a slow replica proposals without limit. The next proposal that the
+/// replica needs may always be sent. Any other must end within `peer_window` slots of the first slot that the
+/// replica lacks.
 fn within_window(claims: &mut Claims<Model>) {
     claims
         .every_step(
@@ -148,7 +152,8 @@ fn within_window(claims: &mut Claims<Model>) {
         .on(proposes);
 }
 
-/// A proposal is sent. Proposals that are held back cannot be the trigger: whether they are is the claim.
+/// The trigger of `window`: a proposal is sent. Holding a proposal back cannot be the trigger, because that
+/// is what the claim checks.
 fn proposes(step: &Step) -> bool {
     let is_accept =
         |seen: &Observation| matches!(seen, Observation::Sent { message: Message::Accept { .. }, .. });
@@ -157,13 +162,14 @@ fn proposes(step: &Step) -> bool {
 
 fn in_window(step: &Step) -> bool {
     let window = u64::from(step.model.scope().config.core.peer_window);
-    // A leader counts from the floor of its ballot. The slots below are chosen, and it does not know who has them.
+    // A leader counts from its ballot's floor. The slots below the floor are chosen, and it does not know
+    // which replicas have them.
     let has = |node: NodeId, floor: Slot| {
         let disk = step.after.node(node).durable();
         let held = (disk.log.offset().max(floor.0)..).map(Slot).find(|slot| disk.entry(*slot).is_none());
-        let taught =
+        let caught_up =
             execution(step.after).and_then(|execution| execution.replica(node)).map(|replica| replica.taught);
-        held.max(taught).unwrap_or(floor)
+        held.max(caught_up).unwrap_or(floor)
     };
     step.seen().iter().all(|seen| match seen {
         Observation::Sent { to, message: Message::Accept { floor, first, values, .. } } => {
@@ -174,13 +180,14 @@ fn in_window(step: &Step) -> bool {
     })
 }
 
-/// Pre-votes: a replica that was cut off and returns must not depose a leader that the others still hear (Ongaro,
-/// *Consensus: Bridging Theory and Practice*, section 9.6). A successor in a transfer may skip them.
-fn asks_first(claims: &mut Claims<Model>) {
+/// Pre-votes: a replica that was cut off and returns must not depose a leader that the others still hear
+/// (Ongaro, *Consensus: Bridging Theory and Practice*, section 9.6). The successor in a leadership transfer
+/// may skip the pre-vote.
+fn pre_votes(claims: &mut Claims<Model>) {
     claims
         .every_step(
             "pre-vote",
-            "a replica campaigns only if a quorum misses a leader, or if its leader asked it to",
+            "a replica campaigns only if a quorum has lost contact with the leader, or in a transfer",
             is_granted,
         )
         .on(campaigns);
@@ -202,18 +209,19 @@ fn is_granted(step: &Step) -> bool {
     let (Some(ballot), Some(execution)) = (started(step), execution(step.after)) else {
         return true;
     };
-    // A replica stops missing a leader when it promises another's ballot. With slow disks the history learns of that
-    // promise late, so there a grant counts whether or not the history says that its sender missed a leader.
+    // A replica has a leader again when it promises another replica's ballot. With asynchronous disks the
+    // history sees that promise late, so there every grant counts, whatever the history says about its
+    // sender.
     let is_late = step.model.scope().persistence == Persistence::Asynchronous;
     let others = execution.granted.get(&ballot);
     let others = others.map_or(0, |granted| granted.values().filter(|misses| is_late || **misses).count());
     others + 1 >= QUORUM || execution.successors.contains(&ballot.node)
 }
 
-/// Back pressure: a client that is told `Full` may ask again without risk, because its request left no trace.
-fn turns_away(claims: &mut Claims<Model>) {
+/// Back pressure: a client that gets `Full` may retry safely, because its request changed nothing.
+fn back_pressure(claims: &mut Claims<Model>) {
     claims
-        .every_step("full", "a request that is refused for lack of room changes nothing", changes_nothing)
+        .every_step("full", "a request that is refused as `Full` changes nothing", changes_nothing)
         .on(is_full);
 }
 

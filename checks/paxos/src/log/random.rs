@@ -15,53 +15,49 @@ use quorate::{
     simulate::Plan,
 };
 
-/// The number and length of the random runs in the wild scope.
+/// The number and length of the random runs in the scope `wild`.
 pub const RANDOM: Plan = Plan { seeds: 0..300, steps: 300 };
 
 /// The number and length of the random runs with every mechanism. There are many, because each mechanism must act in some
 /// of them.
 pub const RANDOM_MECHANISMS: Plan = Plan { seeds: 0..600, steps: 450 };
 
-/// The runs under `--deep`. Their seeds differ from those above.
+/// The number and length of the runs under `--deep`. Their seeds differ from those of the shorter runs.
 pub const LONG: Plan = Plan { seeds: 1_000..6_000, steps: 2_000 };
 
 /// The kinds of events that must each happen in some run.
 pub const EXERCISED: &[&str] =
     &["deliver", "duplicate", "drop", "timer", "request", "sync", "crash", "crash-during"];
 
-/// Claims that no run in the wild scope has to trigger, each with the reason.
+/// Claims that no run in the scope `wild` has to trigger, each with the reason.
 pub const WILD: &[(&str, &str)] = &[
-    ("PX-R5", "rare in runs as short as these; random runs of servers count the no-ops chosen"),
-    (
-        "PX-R7",
-        "rare in runs as short as these; the scope transfer is searched for it, random runs of servers count such leaders",
-    ),
+    ("PX-R5", "rare in such short runs; the random runs of the server count the chosen no-ops"),
+    ("PX-R7", "rare in such short runs; covered by the scope transfer and by the random runs of the server"),
     ("read-index", "this scope has no reads; wild-mechanisms has them"),
     ("PX-S20", "this scope has no reads; wild-mechanisms has them"),
 ];
 
-/// The same for the runs with every mechanism.
+/// Claims that no run in the scope `wild-mechanisms` has to trigger, each with the reason.
 pub const WILD_MECHANISMS: &[(&str, &str)] = &[
-    ("PX-R5", "rare in runs as short as these; random runs of servers count the no-ops chosen"),
+    ("PX-R5", "rare in such short runs; the random runs of the server count the chosen no-ops"),
     (
         "PX-R7",
-        "in one run of 200 a leader that stepped down leads again; the scope transfer is searched for it, random runs of \
-         servers count such leaders",
+        "a deposed leader leads again in one run of 200; covered by the scope transfer and by the server's random runs",
     ),
-    ("gives-up", "in one run of 500 a transfer waits so long; the scope transfer is searched for it"),
+    ("gives-up", "a transfer times out in only one run of 500; covered by the scope transfer"),
 ];
 
 /// Adds the random runs and the lockstep check.
 #[inline]
 pub fn register(registry: &mut Registry) {
-    let says = "everything at once: crashes between outputs, loss, duplication, bytes, batches";
+    let says = "crashes (also between two effects), message loss and duplication, batches, encoded messages";
     registry.add(random(scopes::wild(), RANDOM).untested(WILD).scope("wild", says).in_tier(Tier::Full));
-    let says = "as wild, more runs and longer ones";
+    let says = "more and longer runs with crashes, message loss and duplication, and batches";
     registry.add(random(scopes::wild(), LONG).untested(WILD).scope("wild-for-long", says).deep());
-    let says = "as wild, with snapshots, an observer, reads, pre-votes, transfers, a stop and windows";
+    let says = "crashes and message faults, with snapshots, an observer, reads, pre-votes, transfers, a stop and flow control";
     let random = mechanisms(scopes::wild_mechanisms(1), RANDOM_MECHANISMS);
     registry.add(random.untested(WILD_MECHANISMS).scope("wild-mechanisms", says).in_tier(Tier::Full));
-    let says = "as wild-mechanisms, more runs and longer ones";
+    let says = "more and longer runs with crashes, message faults and every mechanism";
     let long = mechanisms(scopes::wild_mechanisms(6), LONG);
     registry.add(long.untested(WILD_MECHANISMS).scope("wild-mechanisms-for-long", says).deep());
     registry.add(following());
@@ -116,7 +112,7 @@ pub fn mechanisms(scope: Scope, plan: Plan) -> Sampling<Refining> {
     sampling(refining_by(scope, mapping), plan).triggered(MECHANISMS)
 }
 
-/// The core in lockstep with walks of its specification.
+/// The lockstep test: the core follows random walks of its specification.
 #[inline]
 pub fn following() -> Check {
     LockstepTest::new(PROTOCOL, "core", refining(scopes::persistent_holes()))

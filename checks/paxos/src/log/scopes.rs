@@ -1,10 +1,11 @@
 //! The named scopes in which the production core is searched completely.
 //!
-//! Each is the smallest in which its planted defects are caught. The table in `defects.rs` says which scope kills which
-//! defect, and which defects escape if one bound is lowered.
+//! Each is the smallest scope that catches its planted defects. The table in `defects.rs` says which scope
+//! catches which defect, and which defects escape if one bound is lowered.
 
 mod disks;
 mod mechanisms;
+mod properties;
 
 pub use disks::*;
 pub use mechanisms::*;
@@ -15,6 +16,7 @@ use super::{
     machine::Setup,
     planted::{Defect, Known},
 };
+use properties::*;
 use quorate::world::{NetworkKind, Persistence, Postcard};
 use quorate_core::paxos::{Config, Message, Request, Slot, TimerKind, Value};
 use quorate_flat::{Map, Set};
@@ -27,8 +29,8 @@ fn slots<const SLOTS: u64>(world: &World) -> bool {
     world.ghost().proposed.keys().all(|(_, slot)| *slot < Slot(SLOTS))
 }
 
-/// Clients that submit a command again and again until it is proposed, and at the same time the next one. They have
-/// `COMMANDS` commands in all.
+/// Clients that resubmit each of `COMMANDS` commands until it is proposed. Two commands are on offer at a
+/// time.
 fn persistent<const COMMANDS: u8>(world: &World, requests: &mut Vec<Request<u8>>) {
     let proposed = world.ghost().proposed.values().filter_map(|value| match value {
         Value::Command(command) => Some(*command),
@@ -48,7 +50,7 @@ fn scope(name: &'static str, window: u32, campaigns: u8, commands: u8) -> Scope 
     scope
 }
 
-/// A short name of a request.
+/// A short label for a request.
 pub fn ask<C: std::fmt::Display>(request: &Request<C>) -> String {
     match request {
         Request::Submit(command) => format!("submit {command}"),
@@ -58,8 +60,8 @@ pub fn ask<C: std::fmt::Display>(request: &Request<C>) -> String {
     }
 }
 
-/// A short name of a message: its kind, with its ballot or slot. A promise also tells the ballots of the votes that it
-/// reports.
+/// A short label for a message: its kind, with its ballot or slot. The label of a promise also lists the
+/// ballots of the votes that it reports.
 pub fn call<C, S>(message: &Message<C, S>) -> String {
     match message {
         Message::Prepare { ballot, .. } => format!("Prepare {ballot}"),
@@ -93,7 +95,7 @@ pub fn holes() -> Scope {
     Scope { bound: Some(("2 slots", slots::<2>)), dead: Some(dead), ..scope("holes", 2, 2, 2) }
 }
 
-/// As [`holes`], for random walks: a client that is refused asks again.
+/// Like [`holes`], but a client retries a refused command. For random walks.
 pub fn persistent_holes() -> Scope {
     Scope { requests: Vec::new(), clients: Some((16, persistent::<2>)), ..holes() }
 }
@@ -113,14 +115,14 @@ pub fn two_slots() -> Scope {
     scope
 }
 
-/// As [`gap`], with messages of one command: a replica learns missing slots in several messages.
+/// Like [`gap`], but a message holds one command, so a replica needs several messages to catch up.
 pub fn catch_up() -> Scope {
     let mut scope: Scope = Scope { name: "catch-up", ..gap() };
     scope.config.core.message_bytes = 1;
     scope
 }
 
-/// As [`three_commands`], with messages of one command: a promise takes several messages.
+/// Like [`three_commands`], but a message holds one command, so a promise takes several messages.
 pub fn parts() -> Scope {
     let mut scope: Scope = Scope { name: "parts", ..three_commands() };
     scope.config.core.message_bytes = 1;
@@ -137,7 +139,7 @@ pub fn duel() -> Scope {
     Scope { bound: Some(("1 slot", slots::<1>)), ..scope("duel", 1, 3, 2) }
 }
 
-/// One slot, two campaigns, one crash that loses any suffix of what was not synced.
+/// One slot, two campaigns, and one crash that loses any suffix of the unsynced writes.
 pub fn crash() -> Scope {
     Scope {
         bound: Some(("1 slot", slots::<1>)),
@@ -158,10 +160,10 @@ fn one_crashes(world: &World) -> bool {
         && world.ghost().started.keys().all(|ballot| ballot.node != NodeId(1))
 }
 
-/// One slot, two leaders, of which the first crashes before its own vote is on disk. The second announces what is chosen, and
-/// the third replica learns it while a proposal of the first is still on the way.
+/// One slot and two leaders. The first leader crashes before its own vote is on disk. The second announces
+/// what is chosen, and the third replica learns it while a proposal of the first is still in flight.
 pub fn late_vote() -> Scope {
-    let words = "1 slot, replica 0 alone may crash, replica 1 leads nobody";
+    let words = "1 slot, only replica 0 may crash, replica 1 never campaigns";
     let mut scope = Scope { name: "late-vote", bound: Some((words, one_crashes)), ..crash() };
     scope.config.core.commit_messages = true;
     scope
@@ -176,9 +178,9 @@ pub fn five() -> Scope {
     scope
 }
 
-/// Everything at once, for random runs: twelve campaigns, four crashes (also between two effects of one step), a network
-/// that loses, duplicates and reorders, rejects, heartbeats, resending and batches. Messages and records of the log are
-/// encoded and decoded.
+/// All faults at once, for random runs: twelve campaigns, four crashes (also between two effects of one
+/// step), and a network that loses, duplicates and reorders. Rejects, heartbeats, resending and batches are
+/// on. Messages and log records are encoded and decoded.
 pub fn wild() -> Scope {
     let config = Config {
         window: 4,
@@ -207,95 +209,31 @@ pub fn wild() -> Scope {
 pub struct Named {
     /// The scope.
     pub scope: Scope,
-    /// Its purpose, in a few words.
+    /// A short description of the scope, shown to users.
     pub says: &'static str,
-    /// The properties that it reports. A violation of another one is reported, too.
+    /// The properties that the scope reports. A violation of any other property is reported too.
     pub properties: &'static [&'static str],
 }
-
-const SAFETY: [&str; 9] =
-    ["refines", "PX-S1", "PX-S2", "PX-S3", "PX-S6", "PX-S10", "PX-R1", "PX-R2", "PX-R3"];
-const WITH_NOOP: [&str; 10] =
-    ["refines", "PX-S1", "PX-S2", "PX-S3", "PX-S6", "PX-S10", "PX-R1", "PX-R2", "PX-R3", "PX-R5"];
-const WITH_HOLES: [&str; 11] =
-    ["refines", "PX-S1", "PX-S2", "PX-S3", "PX-S6", "PX-S10", "PX-L2", "PX-R1", "PX-R2", "PX-R3", "PX-R5"];
-const IN_PARTS: [&str; 12] = [
-    "refines", "PX-S1", "PX-S2", "PX-S3", "PX-S6", "PX-S10", "PX-S22", "PX-L2", "PX-R1", "PX-R2", "PX-R3",
-    "PX-R5",
-];
-const LESSONS: [&str; 7] = ["refines", "PX-S1", "PX-S2", "PX-S3", "PX-S6", "PX-S22", "PX-R1"];
-const ONE_LEADER: [&str; 6] = ["refines", "PX-S1", "PX-S2", "PX-S3", "PX-S6", "PX-R1"];
-
-const DISKS: [&str; 13] = [
-    "refines",
-    "PX-S1",
-    "PX-S2",
-    "PX-S3",
-    "PX-S6",
-    "PX-S10",
-    "PX-S23",
-    "non-voter",
-    "admitted",
-    "refused",
-    "PX-R1",
-    "PX-R2",
-    "PX-R3",
-];
-const DISKS_OF_ONE_LEADER: [&str; 10] =
-    ["refines", "PX-S1", "PX-S2", "PX-S3", "PX-S6", "PX-S23", "non-voter", "admitted", "refused", "PX-R1"];
-
-const WITH_CRASH: [&str; 11] = [
-    "refines",
-    "PX-S1",
-    "PX-S2",
-    "PX-S3",
-    "PX-S6",
-    "PX-S10",
-    "PX-R1",
-    "PX-R2",
-    "PX-R3",
-    "restarted-leads",
-    "suffix-lost",
-];
-
-const LATE_VOTE: [&str; 12] = [
-    "refines",
-    "keeps-learned",
-    "PX-S1",
-    "PX-S2",
-    "PX-S3",
-    "PX-S6",
-    "PX-S10",
-    "PX-R1",
-    "PX-R2",
-    "PX-R3",
-    "restarted-leads",
-    "suffix-lost",
-];
 
 /// Every scope in which the core is searched completely.
 pub fn all() -> Vec<Named> {
     Full.select(tiered())
 }
 
-/// As [`all`], each with its tier.
+/// The scopes of [`all`], each with its tier.
 pub fn tiered() -> Vec<(Tier, Named)> {
     let named = |scope: Scope, says, properties| Named { scope, says, properties };
     vec![
         (Full, named(duel(), "three ballots for one slot", &SAFETY)),
         (
             Full,
-            named(
-                crash(),
-                "two campaigns for one slot, and a crash that loses what was not synced",
-                &WITH_CRASH,
-            ),
+            named(crash(), "two campaigns for one slot, and a crash that loses unsynced writes", &WITH_CRASH),
         ),
         (
             Full,
             named(
                 late_vote(),
-                "a value is learned while an older proposal for its slot is still on the way",
+                "a value is learned while an older proposal for its slot is still in flight",
                 &LATE_VOTE,
             ),
         ),
@@ -304,23 +242,26 @@ pub fn tiered() -> Vec<(Tier, Named)> {
             Full,
             named(
                 three_commands(),
-                "a leader change, with another command to propose in each slot",
+                "a leader change, where the new leader has a different command for each slot",
                 &WITH_HOLES,
             ),
         ),
-        (Full, named(parts(), "a promise in several messages, as each message holds one command", &IN_PARTS)),
+        (Full, named(parts(), "a promise split over several messages of one command each", &IN_PARTS)),
         (
             Quick,
-            named(catch_up(), "learning by several messages, as each message holds one command", &LESSONS),
+            named(catch_up(), "a replica catches up through several messages of one command each", &CATCH_UP),
         ),
-        (Quick, named(gap(), "acknowledgements and learning over a gap", &ONE_LEADER)),
+        (
+            Quick,
+            named(gap(), "a replica misses a slot, then acknowledges and learns later ones", &ONE_LEADER),
+        ),
         (Quick, named(five(), "a quorum of three among five", &ONE_LEADER)),
         (Quick, named(lost_disk(), "a replica that lost its disk is refused while two others lead", &DISKS)),
         (
             Quick,
             named(
                 lost_record(),
-                "a replica that knows another's disk still knows it after a crash",
+                "a replica's record of another replica's disk survives a crash",
                 &DISKS_OF_ONE_LEADER,
             ),
         ),
@@ -335,7 +276,7 @@ pub fn tiered() -> Vec<(Tier, Named)> {
     ]
 }
 
-/// Larger scopes, for `--deep`. Their searches may be cut by a limit, and then say so.
+/// Larger scopes, for `--deep`. A limit may cut their searches short, which the result then says.
 pub fn deep() -> Vec<Named> {
     let named = |mut scope: Scope, name, says, properties| {
         scope.name = name;
@@ -346,7 +287,12 @@ pub fn deep() -> Vec<Named> {
     let twice = Scope { crashes: 2, ..crash() };
     vec![
         named(two_slots(), "two-slots", "two leaders fill two slots and announce what is chosen", &WITH_NOOP),
-        named(crash(), "crash-of-3-ballots", "as crash, with three campaigns", &WITH_CRASH),
+        named(
+            crash(),
+            "crash-of-3-ballots",
+            "three campaigns for one slot, and a crash that loses unsynced writes",
+            &WITH_CRASH,
+        ),
         named(campaigns(duel(), 4), "duel-of-4-ballots", "four ballots for one slot", &SAFETY),
         named(
             campaigns(holes(), 3),
@@ -357,11 +303,21 @@ pub fn deep() -> Vec<Named> {
         named(
             free,
             "crash-at-any-time",
-            "as crash-of-3-ballots, without the restriction to foretold crashes",
+            "three campaigns for one slot, and a crash of any replica, not chosen in advance",
             &WITH_CRASH,
         ),
-        named(twice, "two-crashes", "as crash-of-3-ballots, with two crashes", &WITH_CRASH),
-        named(campaigns(new_disks(), 2), "new-disks-of-2-ballots", "as new-disks, with two leaders", &DISKS),
+        named(
+            twice,
+            "two-crashes",
+            "three campaigns for one slot, and two crashes that lose unsynced writes",
+            &WITH_CRASH,
+        ),
+        named(
+            campaigns(new_disks(), 2),
+            "new-disks-of-2-ballots",
+            "new replicas admit each other, one may lose its disk, and two campaign",
+            &DISKS,
+        ),
         named_mechanism(polite_quorum_check()),
     ]
 }
@@ -373,17 +329,17 @@ pub fn planted(defect: &'static dyn Defect, mut scope: Scope) -> Scope {
     scope
 }
 
-/// One bound lower: one campaign fewer.
+/// Limits `scope` to two campaigns.
 pub fn two_ballots(scope: Scope) -> Scope {
     Scope { name: "duel-of-2-ballots", ..campaigns(scope, 2) }
 }
 
-/// One campaign less, and crashes that are not foretold.
+/// Limits `scope` to two campaigns, and lets any replica crash instead of one chosen in advance.
 pub fn at_any_time(scope: Scope) -> Scope {
     Scope { name: "crash-of-2-ballots", foretold: false, ..campaigns(scope, 2) }
 }
 
-/// One bound lower: one leader.
+/// Limits `scope` to one campaign, and so to one leader.
 pub fn one_leader(scope: Scope) -> Scope {
     Scope { name: "one-leader", ..campaigns(scope, 1) }
 }

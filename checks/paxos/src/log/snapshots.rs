@@ -17,7 +17,7 @@ type Below<'a> = dyn FnMut(&mut Core, Input<Core>, &mut Effects<Core>) + 'a;
 pub struct Snapshots {
     /// The number of chunks of each snapshot.
     chunks: u32,
-    /// The values of all slots so far: the state.
+    /// The state: the values of all slots so far.
     values: Vec<Value<u8>>,
 }
 
@@ -27,7 +27,7 @@ fn restored(durable: &Durable<u8, Part>) -> Vec<Value<u8>> {
 }
 
 impl Snapshots {
-    /// The layer as it starts from this disk.
+    /// Recovers the layer from `durable`.
     pub(super) fn recover(chunks: u32, durable: &Durable<u8, Part>) -> Snapshots {
         Snapshots { chunks, values: restored(durable) }
     }
@@ -71,7 +71,12 @@ impl Snapshots {
     /// If the slots that the replica has announced are not exactly those that it knows to be chosen.
     pub(super) fn check_invariants(&self, core: &Core) {
         let (executed, chosen) = (self.executed(), core.chosen());
-        assert_eq!(executed, chosen, "replica {} has announced {executed} slots", core.id());
+        assert_eq!(
+            executed,
+            chosen,
+            "replica {} has announced {executed} slots, expected {chosen}",
+            core.id()
+        );
     }
 
     fn executed(&self) -> Slot {
@@ -89,7 +94,8 @@ impl Snapshots {
         }
     }
 
-    /// Captures the next chunk: the one after the chunks of the same state that are on disk.
+    /// Captures the next chunk of the current state, continuing after any chunks of it that are already on
+    /// disk.
     fn capture(&self, core: &mut Core, effects: &mut Effects<Core>) {
         let upto = self.executed();
         let partial = core.durable().partial.as_ref().filter(|partial| partial.upto == upto);

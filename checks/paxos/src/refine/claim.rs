@@ -49,8 +49,8 @@ pub fn executing(scope: &Scope, mapping: RefinesLog) -> RefinesLog {
     mapping.executing(scope.config.core.observers, snapshots, reads)
 }
 
-/// The form of recorded runs: with the intervals of leaders and requests, and with the state of the specification beside
-/// each state of the world.
+/// How runs are recorded: with the intervals of leaders and requests, and with the specification's state
+/// beside each state of the world.
 pub fn form() -> Form<Refining> {
     Form::serde().marked(marks).beside_specification()
 }

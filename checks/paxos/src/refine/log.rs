@@ -1,10 +1,11 @@
 //! The mapping by which the production core refines Paxos over slots (`quorate_model::paxos::log`).
 //!
-//! Every state of a world is mapped to a state of the model (`abstraction`), and every observation to the actions of the
-//! model that it stands for (`witness`). `ghost` is the history that is kept beside the world. The claim `refines` says that these actions are possible in the model and lead to
-//! the mapped state. Then every run of the core is a run of the model, and the model's safety claims hold for the core too; those about states are
-//! evaluated as well (`refine/lifted.rs` of the harness)
-//! (Abadi and Lamport, *The existence of refinement mappings*, 1991).
+//! Every state of a world is mapped to a state of the model (`abstraction`), and every observation to the
+//! actions of the model that it stands for (`witness`). `ghost` is the history that is kept beside the world.
+//! The claim `refines` says that these actions are possible in the model and lead to the mapped state. Then
+//! every run of the core is a run of the model, and the model's safety claims hold for the core too (Abadi
+//! and Lamport, *The existence of refinement mappings*, 1991). The harness also evaluates the model's state
+//! claims directly, in its `refine/lifted.rs`.
 //!
 //! | core | model |
 //! |---|---|
@@ -18,11 +19,11 @@
 //!
 //! The message `Accept` is phase 2a, the model's `Propose`. The model's action `Accept` is phase 2b, a vote.
 //!
-//! Heartbeats, hints, catching up, flow control, elections and transfers of leadership are no steps of the model.
+//! Heartbeats, hints, catch-up, flow control, elections and leadership transfers are not steps of the model.
 //!
-//! The ballot (round, replica, incarnation) becomes one small number. The order of ballots stays the same: with three replicas
-//! and no crash, 2.1.1 is 5. Where a step is refused because a guard does not hold, the guard is in `Log::apply`
-//! (`model/src/paxos/log/step.rs`).
+//! A ballot (round, replica, incarnation) is mapped to one small number, preserving order: with three
+//! replicas and no crash, 2.1.1 is 5. If the model refuses a step because a guard does not hold, look for the
+//! guard in `Log::apply` (`model/src/paxos/log/step.rs`).
 
 mod execution;
 
@@ -54,8 +55,8 @@ pub struct RefinesLog {
 #[derive(Clone, Copy, Debug)]
 struct Numbering {
     replicas: u64,
-    /// The greatest number of lives of one replica in the scope.
-    lives: u64,
+    /// The maximum number of incarnations of one replica in the scope.
+    incarnations: u64,
 }
 
 impl Numbering {
@@ -63,9 +64,13 @@ impl Numbering {
         if ballot == core::Ballot::ZERO {
             return Ballot::NONE;
         }
-        let (node, life) = (u64::from(ballot.node.0), u64::from(ballot.incarnation));
-        assert!(life <= self.lives, "ballot {ballot}: a replica has at most {} lives here", self.lives);
-        Ballot(((ballot.round - 1) * self.replicas + node) * self.lives + life)
+        let (node, incarnation) = (u64::from(ballot.node.0), u64::from(ballot.incarnation));
+        assert!(
+            incarnation <= self.incarnations,
+            "ballot {ballot}: expected at most {} incarnations of a replica",
+            self.incarnations
+        );
+        Ballot(((ballot.round - 1) * self.replicas + node) * self.incarnations + incarnation)
     }
 }
 
@@ -76,7 +81,7 @@ impl RefinesLog {
     /// # Panics
     /// If there are 256 replicas or more.
     pub fn new(replicas: u16, crashes: u8) -> Self {
-        let numbering = Numbering { replicas: u64::from(replicas), lives: u64::from(crashes) + 1 };
+        let numbering = Numbering { replicas: u64::from(replicas), incarnations: u64::from(crashes) + 1 };
         let replicas = u8::try_from(replicas).expect("a scope has fewer than 256 replicas");
         let quorum = replicas / 2 + 1;
         let log = Log {
@@ -87,7 +92,7 @@ impl RefinesLog {
             submitted_at_start: false,
             commands: 2,
             // Two rounds. Only random walks of the specification need this bound; refinement checks single steps.
-            ballots: 2 * numbering.replicas * numbering.lives,
+            ballots: 2 * numbering.replicas * numbering.incarnations,
             ..Log::two_slots()
         };
         RefinesLog { log, numbering, waived: Vec::new() }
@@ -109,7 +114,7 @@ impl RefinesLog {
             observers,
             snapshots,
             reads: small(reads),
-            restarts: u8::from(self.numbering.lives > 1),
+            restarts: u8::from(self.numbering.incarnations > 1),
             ..self.log
         };
         self
@@ -197,13 +202,13 @@ impl Refines for RefinesLog {
         let ballot = |number: &core::Ballot| numbering.ballot(*number);
         let mut state = State::new(self.log.acceptors, self.log.learners);
         state.submitted.clone_from(&ghost.submitted);
-        state.owner = ghost.started.iter().map(|(at, life)| (ballot(at), incarnation(*life))).collect();
+        state.owner = ghost.started.iter().map(|(at, owner)| (ballot(at), incarnation(*owner))).collect();
         state.proposed =
-            ghost.proposed.iter().map(|((at, place), v)| ((ballot(at), slot(*place)), value(v))).collect();
+            ghost.proposed.iter().map(|((at, index), v)| ((ballot(at), slot(*index)), value(v))).collect();
         for (node, disk) in (0..u16::from(self.log.acceptors)).map(NodeId).zip(disks) {
             let at = usize::from(node.0);
-            // The promises and votes on a lost disk still count, because others may have acted on them. Until its new
-            // disk is admitted, the replica adds no others.
+            // The promises and votes on a lost disk still count, because other replicas may have acted on
+            // them. The replica adds no new ones until its new disk is admitted.
             (state.promised[at], state.votes[at]) = match ghost.disks.lost.get(&node) {
                 Some(promised) if !disk.may_vote() => (ballot(promised), all_votes(numbering, node, ghost)),
                 _ => (ballot(&disk.promised), votes(numbering, node, disk, ghost)),
@@ -230,8 +235,8 @@ impl Refines for RefinesLog {
             Observation::Sent { message, .. } => self.numbering.sent(at, message, ghost, walk),
             Observation::Durable(write) => self.numbering.durable(at, write, ghost, walk),
             Observation::Published(Notice::Chosen { first, values }) if ghost.execution.is_none() => {
-                for (place, chosen) in slots(*first, values) {
-                    learn(at, slot(place), value(chosen), walk);
+                for (index, chosen) in slots(*first, values) {
+                    learn(at, slot(index), value(chosen), walk);
                 }
             }
             Observation::Requested {
@@ -254,8 +259,8 @@ impl Refines for RefinesLog {
         }
     }
 
-    /// The owner of a ballot makes no difference to later steps, and a walk of the model always names the same one. So two
-    /// `Prepare` of one ballot count as the same action.
+    /// Two `Prepare` actions of one ballot count as the same, whatever their owners. The owner makes no
+    /// difference to later steps, and a walk of the model always uses the same one.
     fn same(&self, wanted: &Action, named: &Action) -> bool {
         match (wanted, named) {
             (Action::Prepare { ballot: wanted, .. }, Action::Prepare { ballot: named, .. }) => {
@@ -275,12 +280,13 @@ impl Numbering {
         match message {
             Message::Prepare { ballot: number, .. } => self.prepare(at, *number, ghost, walk),
             Message::Accept { ballot: number, first, values, .. } => {
-                for (place, proposed) in slots(*first, values) {
-                    propose(self.ballot(*number), slot(place), value(proposed), walk);
+                for (index, proposed) in slots(*first, values) {
+                    propose(self.ballot(*number), slot(index), value(proposed), walk);
                 }
             }
-            // A promise or an acceptance takes place when it becomes durable, so the message about it is a stutter. So are
-            // hints, requests for chosen values, and the chosen values: their receiver learns when it announces them.
+            // A promise or an acceptance takes effect when it becomes durable, so the message about it is a
+            // stutter. So are hints and catch-up messages: their receiver learns a value only when it
+            // announces it.
             Message::Promise { .. }
             | Message::Reject { .. }
             | Message::Accepted { .. }
@@ -312,8 +318,8 @@ impl Numbering {
                 }
             }
             Write::Accept { ballot: number, first, values } => {
-                for (place, proposed) in slots(*first, values) {
-                    let (acceptor, ballot, slot) = (acceptor(at), self.ballot(*number), slot(place));
+                for (index, proposed) in slots(*first, values) {
+                    let (acceptor, ballot, slot) = (acceptor(at), self.ballot(*number), slot(index));
                     // The leader votes at once, even if it holds the proposal back because the windows of the others are
                     // full.
                     if number.node == at {
@@ -337,7 +343,8 @@ impl Numbering {
         }
     }
 
-    /// Starting a ballot again is a stutter for the life that started it. For any other life the model refuses it.
+    /// Starting a ballot again is a stutter for the incarnation that owns it. The model refuses it for any
+    /// other.
     fn prepare(self, at: NodeId, number: core::Ballot, ghost: &History, walk: &mut Walk<'_, Log>) {
         let (ballot, owner) = (self.ballot(number), incarnation(ghost.life(at)));
         if walk.state().owner.get(&ballot) != Some(&owner) {

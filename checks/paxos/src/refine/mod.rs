@@ -3,7 +3,7 @@
 //! | file | what refines what |
 //! |---|---|
 //! | `log.rs`, `log/execution.rs` | the bare core refines Paxos over slots |
-//! | `claim.rs` | that claim, for any scope of the core |
+//! | `claim.rs` | the refinement claim of the bare core, for any scope |
 //! | `agreed/` | the server refines the agreed log; what it shares with the harness's sequencer is in `checks/models` |
 
 pub mod agreed;

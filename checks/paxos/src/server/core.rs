@@ -1,4 +1,4 @@
-//! The production server of a state machine `A`: by default, a ledger with one-word commands.
+//! The production server of a state machine `A`: by default, a ledger with `u32` commands.
 
 use quorate::linear::Ledger;
 use quorate_core::paxos::{
@@ -12,7 +12,7 @@ pub type Core<A = Ledger> = Server<A>;
 
 /// A command in the log.
 pub(super) type Command<A = Ledger> = paxos::server::Command<<A as Replicated>::Command>;
-/// A part of a snapshot.
+/// A chunk of a snapshot.
 pub type Chunk<A = Ledger> = ServerChunk<<A as Replicated>::Output, <A as Replicated>::Chunk>;
 /// A message between servers.
 pub type Message<A = Ledger> = paxos::Message<Command<A>, Chunk<A>>;
@@ -25,7 +25,7 @@ pub type Asked<A = Ledger> = Request<<A as Replicated>::Command, <A as Replicate
 /// A response to a client.
 pub type Answer<A = Ledger> = Response<<A as Replicated>::Output, <A as Replicated>::Answer>;
 
-/// A request in words: `add 5 for client 0`.
+/// A label for a request, such as `add 5 for client 0`.
 pub fn ask(request: &Asked) -> String {
     match request {
         Request::Execute { stamp, command } => format!("add {command} for client {}", stamp.client.0),

@@ -1,4 +1,4 @@
-//! The intervals that the board draws for a run of servers: the times of leaders, and the operations of clients.
+//! The intervals that the explorer draws for a run of servers: leader terms and client operations.
 
 use super::{
     core::{Answer, ask},
@@ -9,8 +9,9 @@ use quorate::trace::Mark;
 use quorate_core::paxos::{ReplicaRole, server::Response};
 use quorate_machine::NodeId;
 
-/// The intervals that begin or end with `event`. A server is drawn as a leader as long as it believes to lead. An operation
-/// lasts from its arrival until its response. It stays open if the server that was asked crashes.
+/// The intervals that begin or end with `event`. A server is drawn as a leader as long as it believes that it
+/// leads. An operation lasts from its arrival until its response. It stays open if the server that received
+/// it crashes.
 pub fn marks(model: &Model, before: &World, event: &Event, after: &World) -> Vec<Mark> {
     let Some(node) = event.node() else { return Vec::new() };
     let replica = after.node(node).driver().map(|driver| driver.machine().inner().replica());

@@ -51,42 +51,42 @@ enum About<Q> {
     Other,
 }
 
-/// The recent past of one server.
+/// What the history tracks about one server.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize)]
-struct Life {
-    /// Whether it leads, as far as it has announced.
+struct ServerRecord {
+    /// Whether the last role that it announced is leader.
     leads: bool,
     /// Whether it has led before, and stepped down or crashed.
     led: bool,
     /// Whether it has restarted and written no chunk of a snapshot since.
     fresh: bool,
-    /// Whether it has started before.
+    /// Whether it has started before, so that its next start is a restart.
     again: bool,
 }
 
-/// The greatest number of servers in a scope.
-const MOST: usize = 8;
+/// The maximum number of servers in a scope.
+const MAX_SERVERS: usize = 8;
 
 /// The observations of a run, as far as claims need them.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 #[serde(bound = "")]
 pub struct History<A: Workload = Ledger> {
-    /// The time of client histories: the number of requests and responses so far.
+    /// The logical clock of client histories: the number of requests and responses so far.
     clock: u32,
     /// The requests that wait for a response, each with its server.
     asked: Map<RequestId, (NodeId, About<A::Query>)>,
-    lives: [Life; MOST],
+    lives: [ServerRecord; MAX_SERVERS],
     /// The operations of clients, with their responses.
     pub clients: Shared<Clients<A>>,
     /// The chosen values, and the state after each of them.
     pub log: Shared<Reference<A>>,
     /// The command that was answered last.
     pub last: Option<(ClientId, Sequence)>,
-    /// The first thing that a server said although a correct one never says it here.
+    /// The first response or notice that a correct server never gives in these scopes.
     pub wrong: Option<Wrong<A::Output>>,
     /// How often each mechanism acted.
     pub counts: Counts,
-    /// The request that arrived last, until anything else is observed. A response to it was immediate.
+    /// The request that has just arrived, until anything else is observed. Identifies immediate responses.
     just_received: Counted<Option<RequestId>>,
     /// Whether the log numbers attempts instead of commands, as one of the planted defects does.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -115,7 +115,7 @@ impl<A: Workload> Default for History<A> {
         History {
             clock: 0,
             asked: Map::new(),
-            lives: [Life::default(); MOST],
+            lives: [ServerRecord::default(); MAX_SERVERS],
             clients: Shared::new(Clients::default()),
             log: Shared::new(Reference::default()),
             last: None,
@@ -138,12 +138,12 @@ impl<A: Workload> Ghost<Wrapped<A>> for History<A> {
             Observation::DiskLost(_) => {}
             Observation::Crashed => {
                 self.asked.retain(|_, (node, _)| *node != at);
-                let life = &mut self.lives[usize::from(at.0)];
-                *life = Life { leads: false, led: life.led || life.leads, ..*life };
+                let record = &mut self.lives[usize::from(at.0)];
+                *record = ServerRecord { leads: false, led: record.led || record.leads, ..*record };
             }
             Observation::Restarted => {
-                let life = &mut self.lives[usize::from(at.0)];
-                *life = Life { fresh: life.again, again: true, ..*life };
+                let record = &mut self.lives[usize::from(at.0)];
+                *record = ServerRecord { fresh: record.again, again: true, ..*record };
             }
         }
         self.just_received = Counted(None);
@@ -156,12 +156,13 @@ impl<A: Workload> History<A> {
         History { numbers_attempts: true, ..History::default() }
     }
 
-    /// The function from a stamp in the log to the stamp of the client's command.
+    /// The function that maps a request id in the log to the id that the client gave its command.
     pub(super) fn meaning(&self) -> fn(&CommandId) -> CommandId {
         if self.numbers_attempts { command_of } else { |stamp| *stamp }
     }
 
-    /// Whether no request waits for a response. A crash of the server that was asked ends the wait.
+    /// Whether no request waits for a response. A request stops waiting when the server that received it
+    /// crashes.
     pub fn is_quiet(&self) -> bool {
         self.asked.is_empty()
     }
@@ -181,7 +182,7 @@ impl<A: Workload> History<A> {
         result
     }
 
-    /// Records what a correct server would not say, unless it `is_right`.
+    /// Records `wrong` unless `is_right` holds, or something wrong was recorded before.
     fn expect(&mut self, is_right: bool, wrong: Wrong<A::Output>) {
         if !is_right {
             self.wrong.get_or_insert(wrong);
@@ -252,7 +253,7 @@ impl<A: Workload> History<A> {
                 self.expect(may_be, Wrong::Evicted(key.0));
                 self.counts.note(Mechanism::NoSession);
             }
-            // The clients here never exceed the number of commands that they may have under way.
+            // The clients here never have more commands in flight than the pipeline allows.
             Refusal::TooFar => self.expect(false, Wrong::Refusal(key.0, key.1)),
         }
     }
@@ -260,10 +261,10 @@ impl<A: Workload> History<A> {
     fn published(&mut self, at: NodeId, notice: &Notice<A::Command, A::Change>) {
         match notice {
             Notice::Log(paxos::Notice::Chosen { first, values }) => self.chosen(at, *first, values),
-            Notice::Log(paxos::Notice::Role(standing)) => self.plays(at, *standing),
+            Notice::Log(paxos::Notice::Role(standing)) => self.role_changed(at, *standing),
             Notice::Log(paxos::Notice::Installed { .. }) => self.counts.note(Mechanism::Installed),
             Notice::Log(paxos::Notice::StartedAnew { .. }) => {}
-            // The servers here run without epochs of disks, so these notices are wrong.
+            // The servers here run without disk epochs, so these notices are wrong.
             Notice::Log(paxos::Notice::Admitted | paxos::Notice::Refused { .. }) => {
                 self.expect(false, Wrong::Notice);
             }
@@ -290,19 +291,19 @@ impl<A: Workload> History<A> {
         self.counts.note_many(Mechanism::Repeated, repeated);
     }
 
-    fn plays(&mut self, at: NodeId, standing: ReplicaRole) {
-        let life = &mut self.lives[usize::from(at.0)];
-        let (leads, led) = (standing == ReplicaRole::Leader, life.led);
+    fn role_changed(&mut self, at: NodeId, standing: ReplicaRole) {
+        let record = &mut self.lives[usize::from(at.0)];
+        let (leads, led) = (standing == ReplicaRole::Leader, record.led);
         if leads {
             self.counts.note(Mechanism::Elected);
             if led {
                 self.counts.note(Mechanism::LedAgain);
             }
-        } else if life.leads {
-            life.led = true;
+        } else if record.leads {
+            record.led = true;
             self.counts.note(Mechanism::SteppedDown);
         }
-        life.leads = leads;
+        record.leads = leads;
     }
 
     fn durable(&mut self, at: NodeId, write: &Write<A>) {

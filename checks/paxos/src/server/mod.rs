@@ -9,7 +9,7 @@
 //! | file | what it holds |
 //! |---|---|
 //! | `core.rs` | the production server, by default with a ledger |
-//! | `workload.rs`, `ledger.rs` | the trait that fits any replicated state machine to the history and the claims, and the ledger's implementation |
+//! | `workload.rs`, `ledger.rs` | the trait that adapts any replicated state machine to these checks, and its implementation for the ledger |
 //! | `machine.rs` | the server, with the defect that a scope may plant around it |
 //! | `history.rs` | the history of a run, from observations alone |
 //! | `history/clients.rs` | the operations of clients, and their possible next requests |
@@ -20,7 +20,7 @@
 //! | `scopes.rs`, `limits.rs` | the bounds of a world of servers |
 //! | `steer.rs` | the choice of events in random runs |
 //! | `planted.rs` | known defects |
-//! | `picture.rs` | the intervals of a run, for the board |
+//! | `diagram.rs` | the intervals of a run, for the explorer |
 
 pub mod core;
 pub mod diagram;
@@ -47,16 +47,16 @@ use quorate::{
 };
 use quorate_core::paxos::TimerKind;
 
-/// The number and length of the random runs in the wild scope.
+/// The number and length of the random runs in the scope `wild`.
 pub const RANDOM: Plan = Plan { seeds: 0..300, steps: 2_000 };
 
-/// The runs under `--deep`. Their seeds differ from those above.
+/// The number and length of the runs under `--deep`. Their seeds differ from those of [`RANDOM`].
 pub const LONG: Plan = Plan { seeds: 1_000..6_000, steps: 2_000 };
 
-/// The runs in which a planted defect must be caught. They end with the first run that shows it.
+/// The runs in which a planted defect must be caught. The check stops at the first run that catches it.
 pub const PLANTED: Plan = Plan { seeds: 0..400, steps: 200 };
 
-/// The names that an exported test needs.
+/// The imports of an exported test.
 const USES: &str = "#[allow(unused_imports)]\nuse quorate_checks::paxos::server::{planted::Defect, scopes};";
 
 /// The kinds of events that must each happen in some run.
@@ -78,11 +78,12 @@ pub const EXERCISED: &[&str] = &[
 /// Adds the checks of the server.
 #[inline]
 pub fn register(registry: &mut Registry) {
-    let says = "clients that retry, and every fault at once: partitions, crashes within a step, lost and copied messages";
+    let says =
+        "clients that retry, under partitions, crashes within a step, and lost and duplicated messages";
     registry.add(random(scopes::wild(), "wild", says, RANDOM).in_tier(Tier::Full));
-    let says = "as wild, with all that is optional switched off";
+    let says = "clients that retry under every fault, with all optional mechanisms switched off";
     registry.add(untallied(scopes::plain_wild(), "wild-plain", says, RANDOM).in_tier(Tier::Full));
-    let says = "as wild, more runs";
+    let says = "many more runs of clients that retry under every fault";
     registry.add(random(scopes::wild(), "wild-for-long", says, LONG).deep());
     for (scope, says) in [scopes::retry(), scopes::read(), scopes::sessions()] {
         let model = format!("scopes::model(scopes::{}().0)", scope.name);
@@ -97,7 +98,7 @@ pub fn random(scope: Scope, name: &str, says: &str, plan: Plan) -> Check {
     runs(scope, plan).scope(name, says).tally(tally).into()
 }
 
-/// The same, where a mechanism may be switched off and need not act.
+/// Like [`random`], but does not require every mechanism to act, so a scope may switch some off.
 #[inline]
 pub fn untallied(scope: Scope, name: &str, says: &str, plan: Plan) -> Check {
     runs(scope, plan).scope(name, says).into()
@@ -124,29 +125,29 @@ pub fn complete(scope: Scope, kind: &str, says: &str) -> Search<Model> {
         .only(only)
 }
 
-/// Each defect in the smallest scope that shows it, and in random runs.
+/// Adds the planted defects, in the smallest scopes that catch them and in random runs.
 #[inline]
 fn planted_checks(registry: &mut Registry) {
-    registry.add(killed(Defect::AtProposalOnly, scopes::retry().0, "p19-retry", "PX-S14", Some(11)));
-    registry.add(killed(Defect::LocalRead, scopes::read().0, "p23-read", "PX-S17", Some(10)));
+    registry.add(searched(Defect::AtProposalOnly, scopes::retry().0, "p19-retry", "PX-S14", Some(11)));
+    registry.add(searched(Defect::LocalRead, scopes::read().0, "p23-read", "PX-S17", Some(10)));
     registry.add(caught(Defect::AtProposalOnly, "p19-wild", "PX-S14"));
     registry.add(caught(Defect::WithoutTable, "p19-table-wild", "PX-S15"));
     registry.add(caught(Defect::LocalRead, "p23-wild", "PX-S17"));
 }
 
 #[inline]
-fn killed(defect: Defect, scope: Scope, label: &str, property: &str, steps: Option<u32>) -> Check {
+fn searched(defect: Defect, scope: Scope, label: &str, property: &str, steps: Option<u32>) -> Check {
     let model = format!("scopes::model(scopes::planted(Defect::{defect:?}, scopes::{}().0))", scope.name);
     let search = complete(scopes::planted(defect, scope), "planted", defect.what()).rust(USES, &model);
     let search = search.planted(defect.id()).scope(label, defect.what()).only(&[property]);
     search.stop(Stop::FirstViolation).expect(property, Expect::Violated { steps }).into()
 }
 
-/// A defect in random runs.
+/// The check that random runs catch `defect` as a violation of `property`.
 #[inline]
 pub fn caught(defect: Defect, label: &str, property: &'static str) -> Check {
-    // No planted defect needs a crash within a step, and without such crashes the traces are much shorter, because each
-    // state of a trace lists all possible events.
+    // No planted defect needs a crash within a step. Without such crashes the trace files are much smaller,
+    // because each state of a trace lists all possible events.
     let scope = Scope { crash_within: false, ..scopes::planted(defect, scopes::wild()) };
     let runs = sampling(scope, PLANTED).exercised(&[]).scope(label, defect.what());
     runs.planted(defect.id()).violated(property).into()

@@ -16,19 +16,20 @@ use serde::Serialize;
 /// A known defect.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
 pub enum Defect {
-    /// None: the way that a defect would take through the layer is taken, and changes nothing.
+    /// No defect: inputs and effects pass through the layer unchanged. This is the control for the other
+    /// defects.
     Nothing,
-    /// P19-proposal, half a fix of P19: a leader recognises a retry when it would propose it again, but no server
-    /// recognises it at execution, because every attempt has a number of its own.
+    /// P19-proposal, an incomplete fix of P19: a leader recognises a retry when it proposes it, but no server
+    /// recognises it at execution, because every attempt has its own sequence number.
     AtProposalOnly,
     /// P19-table: a snapshot lacks the client table. A server that restores it executes every retry as a new command.
     WithoutTable,
-    /// P23: a server that believes to lead answers a read at once, from its own state.
+    /// P23: a server that believes that it leads answers a read at once, from its own state.
     LocalRead,
 }
 
 impl Defect {
-    /// Its id. The table in `model/src/paxos/mod.rs` explains the number.
+    /// The defect's id. The table in `model/src/paxos/mod.rs` explains the numbers.
     pub fn id(self) -> &'static str {
         match self {
             Defect::Nothing => "nothing",
@@ -52,7 +53,7 @@ impl Defect {
 /// The configuration of a server with its layer.
 #[derive(Clone, Debug)]
 pub struct Setup {
-    /// The server's own.
+    /// The configuration of the server.
     pub server: Config,
     /// The planted defect, if any.
     pub defect: Option<Defect>,
@@ -93,7 +94,7 @@ impl Layer<Core> for Planted {
     }
 
     fn check_invariants(&self, server: &Core) {
-        // A defect may well break them, and the claims must notice it by themselves.
+        // A defect may break the server's own invariants. The claims must catch it without their help.
         if matches!(self.defect, None | Some(Defect::Nothing)) {
             server.check_invariants();
         }
@@ -104,18 +105,17 @@ impl Layer<Core> for Planted {
     }
 }
 
-/// The factor between the numbers of attempts and those of commands: the number of an attempt, modulo this, is that of its
-/// command.
+/// The sequence number of an attempt, modulo this constant, is the sequence number of its command.
 const ATTEMPTS: u64 = 1 << 20;
 
-/// The stamp of an attempt's command.
+/// The request id of the command that `attempt` is an attempt of.
 pub(super) fn command_of(attempt: &CommandId) -> CommandId {
     let sequence = Sequence(attempt.sequence.0 % ATTEMPTS);
     CommandId { sequence, acknowledged: attempt.acknowledged.min(sequence), ..*attempt }
 }
 
 impl Planted {
-    /// The request that the server receives instead, or in `Err` the response that is sent without asking it.
+    /// Returns the request to pass to the server, or in `Err` a response that bypasses the server.
     fn request(&mut self, server: &Core, request: Asked) -> Result<Asked, Answer> {
         let leads = server.replica().standing() == ReplicaRole::Leader;
         match (self.defect, request) {
@@ -135,7 +135,8 @@ impl Planted {
         }
     }
 
-    /// A new number for an attempt: higher for later ballots, and then for later commands.
+    /// A new request id for an attempt. Sequence numbers increase with the ballot, and then with each
+    /// command.
     fn attempt(&self, server: &Core, stamp: CommandId) -> CommandId {
         let ballot = server.replica().promised();
         let attempt = (ballot.round << 16 | u64::from(ballot.node.0) << 12) + self.seen.len() as u64;
@@ -144,7 +145,7 @@ impl Planted {
     }
 }
 
-/// The effect, with an empty client table if it contains that part of a snapshot.
+/// Empties the client table in `effect`, if the effect sends or writes that chunk of a snapshot.
 fn without_table(effect: Effect<Core>) -> Effect<Core> {
     let empty = |chunk: Chunk| match chunk {
         ServerChunk::Sessions(_) => ServerChunk::Sessions(Vec::new().into()),

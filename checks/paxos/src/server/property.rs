@@ -1,4 +1,4 @@
-//! The claims on servers, each with a small function of its own.
+//! The claims on servers.
 //!
 //! A client must not be able to tell the cluster from one server that never fails: each of its commands takes effect once
 //! (PX-S14; Liskov and Cowling, *Viewstamped Replication Revisited*, section 4.1), and all responses fit one order
@@ -28,39 +28,35 @@ use stateright::Model as _;
 /// The number of configurations that one check of linearizability may examine.
 const BUDGET: u64 = 400_000;
 
-/// Adds every safety claim. Those that say most precisely what went wrong come first.
+/// Adds every safety claim. The claims that locate a defect most precisely come first.
 pub fn claims<A: Workload>(claims: &mut Claims<Model<A>>) {
     claims
         .always("PX-S1", "agreement: no two servers ever announce different values for one slot", agree)
         .when(something_is_chosen)
         .every_step(
             "PX-S14",
-            "exactly once: a command takes effect at most once, and every answer to it is the same",
+            "exactly once: a command takes effect at most once, and every reply to it is the same",
             takes_effect_once,
         )
         .every_step(
             "PX-S15",
-            "a snapshot is exact: it is the state after its slots, client table included",
-            is_cut_right,
+            "exact snapshots: a snapshot at slot i is the state after i slots, client table included",
+            snapshot_is_exact,
         )
         .on(has_another_snapshot)
         .every_step(
             "PX-S13",
-            "executed prefix: every server has the state after the chosen slots that it has executed",
+            "executed prefix: each server's state is the result of the chosen slots that it has executed",
             executes_the_prefix,
         )
         .on(executes)
         .always(
             "PX-S24",
-            "no session in use is evicted while an eighth of all sessions, or more, were never used",
+            "no session in use is evicted while at least an eighth of all sessions were never used",
             is_fair,
         )
         .when(has_a_choice)
-        .every_step(
-            "PX-S16",
-            "what is acknowledged is durable: a quorum holds every answered command on disk",
-            is_durable,
-        )
+        .every_step("PX-S16", "durability: a quorum holds every acknowledged command on disk", is_durable)
         .on(a_client_is_answered)
         .every_step("PX-S17", "client histories are linearizable", is_linearizable)
         .on(a_client_is_answered);
@@ -74,12 +70,12 @@ pub fn at_last<A: Workload>(claims: &mut Claims<Model<A>>) {
             "every request is answered: once faults stop, a leader is elected, and all servers catch up",
             settles,
         )
-        .on(is_whole_again);
+        .on(network_heals);
 }
 
-/// The network is whole again. To save time, only some of these events are examined. A world with a stopped server is not,
-/// because that server does not lead again before a restart.
-fn is_whole_again<A: Workload>(step: &Step<A>) -> bool {
+/// The trigger of PX-L7: the network heals. To save time, only some of these events count. A world with a
+/// stopped server is skipped, because that server does not lead again until it restarts.
+fn network_heals<A: Workload>(step: &Step<A>) -> bool {
     let ids = || (0..REPLICAS).map(NodeId);
     let is_stopped =
         ids().any(|id| server(step.after, id).is_some_and(|server| server.replica().is_stopped()));
@@ -87,31 +83,34 @@ fn is_whole_again<A: Workload>(step: &Step<A>) -> bool {
 }
 
 fn settles<A: Workload>(step: &Step<A>) -> bool {
-    let calm =
+    let fault_free =
         LivenessTimers { rounds: ROUNDS, seldom: TimerKind::Election, links_stay_down: false, is_settled };
-    if !is_whole_again(step) {
+    if !network_heals(step) {
         return true;
     }
-    step.model.settled(step.after, &calm).is_some_and(|settled| answers_a_client(step.model, &settled, &calm))
+    step.model
+        .settled(step.after, &fault_free)
+        .is_some_and(|settled| answers_a_client(step.model, &settled, &fault_free))
 }
 
-/// Whether a settled world executes one more command, or one that is sent again: a server that refuses everything for ever owes
-/// no answer either. In a settled world an election may still be due. A client that loses its answer by that asks again.
+/// Whether a settled world answers one more command, new or retried. Without this test, a server that refuses
+/// every request would pass. An election may still be due in a settled world; a client that loses its answer
+/// to it retries.
 fn answers_a_client<A: Workload>(
     model: &Model<A>,
     settled: &World<A>,
-    calm: &LivenessTimers<Wrapped<A>, History<A>>,
+    fault_free: &LivenessTimers<Wrapped<A>, History<A>>,
 ) -> bool {
     let mut world = settled.clone();
-    for _ in 0..TRIES {
+    for _ in 0..MAX_ATTEMPTS {
         let Some((node, request)) = next_request(model, &world) else { return false };
         let (id, on_offer) = model.asks(&world);
         if !on_offer.contains(&request) {
-            // The clients of this run have asked as often as its scope allows.
+            // The clients have used up the scope's budget of requests.
             return true;
         }
         let asked = model.next_state(&world, Event::Request { node, id, request });
-        let Some(next) = asked.and_then(|asked| model.settled(&asked, calm)) else { return false };
+        let Some(next) = asked.and_then(|asked| model.settled(&asked, fault_free)) else { return false };
         if next.ghost().counts.told > world.ghost().counts.told {
             return true;
         }
@@ -120,7 +119,7 @@ fn answers_a_client<A: Workload>(
     false
 }
 
-/// The next request of a client, and the leader, whom it asks.
+/// The current leader, and the next request that client 0 sends to it.
 fn next_request<A: Workload>(
     model: &Model<A>,
     world: &World<A>,
@@ -134,13 +133,14 @@ fn next_request<A: Workload>(
     Some((leader, clients.next(client).or_else(|| clients.again(client).last())?))
 }
 
-/// How often a client asks before it must have an answer.
-const TRIES: usize = 3;
+/// The number of attempts within which a client must get an answer.
+const MAX_ATTEMPTS: usize = 3;
 
-/// The number of rounds of timers after which the servers must have recovered.
+/// The number of timer rounds after which the servers must have recovered.
 const ROUNDS: usize = 40;
 
-/// All servers are up and follow one leader, all have executed everything that is chosen, and no request waits.
+/// Whether all servers are up, follow one leader and have executed every chosen slot, and no request is
+/// pending.
 fn is_settled<A: Workload>(model: &Model<A>, world: &World<A>) -> bool {
     let all: Option<Vec<_>> = model.ids().map(|id| server(world, id)).collect();
     let Some(all) = all else { return false };
@@ -187,7 +187,7 @@ fn takes_effect_once<A: Workload>(step: &Step<A>) -> Result<(), String> {
     server.state().executed_twice().map_or(Ok(()), |command| Err(format!("{command} took effect twice")))
 }
 
-/// Whether the server that acts has executed a slot, or has recovered.
+/// Whether the event makes its server execute a slot or recover executed state.
 fn executes<A: Workload>(step: &Step<A>) -> bool {
     let Some(id) = step.event.node() else { return false };
     let applied = |world| server(world, id).map(Core::applied);
@@ -206,7 +206,7 @@ fn has_another_snapshot<A: Workload>(step: &Step<A>) -> bool {
     upto(step.before) != upto(step.after)
 }
 
-fn is_cut_right<A: Workload>(step: &Step<A>) -> bool {
+fn snapshot_is_exact<A: Workload>(step: &Step<A>) -> bool {
     let Some(disk) = step.event.node().map(|id| step.after.node(id).durable()) else { return true };
     let Some(snapshot) = &disk.snapshot else { return false };
     restored(snapshot).is_some_and(|state| step.after.ghost().log.state(snapshot.upto) == Some(&state))
@@ -261,7 +261,7 @@ fn is_command<A: Workload>(
     (stamp.client, stamp.sequence) == (client, sequence)
 }
 
-/// A history that is still undecided when the budget runs out counts as wrong.
+/// A history that is still undecided when the budget runs out counts as a violation.
 fn is_linearizable<A: Workload>(step: &Step<A>) -> Result<(), Reason> {
     step.after.ghost().clients.linearizable(BUDGET).map_err(|why| {
         let answered = step.seen().into_iter().filter_map(|seen| match seen {

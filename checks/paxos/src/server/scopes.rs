@@ -42,8 +42,8 @@ fn cramped() -> Config {
     Config { log, clients: LIMITS, compact_every: 5 }
 }
 
-/// As [`wild`], with what is optional switched off: no pre-votes, no windows for each peer, no observer, no periods of a
-/// leader, no bound on the weight of messages; and snapshots are sent two chunks at a time.
+/// Like [`wild`], with the optional mechanisms off: no pre-votes, no per-peer windows, no observer, no quorum
+/// check and no limit on message size. Snapshots are sent two chunks at a time.
 pub fn plain_wild() -> Scope {
     let mut scope = Scope { name: "wild-plain", replicas: REPLICAS, ..wild() };
     let log = &mut scope.config.server.log;
@@ -52,10 +52,10 @@ pub fn plain_wild() -> Scope {
     scope
 }
 
-/// Everything at once, for random runs: three servers and an observer, with snapshots, sessions, reads, transfers and stops.
-/// Clients retry at other servers. Servers crash, also between two effects of one step, and lose writes that are not
-/// synced. The network loses, duplicates and reorders messages, and is partitioned. Messages and records of the log are
-/// encoded and decoded.
+/// All faults at once, for random runs: three servers and an observer, with snapshots, sessions, reads,
+/// transfers and stops. Clients retry at other servers. Servers crash, also between two effects of one step,
+/// and lose unsynced writes. The network loses, duplicates and reorders messages, and is partitioned.
+/// Messages and log records are encoded and decoded.
 pub fn wild() -> Scope {
     let config = cramped();
     let mut scope =
@@ -81,7 +81,8 @@ pub fn wild() -> Scope {
     scope
 }
 
-/// Any request: new commands and retries, a read, a new session, a transfer to any server, and a stop.
+/// Offers every request: new commands and retries, a read, a new session, a transfer to any server, and a
+/// stop.
 fn ask_anything(world: &World, asks: &mut Vec<Asked>) {
     let clients = &world.ghost().clients;
     for client in clients.all() {
@@ -92,7 +93,8 @@ fn ask_anything(world: &World, asks: &mut Vec<Asked>) {
     asks.extend((0..REPLICAS).map(|to| Request::Transfer { to: NodeId(to) }));
 }
 
-/// Two slots, two campaigns, and one client with one command that it may send twice. Comes with its purpose.
+/// Two slots, two campaigns, and one client with one command that it may send twice. Returns the scope and
+/// its description.
 pub fn retry() -> (Scope, &'static str) {
     let scope = Scope { clients: Some((2, ask_once_and_again)), ..small("retry", 2, 0) };
     (scope, "a command that is sent again, to the same leader or the next, takes effect once")
@@ -100,14 +102,14 @@ pub fn retry() -> (Scope, &'static str) {
 
 /// One slot, two campaigns, a command, and a read after its response.
 pub fn read() -> (Scope, &'static str) {
-    let scope = Scope { clients: Some((2, ask_and_look)), ..small("read", 1, 1) };
-    (scope, "a read sees every command answered before it, although an old leader may still believe to lead")
+    let scope = Scope { clients: Some((2, ask_and_read)), ..small("read", 1, 1) };
+    (scope, "a read sees every command answered before it, even if an old leader still believes it leads")
 }
 
 /// One campaign, and more sessions than the client table holds, one of them in use.
 pub fn sessions() -> (Scope, &'static str) {
     let mut scope = Scope { clients: Some((4, ask_for_sessions)), ..small("sessions", 1, 0) };
-    scope.bound = Some(("replica 0 alone leads, replica 2 votes for nothing", led_by_the_first));
+    scope.bound = Some(("only replica 0 leads, replica 2 never votes", led_by_the_first));
     scope.timers.insert(TimerKind::Election, 1);
     (scope, "a session in use is not evicted while there are unused ones")
 }
@@ -130,7 +132,7 @@ pub fn dead(node: &Node<Wrapped>, crashes: u8, envelope: &Envelope<Message>) -> 
     is_dead(replica, node.durable().promised, crashes, &envelope.message)
 }
 
-/// The properties that a small scope reports. A violation of another one is reported, too.
+/// The properties that a small scope reports. A violation of any other property is reported too.
 pub fn properties(name: &str) -> &'static [&'static str] {
     match name {
         "retry" | "read" => &["PX-S1", "PX-S13", "PX-S14", "PX-S16", "PX-S17"],
@@ -154,7 +156,7 @@ fn led_by_the_first(world: &World) -> bool {
     (0..REPLICAS).all(is_ours) && disk(2).end() == Slot(0)
 }
 
-/// A session, a command in it, and further sessions.
+/// Offers to open a session, then a command in that session, then further sessions.
 fn ask_for_sessions(world: &World, asks: &mut Vec<Asked>) {
     let clients = &world.ghost().clients;
     let first = clients.all().nth(LIMITS.residents as usize);
@@ -165,7 +167,7 @@ fn ask_for_sessions(world: &World, asks: &mut Vec<Asked>) {
     }
 }
 
-fn ask_and_look(world: &World, asks: &mut Vec<Asked>) {
+fn ask_and_read(world: &World, asks: &mut Vec<Asked>) {
     let (clients, only) = (&world.ghost().clients, ClientId(0));
     if clients.issued(only) == 0 {
         asks.extend(clients.next(only));
@@ -185,7 +187,7 @@ pub fn planted(defect: Defect, mut scope: Scope) -> Scope {
 
 /// Servers in `scope`, with every claim.
 pub fn model(scope: Scope) -> Model {
-    let may_calm = scope.partitions > 0;
+    let may_heal = scope.partitions > 0;
     let model = Model::new(scope).claim(claims);
-    if may_calm { model.claim(at_last) } else { model }
+    if may_heal { model.claim(at_last) } else { model }
 }

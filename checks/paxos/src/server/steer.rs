@@ -39,7 +39,7 @@ fn plain(model: &Model, world: &World, random: &mut Random) -> Option<Event> {
     }
 }
 
-/// The servers that are up and of which `is` holds.
+/// The running servers that satisfy the predicate `is`.
 fn servers(world: &World, is: fn(&Core) -> bool) -> impl Iterator<Item = NodeId> {
     up(world).filter(move |id| world.node(*id).driver().is_some_and(|driver| is(driver.machine().inner())))
 }
@@ -61,8 +61,8 @@ fn client(model: &Model, world: &World, random: &mut Random) -> Option<Event> {
     Some(Event::Request { node, id, request })
 }
 
-/// A stopped server crashes sooner than others, because it does nothing any more. So does one that receives a snapshot,
-/// because it should resume that.
+/// A crash, preferably of a stopped server, which does nothing until it restarts, or of a server that is
+/// receiving a snapshot, to test that the transfer resumes.
 fn crash(world: &World, random: &mut Random) -> Option<Event> {
     let due = servers(world, |server| server.replica().is_stopped() || receives(server.replica()));
     let node = any(due, random);

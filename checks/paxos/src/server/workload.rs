@@ -1,4 +1,4 @@
-//! The things that the history and the claims of servers need to know about a replicated state machine.
+//! The trait that adapts a replicated state machine to the server's history and claims.
 
 use quorate::{linear::Sequential, wrapper::Layer};
 use quorate_core::paxos::server::Server;
@@ -21,7 +21,7 @@ pub trait Workload: Replicated {
     /// The sequential specification, with which client histories must be linearizable.
     const OBJECT: Self::Object;
 
-    /// Whether commands note changes for watchers. If they do not, a server must announce none.
+    /// Whether commands report changes to watchers. If not, a server must announce no changes.
     const NOTES_CHANGES: bool;
 
     /// The command with this number. The commands of one run have different numbers.

@@ -1,5 +1,5 @@
-//! The part of a history that goes beyond agreement: executed slots, snapshots, requests with their answers, reads,
-//! pre-votes and transfers. Only the scopes with mechanisms beside agreement record it.
+//! The part of a history that goes beyond agreement: executed slots, snapshots, requests with their answers,
+//! reads, pre-votes and leadership transfers. Only the scopes of these mechanisms record it.
 
 use super::{History, slots};
 use crate::log::core::Part;
@@ -20,21 +20,23 @@ pub const QUORUM: usize = 2;
 pub struct Execution {
     /// The value that was first announced for each slot, and the ballot at which it was chosen.
     pub decided: Map<Slot, (Ballot, Value<u8>)>,
-    /// By replica.
+    /// The record of each replica.
     pub replicas: Map<NodeId, Replica>,
-    /// Every snapshot that was ever complete on a disk: the slot up to which it goes, and the values of all slots before.
+    /// Every snapshot that was ever complete on a disk: its end slot (exclusive), and the values of all
+    /// earlier slots.
     pub snapshots: Set<(Slot, Vec<Value<u8>>)>,
     /// The calls of clients, with their answers.
     pub calls: Map<Asked, Call>,
-    /// The reads that a leader received, by request.
+    /// The reads that a leader received, by request id.
     pub reads: Map<u64, Read>,
-    /// The requests that still wait for an answer. A crash of the replica that was asked ends the wait.
+    /// The unanswered requests, by id. A request is removed when the replica that received it crashes.
     pub waiting: Map<u64, Waiting>,
-    /// By the ballot of a leader, one past the last slot that it promised to a client.
+    /// For each leader's ballot, one past the last slot that the leader assigned to a client's command.
     pub queued: Map<Ballot, Slot>,
     /// The last round of probes of each ballot.
     pub rounds: Map<Ballot, u64>,
-    /// By ballot, the replicas that granted a pre-vote for it, and whether each of them missed a leader then.
+    /// For each ballot, the replicas that granted it a pre-vote, and whether each had lost contact with its
+    /// leader then.
     pub granted: Map<Ballot, Map<NodeId, bool>>,
     /// The replicas that a leader asked to take over.
     pub successors: Set<NodeId>,
@@ -42,7 +44,7 @@ pub struct Execution {
     pub resumed: bool,
 }
 
-/// One replica.
+/// What the history records about one replica.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct Replica {
     /// The values of all slots that its state contains, whether it executed them or installed them with a snapshot.
@@ -51,17 +53,18 @@ pub struct Replica {
     pub promised: Ballot,
     /// The end of the last snapshot that it installed from another replica.
     pub installed: Slot,
-    /// The slots below which it has cut off its log, each with its promise at that time.
+    /// The slots at which it has truncated its log, each with its promise at that time.
     pub cuts: Map<Slot, Ballot>,
     /// The snapshot on its disk.
     pub snapshot: Vec<Value<u8>>,
-    /// The chunks of the next snapshot, and the slot up to which that one goes.
+    /// The end slot of the snapshot that is being written, and its chunks so far.
     pub chunks: (Slot, Vec<Part>),
-    /// Whether it leads, as far as it has announced.
+    /// Whether the last role that it announced is leader.
     pub leads: bool,
     /// One past the last slot that was ever sent to it in a `Learn` message.
     pub taught: Slot,
-    /// Whether it misses a leader: it asked for pre-votes after it last promised another replica's ballot.
+    /// Whether it has lost contact with its leader: it requested pre-votes after it last promised another
+    /// replica's ballot.
     pub misses: bool,
     /// The promise on its disk at its last restart, if it had not voted at that ballot. A vote or a new promise resets it.
     pub unvoted: Ballot,
@@ -72,11 +75,11 @@ pub struct Replica {
 pub enum Asked {
     /// A command.
     Command(u8),
-    /// A read, by its request.
+    /// A read, identified by its request id.
     Read(u64),
 }
 
-/// A call, with its answers.
+/// A client operation's position in real-time order, and its answers.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct Call {
     /// The operations that had been answered before this one began.
@@ -85,16 +88,17 @@ pub struct Call {
     pub answers: Map<Slot, u64>,
 }
 
-/// One read.
+/// A read that a leader has received.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct Read {
-    /// The ballot of the leader that was asked.
+    /// The ballot of the leader that received the read.
     pub ballot: Ballot,
-    /// The lowest correct index, computed from the votes.
+    /// The lowest correct read index, computed from the votes.
     pub index: Slot,
     /// One past the last slot that any replica had announced before the read.
     pub known: Slot,
-    /// The replicas that have confirmed since that they promised no ballot above the leader's.
+    /// The replicas that have confirmed, since the read arrived, that they promised no ballot above the
+    /// leader's.
     pub alive: Set<NodeId>,
     /// The last round of probes at the ballot that began before the read; 0 if there was none.
     pub begun: u64,
@@ -105,13 +109,14 @@ pub struct Read {
 /// A request that waits for its answer.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct Waiting {
-    /// The replica that was asked.
+    /// The replica that received the request.
     pub at: NodeId,
-    /// That replica's own last ballot when it was asked; [`Ballot::ZERO`] if it had none.
+    /// The last ballot that this replica had started when the request arrived; [`Ballot::ZERO`] if there was
+    /// none.
     pub ballot: Ballot,
 }
 
-/// The number of commands among these values: the answer to a read of them.
+/// The number of commands among `values`, which is the result of a read of that state.
 pub fn commands(values: &[Value<u8>]) -> u64 {
     values.iter().filter(|value| **value != Value::Noop).count() as u64
 }
@@ -208,7 +213,7 @@ impl Execution {
         self.reads.insert(id, read);
     }
 
-    /// The read that would begin if `at` were asked for one now. `None` unless `at` leads.
+    /// The record of a read that arrives at replica `at` now. `None` unless `at` leads.
     pub fn begun(&self, past: &History, at: NodeId) -> Option<Read> {
         let replica = self.replica(at).filter(|replica| replica.leads)?;
         let ballot = past.own_ballot(at)?;
@@ -219,9 +224,10 @@ impl Execution {
         Some(Read { ballot, index, known, alive, begun, later: Set::new() })
     }
 
-    /// The lowest correct index of a read at `ballot`. It covers every slot that was decided at `ballot`, and every slot
-    /// that may have been decided earlier. For the latter it takes the replicas that promised `ballot`, and the ends of
-    /// their earlier votes. The leader heard from some majority of them, so at least up to the second lowest end.
+    /// The lowest correct index of a read at `ballot`. It covers every slot that was decided at `ballot`, and
+    /// every slot that may have been decided earlier. To bound the latter, take the replicas that promised
+    /// `ballot`, and where the earlier votes of each end. The leader heard from a majority of them, so it
+    /// knows of the slots up to the second lowest end at least.
     fn lowest_index(&self, past: &History, ballot: Ballot) -> Slot {
         let own = self.decided.iter().filter(|(_, (at, _))| *at == ballot).map(|(slot, _)| slot.after(1));
         let voters = (0..VOTERS).map(NodeId).filter_map(|node| Some((node, self.replica(node)?)));
@@ -301,12 +307,12 @@ impl Execution {
                 }
                 self.promise(at, *ballot);
             }
-            Write::Chunk { upto, at: place, chunk, .. } => {
+            Write::Chunk { upto, at: index, chunk, .. } => {
                 let chunks = &mut self.of(at).chunks;
-                if *place == 0 {
+                if *index == 0 {
                     *chunks = (*upto, Vec::new());
                 }
-                if chunks.0 == *upto && chunks.1.len() == *place as usize {
+                if chunks.0 == *upto && chunks.1.len() == *index as usize {
                     chunks.1.push(chunk.clone());
                 }
             }
@@ -354,16 +360,16 @@ impl Execution {
         self.snapshots.iter().any(|(known, _)| *known == upto)
     }
 
-    /// Records an execution. The first execution of a slot decides it, and answers its client.
+    /// Records that `at` executes a slot. The first execution of a slot decides it, and answers its client.
     fn execute(&mut self, past: &History, at: NodeId, slot: Slot, value: &Value<u8>) {
         let values = &mut self.of(at).values;
-        let place = usize::try_from(slot.0).unwrap_or(usize::MAX);
-        if place < values.len() {
-            values[place] = value.clone();
-        } else if place == values.len() {
+        let index = usize::try_from(slot.0).unwrap_or(usize::MAX);
+        if index < values.len() {
+            values[index] = value.clone();
+        } else if index == values.len() {
             values.push(value.clone());
         }
-        let before = commands(&values[..place.min(values.len())]);
+        let before = commands(&values[..index.min(values.len())]);
         if self.decided.contains_key(&slot) {
             return;
         }

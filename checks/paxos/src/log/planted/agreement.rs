@@ -1,4 +1,4 @@
-//! Defects in agreement itself: one type each.
+//! Defects in agreement itself, with one type for each defect.
 
 use super::{Defect, Notes, Persist, Sent};
 use crate::log::core::{Core, Part};
@@ -145,8 +145,9 @@ impl Defect for P09 {
     }
 }
 
-/// Replica 2 uses the ballots of replica 1. An acceptor promises a ballot again that it has already promised, as it must
-/// on a network that duplicates messages, and answers the sender.
+/// Replica 2 uses the ballots of replica 1. An acceptor repeats its promise for a ballot that it has already
+/// promised, as it must on a network that duplicates messages, and sends it to whichever replica sent the
+/// `Prepare`.
 #[derive(Debug)]
 pub struct P11;
 
@@ -154,7 +155,7 @@ impl P11 {
     const ONE: NodeId = NodeId(1);
     const OTHER: NodeId = NodeId(2);
 
-    /// `node` as replica `me` knows it: for the replica with the stolen id, its own id and the stolen one are swapped.
+    /// The id under which replica `me` knows `node`. Replica 2 sees ids 1 and 2 swapped.
     fn swapped(me: NodeId, node: NodeId) -> NodeId {
         match node {
             P11::ONE if me == P11::OTHER => P11::OTHER,
@@ -207,7 +208,7 @@ impl Defect for P11 {
     }
 }
 
-/// Promises are counted without regard to their senders: one that arrives twice counts as the promises of two replicas.
+/// Promises are counted without regard to their senders, so a duplicated promise counts twice.
 #[derive(Debug)]
 pub struct P13;
 

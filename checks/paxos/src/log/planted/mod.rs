@@ -1,9 +1,9 @@
 //! Known defects, planted in the production core from outside.
 //!
-//! [`Planted`] is a layer around the real replica that changes its inputs and its effects, and a scope can change the effect
-//! of a write on the disk. The core has no code for it. Defects that no layer can produce are planted in the source of the
-//! core: `checks/kills` has a patch for each, and the scope that kills it. The ids are those of the table in
-//! `model/src/paxos/mod.rs`.
+//! [`Planted`] is a layer around the real replica that changes its inputs and its effects. A scope can also
+//! change what a write does to the disk. The core itself has no code for planting defects. Defects that no
+//! layer can produce are source patches in `checks/mutants`, each with the scope that catches it. The defect
+//! ids are those of the table in `model/src/paxos/mod.rs`.
 
 mod agreement;
 mod execution;
@@ -21,18 +21,18 @@ use std::{
     hash::{Hash, Hasher},
 };
 
-/// A defect. Each method with a default implementation leaves the replica as it is; a defect overrides some of them.
+/// A defect to plant around a replica. The default methods change nothing; a defect overrides some of them.
 ///
 /// The layer holds its defect as a value. If it were a type parameter, the world and the search would be compiled once for
 /// each defect.
 pub trait Defect: Send + Sync + 'static {
-    /// Its id, the same as in the models.
+    /// The defect's id, the same as in the models.
     fn id(&self) -> &'static str;
 
     /// A short description of the defect.
     fn what(&self) -> &'static str;
 
-    /// The notes of replica `id` when it starts.
+    /// The defect's initial state at replica `id`.
     fn at(&self, _id: NodeId) -> Notes {
         Notes::default()
     }
@@ -71,14 +71,14 @@ pub trait Defect: Send + Sync + 'static {
 /// The effect of a write on a disk.
 pub type Persist = fn(&mut Durable<u8, Part>, &Write<u8, Part>);
 
-/// The memory of a defect from one input to the next.
+/// The state that a defect keeps between inputs.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct Notes {
     /// This replica.
     pub me: NodeId,
     /// The replica that is to receive the answer.
     pub asker: NodeId,
-    /// The first slot of the last `Prepare`, if part of the report was cut off.
+    /// The first slot that the last `Prepare` asked for, if that slot is already compacted.
     pub from: Option<Slot>,
     /// The ballot for which promises are counted.
     pub ballot: Ballot,
@@ -89,7 +89,7 @@ pub struct Notes {
 /// A message with its receiver.
 pub type Sent = (NodeId, Message<u8, Part>);
 
-/// A defect that is compared by its id and description.
+/// A reference to a defect, compared by its id and description.
 #[derive(Clone, Copy)]
 pub struct Known(pub(super) &'static dyn Defect);
 
@@ -127,7 +127,7 @@ pub struct Planted {
 }
 
 impl Planted {
-    /// The replica as it starts from this disk, and its layer.
+    /// Recovers the replica from `durable`, and returns it with its layer.
     pub(super) fn recover(
         defect: Known,
         config: &Config,

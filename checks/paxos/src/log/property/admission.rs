@@ -1,8 +1,9 @@
 //! PX-S23: a replica that lost its disk is refused under its old id.
 //!
-//! With its disk, a replica has lost its promises and votes. If it voted again, a second value could be chosen in a slot in
-//! which its old vote had decided (*Paxos Made Live*, section 5.1). So every disk has an epoch, and the others admit at most
-//! one disk of each replica. Until its disk is admitted, a replica sends no vote and nothing that counts like one.
+//! A replica that loses its disk loses its promises and votes. If it voted again, a second value could be
+//! chosen in a slot that its old vote had decided (*Paxos Made Live*, section 5.1). So every disk has an
+//! epoch, and the other replicas admit at most one disk of each replica. Until its disk is admitted, a
+//! replica sends no vote and no other message that counts towards a quorum.
 
 use super::{Claims, Event, Message, Model, Observation, Step, World, Write, replica};
 use quorate_machine::NodeId;
@@ -21,7 +22,7 @@ pub(super) fn admits_one_disk(claims: &mut Claims<Model>) {
             is_no_voter,
         )
         .on(is_not_admitted)
-        .sometimes("admitted", "a replica is admitted", somebody_is_admitted)
+        .sometimes("admitted", "a replica is admitted", a_replica_is_admitted)
         .sometimes("refused", "a replica that lost its disk is refused", is_refused);
 }
 
@@ -38,7 +39,7 @@ fn one_was_admitted(model: &Model, world: &World) -> bool {
     })
 }
 
-/// The replica at which `event` happens, if it is not admitted before.
+/// The replica at which `event` happens, if that replica is not yet admitted.
 fn newcomer(before: &World, event: &Event) -> Option<NodeId> {
     event.node().filter(|node| replica(before, *node).is_some_and(|core| !core.is_admitted()))
 }
@@ -65,7 +66,7 @@ fn is_no_voter(step: &Step) -> bool {
     newcomer(step.before, step.event).is_none() || !step.seen().iter().any(votes)
 }
 
-fn somebody_is_admitted(_: &Model, world: &World) -> bool {
+fn a_replica_is_admitted(_: &Model, world: &World) -> bool {
     !world.ghost().disks.admitted.is_empty()
 }
 

@@ -1,9 +1,10 @@
 //! Reads, and requests that a leader must answer when it steps down.
 //!
-//! A read takes no slot in the log. The leader notes an index, asks a quorum whether it still leads, and answers with the
-//! index (Ongaro, *Consensus: Bridging Theory and Practice*, section 6.4). That is linearizable if the index covers
-//! everything that was announced before the read (`read-index`), and if the quorum answered a question that was asked
-//! after the read came (PX-S20): an older answer says nothing about a leader that was elected in between.
+//! A read takes no slot in the log. The leader records a read index, asks a quorum whether it still leads,
+//! and answers with the index (Ongaro, *Consensus: Bridging Theory and Practice*, section 6.4). That is
+//! linearizable under two conditions. The index covers everything that was announced before the read
+//! (`read-index`). And the quorum answered a probe that was sent after the read arrived (PX-S20), because an
+//! older answer says nothing about a leader that was elected in between.
 
 use super::{Claims, Model, Observation, QUORUM, Response, Step, World, execution, replica};
 use quorate_core::paxos::ReplicaRole;
@@ -14,17 +15,17 @@ pub(super) fn confirms(claims: &mut Claims<Model>) {
         .on(confirmed)
         .every_step(
             "PX-S20",
-            "a read is answered by a round of probes that began after the read",
+            "a read is confirmed by a round of probes that began after the read arrived",
             is_of_later_round,
         )
         .on(confirmed);
 }
 
 fn confirmed(step: &Step) -> bool {
-    let is_told = |seen: &Observation| {
+    let is_confirmed = |seen: &Observation| {
         matches!(seen, Observation::Replied { response: Response::Confirmed { .. }, .. })
     };
-    step.seen().iter().any(is_told)
+    step.seen().iter().any(is_confirmed)
 }
 
 fn covers(step: &Step) -> bool {
@@ -48,11 +49,15 @@ fn is_of_later_round(step: &Step) -> bool {
     })
 }
 
-/// A leader that steps down answers every request that still waits, be it a read or a transfer. Otherwise the client would
-/// wait for a replica that can no longer serve it.
+/// A leader that steps down answers every pending read and transfer. Otherwise the client would wait for a
+/// replica that can no longer serve it.
 pub(super) fn owed_by_leaders(claims: &mut Claims<Model>) {
     claims
-        .always("steps-down", "a request waits only at a leader, or for a disk", waits_for_a_leader)
+        .always(
+            "steps-down",
+            "a request stays pending only at a leader, or for a disk sync",
+            waits_for_a_leader,
+        )
         .when(a_request_waits);
 }
 

@@ -1,14 +1,14 @@
 //! Leadership transfer, and the graceful stop of a replica.
 //!
-//! A leader that hands over first finishes its own commands, then makes sure that its successor has every slot of its
-//! ballot, and only then asks it to campaign (Ongaro, *Consensus: Bridging Theory and Practice*, section 3.10). If it asked
-//! too early, clients would wait while the new leader repairs the log. If the successor never takes over, the transfer is
-//! given up and its client is told.
+//! A leader that hands over first finishes its own commands, then makes sure that its successor has every
+//! slot of its ballot, and only then asks it to campaign (Ongaro, *Consensus: Bridging Theory and Practice*,
+//! section 3.10). If it asked too early, clients would wait while the new leader repairs the log. If the
+//! successor never takes over, the transfer is aborted and its client gets a reply.
 //!
-//! Whether a leader has finished is read from the votes on disks. Its memory does not show it, because a crash within the
-//! same event may already have erased it.
+//! The claims use the votes on disks to decide whether a leader has finished. They cannot use the leader's
+//! memory, because a crash within the same event may already have erased it.
 
-use super::{Claims, Core, Event, Model, Observation, Step, World, execution, replica, rest};
+use super::{Claims, Core, Event, Model, Observation, Step, World, execution, quiescence, replica};
 use crate::log::{core::Part, history::History};
 use quorate_core::paxos::{Ballot, Config, Durable, Message, Notice, ReplicaRole, Slot, TimerKind};
 use quorate_machine::NodeId;
@@ -42,7 +42,8 @@ fn is_done(step: &Step) -> bool {
     requests(step).iter().all(|(ballot, _)| is_finished(step.after, *ballot))
 }
 
-/// Every slot that was proposed at `ballot` is chosen, and its leader promised no later slot to a client.
+/// Whether every slot proposed at `ballot` is chosen, and its leader has assigned no later slot to a client's
+/// command.
 fn is_finished(world: &World, ballot: Ballot) -> bool {
     let past: &History = world.ghost();
     let end = past.slots_of(ballot).last().map_or(Slot(0), |last| last.after(1));
@@ -67,16 +68,16 @@ pub(super) fn gives_up(claims: &mut Claims<Model>) {
             is_given_up,
         )
         .on(fires_during_transfer)
-        .always("transfer-timed", "the election timer of a leader runs while a transfer waits", is_timed)
+        .always("transfer-timed", "a leader's election timer is armed while a transfer is pending", is_timed)
         .when(some_transfer_waits);
 }
 
-/// The transfers that wait at a leader: each with its request and its leader.
+/// The pending transfers, each as its request id and the leader that received it.
 fn transfers(model: &Model, world: &World) -> Vec<(u64, NodeId)> {
     let leads =
         |node: NodeId| replica(world, node).is_some_and(|core| core.standing() == ReplicaRole::Leader);
     let waiting = execution(world).into_iter().flat_map(|execution| &execution.waiting);
-    let transfers = waiting.filter(|(id, asked)| rest::is_transfer(model, **id) && leads(asked.at));
+    let transfers = waiting.filter(|(id, asked)| quiescence::is_transfer(model, **id) && leads(asked.at));
     transfers.map(|(id, asked)| (*id, asked.at)).collect()
 }
 
@@ -117,7 +118,7 @@ pub(super) fn stops_for_good(claims: &mut Claims<Model>) {
     claims
         .every_step(
             "stops",
-            "a leader stops only once it has finished or can finish nothing more, and never campaigns again",
+            "a leader stops only when its commands are chosen or it has lost its quorum, and never campaigns again",
             is_stopped_well,
         )
         .on(was_stopped);
@@ -131,14 +132,16 @@ fn was_stopped(step: &Step) -> bool {
 fn is_stopped_well(step: &Step) -> bool {
     let Some(node) = step.event.node() else { return true };
     let (Some(was), Some(is)) = (replica(step.before, node), replica(step.after, node)) else { return true };
-    // Only a new promise counts. A prepare that is sent now may have waited for the disk since before the stop.
+    // Only a new promise counts as a campaign. A `Prepare` sent now may have been waiting for the disk since
+    // before the stop.
     let campaigns = was.is_stopped() && is.promised() > was.promised() && is.promised().node == node;
     let led = was.standing() == ReplicaRole::Leader && was_stopped(step);
     let may_stop = is_outbid(step.event, was.promised()) || is_unanswered(step.event, was);
     !campaigns && (!led || may_stop || is_finished(step.after, was.promised()))
 }
 
-/// Whether a period of the leader ends in which no quorum answered it. Such a leader can finish nothing more.
+/// Whether `event` ends an election period in which no quorum answered the leader. Such a leader cannot
+/// finish its commands.
 fn is_unanswered(event: &Event, leader: &Core) -> bool {
     let event = if let Event::CrashDuring { event, .. } = event { event } else { event };
     let is_end = matches!(event, Event::Timer { kind: TimerKind::Election, .. });
@@ -146,8 +149,8 @@ fn is_unanswered(event: &Event, leader: &Core) -> bool {
     is_end && *quorum_check && leader.answered().count() < usize::from(quorums.accept)
 }
 
-/// Whether the event delivers a higher ballot to the leader of `ballot`. Such a leader can finish nothing more: it tells
-/// its clients, which then ask the next leader.
+/// Whether `event` delivers a higher ballot to the leader of `ballot`. Such a leader cannot finish its
+/// commands. It notifies its clients, which retry at the next leader.
 fn is_outbid(event: &Event, ballot: Ballot) -> bool {
     let event = if let Event::CrashDuring { event, .. } = event { event } else { event };
     let (Event::Deliver(envelope) | Event::Duplicate(envelope)) = event else { return false };

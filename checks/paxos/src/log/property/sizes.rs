@@ -1,22 +1,23 @@
-//! Bounds on the weight of messages and of the log (PX-S22), and the snapshots that this log is kept for (PX-L6).
+//! Size limits on messages and on the pinned log (PX-S22), and completion of snapshot transfers (PX-L6).
 //!
-//! A replica that is sent a snapshot needs the log after it, which its sender would otherwise cut off with the next
-//! snapshot. The receiver would have to begin again, and might never finish (*Paxos Made Live*, section 5.5, has the
-//! sender take snapshots while it sends one). So the sender keeps, *pins*, that part of the log, up to a bound.
+//! A replica that receives a snapshot also needs the log after it, which the sender would otherwise truncate
+//! at its next snapshot. The receiver would have to start over, and might never finish (in *Paxos Made Live*,
+//! section 5.5, the sender takes snapshots while it sends one). So the sender *pins* that part of the log, up
+//! to a limit.
 
 use super::{Claims, Event, Model, Observation, Step, World};
 use crate::log::core::Part;
 use quorate_core::paxos::{Config, Message, Notice, Slot, Value};
 use quorate_machine::Weigh;
 
-/// PX-S22: a message holds as many commands as its bound allows, and always at least one.
+/// PX-S22: a message exceeds `message_bytes` only if it holds a single command.
 pub(super) fn within_weight(claims: &mut Claims<Model>) {
     claims
-        .every_step("PX-S22", "no message of several commands weighs more than the bound", is_light)
+        .every_step("PX-S22", "no message with several commands exceeds the size limit", is_light)
         .on(sends_at_the_bound);
 }
 
-/// The weights of the commands in a message, one by one.
+/// The size of each command in a message.
 fn weights(message: &Message<u8, Part>) -> Vec<u64> {
     let weigh = |value: &Value<u8>| value.weight();
     let values: Vec<u64> = match message {
@@ -42,7 +43,7 @@ fn bound(model: &Model) -> u64 {
     model.scope().config.core.message_bytes.into()
 }
 
-/// A message is sent that reaches the bound.
+/// Whether this step sends a message that reaches the size limit.
 fn sends_at_the_bound(step: &Step) -> bool {
     sent(step).iter().any(|message| weights(message).iter().sum::<u64>() >= bound(step.model))
 }
@@ -54,17 +55,21 @@ fn is_light(step: &Step) -> bool {
         .all(|weights| weights.len() <= 1 || weights.iter().sum::<u64>() <= bound(step.model))
 }
 
-/// PX-L6, in scopes without crashes in which a single replica sends snapshots: no receiver has to begin again.
+/// PX-L6, in scopes without crashes in which a single replica sends snapshots: no receiver has to start over.
 pub(super) fn finishes(claims: &mut Claims<Model>) {
     claims
         .every_step("PX-L6", "a snapshot that is being received is never abandoned for a newer one", goes_on)
         .on(is_overtaken_or_begins_anew);
 }
 
-/// PX-S22 for the log: the pinned part weighs at most `pin_bytes`.
-pub(super) fn keeps_little(claims: &mut Claims<Model>) {
+/// PX-S22 for the log: the pinned part takes at most `pin_bytes`.
+pub(super) fn pins_within_limit(claims: &mut Claims<Model>) {
     claims
-        .always("pinned", "the log that is kept for receivers of snapshots is within its bound", keeps_within)
+        .always(
+            "pinned",
+            "the log that is pinned for snapshot transfers stays within its limit",
+            keeps_within,
+        )
         .when(a_snapshot_exists);
 }
 
@@ -73,7 +78,7 @@ fn goes_on(step: &Step) -> bool {
     !step.seen().iter().any(anew)
 }
 
-/// A replica with a newer snapshot is asked for more of an older one.
+/// Whether a replica that has a newer snapshot receives a `Fetch` for an older one.
 fn is_overtaken(step: &Step) -> bool {
     let Event::Deliver(envelope) = step.event else { return false };
     let newest = step.before.node(envelope.to).durable().snapshot_upto();
@@ -84,8 +89,8 @@ fn is_overtaken_or_begins_anew(step: &Step) -> bool {
     is_overtaken(step) || !goes_on(step)
 }
 
-/// The weight of the pinned log: what is left below the newest snapshot, without the slots that are always retained. Of all
-/// replicas, the highest.
+/// The largest pinned log of any replica, in bytes: the slots below the newest snapshot, except those that
+/// are always retained.
 fn kept(model: &Model, world: &World) -> u64 {
     let retain = u64::from(model.scope().config.core.retain);
     let kept = world.nodes().iter().map(|node| {

@@ -1,11 +1,11 @@
 //! A follower that hears from its leader restarts its election timer.
 //!
-//! If it did not, it would campaign against a leader that is well, and clients would wait for nothing. The leader's messages
-//! stand for the pings of *Paxos Made Moderately Complex*, section 3.
+//! Otherwise it would campaign against a healthy leader, and delay clients needlessly. The leader's messages
+//! take the place of the pings in *Paxos Made Moderately Complex*, section 3.
 //!
-//! A world has no clock. It shows which timers are armed, and not when they were set, so a timer that is set again looks the
-//! same. The claim therefore gives the message to a copy of the machine before the event, and looks for the effect that
-//! sets the timer.
+//! A world has no clock. It shows which timers are armed but not when they were set, so a restarted timer
+//! looks unchanged. The claim therefore delivers the message to a copy of the machine from before the event,
+//! and looks for the effect that sets the timer.
 
 use super::{Claims, Event, Model, Step, World, replica};
 use crate::log::core::Part;

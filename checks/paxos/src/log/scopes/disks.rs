@@ -11,7 +11,7 @@ use quorate::world::{CrashLoss, Persistence};
 use quorate_core::paxos::{Config, Durable, Write};
 use quorate_machine::NodeId;
 
-/// The epoch of a replica's disk, after `lost` earlier ones.
+/// The epoch of a replica's disk after the replica has lost `lost` disks.
 fn epoch(id: NodeId, lost: u8) -> u64 {
     10 * (1 + u64::from(lost)) + u64::from(id.0)
 }
@@ -21,7 +21,7 @@ fn new_disk(id: NodeId, lost: u8) -> Durable<u8, Part> {
     Durable::blank(epoch(id, lost))
 }
 
-/// The first disk of replica 1 is new. Those of the others are admitted.
+/// Like `new_disk`, but the first disks of all replicas except replica 1 are already admitted.
 fn new_beside_others(id: NodeId, lost: u8) -> Durable<u8, Part> {
     let mut disk = new_disk(id, lost);
     if lost == 0 && id != NodeId(1) {
@@ -45,7 +45,7 @@ fn loses_one(world: &World) -> bool {
 /// the other.
 pub fn lost_disk() -> Scope {
     Scope {
-        bound: Some(("1 slot, replica 1 alone has a new disk, may lose it, and leads nobody", loses_one)),
+        bound: Some(("1 slot, only replica 1 has a new disk, may lose it, and never campaigns", loses_one)),
         crashes: 1,
         crash_takes: CrashLoss::Disk,
         disk: new_beside_others,
@@ -54,9 +54,11 @@ pub fn lost_disk() -> Scope {
     }
 }
 
-/// As [`lost_disk`], in a cluster of two. A crash of the other replica may erase its unsynced record of the new disk.
+/// Like [`lost_disk`], in a cluster of two. A crash of replica 0 may erase its unsynced record of replica 1's
+/// new disk.
 pub fn lost_record() -> Scope {
-    let words = "1 slot, replica 0 may crash, replica 1 alone has a new disk, may lose it, and leads nobody";
+    let words =
+        "1 slot, replica 0 may crash, only replica 1 has a new disk, may lose it, and never campaigns";
     Scope {
         name: "lost-record",
         replicas: 2,

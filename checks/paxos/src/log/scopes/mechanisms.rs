@@ -1,4 +1,4 @@
-//! The scopes that search the core with one mechanism beside agreement.
+//! The scopes that each search one mechanism of the core other than agreement.
 
 mod purpose;
 
@@ -24,8 +24,8 @@ fn bound<const SLOTS: u64>(words: &'static str, scope: Scope) -> Scope {
     Scope { bound: Some((words, slots::<SLOTS>)), ..scope }
 }
 
-/// A leader compacts its log. Another replica, which lacks the slots that were cut off, campaigns and installs the snapshot
-/// while it holds a vote for the slot after it.
+/// A leader compacts its log. Another replica, which lacks the compacted slots, campaigns and installs the
+/// snapshot while it holds a vote for the slot after the snapshot.
 pub fn snapshot() -> Scope {
     let mut scope = bound::<2>("2 slots", scope("snapshot", 2, 2, 2));
     scope.config.chunks = 1;
@@ -34,8 +34,8 @@ pub fn snapshot() -> Scope {
     scope
 }
 
-/// A leader captures a snapshot in two chunks, a replica that missed the slot receives it, and one of them crashes in
-/// between.
+/// A leader captures a snapshot in two chunks, and a replica that missed the slot receives it. Either may
+/// crash between the chunks.
 pub fn install_crash() -> Scope {
     let mut scope = bound::<1>("1 slot", scope("install-crash", 1, 1, 1));
     scope.config.chunks = 2;
@@ -71,8 +71,8 @@ pub fn heartbeats() -> Scope {
     scope
 }
 
-/// A leader whose messages may stay unanswered, so that it steps down at the end of a period, while another replica may
-/// campaign.
+/// A leader whose messages may go unanswered, so that it steps down at the end of an election period. Another
+/// replica may campaign meanwhile.
 pub fn quorum_check() -> Scope {
     let mut scope = bound::<1>("1 slot", scope("quorum-check", 1, 2, 1));
     scope.timers.insert(TimerKind::Heartbeat, 1);
@@ -82,8 +82,8 @@ pub fn quorum_check() -> Scope {
     scope
 }
 
-/// As [`quorum_check`], with pre-votes: a leader that stepped down misses a leader as the others do, and grants pre-votes.
-/// For `--deep`.
+/// Like [`quorum_check`], with pre-votes: a leader that has stepped down grants pre-votes like any replica
+/// without a leader. For `--deep`.
 pub fn polite_quorum_check() -> Scope {
     let mut scope: Scope = Scope { name: "polite-quorum-check", ..quorum_check() };
     scope.timers.insert(TimerKind::Election, 3);
@@ -92,13 +92,13 @@ pub fn polite_quorum_check() -> Scope {
     scope
 }
 
-/// Up to two links fail, each in one direction, so that two of the three replicas still hear each other. The timers for
-/// heartbeats and resending never fire in the search itself. They only fire in the runs without new faults with which the
-/// claims about ends test each end of the scope.
+/// Up to two links fail, each in one direction, so that two of the three replicas still hear each other. The
+/// heartbeat and resend timers never fire in the search itself. They fire only in the fault-free runs that
+/// the liveness claims start from each terminal world.
 pub fn one_way_links() -> Scope {
-    let words = "5 messages in flight, replica 0 alone campaigns, replica 2 does not miss a leader, requests come after the \
+    let words = "5 messages in flight, only replica 0 campaigns, replica 2 requests no pre-votes, requests come after the \
                  first campaign, links heal once both have failed";
-    let mut scope = Scope { bound: Some((words, fails_around)), ..scope("one-way-links", 1, 2, 1) };
+    let mut scope = Scope { bound: Some((words, one_way_links_bound)), ..scope("one-way-links", 1, 2, 1) };
     scope.timers.extend([(TimerKind::Heartbeat, 0), (TimerKind::Resend, 0)]);
     (scope.network, scope.links) = (NetworkKind::Lossy { drops: 0, duplicates: 0 }, 2);
     let config = &mut scope.config.core;
@@ -108,7 +108,7 @@ pub fn one_way_links() -> Scope {
 }
 
 /// The bound of [`one_way_links`].
-fn fails_around(world: &World) -> bool {
+fn one_way_links_bound(world: &World) -> bool {
     let past: &History = world.ghost();
     let executed = |node| past.execution.as_ref()?.replica(node);
     let misses = |node| executed(node).is_some_and(|replica| replica.misses);
@@ -131,7 +131,7 @@ fn overtakes(world: &World) -> bool {
 
 /// A leader that takes a new snapshot while another replica still receives an older one.
 pub fn overtaken() -> Scope {
-    let words = "2 slots, replica 0 alone leads and compacts, replica 2 only learns";
+    let words = "2 slots, only replica 0 leads and compacts, replica 2 only learns";
     let mut scope = Scope { bound: Some((words, overtakes)), ..scope("overtaken", 1, 1, 2) };
     scope.config.chunks = 2;
     scope.timers.insert(TimerKind::Capture, 4);
@@ -141,9 +141,9 @@ pub fn overtaken() -> Scope {
     scope
 }
 
-/// As [`overtaken`], with one lost message, such as a chunk or the request for one.
+/// Like [`overtaken`], with one lost message, such as a chunk or the request for one.
 pub fn lost_chunk() -> Scope {
-    let words = "2 slots, 4 messages in flight, replica 0 alone leads and compacts, replica 2 only learns";
+    let words = "2 slots, 4 messages in flight, only replica 0 leads and compacts, replica 2 only learns";
     let few: BoundFn<Wrapped, History> = |world| world.network().len() <= 4 && overtakes(world);
     let mut scope = Scope { name: "lost-chunk", bound: Some((words, few)), ..overtaken() };
     scope.network = NetworkKind::Lossy { drops: 1, duplicates: 0 };
@@ -162,7 +162,8 @@ pub fn busy_transfer() -> Scope {
     scope
 }
 
-/// An observer, which learns the log, asks for slots that it missed, and installs a snapshot of slots that were cut off.
+/// An observer, which learns the log, requests the slots that it missed, and installs a snapshot of compacted
+/// slots.
 pub fn observer() -> Scope {
     let mut scope = bound::<1>("1 slot", scope("observer", 1, 1, 1));
     scope.config.chunks = 1;
@@ -173,7 +174,7 @@ pub fn observer() -> Scope {
     scope
 }
 
-/// A leader with windows of one slot per replica, which may resend once.
+/// Flow control: a leader with a window of one slot per replica, which may resend once.
 pub fn flow() -> Scope {
     let mut scope = bound::<2>("2 slots", scope("flow", 2, 1, 2));
     scope.timers.insert(TimerKind::Resend, 1);
@@ -213,8 +214,8 @@ pub fn stop() -> Scope {
     scope
 }
 
-/// As [`super::wild`], with every mechanism: an observer, snapshots, reads, windows, pre-votes, transfers and a stop.
-/// `length` scales the numbers of requests, timers and faults, for longer runs.
+/// Like [`super::wild`], with every mechanism: an observer, snapshots, reads, flow control, pre-votes,
+/// transfers and a stop. `length` scales the numbers of requests, timers and faults, for longer runs.
 pub fn wild_mechanisms(length: u8) -> Scope {
     let config = Config {
         window: 4,
@@ -263,12 +264,12 @@ fn script(part: u8) -> Vec<Request<u8>> {
     (0..30).zip(commands).flat_map(|(at, command)| [Some(command), beside(at)]).flatten().collect()
 }
 
-/// Each mechanism beside agreement, in the smallest scope that catches its planted defects.
+/// For each mechanism other than agreement, the smallest scope that catches its planted defects.
 pub fn mechanisms() -> Vec<Named> {
     Full.select(tiered_mechanisms())
 }
 
-/// As [`mechanisms`], each with its tier.
+/// The scopes of [`mechanisms`], each with its tier.
 pub fn tiered_mechanisms() -> Vec<(Tier, Named)> {
     let scopes = [
         (Full, snapshot()),

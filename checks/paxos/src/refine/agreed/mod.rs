@@ -2,10 +2,11 @@
 //!
 //! | file | what it holds |
 //! |---|---|
-//! | `server.rs` | the meaning of the server's observations |
-//! | `scopes.rs` | the bounds of its worlds |
+//! | `server.rs` | the mapping from the server's observations to steps of the model |
+//! | `scopes.rs` | the bounds of each search |
 //!
-//! The history and the mapping are the same for every log, and in `checks/models/src/paxos/agreed`.
+//! The history and the rest of the mapping are the same for every log. They are in
+//! `checks/models/src/paxos/agreed`.
 
 pub mod scopes;
 mod server;
@@ -14,13 +15,13 @@ use quorate::registry::Registry;
 use quorate_model_checks::paxos::agreed;
 pub use server::Notes;
 
-/// Adds the server, the sequencer, and a known-wrong one of each.
+/// Adds the refinement checks of the server and of the sequencer, and a planted defect for each.
 #[inline]
 pub fn register(registry: &mut Registry) {
     for (tier, named) in scopes::tiered() {
         registry.add(agreed::complete(named, "server").in_tier(tier));
     }
-    let split = "quorums of one need not meet, so a read misses what was answered";
+    let split = "quorums of one replica need not intersect, so a read misses an acknowledged command";
     registry.add(agreed::planted("P09", scopes::split_brain(), "server", split, 4));
     agreed::register(registry);
 }

@@ -1,6 +1,6 @@
-//! The scopes in which servers are searched for whether they refine the agreed log.
+//! The scopes in which servers are checked to refine the agreed log.
 
-use super::server::{Notes, RESIDENTS, SESSIONS};
+use super::server::{Notes, SESSIONS, STATIC_CLIENTS};
 use crate::server::{core::Asked, machine::Wrapped, planted::Setup, scopes::dead};
 use quorate::{
     refine::Waiver,
@@ -31,7 +31,7 @@ pub fn servers() -> Vec<Named<Notes>> {
     Full.select(tiered())
 }
 
-/// As [`servers`], each with its tier.
+/// The scopes of [`servers`], each with its tier.
 pub fn tiered() -> Vec<(Tier, Named<Notes>)> {
     vec![(Full, retry()), (Quick, snapshot()), (Full, retry_after_snapshot()), (Quick, evictions())]
 }
@@ -42,7 +42,7 @@ fn waive(kinds: &[&'static str], reason: &'static str) -> Vec<Waiver> {
 
 fn server(name: &'static str, window: u32, campaigns: u8) -> Bounds {
     let log = paxos::Config { reads: 1, ..paxos::Config::bare(3, window) };
-    let clients = Limits { residents: RESIDENTS, sessions: SESSIONS, pipeline: 2 };
+    let clients = Limits { residents: STATIC_CLIENTS, sessions: SESSIONS, pipeline: 2 };
     let mut scope =
         Scope::new(name, 3, Setup { server: Config { log, clients, compact_every: 0 }, defect: None })
             .no_other_timers();
@@ -51,7 +51,7 @@ fn server(name: &'static str, window: u32, campaigns: u8) -> Bounds {
     scope
 }
 
-/// A command and a read that are asked again, while the leader changes.
+/// A retried command and a read, while the leader changes.
 fn retry() -> Named<Notes> {
     Named {
         scope: Scope { clients: Some((3, ask_again_and_read)), ..server("agreed-retry", 2, 2) },
@@ -59,7 +59,7 @@ fn retry() -> Named<Notes> {
         waived: [
             waive(&["Install"], "see agreed-snapshot"),
             waive(&["Evict", "Refuse"], "see agreed-evictions"),
-            waive(&["Restart"], "nobody crashes"),
+            waive(&["Restart"], "no server crashes in this scope"),
         ]
         .concat(),
         properties: &["refines", "PX-S13", "PX-S14", "PX-S17", "PX-R8"],
@@ -75,7 +75,7 @@ fn snapshot() -> Named<Notes> {
     scope.crashes = 1;
     Named {
         scope,
-        says: "a server is brought forward by a snapshot, and one that crashes comes back with its own",
+        says: "a server catches up by snapshot, and a crashed server recovers from its own snapshot",
         waived: [
             waive(&["Evict", "Refuse"], "see agreed-evictions"),
             waive(&["AskRead", "ReadIndex", "Read"], "see agreed-retry"),
@@ -85,22 +85,22 @@ fn snapshot() -> Named<Notes> {
     }
 }
 
-/// A command that is asked again after its slot was compacted, or after its server has crashed.
+/// A command that is retried after its slot was compacted, or after its server has crashed.
 fn retry_after_snapshot() -> Named<Notes> {
     let mut named = snapshot();
     named.scope.name = "agreed-late-retry";
     named.scope.clients = Some((2, |_, asks| asks.push(execute(0))));
-    named.says = "a retry is answered from a client table that has come back from a snapshot";
+    named.says = "a retry is answered from a client table that was restored from a snapshot";
     named
 }
 
-/// One session too many, and a command of the one that had to go.
+/// A new session evicts an older one, whose client then sends a command.
 fn evictions() -> Named<Notes> {
     let mut scope = Scope { clients: Some((4, ask_in_sessions)), ..server("agreed-evictions", 1, 1) };
-    scope.bound = Some(("replica 0 alone leads", led_by_the_first));
+    scope.bound = Some(("only replica 0 leads", led_by_the_first));
     Named {
         scope,
-        says: "a client that was evicted is refused, also if its command stands",
+        says: "an evicted client is refused, even if its command is already in the log",
         waived: [
             waive(&["Install", "Restart"], "see agreed-snapshot"),
             waive(&["AskRead", "ReadIndex", "Read"], "see agreed-retry"),
@@ -130,13 +130,13 @@ fn ask_again_and_read(world: &World, asks: &mut Vec<Asked>) {
     }
 }
 
-/// A session is opened and used; another is opened, for which it has to go; it is used again.
+/// Offers to open a session, which evicts the open one, and to send a command in the first session.
 fn ask_in_sessions(world: &World, asks: &mut Vec<Asked>) {
     asks.push(Request::Open);
     asks.extend(world.ghost().reader.first_session().map(|session| execute(session.0)));
 }
 
-/// Quorums of one, which need not meet: what one server agrees on with itself is not known to the others.
+/// Quorums of one replica, which need not intersect: one server can choose a value that the others never see.
 pub fn split_brain() -> Bounds {
     let mut scope = retry().scope;
     scope.name = "agreed-p09";

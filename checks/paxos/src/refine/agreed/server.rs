@@ -1,4 +1,4 @@
-//! The meaning of observations of the Paxos server.
+//! Maps observations of the Paxos server to steps of the agreed log.
 //!
 //! | the server | the model |
 //! |---|---|
@@ -6,11 +6,15 @@
 //! | announces a slot that another server has announced | `Apply` |
 //! | answers a command | `Answer` |
 //!
-//! A slot is part of the order once any server announces that it was chosen. It has a place there if it should have
-//! an effect: a command of an open session, the first time that it is chosen, or a new session for which another has to go.
-//! Whether a server executes a command again is not read here. It shows in the server's next answer, read or snapshot, and
-//! `checks/src/paxos/server/property.rs` looks into its state. A server replies before it announces the slot whose command
-//! it has executed, so such a reply counts from the announcement.
+//! A slot is part of the order once any server announces it as chosen. It becomes an entry of the model's log
+//! only if it should have an effect: a command of an open session that is chosen for the first time, or a new
+//! session that evicts another.
+//!
+//! This mapping does not see whether a server executes a command twice. That shows in the server's next
+//! answer, read or snapshot, and `checks/paxos/src/server/property.rs` inspects the server's state for it.
+//!
+//! A server replies to a command before it announces the command's slot, so the mapping delays such a reply
+//! until the announcement.
 
 use crate::server::{
     core::Write,
@@ -28,25 +32,26 @@ use quorate_machine::{NodeId, RequestId};
 use quorate_model_checks::paxos::agreed::history::{CommandId, Entry, Fact, LogReader, Past, Snapshot};
 use serde::Serialize;
 
-/// Clients who are never evicted.
-pub(super) const RESIDENTS: u32 = 1;
-/// Sessions that are open at a time, besides those of residents.
+/// The number of static clients, which are never evicted.
+pub(super) const STATIC_CLIENTS: u32 = 1;
+/// The maximum number of open sessions, not counting static clients.
 pub(super) const SESSIONS: u32 = 1;
 
-/// Notes on the log and on disks.
+/// What the mapping remembers about the log and the disks.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct Notes {
     /// The values that were announced as chosen, each with its entry if it has an effect.
     log: Vec<(Value<Command<u32>>, Option<Entry>)>,
-    /// The sessions that are open, residents apart.
+    /// The open sessions, except those of static clients.
     sessions: Set<ClientId>,
     /// Replies that came before their slot was announced.
     early: Vec<Fact>,
-    /// The session that a server evicted while it executed what it has not announced yet.
+    /// The session that a server evicted while executing a slot that it has not announced yet.
     evicted: Option<ClientId>,
-    /// A server has taken over a snapshot, whose last part is not on its disk yet.
+    /// Whether a server has installed a snapshot whose last chunk is not on its disk yet.
     installs: bool,
-    /// By server, the ledger of its newest snapshot, and the one that it receives or captures.
+    /// For each server, its newest snapshot, and the ledger entries of the snapshot that it is receiving or
+    /// capturing.
     disks: Map<NodeId, (Snapshot, Vec<u32>)>,
 }
 
@@ -106,18 +111,20 @@ impl LogReader for Notes {
 
 fn requested(id: RequestId, request: &Request<u32, ()>) -> Vec<Fact> {
     match request {
-        Request::Execute { stamp, .. } => vec![Fact::Asked(id, name(stamp))],
+        Request::Execute { stamp, .. } => vec![Fact::Asked(id, command_id(stamp))],
         Request::Read { .. } => vec![Fact::AskedRead(id)],
-        // To open a session is no step, until another one has to go.
+        // Opening a session is a step of the model only if it evicts another session.
         Request::Open | Request::Transfer { .. } | Request::Stop => Vec::new(),
     }
 }
 
-/// A client that is turned away, or has given up the reply, learns nothing of its command.
+/// The fact that a response stands for. `Fact::Lost` means that the client learns nothing about its command.
 fn replied(id: RequestId, response: &Response<u64, u64>, notes: &Notes) -> Option<Fact> {
     match response {
         Response::Done { output } => Some(Fact::Answered(id, *output)),
-        Response::Answer { answer, index } => Some(Fact::Read(id, notes.place(*index), Some(*answer))),
+        Response::Answer { answer, index } => {
+            Some(Fact::Read(id, notes.entries_before(*index), Some(*answer)))
+        }
         Response::Refused(Refusal::NoSession) => Some(Fact::Refused(id)),
         Response::NotLeader { .. } | Response::Full | Response::Refused(Refusal::Stale | Refusal::TooFar) => {
             Some(Fact::Lost(id))
@@ -129,7 +136,7 @@ fn replied(id: RequestId, response: &Response<u64, u64>, notes: &Notes) -> Optio
     }
 }
 
-fn name(stamp: &paxos::server::clients::CommandId) -> CommandId {
+fn command_id(stamp: &paxos::server::clients::CommandId) -> CommandId {
     CommandId { client: stamp.client.0, sequence: stamp.sequence.0 }
 }
 
@@ -140,18 +147,20 @@ impl Notes {
         self.log.iter().position(is_open).map(session)
     }
 
-    /// How many entries the slots before this one hold.
-    fn place(&self, slot: Slot) -> u64 {
+    /// The number of model entries in the slots before `slot`.
+    fn entries_before(&self, slot: Slot) -> u64 {
         self.log.iter().take(slot.0 as usize).filter(|(_, entry)| entry.is_some()).count() as u64
     }
 
-    /// A server has executed these slots. Replies that waited for one of them count from it on.
+    /// The facts that follow when a server announces these slots, including the delayed replies that waited
+    /// for them.
     fn announced(&mut self, first: Slot, values: &[Value<Command<u32>>], past: &Past) -> Vec<Fact> {
         let mut facts = Vec::new();
         for (slot, value) in (first.0 as usize..).zip(values) {
             let known = self.log.get(slot).cloned();
             let is_new = known.is_none();
-            // Where another server announced another value, the two have applied different entries.
+            // If another server announced a different value for this slot, the two have applied different
+            // entries.
             let same = known.filter(|(known, _)| known == value);
             let entry = same.map_or_else(|| self.meaning(value), |(_, entry)| entry);
             if is_new {
@@ -162,22 +171,23 @@ impl Notes {
             let settles = |fact: &mut Fact| is_about(fact, entry, past);
             facts.extend(self.early.extract_if(.., settles));
         }
-        // The other replies are about no slot that this server executed.
+        // The remaining replies belong to no slot that this server executed.
         facts.append(&mut self.early);
         self.evicted = None;
         facts
     }
 
-    /// The entry that a value is, if it takes effect in the next slot.
+    /// The model entry for `value` in the next slot; `None` if the value has no effect.
     fn meaning(&mut self, value: &Value<Command<u32>>) -> Option<Entry> {
         match value {
             Value::Noop => None,
             Value::Command(Command::Execute { stamp, command }) => {
-                let stands =
-                    |entry: &Entry| matches!(entry, Entry::Command(other, _) if *other == name(stamp));
-                let is_new = !self.log.iter().filter_map(|(_, entry)| entry.as_ref()).any(stands);
-                let is_known = stamp.client.0 < u64::from(RESIDENTS) || self.sessions.contains(&stamp.client);
-                (is_new && is_known).then_some(Entry::Command(name(stamp), *command))
+                let is_same =
+                    |entry: &Entry| matches!(entry, Entry::Command(other, _) if *other == command_id(stamp));
+                let is_new = !self.log.iter().filter_map(|(_, entry)| entry.as_ref()).any(is_same);
+                let is_known =
+                    stamp.client.0 < u64::from(STATIC_CLIENTS) || self.sessions.contains(&stamp.client);
+                (is_new && is_known).then_some(Entry::Command(command_id(stamp), *command))
             }
             Value::Command(Command::Open) => {
                 let client = session(self.log.len());
@@ -190,12 +200,12 @@ impl Notes {
         }
     }
 
-    /// Notes what a disk has, and says which snapshot it completes.
+    /// Records a durable write. Returns the snapshot that the write completes, if any.
     fn written(&mut self, at: NodeId, write: &Write) -> Option<Snapshot> {
         match write {
-            paxos::Write::Chunk { at: place, chunk, .. } => {
+            paxos::Write::Chunk { at: index, chunk, .. } => {
                 let partial = &mut self.disks.entry(at).or_default().1;
-                if *place == 0 {
+                if *index == 0 {
                     partial.clear();
                 }
                 if let ServerChunk::State(amounts) = chunk {
@@ -204,7 +214,7 @@ impl Notes {
                 None
             }
             paxos::Write::Snapshot { upto, .. } => {
-                let upto = self.place(*upto);
+                let upto = self.entries_before(*upto);
                 let (snapshot, partial) = self.disks.entry(at).or_default();
                 *snapshot = Snapshot { upto, amounts: std::mem::take(partial) };
                 Some(snapshot.clone())
@@ -223,10 +233,10 @@ impl Notes {
 
 /// The session that is opened at this slot.
 fn session(slot: usize) -> ClientId {
-    ClientId(slot as u64 + u64::from(RESIDENTS))
+    ClientId(slot as u64 + u64::from(STATIC_CLIENTS))
 }
 
-/// Is this the reply to the command, or to the eviction, that stands there?
+/// Whether `fact` is the reply to the command in `entry`, or to a command of the client that `entry` evicts.
 fn is_about(fact: &Fact, entry: Option<Entry>, past: &Past) -> bool {
     let (Fact::Answered(id, _) | Fact::Refused(id)) = fact else { return false };
     let Some(stamp) = past.command(*id) else { return false };

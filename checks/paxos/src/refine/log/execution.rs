@@ -1,11 +1,11 @@
-//! The mapping beyond agreement: decisions, execution, snapshots and reads, as the log model's optional parts have them.
+//! The mapping of the log model's optional parts: decisions, execution, snapshots and reads.
 //!
 //! | core | model |
 //! |---|---|
 //! | the first notice that a slot is chosen | `Decide`, at the ballot at which a majority voted |
 //! | a notice that slots are chosen | `Execute`, slot by slot; the first notice of a slot is also the `Answer` to its client |
 //! | a complete snapshot on disk | `Capture`, or `Install` if it came from another replica |
-//! | a log that is cut off below a slot | `Compact` |
+//! | the log is truncated below a slot | `Compact` |
 //! | a request to confirm a read, at a leader | `ReadIndex`, and `Confirm` by the leader itself |
 //! | an `Alive` message | `Confirm` of each unanswered read at its ballot |
 //! | the answer to a read | `Read`, if the index is not too low |
@@ -122,7 +122,7 @@ fn object(values: &[core::Value<u8>]) -> model::Object {
     model::Object { applied, table }
 }
 
-/// Takes the actions of the model that `seen` stands for, beside those of agreement.
+/// Takes the actions of the model that `seen` stands for, other than those of agreement.
 pub(super) fn witness(
     numbering: Numbering,
     at: NodeId,
@@ -140,8 +140,8 @@ pub(super) fn witness(
         Observation::Sent { message: Message::Alive { ballot, .. }, .. } => step.confirm(*ballot, walk),
         Observation::Durable(Write::Snapshot { upto, cut }) => step.snapshot(*upto, *cut, walk),
         Observation::Published(Notice::Chosen { first, values }) => {
-            for (place, _) in slots(*first, values) {
-                step.execute(slot(place), walk);
+            for (index, _) in slots(*first, values) {
+                step.execute(slot(index), walk);
             }
         }
         Observation::Restarted => step.restart(walk),
@@ -203,7 +203,7 @@ impl Step<'_> {
             walk.take(Action::Install { replica: at, upto: slot(upto) });
         } else {
             // A replica may have crashed before it announced the slots that its snapshot contains.
-            (executed.0..upto.0).for_each(|place| self.execute(Slot(place), walk));
+            (executed.0..upto.0).for_each(|index| self.execute(Slot(index), walk));
             walk.take(Action::Capture { replica: at });
         }
         let kept = self.execution(walk).and_then(|execution| execution.compacted.last_key_value());
@@ -239,7 +239,7 @@ impl Step<'_> {
         silent.into_iter().for_each(|read| walk.take(Action::Confirm { read, acceptor }));
     }
 
-    /// An index that is too low names no `Read`, so the mismatch shows as a missing answer.
+    /// A read index that is too low maps to no `Read` action, so the mismatch shows as a missing answer.
     fn read(&self, id: u64, index: core::Slot, walk: &mut Walk<'_, Log>) {
         let begun = self.past.reads.get(&id);
         if begun.is_some_and(|begun| index >= begun.index) {

@@ -39,14 +39,14 @@ struct Read<A: Workload> {
 pub struct Clients<A: Workload> {
     commands: Map<(ClientId, Sequence), Command<A>>,
     reads: Vec<Read<A>>,
-    /// By client, the lowest number whose reply it still needs, as far as it has said.
+    /// For each client, the lowest sequence number whose reply it has not acknowledged.
     acknowledged: Map<ClientId, Sequence>,
     /// The sessions that were opened and not refused since.
     sessions: Vec<ClientId>,
 }
 
-/// The greatest number of commands in one session that may be evicted. [`number`] relies on it.
-const VISITS: u64 = 3;
+/// The maximum number of commands in a session that can be evicted. [`number`] relies on it.
+const MAX_SESSION_COMMANDS: u64 = 3;
 
 impl<A: Workload> Clients<A> {
     /// Records that a command is sent, perhaps again.
@@ -72,16 +72,17 @@ impl<A: Workload> Clients<A> {
     pub fn opened(&mut self, client: ClientId) -> bool {
         let is_new = !self.sessions.contains(&client) && self.issued(client) == 0;
         self.sessions.push(client);
-        is_new && !is_resident(client)
+        is_new && !is_static(client)
     }
 
-    /// Records that a session was refused. Returns whether it may have been evicted: residents never are.
+    /// Records that a session was refused. Returns whether it may have been evicted; static clients never
+    /// are.
     pub fn evicted(&mut self, client: ClientId) -> bool {
         self.sessions.retain(|session| *session != client);
-        !is_resident(client)
+        !is_static(client)
     }
 
-    /// Whether the client has said that it no longer needs this reply.
+    /// Whether the client has acknowledged this reply, and so no longer needs it.
     pub fn gave_up(&self, (client, sequence): (ClientId, Sequence)) -> bool {
         self.acknowledged.get(&client).is_some_and(|wanted| sequence < *wanted)
     }
@@ -130,7 +131,7 @@ impl<A: Workload> Clients<A> {
         self.of(client).next_back().map_or(0, |(sequence, _)| sequence.0 + 1)
     }
 
-    /// The lowest number whose reply the client still waits for.
+    /// The lowest sequence number whose reply the client still waits for.
     fn wanted(&self, client: ClientId) -> u64 {
         let open = self.of(client).find(|(_, command)| command.done.is_none());
         open.map_or_else(|| self.issued(client), |(sequence, _)| sequence.0)
@@ -147,14 +148,14 @@ impl<A: Workload> Clients<A> {
         Request::Execute { stamp, command: A::command(number(client, sequence)) }
     }
 
-    /// The next new command of a client, if it may have one more under way.
+    /// The next new command of a client, if it may have one more in flight.
     pub fn next(&self, client: ClientId) -> Option<Asked<A>> {
         let (issued, wanted) = (self.issued(client), self.wanted(client));
-        // A client whose session may be evicted has only one command under way. After an eviction the outcome of its
-        // commands stays unknown, and many unknown outcomes make linearizability expensive to check.
-        let (most, together) =
-            if is_resident(client) { (1000, u64::from(LIMITS.pipeline)) } else { (VISITS, 1) };
-        (issued < wanted + together && issued < most).then(|| self.attempt(client, issued))
+        // A client whose session may be evicted has only one command in flight. After an eviction the outcome
+        // of its commands stays unknown, and many unknown outcomes make linearizability expensive to check.
+        let (max_commands, max_in_flight) =
+            if is_static(client) { (1000, u64::from(LIMITS.pipeline)) } else { (MAX_SESSION_COMMANDS, 1) };
+        (issued < wanted + max_in_flight && issued < max_commands).then(|| self.attempt(client, issued))
     }
 
     /// The commands that a client may send again: those without a response, and the last one with a response, as if the
@@ -164,21 +165,21 @@ impl<A: Workload> Clients<A> {
         (last..self.issued(client)).map(move |sequence| self.attempt(client, sequence))
     }
 
-    /// All clients that may send requests: the residents, and those with a session.
+    /// All clients that may send requests: the static clients, and those with a session.
     pub fn all(&self) -> impl Iterator<Item = ClientId> {
         (0..LIMITS.residents).map(|client| ClientId(client.into())).chain(self.sessions.iter().copied())
     }
 }
 
-fn is_resident(client: ClientId) -> bool {
+fn is_static(client: ClientId) -> bool {
     client.0 < u64::from(LIMITS.residents)
 }
 
-/// The number of a command among those of all clients.
+/// A number for a command that is unique among the commands of all clients.
 fn number(client: ClientId, sequence: u64) -> u64 {
-    if is_resident(client) {
+    if is_static(client) {
         1000 * (client.0 + 1) + sequence
     } else {
-        1000 * (u64::from(LIMITS.residents) + 1) + VISITS * client.0 + sequence
+        1000 * (u64::from(LIMITS.residents) + 1) + MAX_SESSION_COMMANDS * client.0 + sequence
     }
 }

@@ -11,7 +11,7 @@ macro_rules! mechanisms {
             $(#[doc = $name] $variant,)*
         }
 
-        /// Their names, in order.
+        /// The names of the mechanisms, in order.
         pub(super) const NAMES: &[&str] = &[$($name,)*];
     };
 }
@@ -22,11 +22,11 @@ mechanisms! {
     FromTable "retry answered from the client table (PX-R8)",
     Read "read index confirmed",
     Full "queue full",
-    NotLeader "client sent elsewhere",
+    NotLeader "client redirected to the leader",
     Elected "leader elected",
     SteppedDown "leader stepped down",
     LedAgain "stepped down and leads again (PX-R7)",
-    PreVote "pre-vote asked",
+    PreVote "pre-vote requested",
     Noop "hole filled with a no-op (PX-R5)",
     Capturing "snapshot begun",
     Captured "snapshot captured",
@@ -34,12 +34,12 @@ mechanisms! {
     Resumed "install resumed after a restart",
     Observed "observer learned",
     Transferred "leadership transferred",
-    NotTransferred "transfer given up",
+    NotTransferred "transfer aborted",
     Stopped "stopped gracefully",
     Opened "session opened",
     Evicted "session evicted",
     NoSession "evicted session refused",
-    Stale "acknowledged reply refused",
+    Stale "retry of an acknowledged command refused",
 }
 
 /// Counts of a run so far. They do not distinguish states: comparison and hashing ignore them.

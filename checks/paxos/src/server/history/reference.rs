@@ -73,24 +73,24 @@ impl<A: Replicated> Reference<A> {
         known == Some(values)
     }
 
-    /// Records that a server announces these values as chosen, and executes the new ones. `meant` gives the stamp of the
-    /// client's command for a stamp in the log.
+    /// Records that a server announces these values as chosen, and executes the new ones. `meant` maps a
+    /// request id in the log to the id that the client gave its command.
     pub fn choose(
         &mut self,
         first: Slot,
         values: &[Value<Command<A>>],
         meant: fn(&CommandId) -> CommandId,
     ) -> ReferenceEvent {
-        let mut news = ReferenceEvent::default();
+        let mut counts = ReferenceEvent::default();
         for (slot, value) in (first.0..).zip(values) {
             let at = usize::try_from(slot).unwrap_or(usize::MAX);
             match self.chosen.get(at) {
                 Some(known) => self.disagreed |= known != value,
-                None if at == self.chosen.len() => self.execute(Slot(slot), value, meant, &mut news),
+                None if at == self.chosen.len() => self.execute(Slot(slot), value, meant, &mut counts),
                 None => self.disagreed = true,
             }
         }
-        news
+        counts
     }
 
     fn execute(
@@ -98,12 +98,12 @@ impl<A: Replicated> Reference<A> {
         slot: Slot,
         value: &Value<Command<A>>,
         meant: fn(&CommandId) -> CommandId,
-        news: &mut ReferenceEvent,
+        counts: &mut ReferenceEvent,
     ) {
         self.chosen.push(value.clone());
         let Some(before) = self.states.last().cloned() else { return };
         let Value::Command(command) = value else {
-            news.noops += 1;
+            counts.noops += 1;
             return self.states.push(before);
         };
         let State { mut machine, mut clients } = State::clone(&before);
@@ -123,7 +123,7 @@ impl<A: Replicated> Reference<A> {
                     is_first = true;
                     machine.apply(slot.0, command)
                 });
-                news.repeated += u32::from(!is_first);
+                counts.repeated += u32::from(!is_first);
                 if is_first {
                     let stamp = meant(stamp);
                     self.executed.entry((stamp.client, stamp.sequence)).or_insert(slot);
@@ -133,7 +133,7 @@ impl<A: Replicated> Reference<A> {
         self.states.push(Shared::new(State { machine, clients }));
     }
 
-    /// PX-S24: judges the eviction of one of these sessions.
+    /// PX-S24: records whether evicting `evicted` from `sessions` passed over an unused session.
     fn judge(&mut self, sessions: &Table<A::Output>, evicted: ClientId) {
         let others = sessions.clients().filter(|client| client.0 >= LIMITS.residents.into());
         let (used, unused): (Vec<_>, Vec<_>) = others.partition(|client| self.used.contains(client));

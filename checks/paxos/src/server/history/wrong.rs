@@ -1,35 +1,36 @@
-//! Things that a server said although a correct one never says them here.
+//! Responses and notices that a correct server never gives in these scopes.
 
 use quorate_core::paxos::server::clients::{ClientId, Sequence};
 use quorate_machine::RequestId;
 use serde::Serialize;
 use std::fmt;
 
-/// One wrong thing that a server said. Only the claim PX-S14 looks at it. `O` is the output of a command.
+/// One wrong response or notice of a server. Only the claim PX-S14 checks for it. `O` is the output of a
+/// command.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
 pub enum Wrong<O> {
-    /// A command has another answer than the first time.
+    /// A command gets a different answer than it got the first time.
     Answer {
         /// The client.
         client: ClientId,
-        /// The number of its command.
+        /// The sequence number of the command.
         sequence: Sequence,
         /// The first answer.
         first: O,
-        /// This one.
+        /// The later answer.
         now: O,
     },
-    /// Nobody waits for this response: it is the second, or to no request.
+    /// A response without a pending request: either a second response, or one to an unknown id.
     Unasked(RequestId),
-    /// A response that is not one to this kind of request here.
+    /// A response that does not fit the kind of its request.
     Unfit(RequestId),
-    /// A refusal of a command, without a reason for it.
+    /// A command is refused although no reason for a refusal applies.
     Refusal(ClientId, Sequence),
     /// A new session gets an id that another client has.
     Taken(ClientId),
-    /// A session is refused that is never evicted.
+    /// A static client, which is never evicted, is refused as evicted.
     Evicted(ClientId),
-    /// A notice that no server has a reason for here.
+    /// A notice that no server should publish in these scopes.
     Notice,
 }
 
@@ -43,9 +44,9 @@ impl<O: fmt::Debug> fmt::Display for Wrong<O> {
                     "command {sequence} of client {client} was first answered with {first:?}, and now with {now:?}"
                 )
             }
-            Wrong::Unasked(id) => write!(f, "request {} is answered, and nobody waits for that", id.0),
+            Wrong::Unasked(id) => write!(f, "request {} gets a response, but is not waiting for one", id.0),
             Wrong::Unfit(id) => {
-                write!(f, "request {} gets a response that its kind of request cannot have here", id.0)
+                write!(f, "request {} gets a response that does not fit its kind", id.0)
             }
             Wrong::Refusal(client, sequence) => {
                 write!(f, "command {} of client {} is refused without a reason", sequence.0, client.0)
@@ -54,9 +55,9 @@ impl<O: fmt::Debug> fmt::Display for Wrong<O> {
                 write!(f, "a new session gets the id {}, which another client has", client.0)
             }
             Wrong::Evicted(client) => {
-                write!(f, "session {} is refused, although it is never evicted", client.0)
+                write!(f, "client {} is refused as evicted, but static clients are never evicted", client.0)
             }
-            Wrong::Notice => write!(f, "the server announces what cannot happen here"),
+            Wrong::Notice => write!(f, "the server publishes a notice that is impossible in this scope"),
         }
     }
 }

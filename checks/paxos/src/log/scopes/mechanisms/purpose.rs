@@ -6,14 +6,14 @@ pub(super) type Purpose = (&'static str, &'static [&'static str]);
 pub(super) fn of(name: &str) -> Purpose {
     match name {
         "snapshot" => (
-            "a leader compacts, and another replica installs the snapshot below its votes",
+            "a leader compacts its log, and a replica with later votes installs the snapshot",
             &[
                 "refines", "PX-S1", "PX-S2", "PX-S3", "PX-S6", "PX-S10", "PX-S13", "PX-S15", "PX-S16",
                 "PX-R1", "PX-R2", "PX-R3", "PX-R6",
             ],
         ),
         "install-crash" => (
-            "a crash in the middle of capturing and of installing a snapshot",
+            "a crash while a snapshot is being captured or installed",
             &["refines", "PX-S1", "PX-S3", "PX-S13", "PX-S15", "PX-S16", "PX-R4", "PX-R6", "suffix-lost"],
         ),
         "reads" => (
@@ -34,7 +34,7 @@ pub(super) fn of(name: &str) -> Purpose {
             ],
         ),
         "rounds" => (
-            "a read that comes during a round of probes waits for the next round",
+            "a read that arrives during a round of probes waits for the next round",
             &["refines", "PX-S1", "PX-S3", "PX-S13", "PX-S17", "PX-S20", "PX-L7", "read-index", "re-arms"],
         ),
         "heartbeats" => (
@@ -42,11 +42,11 @@ pub(super) fn of(name: &str) -> Purpose {
             &["refines", "PX-S1", "PX-S3", "PX-S13", "PX-L7", "PX-R2", "PX-R3", "re-arms"],
         ),
         "observer" => (
-            "an observer learns, catches up and installs, and never votes",
+            "an observer learns, catches up and installs a snapshot, and never votes",
             &["refines", "PX-S1", "PX-S3", "PX-S13", "PX-S15", "PX-R6", "observes"],
         ),
         "flow" => (
-            "no replica is sent more than a window",
+            "flow control: no replica is sent more than its window",
             &["refines", "PX-S1", "PX-S3", "PX-S13", "PX-L7", "window"],
         ),
         "pre-vote" => (
@@ -84,11 +84,11 @@ fn under_strain(name: &str) -> Purpose {
             ],
         ),
         "overtaken" => (
-            "a snapshot is received to its end, although its sender takes a newer one",
+            "a snapshot transfer finishes although its sender takes a newer snapshot",
             &["refines", "PX-S1", "PX-S3", "PX-S13", "PX-S15", "PX-L6", "PX-R6", "pinned"],
         ),
         "lost-chunk" => (
-            "a snapshot is received to its end, although a message is lost",
+            "a snapshot transfer finishes although a message is lost",
             &[
                 "refines",
                 "PX-S1",
@@ -117,15 +117,15 @@ fn under_strain(name: &str) -> Purpose {
                 "re-arms",
             ],
         ),
-        _ => at_an_end(name),
+        _ => transfer_or_stop(name),
     }
 }
 
 /// The scopes in which a leader hands over, or a replica stops.
-fn at_an_end(name: &str) -> Purpose {
+fn transfer_or_stop(name: &str) -> Purpose {
     match name {
         "transfer" => (
-            "a leader hands over, or gives up after a while",
+            "a leader transfers leadership, or aborts the transfer after a timeout",
             &[
                 "refines",
                 "PX-S1",
@@ -170,7 +170,7 @@ fn at_an_end(name: &str) -> Purpose {
             ],
         ),
         _ => (
-            "a replica stops",
+            "a replica stops gracefully",
             &["refines", "PX-S1", "PX-S3", "PX-S13", "PX-S21", "PX-L7", "hands-over", "stops"],
         ),
     }

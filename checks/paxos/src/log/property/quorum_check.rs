@@ -1,9 +1,10 @@
 //! PX-L5: a leader that no quorum answers steps down, and a leader that is answered continues.
 //!
-//! A leader that can send but not receive would otherwise keep the others from electing a new one, and leave its clients
-//! waiting (Ongaro, *Consensus: Bridging Theory and Practice*, section 6.2; Jensen, Howard and Mortier, *Examining Raft's
-//! behaviour during partial network failures*). A leader therefore judges each *period*, the time between two firings of
-//! its election timer. `answers` claims exactly what it may count: the answers at its own ballot in the current period.
+//! A leader that can send but not receive would otherwise keep the others from electing a new one, and leave
+//! its clients waiting (Ongaro, *Consensus: Bridging Theory and Practice*, section 6.2; Jensen, Howard and
+//! Mortier, *Examining Raft's behaviour during partial network failures*). A leader therefore checks its
+//! quorum at the end of each *period*, the time between two firings of its election timer. The claim
+//! `answers` defines what it may count: the answers at its own ballot in the current period.
 
 use super::{Claims, Core, Event, Model, Observation, Step, World, replica};
 use quorate_core::paxos::{Message, ReplicaRole, TimerKind};
@@ -14,19 +15,19 @@ pub(super) fn checks_quorum(claims: &mut Claims<Model>) {
     claims
         .every_step(
             "PX-L5",
-            "at the end of a period a leader continues if a quorum has answered it, and steps down otherwise",
+            "a leader keeps leading after an election period if a quorum answered it, and steps down otherwise",
             continues_if_answered,
         )
         .on(ends_a_period)
         .every_step(
             "answers",
-            "a leader counts itself and the replicas that answered its ballot in the current period",
+            "the quorum check counts the leader and the replicas that answered its ballot in this period",
             remembers_answers,
         )
         .on(acts)
         .every_step("asks-the-silent", "with each heartbeat a leader probes the silent replicas", probes)
         .on(beats_to_silent)
-        .always("period", "the election timer of a leader runs", is_armed)
+        .always("period", "a leader's election timer is always armed", is_armed)
         .when(a_leader_exists);
 }
 
@@ -43,7 +44,7 @@ fn is_answered(core: &Core) -> bool {
     core.answered().count() >= usize::from(core.config().quorums.accept)
 }
 
-/// The leader whose election timer fires.
+/// If `event` fires the election timer of a leader, that leader.
 fn ends<'w>(before: &'w World, event: &Event) -> Option<&'w Core> {
     let Event::Timer { node, kind: TimerKind::Election } = event else { return None };
     leads(before, *node)
@@ -53,7 +54,7 @@ fn ends_a_period(step: &Step) -> bool {
     ends(step.before, step.event).is_some()
 }
 
-/// A leader that was asked to stop, or whose disk is behind, may stop at the end of a period even if a quorum has answered it.
+/// A leader that is stopping, or that has unsynced writes, may step down even if a quorum has answered it.
 fn continues_if_answered(step: &Step) -> bool {
     ends(step.before, step.event).is_none_or(|core| {
         let continues = leads(step.after, core.id()).is_some_and(|later| later.promised() == core.promised());
@@ -72,7 +73,7 @@ fn answer<'w>(before: &'w World, event: &Event) -> Option<(NodeId, &'w Core)> {
     (core.promised() == *ballot).then_some((envelope.from, core))
 }
 
-/// The event happens at a replica that leads afterwards.
+/// Whether the event happens at a replica that leads afterwards.
 fn acts(step: &Step) -> bool {
     step.event.node().is_some_and(|node| leads(step.after, node).is_some())
 }

@@ -1,12 +1,12 @@
-//! Values that a replica has learned stay in its log, so that it announces the same again after a restart.
+//! Values that a replica has learned stay in its log, so that it announces the same values after a restart.
 
 use super::{Model, World, replica};
 use quorate_spec::Claims;
 
-/// *Paxos Made Simple*, section 2.3: a value that was chosen is the only one that can be.
+/// *Paxos Made Simple*, section 2.3: once a value is chosen, no other value can be.
 pub(super) fn learned(claims: &mut Claims<Model>) {
     claims
-        .always("keeps-learned", "what a replica has learned stays in its log", keeps_learned)
+        .always("keeps-learned", "a value that a replica has learned stays in its log", keeps_learned)
         .when(something_is_learned);
 }
 

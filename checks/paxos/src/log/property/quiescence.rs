@@ -1,11 +1,12 @@
-//! Claims on worlds at rest: no slot stays open below a chosen one (PX-L2), and no request stays unanswered (PX-L7).
+//! Claims on quiescent worlds: no slot stays open below a chosen one (PX-L2), and no request stays unanswered
+//! (PX-L7).
 //!
-//! These are the obligations of *Paxos Made Simple*, section 3 (a leader fills gaps in the log), and of any server to its
-//! clients. A safety claim cannot see that they are neglected, because a core that does nothing is safe.
+//! A leader must fill gaps in the log (*Paxos Made Simple*, section 3), and any server must answer its
+//! clients. A safety claim cannot check this, because a core that does nothing is safe.
 //!
-//! A world is *at rest* if no possible event changes anything but the network: all messages are delivered, everything is
-//! synced, and each timer is disarmed or has no firing left in the scope. With more firings the protocol might go on, so
-//! the claims excuse everything that only a further firing could bring.
+//! A world is quiescent, or *at rest*, if no possible event changes anything but the network: all messages
+//! are delivered, everything is synced, and each timer is disarmed or has used up its budget. With a larger
+//! budget the protocol might go on, so the claims do not require anything that needs another timer to fire.
 
 use super::keeps_execution;
 use super::{Claims, Model, QUORUM, World, execution, replica};
@@ -26,19 +27,20 @@ pub(super) fn progress(claims: &mut Claims<Model>) {
     claims
         .always(
             "PX-L2",
-            "holes are filled: at rest, the last leader has learned every slot up to the last one with a quorum's votes",
+            "holes are filled: at quiescence, the last leader has learned every slot up to the last chosen",
             no_hole,
         )
         .when(at_rest_with_a_leader);
 }
 
 fn at_rest_with_a_leader(model: &Model, world: &World) -> bool {
-    standing(world).is_some() && is_at_rest(model, world)
+    first_unchosen(world).is_some() && is_at_rest(model, world)
 }
 
-/// Whether the world is at rest: no event changes a replica, the history or a budget. An event may also just send a
-/// message, which can have an effect where it arrives, so the search goes on from the world with that message. Messages
-/// without any effect do not matter, because the reduction may have dropped them or not.
+/// Whether the world is at rest: no event changes a replica, the history or a budget. An event that only
+/// sends a message may have an effect when the message arrives, so the test continues from the world with
+/// that message. Messages without any effect are ignored, because the dead-message reduction may or may not
+/// have dropped them.
 fn is_at_rest(model: &Model, world: &World) -> bool {
     let is_same = |next: &World| {
         next.nodes() == world.nodes() && next.ghost() == world.ghost() && next.left() == world.left()
@@ -62,8 +64,8 @@ fn is_at_rest(model: &Model, world: &World) -> bool {
     }
 }
 
-/// The first open slot of the replica with the highest promise, if that replica leads.
-fn standing(world: &World) -> Option<Slot> {
+/// The first unchosen slot of the replica with the highest promise, if that replica leads.
+fn first_unchosen(world: &World) -> Option<Slot> {
     let replicas = world.nodes().iter().filter_map(|node| Some(node.driver()?.machine().inner()));
     let highest = replicas.max_by_key(|replica| replica.promised())?;
     (highest.standing() == ReplicaRole::Leader).then(|| highest.chosen())
@@ -71,7 +73,7 @@ fn standing(world: &World) -> Option<Slot> {
 
 /// PX-L2: the last leader has learned every slot for which a quorum voted at one ballot, and with it all slots below.
 fn no_hole(_: &Model, world: &World) -> Result<(), String> {
-    let Some(chosen) = standing(world) else { return Ok(()) };
+    let Some(chosen) = first_unchosen(world) else { return Ok(()) };
     let votes = &world.ghost().votes;
     let beyond = votes.keys().find(|(_, slot, ballot)| {
         let voters = votes.keys().filter(|(_, other, at)| (other, at) == (slot, ballot)).count();
@@ -86,17 +88,17 @@ fn no_hole(_: &Model, world: &World) -> Result<(), String> {
 }
 
 /// PX-L7. At rest, a request may be unanswered for two reasons only:
-/// * A majority has promised a higher ballot than that of the leader that was asked, and the scope has no rejects, so the
-///   leader never hears of it.
-/// * The request is a transfer, and the scope has no firing of the election timer left that would end it.
+/// * A majority has promised a ballot above that of the leader that received the request. The scope has no
+///   `Reject` messages, so the leader never finds out.
+/// * The request is a transfer, and the election timer, which would abort it, has used up its budget.
 ///
-/// The log answers a command at once with its slot. Such a command counts as answered when the leader knows that slot to
-/// be chosen.
-pub(super) fn answers_at_last(claims: &mut Claims<Model>) {
+/// The core answers a command at once with the slot assigned to it. Such a command counts as answered when
+/// the leader knows that slot to be chosen.
+pub(super) fn requests_are_answered(claims: &mut Claims<Model>) {
     claims
         .always(
             "PX-L7",
-            "every request is answered: at rest, if it went to a leader with a majority",
+            "every request is answered: at quiescence, if it went to a leader with a majority",
             is_answered,
         )
         .when(at_rest_after_a_request);
@@ -128,12 +130,12 @@ pub(super) fn is_transfer(model: &Model, id: u64) -> bool {
 }
 
 fn may_fire(model: &Model, world: &World, kind: TimerKind) -> bool {
-    let place = model.scope().timers.keys().position(|known| *known == kind);
-    place.is_some_and(|place| world.left().timers[place] > 0)
+    let index = model.scope().timers.keys().position(|known| *known == kind);
+    index.is_some_and(|index| world.left().timers[index] > 0)
 }
 
-/// Whether a majority has promised a higher ballot, so that the leader of `ballot` can have nothing chosen and, without
-/// rejects, never learns why.
+/// Whether a majority has promised a higher ballot and `Reject` messages are off. The leader of `ballot` then
+/// cannot get anything chosen, and never finds out why.
 fn is_deserted(model: &Model, world: &World, ballot: Ballot) -> bool {
     let voters = (0..VOTERS).map(NodeId).filter_map(|node| replica(world, node));
     let followers = voters.filter(|core| core.promised() <= ballot).count();
