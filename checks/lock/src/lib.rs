@@ -1,25 +1,28 @@
-//! Locks: the checks that the production code agrees with the models.
+//! Checks that the production code of the lock service agrees with its models.
 //!
 //! | subject | kind | what it is |
 //! |---|---|---|
 //! | `tree` | replicated | the data tree (`data tree` in results), access lists and the session table; refines the model `tree` |
-//! | `expiry` | machine | the leader's clock of sessions; refines the model `clock` |
-//! | `door` | machine | what a server does for the clients that are connected to it, with the production client; refines the model `recipe` |
-//! | `native` | replicated | `locks` in results: locks, read/write locks and semaphores of one round trip; refines the model `native` |
+//! | `expiry` | machine | session expiry on the leader's clock; refines the model `clock` |
+//! | `frontend` | machine | a server's session front end, with the production client; refines the model `recipe` |
+//! | `native` | replicated | `locks` in results: locks, read/write locks and semaphores that take one round trip; refines the model `native` |
 //!
 //! `refine/` holds the mappings from the production code to the models, and is the only folder that uses both. The package in
 //! `checks/models` checks the models alone.
-
+//!
+//! Registrations are `#[inline]`, so that only a program that calls them compiles their searches (see
+//! `checks/registry/src/lib.rs`).
 //!
 //! # Which known defects are planted where
 //!
-//! Known defects of lock services are planted in the models (`L01` and so on), around the production code, and in its source
-//! (`checks/kills`, by name). Three of them are defects of the log below, and are planted there:
+//! Known defects of lock services are planted in the models (`L01` and so on), around the production code,
+//! and in its source (`checks/mutants`, by name). Three of them are defects of the underlying log, and are
+//! planted in Paxos:
 //!
 //! * L21, a follower acknowledges a history that it has not written yet: `P05-early`, and `promise-before-its-barrier`.
 //! * L23, a server that rejoins keeps an entry of an old leader that no quorum has: `P15`, and `answers-of-an-earlier-ballot`.
-//! * L25, servers confuse the epoch that they have tried with the one that they have joined, and never settle:
-//!   `strict-comparison`.
+//! * L25, servers confuse the epoch that they have proposed with the one that they have joined, and never
+//!   settle on a leader: `strict-comparison`.
 
 pub mod expiry;
 pub mod frontend;

@@ -1,5 +1,5 @@
-//! The lock service on Paxos, with its clients, in random runs: leaders change, servers crash, the network falls apart, connections
-//! are cut and sessions expire, all in one run.
+//! Random runs of the lock service on Paxos, with its clients. Each run mixes leader changes, server crashes,
+//! network partitions, cut connections and session expiries.
 
 use crate::{
     PROTOCOL,
@@ -36,7 +36,7 @@ type Model = WorldModel<Party, History>;
 impl Serving for Server {
     type Word = <Forwarder<Service> as Machine>::Message;
 
-    /// The first server that announces the value of the next slot tells the history.
+    /// The history takes each slot from the first server that announces it.
     fn learn(seen: &Observation<Party>, past: &mut History) {
         let Observation::Published(Member::Server(Notice::Log(notice))) = seen else { return };
         for (slot, command) in faults::chosen(notice) {
@@ -56,7 +56,7 @@ impl Serving for Server {
 const SERVERS: u16 = 3;
 const CLIENTS: u16 = 4;
 
-/// Two clients use the lock of the recipe, the others the lock of one round trip.
+/// Two clients use the lock recipe, and the others the native lock.
 fn does(client: NodeId) -> Behaviour {
     if client.0 < SERVERS + 2 { Behaviour::Recipe } else { Behaviour::Lock }
 }
@@ -75,12 +75,12 @@ pub fn wild() -> Scope<Party, History> {
     scope
 }
 
-/// Clients stay: a client that crashes is one that never asks again, which the end of its session shows as well.
+/// Only servers crash. A crashed client would just send nothing more, which session expiry already covers.
 fn role(setup: &<Party as Machine>::Config, id: NodeId) -> Role {
     Role { crashes: id.0 < SERVERS, ..setup.role(id) }
 }
 
-/// The end of any session, as a leader would propose it that has heard nothing.
+/// Offers to expire any session, as a leader would after a timeout.
 fn expire(world: &Here, asks: &mut Vec<Member<FrontendRequest, ()>>) {
     for (session, open) in world.ghost().service.tree.sessions() {
         let expire = Command::Expire { session, reign: 0, touches: open.touches, at_ms: 0 };

@@ -7,29 +7,29 @@ use quorate_checks::lock::{
     tree::{Sequences, planted, scopes},
 };
 
-const LONGEST: u64 = 80;
+const MAX_STEPS: u64 = 80;
 
 #[test]
-fn the_tree_does_what_the_model_says_in_runs_picked_by_proptest() {
-    let choices = Choices { cases: 300, longest: LONGEST as usize, seed: 7 };
+fn the_tree_refines_the_model_in_runs_picked_by_proptest() {
+    let choices = Choices { cases: 300, longest: MAX_STEPS as usize, seed: 7 };
     let found =
-        choice_driven_for(&refining(scopes::at_random(LONGEST), scopes::unused()), choices, &["refines"]);
+        choice_driven_for(&refining(scopes::at_random(MAX_STEPS), scopes::unused()), choices, &["refines"]);
     found.expect("the tree refines the model");
 }
 
 #[test]
 fn proptest_catches_a_planted_defect_and_shrinks_it() {
     for planted in planted::all() {
-        let sequences = Sequences { apply: Some(planted.apply), ..scopes::at_random(LONGEST) };
-        let choices = Choices { cases: 4_000, longest: LONGEST as usize, seed: 7 };
+        let sequences = Sequences { apply: Some(planted.apply), ..scopes::at_random(MAX_STEPS) };
+        let choices = Choices { cases: 4_000, longest: MAX_STEPS as usize, seed: 7 };
         let text = choice_driven(&refining(sequences, scopes::unused()), choices).expect_err(planted.id);
-        assert!(text.lines().count() <= 20, "the run was shrunk:\n{text}");
+        assert!(text.lines().count() <= 20, "expected a shrunk run of at most 20 lines:\n{text}");
     }
 }
 
 #[test]
-fn the_locks_do_what_the_model_says_in_runs_picked_by_proptest() {
-    let choices = Choices { cases: 300, longest: LONGEST as usize, seed: 7 };
-    let found = choice_driven_for(&native::refining(requests(LONGEST)), choices, &["refines"]);
+fn the_locks_refine_the_model_in_runs_picked_by_proptest() {
+    let choices = Choices { cases: 300, longest: MAX_STEPS as usize, seed: 7 };
+    let found = choice_driven_for(&native::refining(requests(MAX_STEPS)), choices, &["refines"]);
     found.expect("the locks refine the model");
 }

@@ -1,4 +1,5 @@
-//! The tests of the lock service: lockstep, random runs, the papers' obligations, and a real ZooKeeper beside it.
+//! The tests of the lock service: lockstep, random runs, the papers' obligations, and a comparison with a
+//! real ZooKeeper.
 
 mod lockstep;
 mod paper;

@@ -19,13 +19,13 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
         "ATC'10 2.1",
         "Clients create ephemeral znodes, and they either delete them explicitly, or let the system remove them when the \
          session that creates them terminates.",
-        "an_ephemeral_node_goes_with_its_session_or_before",
+        "an_ephemeral_node_is_deleted_explicitly_or_with_its_session",
     ),
     (
         "ATC'10 2.1",
         "The sequence value of a new znode is never smaller than that of any other sequential znode ever created under the \
          same parent.",
-        "a_number_is_never_used_again",
+        "a_sequence_number_is_never_reused",
     ),
     (
         "ATC'10 2.1",
@@ -35,12 +35,12 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "ATC'10 2.1",
         "Sessions enable a client to move transparently from one server to another.",
-        "a_session_moves_to_whoever_knows_its_password",
+        "a_session_moves_to_a_connection_that_has_its_password",
     ),
     (
         "ATC'10 2.2",
         "create stores the data and returns the name of the new znode.",
-        "creation_returns_the_name",
+        "create_returns_the_name_and_stores_the_data",
     ),
     (
         "ATC'10 2.2",
@@ -56,22 +56,22 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "Guide, containers",
         "When the last child of a container is deleted, the container becomes a candidate to be deleted by the server.",
-        "a_container_goes_once_it_had_children_and_has_none",
+        "a_container_is_reaped_after_its_last_child_is_deleted",
     ),
     (
         "Guide, TTL nodes",
         "If the znode is not modified within the TTL and has no children it becomes a candidate to be deleted.",
-        "a_node_with_a_time_to_live_goes_when_it_is_over",
+        "a_ttl_node_is_reaped_when_its_ttl_has_passed",
     ),
     (
         "Guide, sessions",
         "When a session expires the cluster deletes all ephemeral nodes owned by that session.",
-        "an_expiry_takes_the_nodes_along",
+        "expiry_deletes_the_sessions_ephemeral_nodes",
     ),
     (
         "Guide, sessions",
-        "Expiry is managed by the cluster: a session that is still heard of does not expire.",
-        "an_expiry_that_is_out_of_date_has_no_effect",
+        "Expiry is managed by the cluster: a session that the cluster still hears from does not expire.",
+        "a_stale_expiry_has_no_effect",
     ),
     (
         "Guide, access control",
@@ -81,13 +81,9 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "Guide, access control",
         "The auth scheme represents any authenticated user.",
-        "a_list_for_the_caller_names_the_caller",
+        "the_auth_scheme_grants_access_to_the_callers_identities",
     ),
-    (
-        "Guide, multi",
-        "Either all of the operations succeed or none of them.",
-        "several_operations_take_effect_together_or_not_at_all",
-    ),
+    ("Guide, multi", "Either all of the operations succeed or none of them.", "a_multi_is_atomic"),
     ("", "The table names each of its tests once.", "every_obligation_is_listed_once"),
 ];
 
@@ -99,7 +95,7 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str)] = &[
         "All requests of a client are executed in the order in which they were sent.",
         "The order of a client's requests is kept by its server.",
     ),
-    ("ATC'10 2.3", "All writes are linearizable.", "The log sees to it: see the checks of Paxos."),
+    ("ATC'10 2.3", "All writes are linearizable.", "The log provides this: see the checks of Paxos."),
     (
         "Guide, data model",
         "The token zookeeper is reserved.",
@@ -196,7 +192,7 @@ fn a_node_stays_until_it_is_deleted() {
 }
 
 #[test]
-fn an_ephemeral_node_goes_with_its_session_or_before() {
+fn an_ephemeral_node_is_deleted_explicitly_or_with_its_session() {
     let mut log = Log::new();
     log.create("/a", Lifetime::Ephemeral);
     log.create("/b", Lifetime::Ephemeral);
@@ -207,7 +203,7 @@ fn an_ephemeral_node_goes_with_its_session_or_before() {
 }
 
 #[test]
-fn a_number_is_never_used_again() {
+fn a_sequence_number_is_never_reused() {
     let mut log = Log::new();
     let mut next = || match log.write(create("/n-", Lifetime::Ephemeral, true, Grant::open())) {
         Output::One(Outcome::Created { path, .. }) => {
@@ -227,20 +223,20 @@ fn an_ephemeral_node_has_no_children() {
 }
 
 #[test]
-fn a_session_moves_to_whoever_knows_its_password() {
+fn a_session_moves_to_a_connection_that_has_its_password() {
     let mut log = Log::new();
     let attach = |password| Command::Attach { session: SessionId(1), password };
     assert_eq!(log.apply(attach([8; 16])), refused(Error::AuthFailed));
     assert_eq!(log.apply(attach([7; 16])), Output::Attached { connection: 1, timeout_ms: 1 });
-    // The connection before has nothing to say any more.
+    // The previous connection can no longer write.
     assert_eq!(log.create("/a", Lifetime::Persistent), refused(Error::SessionMoved));
 }
 
 #[test]
-fn creation_returns_the_name() {
+fn create_returns_the_name_and_stores_the_data() {
     let mut log = Log::new();
     let Output::One(Outcome::Created { path, stat }) = log.create("/a", Lifetime::Persistent) else {
-        panic!("created")
+        panic!("expected the node to be created")
     };
     assert_eq!(path, "/a");
     assert_eq!(log.ask(Query::Data("/a".to_owned())), Answer::Data(vec![1, 2].into(), stat));
@@ -262,7 +258,9 @@ fn children_are_listed_by_name() {
     for path in ["/a", "/a/c", "/a/b", "/a/b/x", "/ab"] {
         log.create(path, Lifetime::Persistent);
     }
-    let Answer::Children(names, stat) = log.ask(Query::Children("/a".to_owned())) else { panic!("readable") };
+    let Answer::Children(names, stat) = log.ask(Query::Children("/a".to_owned())) else {
+        panic!("expected a list of children")
+    };
     assert_eq!((names, stat.children), (vec!["b".to_owned(), "c".to_owned()], 2));
 }
 
@@ -282,11 +280,11 @@ fn a_path_that_is_not_valid_is_refused() {
 }
 
 #[test]
-fn a_container_goes_once_it_had_children_and_has_none() {
+fn a_container_is_reaped_after_its_last_child_is_deleted() {
     let mut log = Log::new();
     let reap = || Command::Reap { path: "/c".to_owned(), at_ms: 0 };
     log.create("/c", Lifetime::Container);
-    assert_eq!(log.apply(reap()), Output::Void, "it was never used");
+    assert_eq!(log.apply(reap()), Output::Void, "a container that never had a child must stay");
     log.create("/c/x", Lifetime::Persistent);
     assert_eq!(log.apply(reap()), Output::Void);
     log.write(delete("/c/x", None));
@@ -295,7 +293,7 @@ fn a_container_goes_once_it_had_children_and_has_none() {
 }
 
 #[test]
-fn a_node_with_a_time_to_live_goes_when_it_is_over() {
+fn a_ttl_node_is_reaped_when_its_ttl_has_passed() {
     let mut log = Log::new();
     log.create("/t", Lifetime::Ttl(10));
     assert_eq!(log.tree.due(9).count(), 0);
@@ -304,7 +302,7 @@ fn a_node_with_a_time_to_live_goes_when_it_is_over() {
 }
 
 #[test]
-fn an_expiry_takes_the_nodes_along() {
+fn expiry_deletes_the_sessions_ephemeral_nodes() {
     let mut log = Log::new();
     log.create("/a", Lifetime::Ephemeral);
     log.apply(Command::Lead { reign: 1, leader: NodeId(0) });
@@ -317,7 +315,7 @@ fn an_expiry_takes_the_nodes_along() {
 }
 
 #[test]
-fn an_expiry_that_is_out_of_date_has_no_effect() {
+fn a_stale_expiry_has_no_effect() {
     let mut log = Log::new();
     log.apply(Command::Lead { reign: 1, leader: NodeId(0) });
     log.create("/a", Lifetime::Ephemeral);
@@ -341,11 +339,15 @@ fn access_lists_are_not_inherited() {
     log.create("/a/b", Lifetime::Persistent);
     assert_eq!(log.write(set("/a", None)), refused(Error::NoAuth));
     assert!(matches!(log.write(set("/a/b", None)), Output::One(_)));
-    assert_eq!(log.write(delete("/a/b", None)), refused(Error::NoAuth), "to delete is a right on the parent");
+    assert_eq!(
+        log.write(delete("/a/b", None)),
+        refused(Error::NoAuth),
+        "a delete needs permission on the parent"
+    );
 }
 
 #[test]
-fn a_list_for_the_caller_names_the_caller() {
+fn the_auth_scheme_grants_access_to_the_callers_identities() {
     let mut log = Log::new();
     let own = || Acl::from(vec![Grant { to: Holder::Caller, permissions: Permissions::ALL }]);
     assert_eq!(log.write(create("/a", Lifetime::Persistent, false, own())), refused(Error::InvalidAcl));
@@ -355,7 +357,7 @@ fn a_list_for_the_caller_names_the_caller() {
 }
 
 #[test]
-fn several_operations_take_effect_together_or_not_at_all() {
+fn a_multi_is_atomic() {
     let mut log = Log::new();
     let caller = Caller { session: SessionId(1), connection: 0, identities: Vec::new() };
     let open = |path: &str| create(path, Lifetime::Persistent, false, Grant::open());

@@ -1,4 +1,4 @@
-//! Random runs of servers with the clock of sessions, in a scope that no search finishes.
+//! Random runs of servers with session expiry, in a scope that is too large for an exhaustive search.
 
 use quorate::{
     registry::{Context, Judgement},
@@ -7,7 +7,7 @@ use quorate::{
 use quorate_checks::lock::expiry::{RANDOM, random};
 
 #[test]
-fn random_runs_over_many_reigns_find_nothing_and_put_every_claim_to_the_test() {
+fn random_runs_over_many_leader_terms_trigger_every_claim_and_violate_none() {
     let outcome = random(Plan { seeds: 0..200, ..RANDOM })
         .run(&Context { traces: None, ..Context::default() }, "random");
     println!("{}", outcome.lines.join("\n"));

@@ -1,8 +1,8 @@
-//! The tree beside a real ZooKeeper 3.8: the same operations, the same results.
+//! Differential tests of the tree against a real ZooKeeper 3.8: the same operations give the same results.
 //!
-//! A run draws operations, sends them to ZooKeeper in batches over several sessions, applies them to the tree, and compares
-//! every field of every reply. Times are not compared, and a point in the order of writes is compared by what it is the
-//! result of: ZooKeeper numbers its writes otherwise.
+//! A run draws operations, sends them to ZooKeeper in batches over several sessions, applies them to the
+//! tree, and compares every field of every reply. Times are not compared. ZooKeeper numbers its writes
+//! differently, so each of its zxids is translated to ours for the same write.
 
 mod client;
 mod compare;
@@ -15,14 +15,14 @@ use compare::Both;
 use draw::Draw;
 use server::Server;
 
-/// The operations of the test. `QUORATE_ZOOKEEPER_OPERATIONS` asks for more.
+/// The default number of operations. `QUORATE_ZOOKEEPER_OPERATIONS` overrides it.
 const OPERATIONS: usize = 100_000;
 
-/// The operations that are under way to ZooKeeper together.
+/// The number of operations that are in flight to ZooKeeper at a time.
 const BATCH: usize = 50;
 
 #[test]
-fn every_reply_is_the_same() {
+fn every_reply_matches_zookeepers() {
     let Some(server) = Server::start() else { return };
     let asked = std::env::var("QUORATE_ZOOKEEPER_OPERATIONS").ok().and_then(|text| text.parse().ok());
     let seed = std::env::var("QUORATE_SEED").ok().and_then(|text| text.parse().ok()).unwrap_or(1);
@@ -37,7 +37,7 @@ fn every_reply_is_the_same() {
 }
 
 #[test]
-fn a_session_that_falls_silent_loses_its_nodes_in_both() {
+fn an_expired_session_loses_its_ephemeral_nodes_as_in_zookeeper() {
     const SESSIONS: usize = 20;
     let Some(server) = Server::start() else { return };
     let mut both = Both::new(&server);
@@ -45,7 +45,7 @@ fn a_session_that_falls_silent_loses_its_nodes_in_both() {
 }
 
 #[test]
-fn a_client_comes_back_to_its_session_with_the_password_alone() {
+fn zookeeper_resumes_a_session_only_with_its_password() {
     let Some(server) = Server::start() else { return };
     let first = Client::connect(&server, None, LONG_MS);
     let (session, mut password) = (first.session, first.password.clone());
@@ -53,5 +53,5 @@ fn a_client_comes_back_to_its_session_with_the_password_alone() {
     assert_eq!(back.session, session);
     password[0] ^= 1;
     let stranger = Client::connect(&server, Some((session, password)), LONG_MS);
-    assert_eq!(stranger.session, 0, "ZooKeeper tells a wrong password as an expired session");
+    assert_eq!(stranger.session, 0, "ZooKeeper should report a wrong password as an expired session");
 }

@@ -1,10 +1,11 @@
-//! Kazoo, ZooKeeper's client for Python, at a server of ours: its recipes work, and its clients share a lock with ours.
+//! Kazoo, the Python client of ZooKeeper, against our server: its recipes work, and it shares a lock with our
+//! client.
 
 mod server;
 mod translate;
 
 use quorate_core::lock::client::{Notice, Request};
-use server::House;
+use server::TestServer;
 use std::{
     io::{BufRead, BufReader, Lines, Write},
     process::{Child, ChildStdout, Command, Stdio},
@@ -26,18 +27,18 @@ const RECIPES: [&str; 12] = [
     "transaction",
 ];
 
-/// The program with Kazoo's clients, which ends by itself after a minute.
+/// The Python process that runs Kazoo's clients. It exits by itself after a minute.
 struct Python {
     process: Child,
     lines: Lines<BufReader<ChildStdout>>,
 }
 
 impl Python {
-    /// `None`, with a printed reason, if there is no Kazoo here.
+    /// Starts the process. Prints the reason and returns `None` if Kazoo is not installed.
     ///
     /// # Panics
-    /// If `QUORATE_REQUIRE_ALL` is set and there is none.
-    fn start(house: &House, part: &str) -> Option<Python> {
+    /// If Kazoo is missing and `QUORATE_REQUIRE_ALL` is set.
+    fn start(server: &TestServer, part: &str) -> Option<Python> {
         let has_kazoo = |python: &&str| {
             let import = Command::new(python).args(["-c", "import kazoo"]).stderr(Stdio::null()).status();
             import.is_ok_and(|status| status.success())
@@ -49,60 +50,62 @@ impl Python {
             return None;
         };
         let mut process = Command::new(python)
-            .args(["-c", include_str!("kazoo/recipes.py"), &house.address(), part])
+            .args(["-c", include_str!("kazoo/recipes.py"), &server.address(), part])
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()
             .expect("Python starts");
-        let stdout = process.stdout.take().expect("it is piped");
+        let stdout = process.stdout.take().expect("stdout is piped");
         Some(Python { process, lines: BufReader::new(stdout).lines() })
     }
 
-    /// Waits for this line.
-    fn says(&mut self, line: &str) {
-        let said = self.lines.next().map(|line| line.expect("it is text"));
-        assert_eq!(said.as_deref(), Some(line), "the reason stands above, in Python's words");
+    /// Waits for the next line of output, and asserts that it is `line`.
+    fn expect_line(&mut self, line: &str) {
+        let found = self.lines.next().map(|line| line.expect("the output is UTF-8"));
+        assert_eq!(found.as_deref(), Some(line), "unexpected output from Python; see its error above");
     }
 
     fn go_on(&mut self) {
-        let stdin = self.process.stdin.as_mut().expect("it is piped");
-        stdin.write_all(b"\n").expect("it reads");
+        let stdin = self.process.stdin.as_mut().expect("stdin is piped");
+        stdin.write_all(b"\n").expect("Python reads its input");
     }
 
     fn ends(mut self) {
-        assert!(self.process.wait().expect("it was started").success());
+        assert!(self.process.wait().expect("the process can be awaited").success());
     }
 }
 
-/// The next news for the user of our client.
-fn next(house: &House) -> Notice {
-    house.told.recv_timeout(Duration::from_secs(30)).expect("the client says something")
+/// Waits for the next notice of our client.
+fn next(server: &TestServer) -> Notice {
+    server.notices.recv_timeout(Duration::from_secs(30)).expect("our client publishes a notice within 30 s")
 }
 
 #[test]
 fn every_recipe_of_kazoo_works() {
-    let house = House::open("/ours");
-    let Some(mut python) = Python::start(&house, "recipes") else { return };
-    RECIPES.iter().for_each(|recipe| python.says(&format!("works: {recipe}")));
+    let server = TestServer::open("/ours");
+    let Some(mut python) = Python::start(&server, "recipes") else { return };
+    RECIPES.iter().for_each(|recipe| python.expect_line(&format!("works: {recipe}")));
     python.ends();
 }
 
 #[test]
-fn a_client_of_kazoo_and_one_of_ours_hold_one_lock_in_turn() {
-    let house = House::open("/ours");
-    let Some(mut python) = Python::start(&house, "ours") else { return };
-    python.says("ready");
-    house.demand(Request::Acquire);
-    assert_eq!(next(&house), Notice::Connected);
-    let Notice::Holds(first) = next(&house) else { panic!("the lock was free") };
+fn kazoo_and_our_client_hold_one_lock_in_turn() {
+    let server = TestServer::open("/ours");
+    let Some(mut python) = Python::start(&server, "ours") else { return };
+    python.expect_line("ready");
+    server.request(Request::Acquire);
+    assert_eq!(next(&server), Notice::Connected);
+    let Notice::Holds(first) = next(&server) else { panic!("expected to acquire the free lock") };
     python.go_on();
-    python.says("waits");
-    house.demand(Request::Release);
-    assert_eq!(next(&house), Notice::Free);
-    house.demand(Request::Acquire);
+    python.expect_line("waits");
+    server.request(Request::Release);
+    assert_eq!(next(&server), Notice::Free);
+    server.request(Request::Acquire);
     python.go_on();
-    python.says("holds");
-    let Notice::Holds(second) = next(&house) else { panic!("it was given back") };
+    python.expect_line("holds");
+    let Notice::Holds(second) = next(&server) else {
+        panic!("expected to acquire the lock after Kazoo released it")
+    };
     assert!(second > first, "a later holder has a greater token: {first:?}, {second:?}");
     python.ends();
 }

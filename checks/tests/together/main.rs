@@ -1,4 +1,4 @@
-//! Protocols on top of each other, as the server runs them.
+//! Tests of the lock service and the registry on top of Paxos, as the server composes them.
 
 mod kazoo;
 
@@ -23,16 +23,16 @@ use quorate_core::{
 };
 use quorate_machine::cluster::Cluster;
 
-/// The full tier has these runs with more seeds.
+/// The number of seeds. The full tier runs the same checks with more.
 const SEEDS: u64 = 40;
 
 #[test]
-fn clients_at_paxos_servers_keep_their_promises_under_every_fault() {
+fn lock_service_on_paxos_is_safe_under_every_fault() {
     holds(&random(Plan { seeds: 0..SEEDS, ..RANDOM }));
 }
 
 #[test]
-fn clients_that_watch_the_registry_at_paxos_servers_see_what_was_there_under_every_fault() {
+fn registry_queries_on_paxos_are_consistent_under_every_fault() {
     holds(&registry_on_paxos::random(Plan { seeds: 0..SEEDS, ..registry_on_paxos::RANDOM }));
 }
 
@@ -42,9 +42,10 @@ fn holds(check: &Check) {
     assert_eq!(outcome.results[0].judgement, Judgement::Met, "{:?}", outcome.results[0].sentence);
 }
 
-/// ZooKeeper's clients get `ConnectionLoss` here, and have to find out for themselves whether their write took effect.
+/// In this situation ZooKeeper's clients get `ConnectionLoss`, and must find out whether their write took
+/// effect.
 #[test]
-fn a_change_of_leader_costs_a_client_no_answer() {
+fn a_client_gets_its_reply_across_a_leader_change() {
     let election = Member::Server(forwarder::Timer::Log(TimerKind::Election));
     let mut config = wild().config;
     config.server.log.log.pre_vote = false;
@@ -52,24 +53,24 @@ fn a_change_of_leader_costs_a_client_no_answer() {
     let mut cluster = Cluster::<Of<Server>>::new(config, 4);
     cluster.timer(1, election);
     cluster.deliver_all();
-    let told = |cluster: &Cluster<Of<Server>>| -> Vec<Notice> {
-        let news = cluster.notices.iter().filter_map(|(_, notice)| match notice {
-            Member::Client(ClientEvent::Heard(told)) => Some(*told),
+    let notices = |cluster: &Cluster<Of<Server>>| -> Vec<Notice> {
+        let heard = cluster.notices.iter().filter_map(|(_, notice)| match notice {
+            Member::Client(ClientEvent::Heard(notice)) => Some(*notice),
             _ => None,
         });
-        news.collect()
+        heard.collect()
     };
-    assert!(matches!(told(&cluster)[..], [Notice::Connected, Notice::Holds(_)]));
+    assert!(matches!(notices(&cluster)[..], [Notice::Connected, Notice::Holds(_)]));
 
-    // The lock is given back, and the leader fails before it has heard of that.
+    // The client releases the lock, and the leader crashes before it receives the release.
     cluster.timer(3, Member::Client(Timer::Release));
     cluster.deliver_among(&[0, 3]);
     cluster.crash(1, 0);
     cluster.timer(2, election);
     cluster.deliver_all();
     assert!(
-        matches!(told(&cluster)[..], [Notice::Connected, Notice::Holds(_), Notice::Free]),
+        matches!(notices(&cluster)[..], [Notice::Connected, Notice::Holds(_), Notice::Free]),
         "{:?}",
-        told(&cluster)
+        notices(&cluster)
     );
 }

@@ -1,4 +1,4 @@
-//! The intervals of a run, for the board: the reigns.
+//! The intervals that the explorer draws for a run: the leader terms.
 
 use super::{history::History, machine::Server};
 use quorate::{
@@ -6,7 +6,8 @@ use quorate::{
     world::{Event, World, WorldModel},
 };
 
-/// The intervals that begin or end with `event`: a server reigns as long as it believes to.
+/// The intervals that begin or end with `event`. A server is drawn as a leader as long as it believes that it
+/// leads.
 pub fn marks(
     _: &WorldModel<Server, History>,
     _: &World<Server, History>,
@@ -14,7 +15,7 @@ pub fn marks(
     after: &World<Server, History>,
 ) -> Vec<Mark> {
     let Some(node) = event.node() else { return Vec::new() };
-    let reign = after.node(node).driver().and_then(|driver| driver.machine().reign());
-    let what = reign.map(|reign| format!("reign {reign}"));
+    let term = after.node(node).driver().and_then(|driver| driver.machine().reign());
+    let what = term.map(|term| format!("term {term}"));
     vec![Mark::Becomes { actor: format!("r{node}"), what }]
 }

@@ -1,4 +1,5 @@
-//! The history of a run: the log, what each server has applied, and how long each leader has heard nothing.
+//! The history of a run: the log, what each server has applied, and how long each leader has not heard from
+//! the session.
 
 use super::machine::{Server, Shown};
 use quorate::world::{Ghost, Observation, sequencer};
@@ -7,47 +8,48 @@ use quorate_flat::Map;
 use quorate_machine::{NodeId, Replicated};
 use serde::Serialize;
 
-/// An entry of the log that had an effect, or could have had one.
+/// A log entry that had an effect, or could have had one.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize)]
 pub enum Entry {
-    /// The session began.
+    /// The session was opened.
     Open,
     /// The session wrote.
     Write,
-    /// This server began to reign.
+    /// This server began a term as leader.
     Lead(NodeId),
-    /// A leader wanted the session to end: its reign, and the number of writes that it knew.
+    /// A leader proposed to expire the session: its term, and the number of the session's writes that it knew
+    /// of.
     Expire(u64, u64),
 }
 
 /// The history of one server.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct Watch {
-    /// How many places of the log it has applied.
+    /// The number of log entries that the server has applied.
     pub applied: usize,
-    /// The ticks of its clock since it last heard of the session.
+    /// The ticks of the server's clock since it last heard from the session.
     pub quiet: u8,
-    /// It has proposed the end of the session.
+    /// Whether the server has proposed to expire the session.
     pub closing: bool,
 }
 
-/// The history.
+/// The log of a run, and each server's view of the session.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct History {
     /// The state after the whole log.
     tree: Tree,
-    /// Every place of the log. `None`: the command had no effect.
+    /// The log, with `None` for each command that had no effect.
     pub log: Vec<Option<Entry>>,
-    /// The servers.
+    /// The history of each server.
     pub servers: Map<NodeId, Watch>,
-    /// Proposals that have no place in the log yet.
+    /// Proposals that are not in the log yet.
     pub proposed: Vec<Entry>,
-    /// The ticks of the leader's clock since it last heard of the session, when that ended.
+    /// For how many ticks the leader had not heard from the session when it expired.
     pub ended_after: Option<u8>,
 }
 
 impl History {
-    /// The meaning of the next place in the log, and the tree after it.
+    /// Classifies the next log entry, and returns the tree after it.
     pub fn meaning(&self, entry: &sequencer::Entry<Command>) -> (Option<Entry>, Tree) {
         let sequencer::Entry::Command { command, .. } = entry else { return (None, self.tree.clone()) };
         let mut tree = self.tree.clone();

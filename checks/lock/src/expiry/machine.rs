@@ -1,4 +1,4 @@
-//! A server with the clock of sessions, on an agreed log: what the node will be, without its clients' connections.
+//! A server that runs session expiry on an agreed log, without client connections.
 
 use super::planted::Defect;
 use quorate::world::{
@@ -16,7 +16,7 @@ use std::collections::VecDeque;
 /// The settings of a server.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Setup {
-    /// Those of the log.
+    /// The settings of the log.
     pub log: sequencer::Config,
     /// The session's timeout, in ticks.
     pub timeout: u32,
@@ -27,56 +27,56 @@ pub struct Setup {
 /// A message between servers.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum PeerMessage {
-    /// Of the log.
+    /// A message of the log.
     Log(MessageOf<Tree>),
-    /// Of the clock.
+    /// A message of session expiry.
     Clock(ExpiryMessage),
 }
 
 /// A request of the client.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum ServerRequest {
-    /// To open a session.
+    /// Opens a session.
     Open,
-    /// To write something in the session's name.
+    /// Makes a write in the session.
     Write,
-    /// Nothing: it shows that it lives.
+    /// A heartbeat, which keeps the session alive.
     Life,
 }
 
-/// The timers.
+/// The timers of a server.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Timer {
-    /// The clock of sessions ticks.
+    /// A tick of the session expiry clock.
     Tick,
-    /// The server wants to reign.
+    /// The server campaigns to become leader.
     Campaign,
 }
 
-/// An announcement of a server.
+/// A notice that a server publishes for the history.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Shown {
-    /// It has applied the next entry.
+    /// The server has applied the next log entry.
     Applied,
-    /// It reigns, and its clock has ticked.
+    /// The server leads, and its clock has ticked.
     Ticked,
-    /// The clock has decided this.
+    /// A notice of session expiry.
     Clock(Notice),
 }
 
-/// An input for one of the two machines inside.
+/// An input for one of the server's two inner machines.
 enum Inner {
     Log(Input<Sequencer<Tree>>),
     Clock(Input<Expiry>),
 }
 
-/// A server: its copy of the log, and its clock.
+/// A server: its copy of the log, and its session expiry clock.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct Server {
     id: NodeId,
     log: Sequencer<Tree>,
     clock: Expiry,
-    /// How many commands it has proposed.
+    /// The number of commands that this server has proposed.
     proposed: u64,
     #[serde(skip)]
     setup: Setup,
@@ -105,12 +105,12 @@ impl Machine for Server {
                 Inner::Log(input) => {
                     let mut wanted = Effects::default();
                     self.log.handle(input, &mut wanted);
-                    self.log_wants(wanted, &mut inputs, effects);
+                    self.apply_log_effects(wanted, &mut inputs, effects);
                 }
                 Inner::Clock(input) => {
                     let mut wanted = Effects::default();
                     self.clock.handle(input, &mut wanted);
-                    self.clock_wants(wanted, &mut inputs, effects);
+                    self.apply_clock_effects(wanted, &mut inputs, effects);
                 }
             }
         }
@@ -127,12 +127,12 @@ impl Machine for Server {
 }
 
 impl Server {
-    /// The reign, if this server believes that it reigns.
+    /// The current term, if this server believes that it leads.
     pub fn reign(&self) -> Option<u64> {
         self.clock.leads().then(|| self.log.state().reign())
     }
 
-    /// Whether this server refuses the session, if it knows of one.
+    /// Whether this server refuses the session; `None` if it knows of no session.
     pub fn refuses(&self) -> Option<bool> {
         self.session().map(|session| self.clock.is_closing(session))
     }
@@ -142,7 +142,7 @@ impl Server {
         self.log.state().sessions().map(|(id, _)| id).next()
     }
 
-    /// The inputs of the log and of the clock that this input causes.
+    /// Translates an input of the server into inputs of the log and of the clock.
     fn inputs(&mut self, input: Input<Self>, effects: &mut Effects<Self>) -> VecDeque<Inner> {
         let inputs = match input {
             Input::Start => {
@@ -150,7 +150,7 @@ impl Server {
                 vec![Inner::Log(Input::Start), Inner::Clock(Input::Start)]
             }
             Input::Timer(Timer::Campaign) => {
-                // A server may reign again.
+                // A server may campaign again.
                 effects.set_timer(Timer::Campaign);
                 let reign = self.log.state().reign() + 1;
                 vec![self.propose(Command::Lead { reign, leader: self.id })]
@@ -180,7 +180,7 @@ impl Server {
                 let timeout_ms = self.setup.timeout;
                 Some(self.propose(Command::Open { timeout_ms, password: [0; 16] }))
             }
-            // Any entry of the session will do.
+            // Any log entry of the session counts as a write.
             (ServerRequest::Write, Some(session)) if !self.clock.is_closing(session) => {
                 effects.reply(id, SessionStatus::Lives);
                 Some(self.propose(Command::Attach { session, password: [0; 16] }))
@@ -205,8 +205,8 @@ impl Server {
         Inner::Log(Input::Request { id: RequestId(self.proposed), request })
     }
 
-    /// Does what the log wants done.
-    fn log_wants(
+    /// Carries out the effects of the log.
+    fn apply_log_effects(
         &self,
         mut wanted: Effects<Sequencer<Tree>>,
         inputs: &mut VecDeque<Inner>,
@@ -223,14 +223,14 @@ impl Server {
                     let input = |request| Inner::Clock(Input::Request { id: RequestId(0), request });
                     inputs.extend(event.map(input));
                 }
-                // The scope has neither snapshots nor evictions, and nobody waits for a command.
+                // The scope has neither snapshots nor evictions, and no client waits for a command's reply.
                 Effect::Publish(_) | Effect::Reply { .. } | Effect::SetTimer(_) | Effect::CancelTimer(_) => {}
             }
         }
     }
 
-    /// Does what the clock wants done.
-    fn clock_wants(
+    /// Carries out the effects of the clock.
+    fn apply_clock_effects(
         &mut self,
         mut wanted: Effects<Expiry>,
         inputs: &mut VecDeque<Inner>,

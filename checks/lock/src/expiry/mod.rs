@@ -1,13 +1,13 @@
-//! The leader's clock of sessions, in a world of two servers on an agreed log.
+//! Session expiry on the leader's clock, in a world of servers on an agreed log.
 //!
 //! | file | what it holds |
 //! |---|---|
 //! | `machine.rs` | a server: the log, and the clock beside it |
 //! | `history.rs` | the history of a run |
-//! | `property.rs` | the claims, beside those of the specification |
+//! | `property.rs` | the claims in addition to those of the specification |
 //! | `scopes.rs` | the bounds |
 //! | `planted.rs` | known defects |
-//! | `picture.rs` | the reigns, for the board |
+//! | `diagram.rs` | the leader terms, for the explorer |
 
 pub mod diagram;
 pub mod history;
@@ -35,7 +35,7 @@ use quorate::{
 #[inline]
 pub fn register(registry: &mut Registry) {
     registry.scope_alias(PROTOCOL, "reign", "term").scope_alias(PROTOCOL, "long-reign", "long-term");
-    let says = "the clock does what the model says, over a change of leader";
+    let says = "session expiry refines its model across a leader change";
     registry.add(search(scopes::term(), says).kind("refinement").in_tier(Tier::Full));
     registry.add(search(scopes::long_term(), says).kind("refinement").deep());
     registry.add(random(RANDOM).in_tier(Tier::Full));
@@ -49,7 +49,7 @@ pub fn register(registry: &mut Registry) {
 /// The number and length of the random runs.
 pub const RANDOM: Plan = Plan { seeds: 0..600, steps: 300 };
 
-/// Random runs of three servers that reign in turn.
+/// Random runs of three servers that take turns as leader.
 #[inline]
 pub fn random(plan: Plan) -> Check {
     let sampling = Sampling::new(
@@ -62,11 +62,11 @@ pub fn random(plan: Plan) -> Check {
     .faults(&[])
     .exercised(&["deliver", "timer", "request"])
     .triggered(&["refines", "LK-S10", "LK-S11"]);
-    let says = "three servers that reign in turn, and a client that is heard now and then";
+    let says = "three servers that take turns as leader, and a client that sends occasional heartbeats";
     sampling.scope("wild", says).into()
 }
 
-/// The intervals of a run, for the board.
+/// The intervals of a run, for the explorer.
 fn marks(
     model: &Refining,
     before: &World<Server, History>,

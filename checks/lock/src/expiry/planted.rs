@@ -1,16 +1,16 @@
-//! Known defects, planted around the clock.
+//! Known defects, planted around session expiry.
 
 /// A known defect.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Defect {
-    /// The clock runs twice as fast as the session's timeout was meant for.
+    /// The clock ticks twice as fast as it should.
     Early,
-    /// A client is told that it was heard, although the end of its session is proposed.
+    /// A heartbeat is counted although the session's expiry is already proposed.
     Closing,
 }
 
-/// Every planted defect: its name, what is wrong, and the steps of the shortest run that shows it.
+/// Every planted defect, with its name, its description, and the length of its shortest counterexample.
 pub const ALL: [(Defect, &str, &str, u32); 2] = [
-    (Defect::Early, "early", "a clock that is too fast ends a session that lives", 3),
-    (Defect::Closing, "closing", "a client is heard, and loses its session", 8),
+    (Defect::Early, "early", "a clock that runs too fast expires a live session", 3),
+    (Defect::Closing, "closing", "a heartbeat is counted, and the session expires anyway", 8),
 ];

@@ -1,4 +1,4 @@
-//! The claims on servers, beside those of the specification.
+//! The claims on servers, in addition to those of the specification.
 
 use super::{history::History, machine::Server};
 use quorate::world::{World, WorldModel};
@@ -11,13 +11,14 @@ pub(super) fn claims(claims: &mut Claims<Model>) {
     claims
         .always(
             "LK-S11",
-            "nothing after the end: a server refuses the session from its proposal to end it on, until that is settled",
+            "no success after expiry: a server refuses a session while its proposal to expire it is pending",
             refuses_in_time,
         )
-        .when(somebody_refuses);
+        .when(a_server_refuses);
 }
 
-/// LK-S11, between the proposal and the end. `SessionTrackerImpl.setSessionClosing` of ZooKeeper 3.8.
+/// LK-S11: a server refuses the session exactly while its proposal to expire the session is pending. Compare
+/// `SessionTrackerImpl.setSessionClosing` in ZooKeeper 3.8.
 pub fn refuses_in_time(_: &Model, world: &World<Server, History>) -> bool {
     (0..).zip(world.nodes()).all(|(id, node)| {
         let has_proposed =
@@ -27,7 +28,7 @@ pub fn refuses_in_time(_: &Model, world: &World<Server, History>) -> bool {
     })
 }
 
-fn somebody_refuses(_: &Model, world: &World<Server, History>) -> bool {
+fn a_server_refuses(_: &Model, world: &World<Server, History>) -> bool {
     world
         .nodes()
         .iter()

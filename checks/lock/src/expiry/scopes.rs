@@ -1,4 +1,4 @@
-//! The bounds of a world of servers with clocks.
+//! The scopes of session expiry.
 
 use super::{
     history::History,
@@ -8,27 +8,27 @@ use super::{
 };
 use quorate::world::{Scope, World, WorldModel, sequencer};
 
-/// Two servers, one session, two reigns and three ticks.
+/// Two servers, one session, two leader terms and three ticks.
 pub fn term() -> Scope<Server, History> {
     let setup = Setup { log: sequencer::Config::new(2), timeout: 1, defect: None };
     let mut scope = Scope::new("term", 2, setup).no_other_timers();
     scope.timers = [(Timer::Campaign, 2), (Timer::Tick, 3)].into();
     scope.requests = vec![ServerRequest::Open];
     scope.clients = Some((2, ask));
-    scope.ask = Some(words);
+    scope.ask = Some(label);
     // No message of this log is ever dead.
     scope.reduced = false;
     scope
 }
 
-/// As [`reign`], with a tick more, which more than doubles it.
+/// Like [`term`], with one more tick, which more than doubles the search.
 pub fn long_term() -> Scope<Server, History> {
     let mut scope = term();
     (scope.name, scope.timers) = ("long-term", [(Timer::Campaign, 2), (Timer::Tick, 4)].into());
     scope
 }
 
-/// Three servers that reign in turn, for random runs.
+/// Three servers that take turns as leader, for random runs.
 pub fn wild() -> Scope<Server, History> {
     let mut scope = term();
     (scope.name, scope.replicas, scope.config.log) = ("wild", 3, sequencer::Config::new(3));
@@ -38,20 +38,20 @@ pub fn wild() -> Scope<Server, History> {
     scope
 }
 
-/// The same as [`reign`] with a defect.
+/// The scope [`term`] with a planted defect.
 pub fn planted(name: &'static str, defect: Defect) -> Scope<Server, History> {
     let mut scope = term();
     (scope.name, scope.config.defect) = (name, Some(defect));
     scope
 }
 
-/// A client that shows that it lives, and writes.
+/// Offers the client's heartbeats and writes.
 fn ask(_: &World<Server, History>, asks: &mut Vec<ServerRequest>) {
     asks.extend([ServerRequest::Life, ServerRequest::Write]);
 }
 
-/// A request in words, after `is asked to`.
-fn words(asked: &ServerRequest) -> String {
+/// A label for a request, worded to follow `is asked to`.
+fn label(asked: &ServerRequest) -> String {
     match asked {
         ServerRequest::Open => "open a session".to_owned(),
         ServerRequest::Life => "keep the session alive".to_owned(),

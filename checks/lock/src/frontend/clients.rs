@@ -1,9 +1,9 @@
-//! The people who use the service.
+//! The applications that use the lock service.
 //!
-//! | file | who |
+//! | file | application |
 //! |---|---|
-//! | `user.rs` | somebody who takes a lock once, with the production client |
-//! | `reader.rs` | somebody who keeps a node in mind |
+//! | `user.rs` | takes a lock once, with the production client |
+//! | `reader.rs` | caches a node, and watches it |
 
 mod reader;
 mod user;
@@ -19,58 +19,58 @@ use quorate_core::lock::{
 use quorate_machine::{Effects, Input, Machine, NodeId, Plain};
 use serde::{Deserialize, Serialize};
 
-/// The folder of the lock. It is also the node that is read and written.
+/// The parent node of the lock's queue. It is also the node that is read and written.
 pub const FOLDER: &str = "/l";
 
-/// The name of the lock of one round trip.
+/// The name of the native lock, which takes one round trip to acquire.
 pub const LOCK: &str = "k";
 
-/// The session that creates the folder, and in whose name is written.
+/// The session that creates [`FOLDER`] and makes the scripted writes.
 pub const OWNER: SessionId = SessionId(1);
 
-/// The task of each client.
+/// The configuration of the clients.
 #[derive(Clone, Debug)]
 pub struct Task {
-    /// The servers that it connects to, in turn.
+    /// The servers that a client connects to, in turn.
     pub servers: Vec<NodeId>,
-    /// The occupation of the client with this id.
+    /// The behaviour of the client with a given id.
     pub does: fn(NodeId) -> Behaviour,
     /// The node whose children are the queue of the lock.
     pub folder: &'static str,
 }
 
-/// The occupation of a client.
+/// What a client does.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Behaviour {
-    /// It takes the lock of the recipe.
+    /// Takes the lock with ZooKeeper's lock recipe.
     Recipe,
-    /// It takes the lock of one round trip.
+    /// Takes the native lock.
     Lock,
-    /// It reads a node and watches it.
+    /// Reads a node and watches it.
     Read,
 }
 
 /// A timer of a client.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Timer {
-    /// The user gives the lock back. That may take any time.
+    /// The user releases the lock, after holding it for any length of time.
     Release,
-    /// The reader looks again, without a watch.
+    /// The reader reads the node again, without a watch.
     Look,
-    /// One of the client itself.
+    /// A timer of the production client.
     Client(client::Timer),
 }
 
-/// News of a client.
+/// An event that an application publishes.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum ClientEvent {
-    /// To the user of a lock.
+    /// A notice from the production client to the user of a lock.
     Heard(Notice),
-    /// The reader has seen the node as this entry left it.
+    /// The reader has read the node, which was last changed at this zxid.
     Read(Zxid),
 }
 
-/// Somebody who uses the service. `M` is a message between servers.
+/// An application that uses the service. `M` is the type of messages between servers.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub enum Application<M> {

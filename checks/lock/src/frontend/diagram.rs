@@ -1,4 +1,4 @@
-//! The intervals of a run, for the board: who holds the lock, who has lost the connection, and the requests of clients.
+//! The intervals that the explorer draws for a run: lock holders, suspended clients, and client requests.
 
 use super::{clients::Application, history::History, labels, machine::Party};
 use quorate::{
@@ -15,13 +15,13 @@ pub fn marks(
     after: &World<Party, History>,
 ) -> Vec<Mark> {
     let Some(node) = event.node() else { return Vec::new() };
-    let Some(Member::Client(person)) = after.node(node).driver().map(|driver| driver.machine()) else {
+    let Some(Member::Client(application)) = after.node(node).driver().map(|driver| driver.machine()) else {
         return Vec::new();
     };
     let actor = format!("client{}", node.0 - model.scope().config.servers);
     let name = |number: i32| format!("{actor}: request {number}");
     let mut marks = Vec::new();
-    if let Application::User(user) = person {
+    if let Application::User(user) = application {
         let what = match (user.client().map(|client| client.standing()), user.token()) {
             (Some(SessionState::Connecting), Some(_)) => Some("suspended: may hold the lock".to_owned()),
             (Some(SessionState::Connecting), None) => Some("suspended".to_owned()),

@@ -18,15 +18,15 @@ use serde::Serialize;
 pub struct History {
     /// The node whose children are the queue of the lock.
     pub folder: &'static str,
-    /// The state.
+    /// The state of the service after the whole log.
     pub service: Service,
-    /// The next place in the log.
+    /// The index of the next log entry.
     pub index: u64,
-    /// The names of the commands that took effect, where a log may have one twice.
+    /// The request ids of the commands that took effect, for logs that may contain duplicates.
     done: Set<(u64, u64)>,
-    /// The last write of the folder's data, when a reader last sent a `sync` with a read behind it.
+    /// The zxid of the folder's last change at the time when a reader last sent a `sync` followed by a read.
     pub asked: Option<Zxid>,
-    /// The news that clients had of the lock, in scopes that need it.
+    /// The history of the lock as its clients saw it. Kept only in scopes that need it.
     pub story: Option<Story>,
 }
 
@@ -35,7 +35,7 @@ pub fn disk() -> Disk<Vec<sequencer::Entry<Entry>>> {
     Disk { log: beginning(), lives: 0 }
 }
 
-/// The entries with which every run begins: a session, and the folder of the lock.
+/// The entries with which every run begins: they open a session and create the lock's folder.
 fn beginning() -> Vec<sequencer::Entry<Entry>> {
     let open = Command::Open { timeout_ms: 1, password: [0; 16] };
     let entry = |(sequence, command)| sequencer::Entry::Command {
@@ -45,7 +45,7 @@ fn beginning() -> Vec<sequencer::Entry<Entry>> {
     (0..).zip([open, write(create())]).map(entry).collect()
 }
 
-/// The creation of the folder.
+/// The operation that creates the lock's folder.
 pub fn create() -> Operation {
     Operation::Create(Create {
         path: FOLDER.to_owned(),
@@ -56,7 +56,7 @@ pub fn create() -> Operation {
     })
 }
 
-/// A write of the owner.
+/// A write in the session [`OWNER`].
 pub fn write(operation: Operation) -> Command {
     let caller = Caller { session: OWNER, connection: 0, identities: Vec::new() };
     Command::Write { caller, at_ms: 0, operations: Operations::One(operation) }
@@ -76,12 +76,12 @@ impl History {
         History { folder, service: Service::default(), index: 0, done: Set::new(), asked: None, story: None }
     }
 
-    /// A history that also keeps what clients are told of the lock.
+    /// An initial history that also records the lock as its clients see it.
     pub fn with_story() -> Self {
         History { story: Some(Story::default()), ..History::default() }
     }
 
-    /// The next entry of the log.
+    /// Applies the next log entry.
     pub fn apply(&mut self, entry: &sequencer::Entry<Entry>) {
         if let sequencer::Entry::Command { command, .. } = entry {
             if let Some(story) = &mut self.story
@@ -94,20 +94,20 @@ impl History {
         self.index += 1;
     }
 
-    /// A server or a client has sent this.
-    pub(super) fn note<M>(&mut self, to: NodeId, line: &FrontendMessage<M>) {
-        if let FrontendMessage::Call(_, Call { xid: LOOKING, .. }) = line {
+    /// Records a message that a server or a client has sent.
+    pub(super) fn note<M>(&mut self, to: NodeId, message: &FrontendMessage<M>) {
+        if let FrontendMessage::Call(_, Call { xid: LOOKING, .. }) = message {
             self.asked = self.service.tree.node(self.folder).map(|folder| folder.stat().changed);
         }
         if let Some(story) = &mut self.story {
-            story.meet(to, line);
-            if let Some(step) = story.sent(&self.service, to, line) {
+            story.note_session(to, message);
+            if let Some(step) = story.sent(&self.service, to, message) {
                 story.take(Zxid(0), step);
             }
         }
     }
 
-    /// The next entry of a log that may have a command twice.
+    /// Applies the next log entry, skipping duplicates. `name` is the command's request id.
     pub fn execute(&mut self, name: (u64, u64), command: &Entry) {
         if self.done.insert(name) {
             self.service.apply(self.index, command);

@@ -1,4 +1,4 @@
-//! Messages and requests in words, for the board.
+//! Labels of messages and requests, for the explorer.
 
 use quorate::world::Member;
 use quorate_core::lock::{
@@ -7,7 +7,8 @@ use quorate_core::lock::{
 };
 use std::fmt::Debug;
 
-/// A message: `1: create /lock-` for the first request of a client, `Reply 1` for the answer to it.
+/// The label of a message, such as `1: create /lock-` for a client's first request and `Reply 1` for its
+/// reply.
 pub fn call<M: Debug>(line: &FrontendMessage<M>) -> String {
     match line {
         FrontendMessage::Log(message) => first_word(message),
@@ -18,7 +19,7 @@ pub fn call<M: Debug>(line: &FrontendMessage<M>) -> String {
             format!("Welcome, session {}", session.0)
         }
         FrontendMessage::Welcome(_, ConnectResponse::Over) => "Session over".to_owned(),
-        FrontendMessage::Call(_, call) => format!("{}: {}", call.xid, wish(&call.wish)),
+        FrontendMessage::Call(_, call) => format!("{}: {}", call.xid, client_request(&call.wish)),
         FrontendMessage::Reply(_, reply) => format!("Reply {}", reply.xid),
         FrontendMessage::Event(_, Event::Changed(change)) => {
             format!("{} {}", first_word(change), change.path())
@@ -29,9 +30,9 @@ pub fn call<M: Debug>(line: &FrontendMessage<M>) -> String {
     }
 }
 
-/// A request of a client.
-fn wish(wish: &ClientRequest) -> String {
-    match wish {
+/// The label of a client request.
+fn client_request(request: &ClientRequest) -> String {
+    match request {
         ClientRequest::Read { query, watch } => {
             let what = match query {
                 Query::Exists(_) => "look for",
@@ -52,7 +53,7 @@ fn wish(wish: &ClientRequest) -> String {
     }
 }
 
-/// A request of the process around a server.
+/// The label of a request that a server gets from its host process.
 pub fn ask(request: &Member<FrontendRequest, ()>) -> String {
     match request {
         Member::Server(FrontendRequest::Propose(Entry::Tree(Command::Expire { session, .. }))) => {

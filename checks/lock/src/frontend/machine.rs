@@ -1,4 +1,4 @@
-//! A server with its door, on an agreed log, and the people who use it.
+//! A server with its session front end, on an agreed log, and the applications that use it.
 
 use super::{
     clients::{Application, Task},
@@ -20,19 +20,19 @@ use quorate_machine::{Connected, NodeId, Plain};
 
 /// The production server, with the defect that a scope may plant around it.
 pub type Server = Wrapper<Core, Planted>;
-/// A server of some kind, or somebody who uses it.
+/// A node of the world: a server of type `S`, or an application that uses it.
 pub type Of<S> = Member<S, Application<<S as Serving>::Word>>;
-/// A server, or somebody who uses it.
+/// A node of the world: a [`Server`], or an application that uses it.
 pub type Party = Of<Server>;
-/// The configuration of everybody.
+/// The configuration of all servers and clients.
 pub type Everybody = Members<Setup, Task>;
 
-/// A server that clients can speak to.
+/// A server that clients can connect to.
 pub trait Serving: Connected<Message = FrontendMessage<Self::Word>> + Checkable {
     /// A message between servers.
     type Word: Plain + Ord;
 
-    /// Tells the history what an event has shown of the log.
+    /// Updates the history with any log entries that an observation reveals.
     fn learn(seen: &Observation<Of<Self>>, past: &mut History);
 
     /// How many entries the server has applied, and the state after them.
@@ -42,7 +42,7 @@ pub trait Serving: Connected<Message = FrontendMessage<Self::Word>> + Checkable 
 impl Serving for Server {
     type Word = MessageOf<Service>;
 
-    /// Server 0 orders the log, and alone has a disk.
+    /// Server 0 orders the log, and only its disk holds the entries.
     fn learn(seen: &Observation<Party>, past: &mut History) {
         if let Observation::Durable(Member::Server(Write::Log(entry))) = seen {
             past.apply(entry);
@@ -55,14 +55,15 @@ impl Serving for Server {
     }
 }
 
-/// The settings of a door on this number of servers.
+/// The settings of a front end in a cluster of `servers` servers.
 pub fn setup(servers: u16) -> Setup {
     // On a real log, entries arrive in batches.
     let log = sequencer::Config { batch: 2, ..sequencer::Config::new(servers) };
     Setup { door: frontend::Config { log, queue: 8, greetings: 100_000, timeouts_ms: (1, 1) }, defect: None }
 }
 
-/// Server 0 alone is asked by the process around it, for the end of a session and for a write.
+/// The role of node `id`. Only server 0 gets requests from its host process: session expiries and scripted
+/// writes.
 pub fn role(setup: &Everybody, id: NodeId) -> Role {
     Role { is_asked: id == NodeId(0), ..setup.role(id) }
 }

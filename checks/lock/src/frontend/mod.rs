@@ -1,15 +1,16 @@
-//! Servers with their clients: doors on an agreed log, the production client, and connections that are cut.
+//! Servers with their clients: session front ends on an agreed log, the production client, and connections
+//! that are cut.
 //!
 //! | file | what it holds |
 //! |---|---|
 //! | `machine.rs` | the servers |
-//! | `clients.rs` | the production client with somebody who wants a lock once, and the reader of a node |
+//! | `clients.rs` | the applications: the user of a lock, with the production client, and the reader of a node |
 //! | `history.rs` | the log, and the state after it |
-//! | `story.rs` | the history of one lock, as the model of the recipe tells it |
-//! | `property.rs` | the claims, beside those of the specification |
+//! | `story.rs` | the history of one lock, in the terms of the recipe's model |
+//! | `property.rs` | the claims in addition to those of the specification |
 //! | `scopes.rs` | the bounds |
 //! | `planted.rs` | known defects |
-//! | `picture.rs`, `words.rs` | who holds the lock and when, and what is said, for the board |
+//! | `diagram.rs`, `labels.rs` | intervals and labels, for the explorer |
 
 pub mod clients;
 pub mod diagram;
@@ -39,7 +40,7 @@ pub type Model = WorldModel<machine::Party, history::History>;
 #[inline]
 pub fn register(registry: &mut Registry) {
     registry.model_alias(PROTOCOL, "door", "frontend").scope_alias(PROTOCOL, "door-crash", "frontend-crash");
-    let (scope, says) = (scopes::refined(), "clients and their server do what the model of the recipe says");
+    let (scope, says) = (scopes::refined(), "two clients and their server refine the model of the recipe");
     let (name, bounds, expiries) = (scope.name, scope.to_string(), expiries(&scope));
     let refined = Search::new(PROTOCOL, "frontend", refining(scope), Form::serde().beside_specification());
     let refined = refined.kind("refinement").scope(name, says).bound("clients", 2);
@@ -60,7 +61,7 @@ pub fn all() -> Vec<(InScope, &'static str)> {
     Full.select(tiered())
 }
 
-/// As [`all`], each with its tier.
+/// The scopes of [`all`], each with its tier.
 pub fn tiered() -> Vec<(Tier, (InScope, &'static str))> {
     vec![
         (
@@ -75,7 +76,7 @@ pub fn tiered() -> Vec<(Tier, (InScope, &'static str))> {
             ),
         ),
         (Quick, (scopes::lost(), "one client takes the lock, and its connection is cut at any moment")),
-        (Quick, (scopes::moved(), "as lost, and the client comes back to another server")),
+        (Quick, (scopes::moved(), "one client takes the lock, is cut off, and reconnects to another server")),
         (
             Quick,
             (
@@ -83,58 +84,62 @@ pub fn tiered() -> Vec<(Tier, (InScope, &'static str))> {
                 "one client watches a node that is written, and its connection is cut at any moment",
             ),
         ),
-        (Full, (scopes::recreate(), "as watch, with a node that is deleted and created again")),
+        (
+            Full,
+            (
+                scopes::recreate(),
+                "one client watches a node that is deleted and created again, and may be cut off",
+            ),
+        ),
+        (Quick, (scopes::jump(), "one client watches a node, and its server catches up by snapshot")),
         (
             Quick,
-            (scopes::jump(), "one client watches a node, and its server is brought forward by a snapshot"),
+            (scopes::retried(), "one client takes the lock, and a reply from the log to its server is lost"),
         ),
-        (Quick, (scopes::retried(), "one client takes the lock, and the log loses answers")),
         (
             Full,
             (
                 scopes::share(1, 0),
-                "two clients take a lock of one round trip at a server that lags, and a session may expire",
+                "two clients take a native lock at a server that lags, and a session may expire",
             ),
         ),
         (
             Quick,
-            (
-                scopes::share(0, 1),
-                "two clients take a lock of one round trip, and their server is brought forward by a snapshot",
-            ),
+            (scopes::share(0, 1), "two clients take a native lock, and their server catches up by snapshot"),
         ),
         (
             Quick,
             (
                 scopes::share_moved(),
-                "one client takes a lock of one round trip, is cut off, and comes back to another server",
+                "one client takes a native lock, is cut off, and reconnects to another server",
             ),
         ),
         (
             Quick,
             (
                 scopes::crash("log-crash", 0),
-                "one client takes the lock, and the server with the log crashes before its disk has everything",
+                "one client takes the lock, and the server that orders the log crashes with unsynced writes",
             ),
         ),
         (
             Quick,
             (
                 scopes::crash("frontend-crash", 1),
-                "one client takes the lock, and its server crashes before its disk has everything",
+                "one client takes the lock, and its server crashes with unsynced writes",
             ),
         ),
     ]
 }
 
-/// A defect, the scope in which it shows, its name there, what is wrong, the property that breaks, and in how many steps.
+/// A planted defect, with the scope that catches it, its name, its description, the property that it
+/// violates, and the length of the shortest counterexample.
 pub type Known = (Defect, InScope, &'static str, &'static str, &'static str, Option<u32>);
 
 /// Every planted defect.
 pub fn known() -> Vec<Known> {
-    let late = "a client is shown a change before it is told";
-    let blind = "a server that was brought forward does not look for what its clients have missed";
-    let lost = "a watch fires, and the client is not told";
+    let late = "a reply shows a change before the watch event for it arrives";
+    let blind = "a server that catches up by snapshot fires no watches for the changes that it skipped";
+    let lost = "a watch fires, but its event is never sent";
     vec![
         (Defect::LateEvents, scopes::watch(0), "L19", late, "LK-S13", Some(15)),
         (Defect::BlindJump, scopes::jump_alone(), "blind-jump", blind, "LK-S13-end", Some(9)),
@@ -142,7 +147,7 @@ pub fn known() -> Vec<Known> {
     ]
 }
 
-/// The sessions that may expire. Nothing else is asked for by what is known.
+/// The number of sessions that may expire. Expiries are the only requests that `scope.clients` offers.
 fn expiries(scope: &InScope) -> u16 {
     scope.clients.map_or(0, |(expiries, _)| expiries)
 }

@@ -1,4 +1,4 @@
-//! Known defects, planted around the door.
+//! Known defects, planted around the session front end.
 
 use quorate::{
     world::{Sequencer, sequencer},
@@ -11,24 +11,24 @@ use quorate_core::lock::{
 use quorate_machine::{Effect, Effects, Input, Machine, NodeId};
 use serde::{Deserialize, Serialize};
 
-/// The production door on an agreed log.
+/// The production front end on an agreed log.
 pub type Core = Frontend<Sequencer<Service>>;
 
 /// A known defect.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Defect {
-    /// L19: an event is sent after the next answer.
+    /// L19: a watch event is sent after the next reply instead of before it.
     LateEvents,
-    /// A server that was brought forward by a snapshot does not look for changes that its clients have missed.
+    /// A server that catches up by snapshot does not fire the watches for the changes that it skipped.
     BlindJump,
-    /// A watch that fires is lost.
+    /// A watch fires, but its event is never sent.
     LostEvents,
 }
 
 /// The settings of a server with its layer.
 #[derive(Clone, Copy, Debug)]
 pub struct Setup {
-    /// The server's own.
+    /// The settings of the front end.
     pub door: Config<sequencer::Config>,
     /// The planted defect, if any.
     pub defect: Option<Defect>,
@@ -38,7 +38,7 @@ pub struct Setup {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Planted {
     defect: Option<Defect>,
-    /// Events that are sent with the next answers.
+    /// Watch events that are held back until after the next reply.
     held: Vec<(NodeId, <Core as Machine>::Message)>,
 }
 
@@ -49,14 +49,14 @@ impl Layer<Core> for Planted {
         (Core::recover(&setup.door, id, durable), Planted { defect: setup.defect, held: Vec::new() })
     }
 
-    fn handle(&mut self, door: &mut Core, input: Input<Core>, effects: &mut Effects<Core>) {
-        let Some(defect) = self.defect else { return door.handle(input, effects) };
+    fn handle(&mut self, frontend: &mut Core, input: Input<Core>, effects: &mut Effects<Core>) {
+        let Some(defect) = self.defect else { return frontend.handle(input, effects) };
         let jumps = matches!(
             &input,
             Input::Message { message: FrontendMessage::Log(sequencer::Message::Snapshot { .. }), .. }
         );
         let mut right = Effects::default();
-        door.handle(input, &mut right);
+        frontend.handle(input, &mut right);
         for effect in right.drain() {
             match effect {
                 Effect::Send { to, message: message @ FrontendMessage::Event(..) } => match defect {

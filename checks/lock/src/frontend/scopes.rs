@@ -12,16 +12,17 @@ use quorate_core::lock::{Command, Entry, Operation, client, frontend::FrontendRe
 use quorate_machine::NodeId;
 use quorate_spec::Claims;
 
-/// The bounds.
+/// The bounds of a world of servers and clients.
 pub type InScope = Scope<Party, History>;
 
 /// The claims of a scope.
 type Claimed = fn(&mut Claims<WorldModel<Party, History>>);
 
-/// Clients with this task, which connect to `doors` in turn. Server 0 orders the log, and is always up to date.
-fn scope(name: &'static str, clients: u16, doors: &[u16], does: fn(NodeId) -> Behaviour) -> InScope {
-    let servers = doors.iter().max().map_or(1, |last| last + 1);
-    let client = Task { servers: doors.iter().copied().map(NodeId).collect(), does, folder: FOLDER };
+/// A scope whose clients behave as `does` says, and connect to `frontends` in turn. Server 0 orders the log,
+/// and is always up to date.
+fn scope(name: &'static str, clients: u16, frontends: &[u16], does: fn(NodeId) -> Behaviour) -> InScope {
+    let servers = frontends.iter().max().map_or(1, |last| last + 1);
+    let client = Task { servers: frontends.iter().copied().map(NodeId).collect(), does, folder: FOLDER };
     let setup: Everybody = Members { servers, server: setup(servers), client };
     let mut scope = Scope::new(name, servers + clients, setup).no_other_timers();
     (scope.role, scope.disk) = (role, |_, _| (disk(), ()));
@@ -34,23 +35,24 @@ fn scope(name: &'static str, clients: u16, doors: &[u16], does: fn(NodeId) -> Be
     scope
 }
 
-/// Clients queue for the lock at one door, and one session may expire. The door's server orders the log, so it never lags.
+/// Clients queue for the lock at one server, and `expiries` sessions may expire. That server orders the log,
+/// so it never lags.
 ///
-/// A client comes only when the one before it has the lock, or waits for it. Clients that come at the same time are in [`refined`]
-/// and [`lagging`].
+/// A client connects only when the previous one holds the lock or waits for it. [`refined`] and [`lagging`]
+/// cover clients that connect concurrently.
 pub fn queue(clients: u16, expiries: u16) -> InScope {
     let mut scope = scope("queue", clients, &[0], |_| Behaviour::Recipe);
     scope.clients = (expiries > 0).then_some((expiries, expire));
-    scope.bound = Some(("clients come in turn", in_turn));
+    scope.bound = Some(("clients connect one after another", in_turn));
     scope
 }
 
-/// As `queue`, with two clients in any order, for the refinement.
+/// Like [`queue`], with two clients in any order, for the refinement check.
 pub fn refined() -> InScope {
     InScope { name: "recipe", bound: None, ..queue(2, 1) }
 }
 
-/// As `queue`, with two clients, at a server that lags behind the log.
+/// Like [`queue`], with two clients at a server that lags behind the log.
 pub fn lagging() -> InScope {
     InScope { clients: Some((1, expire)), ..scope("lagging", 2, &[1], |_| Behaviour::Recipe) }
 }
@@ -60,12 +62,14 @@ pub fn lost() -> InScope {
     InScope { cuts: 1, ..scope("lost", 1, &[1], |_| Behaviour::Recipe) }
 }
 
-/// One client, whose connection is cut once, and which comes back to another server. What it had sent may arrive later.
+/// One client, whose connection is cut once, and which reconnects to another server. Its earlier requests may
+/// arrive late.
 pub fn moved() -> InScope {
     InScope { cuts: 1, ..scope("moved", 1, &[1, 0], |_| Behaviour::Recipe) }
 }
 
-/// One client reads a node and watches it while somebody writes, and its connection may be cut.
+/// One client reads and watches a node while another session writes it. The connection may be cut `cuts`
+/// times.
 pub fn watch(cuts: u8) -> InScope {
     let mut scope = InScope { cuts, ..scope("watch", 1, &[1], |_| Behaviour::Read) };
     scope.requests = vec![Member::Server(propose(set()))];
@@ -73,7 +77,7 @@ pub fn watch(cuts: u8) -> InScope {
     scope
 }
 
-/// As `watch`, but somebody deletes the node and creates it again: its version is the same as before.
+/// Like [`watch`], but the node is deleted and created again, so it has the same version as before.
 pub fn recreate() -> InScope {
     let mut scope = InScope { name: "recreate", ..watch(1) };
     let delete = Operation::Delete { path: FOLDER.to_owned(), expected: None };
@@ -81,41 +85,43 @@ pub fn recreate() -> InScope {
     scope
 }
 
-/// As `watch`, and the server may be brought forward by a snapshot. Then it never sees the write.
+/// Like [`watch`], but the server may catch up by snapshot, and then never applies the write itself.
 pub fn jump() -> InScope {
     let mut scope = InScope { name: "jump", ..watch(0) };
     scope.timers.insert(Member::Server(sequencer::Timer::Snapshot), 1);
     scope
 }
 
-/// As `jump`, and the reader does not look again by itself.
+/// Like [`jump`], but the reader reads again only when its watch fires.
 pub fn jump_alone() -> InScope {
     let mut scope = jump();
     scope.timers.remove(&Member::Client(Timer::Look));
     scope
 }
 
-/// One client whose answers may be lost in the log: its server proposes again.
+/// One client, whose server may lose a reply from the log and then proposes the command again.
 pub fn retried() -> InScope {
     let mut scope = scope("retried", 1, &[1], |_| Behaviour::Recipe);
     scope.timers.insert(Member::Server(sequencer::Timer::Lose), 1);
     scope
 }
 
-/// One client of a server whose disk is slow, which crashes twice: everything that was not synced is gone.
+/// One client at the given server, which has a slow disk and crashes twice, losing its unsynced writes.
 ///
-/// At server 0, which has the log, an answer waits for the disk. At the other one it does not, since the log has the entry.
-pub fn crash(name: &'static str, door: u16) -> InScope {
-    let mut scope = InScope { crashes: 2, ..scope(name, 1, &[door], |_| Behaviour::Recipe) };
+/// Server 0 stores the log, so its replies wait for the disk. The replies of server 1 do not, because server
+/// 0 has the entry.
+pub fn crash(name: &'static str, server: u16) -> InScope {
+    let mut scope = InScope { crashes: 2, ..scope(name, 1, &[server], |_| Behaviour::Recipe) };
     scope.persistence = Persistence::Asynchronous;
-    scope.role = match door {
+    scope.role = match server {
         0 => |setup, id| Role { crashes: id == NodeId(0), ..role(setup, id) },
         _ => |setup, id| Role { crashes: id == NodeId(1), ..role(setup, id) },
     };
     scope
 }
 
-/// Two clients take a lock of one round trip at a server that lags behind the log. Another one may send it a snapshot so often.
+/// Two clients take the native lock at a server that lags behind the log. That server may catch up by
+/// snapshot `snapshots` times.
 pub fn share(expiries: u16, snapshots: u8) -> InScope {
     let mut scope = scope("share", 2, &[1], |_| Behaviour::Lock);
     scope.clients = (expiries > 0).then_some((expiries, expire));
@@ -126,7 +132,7 @@ pub fn share(expiries: u16, snapshots: u8) -> InScope {
     scope
 }
 
-/// One client that takes a lock of one round trip, whose connection is cut once, and which comes back to another server.
+/// One client takes the native lock. Its connection is cut once, and it reconnects to another server.
 pub fn share_moved() -> InScope {
     InScope { cuts: 1, ..scope("share-moved", 1, &[1, 0], |_| Behaviour::Lock) }
 }
@@ -139,7 +145,7 @@ fn propose(operation: Operation) -> FrontendRequest {
     FrontendRequest::Propose(Entry::Tree(write(operation)))
 }
 
-/// The leader has heard nothing from a session for long enough. When that is, the clock decides, which is searched alone.
+/// Offers to expire any client's session, at any time. The checks in `expiry` cover when a leader does so.
 fn expire(world: &World<Party, History>, asks: &mut Vec<Member<FrontendRequest, ()>>) {
     let tree = &world.ghost().service.tree;
     for (session, open) in tree.sessions().filter(|(session, _)| *session != OWNER) {
@@ -148,19 +154,19 @@ fn expire(world: &World<Party, History>, asks: &mut Vec<Member<FrontendRequest, 
     }
 }
 
-/// The progress of each user of the lock, in the order of their ids: whether it has come to the door, and whether it has had the lock
-/// or waited for it, or its session has ended before.
+/// Two flags for each user of the lock, in id order: whether it has connected, and whether it has held the
+/// lock, waited for it or lost its session.
 fn progress(world: &World<Party, History>) -> Vec<(bool, bool)> {
     let machines = world.nodes().iter().filter_map(|node| Some(node.driver()?.machine()));
-    let (tree, mut guests) = (&world.ghost().service.tree, Vec::new());
+    let (tree, mut connected) = (&world.ghost().service.tree, Vec::new());
     let mut progress = Vec::new();
     for (id, machine) in (0..).map(NodeId).zip(machines) {
         match machine {
-            Member::Server(server) => guests.extend(server.inner().sessions().map(|(on, _)| on.client)),
+            Member::Server(server) => connected.extend(server.inner().sessions().map(|(on, _)| on.client)),
             Member::Client(Application::User(user)) => {
-                let has_come = guests.contains(&id) || user.session().is_some() || user.is_done();
+                let has_connected = connected.contains(&id) || user.session().is_some() || user.is_done();
                 let is_over = user.session().is_some_and(|session| tree.session(session).is_none());
-                progress.push((has_come, user.has_queued() || is_over));
+                progress.push((has_connected, user.has_queued() || is_over));
             }
             Member::Client(Application::Reader(_)) => {}
         }
@@ -168,7 +174,7 @@ fn progress(world: &World<Party, History>) -> Vec<(bool, bool)> {
     progress
 }
 
-/// Did each client have the lock, or wait for it, before the next one came? A bound, and no claim.
+/// The bound of [`queue`]: each client holds the lock or waits for it before the next one connects.
 fn in_turn(world: &World<Party, History>) -> bool {
     progress(world).windows(2).all(|pair| pair[0].1 || !pair[1].0)
 }

@@ -1,6 +1,6 @@
-//! The history of one lock: what the log says of its queue, and what each client was told.
+//! The history of one lock: the log entries that change its queue, and what each client has learned.
 //!
-//! It is all that the model of the recipe speaks of. Only scopes that refine that model keep it.
+//! This is the whole state of the recipe's model. Only scopes that refine that model keep it.
 
 use super::clients::{FOLDER, OWNER};
 use quorate_core::lock::{
@@ -17,60 +17,60 @@ use serde::Serialize;
 pub enum Update {
     /// The client has a node in the queue.
     Joined(NodeId),
-    /// The client has deleted its node, which this entry had created.
+    /// The client has deleted its node, which was created at this zxid.
     Left(NodeId, Zxid),
     /// The client's session has ended.
     Ended(NodeId),
 }
 
-/// The last thing that a client was told.
+/// What a client last learned about the lock.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub enum Status {
-    /// Nothing of the lock.
+    /// Nothing yet.
     #[default]
     Nothing,
-    /// It has this node.
+    /// The client has created this node.
     Joined(Zxid),
-    /// The node before its own is gone.
+    /// The predecessor of this node, the client's own, is deleted.
     Gone(Zxid),
-    /// It waits.
+    /// The client watches its predecessor.
     Waits {
-        /// Its node.
+        /// The client's node.
         own: Zxid,
-        /// The node before it.
+        /// The predecessor of that node.
         before: Zxid,
     },
-    /// Its node is the first.
+    /// The client's node is the first, so it holds the lock.
     Holds(Zxid),
-    /// It has given the lock back.
+    /// The client has released the lock.
     Left,
-    /// Its session is over.
+    /// The client's session has ended.
     Over,
 }
 
 /// The meaning of an observation for the lock.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Step {
-    /// An entry of the log.
+    /// A log entry changes the queue.
     Update(Update),
-    /// A client is told this.
+    /// A client learns this status.
     Status(NodeId, Status),
 }
 
-/// The history.
+/// The history of the lock's queue and of its clients.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct Story {
     sessions: Map<SessionId, NodeId>,
-    /// The entries, each with its place.
+    /// The changes of the queue, each with its zxid.
     pub updates: Vec<(Zxid, Update)>,
-    /// The last thing that each client was told, and how many entries it had seen when it last looked at the queue.
+    /// The status of each client, and the number of updates that it had seen when it last read the queue.
     pub clients: Map<NodeId, (Status, usize)>,
-    /// The greatest token of a client that was told that it is the first.
+    /// The highest token of any client that has learned that it holds the lock.
     pub granted: Option<Zxid>,
 }
 
 impl Story {
-    /// The last thing that a client was told.
+    /// What `client` last learned about the lock.
     pub fn status(&self, client: NodeId) -> Status {
         self.clients.get(&client).copied().unwrap_or_default().0
     }
@@ -78,9 +78,9 @@ impl Story {
     /// The meaning of the next entry, if it changes the queue. `service` is the state before it.
     pub fn written(&self, service: &Service, index: u64, entry: &Entry) -> Option<Step> {
         let Entry::Tree(command) = entry else { return None };
-        let said = service.clone().apply(index, entry);
+        let output = service.clone().apply(index, entry);
         let client = |session| self.sessions.get(session).copied();
-        let update = match (command, said) {
+        let update = match (command, output) {
             (
                 Command::Write { caller, operations: Operations::One(operation), .. },
                 ServiceOutput::Tree(Output::One(done)),
@@ -107,7 +107,7 @@ impl Story {
     }
 
     /// The meaning of a message to a client. `service` is the state of the server that sends it.
-    pub fn sent<M>(&self, service: &Service, to: NodeId, line: &FrontendMessage<M>) -> Option<Step> {
+    pub fn sent<M>(&self, service: &Service, to: NodeId, message: &FrontendMessage<M>) -> Option<Step> {
         let own = match self.status(to) {
             Status::Joined(own) | Status::Gone(own) | Status::Waits { own, .. } => Some(own),
             Status::Nothing | Status::Holds(_) | Status::Left | Status::Over => None,
@@ -116,8 +116,8 @@ impl Story {
             let queue = service.tree.children(FOLDER).map(|(_, node)| node.stat().created);
             queue.filter(|other| Some(*other) < own).max()
         };
-        let status = match (line, self.status(to)) {
-            // A client that has given the lock back may hear later that its session is over.
+        let status = match (message, self.status(to)) {
+            // A client that has released the lock may learn later that its session has ended.
             (FrontendMessage::Welcome(_, ConnectResponse::Over), Status::Left) => return None,
             (FrontendMessage::Welcome(_, ConnectResponse::Over), _) => Status::Over,
             (FrontendMessage::Reply(_, Reply { body: Body::Answer(Answer::Children(..)), .. }), _)
@@ -136,14 +136,15 @@ impl Story {
         Some(Step::Status(to, status))
     }
 
-    /// The sessions are named after the entries that open them, so a client is known by its welcome.
-    pub(super) fn meet<M>(&mut self, to: NodeId, line: &FrontendMessage<M>) {
-        if let FrontendMessage::Welcome(_, ConnectResponse::Open { session, .. }) = line {
+    /// Records which client owns a session. A session id comes from the log, so only the handshake reply
+    /// links it to a client.
+    pub(super) fn note_session<M>(&mut self, to: NodeId, message: &FrontendMessage<M>) {
+        if let FrontendMessage::Welcome(_, ConnectResponse::Open { session, .. }) = message {
             self.sessions.insert(*session, to);
         }
     }
 
-    /// Goes on by a step. `zxid` is that of the entry, if it is one.
+    /// Records `step`. `zxid` is used only if the step is a log entry.
     pub(super) fn take(&mut self, zxid: Zxid, step: Step) {
         let updates = self.updates.len();
         match step {

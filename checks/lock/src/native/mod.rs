@@ -1,9 +1,9 @@
-//! The locks of one round trip: every sequence of some requests.
+//! The native locks, which take one round trip: every short sequence of requests.
 //!
 //! | file | what it holds |
 //! |---|---|
-//! | `scopes.rs` | the requests that are tried |
-//! | `property.rs` | the claims, beside those of the specification |
+//! | `scopes.rs` | the requests on offer |
+//! | `property.rs` | the claims in addition to those of the specification |
 //! | `planted.rs` | known defects |
 
 pub mod planted;
@@ -31,13 +31,13 @@ const QUICK_REQUESTS: u64 = 4;
 /// Adds the complete searches, and the planted defects.
 #[inline]
 pub fn register(registry: &mut Registry) {
-    let says = "the locks do what the model says, in every sequence of requests of 3 clients";
+    let says = "the native locks refine their model, in every sequence of requests of 3 clients";
     registry.add(
         search(scopes::requests(scopes::MAX_REQUESTS), "requests", says)
             .kind("refinement")
             .in_tier(Tier::Full),
     );
-    let says = "as requests, in shorter sequences";
+    let says = "the native locks refine their model, in every short sequence of requests of 3 clients";
     registry.add(search(scopes::requests(QUICK_REQUESTS), "few-requests", says).kind("refinement"));
     for planted in planted::all() {
         let scope = Sequences { apply: Some(planted.apply), ..scopes::requests(planted.steps.into()) };

@@ -4,15 +4,15 @@ use quorate::replicated::ApplyFn;
 use quorate_core::lock::{Command, Entry, LockRequest, Service, ServiceOutput};
 use quorate_machine::Replicated;
 
-/// A defect, and how soon the specification must refuse it.
+/// A planted defect, and the number of steps in which the refinement check must catch it.
 pub struct Planted {
-    /// Its id, the same as in the models.
+    /// The defect's id, the same as in the models.
     pub id: &'static str,
-    /// The fault in one sentence.
+    /// A short description of the defect.
     pub says: &'static str,
-    /// The steps of the shortest run that shows it.
+    /// The length of the shortest counterexample.
     pub steps: u32,
-    /// The wrong way to apply an entry.
+    /// The defective function that applies an entry.
     pub apply: ApplyFn<Service>,
 }
 
@@ -20,12 +20,12 @@ pub struct Planted {
 pub fn all() -> Vec<Planted> {
     let plant = |id, says, steps, apply| Planted { id, says, steps, apply };
     vec![
-        plant("L08", "a stranger releases the lock", 2, release_in_any_case),
+        plant("L08", "a client that does not hold the lock releases it", 2, release_in_any_case),
         plant("L13-locks", "a lock outlives the session of its holder", 2, keep_locks),
     ]
 }
 
-/// Everybody who knows the token may release the lock.
+/// Lets any client that knows the token release the lock.
 fn release_in_any_case(service: &mut Service, index: u64, entry: &Entry) -> ServiceOutput {
     let Entry::Lock { caller, name, ask: LockRequest::Release(token) } = entry else {
         return service.apply(index, entry);
@@ -37,7 +37,7 @@ fn release_in_any_case(service: &mut Service, index: u64, entry: &Entry) -> Serv
     service.apply(index, &Entry::Lock { caller, name: name.clone(), ask: LockRequest::Release(*token) })
 }
 
-/// Only the tree learns of the end of a session.
+/// Closes a session in the tree only, so the session keeps its locks.
 fn keep_locks(service: &mut Service, index: u64, entry: &Entry) -> ServiceOutput {
     match entry {
         Entry::Tree(command @ Command::Close { .. }) => {

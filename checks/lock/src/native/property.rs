@@ -1,4 +1,4 @@
-//! The claims on the locks, beside those of the specification.
+//! The claims on the locks, in addition to those of the specification.
 
 use super::Sequences;
 use quorate::replicated::Applied;
@@ -9,12 +9,12 @@ use quorate_spec::Claims;
 pub(super) fn claims(claims: &mut Claims<Sequences>) {
     claims.always(
         "consistent",
-        "the parts of the state agree: the lists of the locks with those of their users",
+        "the state is consistent: each lock's holders and waiters match the locks listed for each session",
         consistent,
     );
 }
 
-/// The parts of the state do not contradict each other. Its check panics with the place where they do.
+/// Checks the internal invariants of the lock table. Panics with the location of any inconsistency.
 pub fn consistent(_: &Sequences, applied: &Applied<Service>) -> bool {
     applied.machine.locks.check_invariants();
     true

@@ -1,17 +1,17 @@
-//! The requests that are tried.
+//! The requests that the search offers to the native locks.
 
 use super::{Sequences, property};
 use quorate::replicated::Applied;
 use quorate_core::lock::{Caller, Command, Demand, Entry, LockRequest, Service, SessionId};
 use quorate_spec::Kind;
 
-/// The most requests in one run of the complete search.
+/// The maximum number of requests in one run of the complete search.
 pub const MAX_REQUESTS: u64 = 6;
-/// The clients, each with a session.
+/// The number of clients, each with a session.
 pub const CLIENTS: u64 = 3;
-/// The lock that all of them want.
+/// The name of the lock that all clients request.
 pub const NAME: &str = "lock";
-/// Its capacity.
+/// The capacity of that lock.
 const CAPACITY: u32 = 2;
 
 /// Every sequence of requests of three clients to a lock that two may share.
@@ -42,7 +42,7 @@ fn kind(entry: &Entry) -> Kind {
 
 fn offer(applied: &Applied<Service>) -> Vec<Entry> {
     let name = || NAME.to_owned();
-    // Every session expires at 0, and all patience and every lock-delay lasts until 1.
+    // Every session expires at time 0. Every limited wait and every lock-delay ends at time 1.
     let mut entries: Vec<Entry> = [0, 1].map(|at_ms| Entry::Elapsed { name: name(), at_ms }).into();
     for session in (1..=CLIENTS).map(SessionId) {
         let caller = || Caller { session, connection: 0, identities: Vec::new() };

@@ -1,4 +1,4 @@
-//! Servers with the clock of sessions refine the model of the clock.
+//! Servers with session expiry refine the model `clock`.
 
 use crate::expiry::{
     history::{Entry, History},
@@ -20,7 +20,7 @@ use quorate_model::lock::clock::{
 /// Servers in a world, with the claim that they refine the model.
 pub type Refining = Refinement<OnWorld<RefinesClock>>;
 
-/// The mapping, for this number of servers.
+/// The mapping from servers with session expiry to the model.
 #[derive(Clone, Debug)]
 pub struct RefinesClock(Sessions);
 
@@ -40,7 +40,7 @@ impl Refines for RefinesClock {
         &self.0
     }
 
-    /// Commands without an effect have no place in the model's log.
+    /// Commands without an effect are left out of the model's log.
     fn abstraction(&self, _: &[&<Server as Machine>::Durable], past: &History) -> State {
         let watch = |id: u8| {
             let watch = past.servers.get(&NodeId(id.into())).copied().unwrap_or_default();
@@ -62,7 +62,7 @@ impl Refines for RefinesClock {
             Observation::Published(Shown::Applied) => past.next(at).map(|_| Action::Apply(server)),
             Observation::Published(Shown::Ticked) => Some(Action::Tick(server)),
             Observation::Published(Shown::Clock(Notice::Counted(_))) => {
-                // To hear the client twice is no step.
+                // A second heartbeat without a tick in between is a stutter.
                 let is_new = past.servers.get(&at).is_some_and(|watch| watch.quiet > 0 || watch.closing);
                 is_new.then_some(Action::Hear(server))
             }

@@ -57,10 +57,10 @@ impl RefinesRecipe {
     }
 }
 
-/// The place of an entry among those that change the queue.
+/// The model's token for `zxid`: the entry's index among those that change the queue.
 fn token(story: &Story, zxid: Zxid) -> Token {
-    let place = story.updates.iter().position(|(at, _)| *at == zxid);
-    Token(place.map_or(u8::MAX, |place| place as u8))
+    let index = story.updates.iter().position(|(at, _)| *at == zxid);
+    Token(index.map_or(u8::MAX, |index| index as u8))
 }
 
 impl Refines for RefinesRecipe {
@@ -73,7 +73,7 @@ impl Refines for RefinesRecipe {
     }
 
     fn abstraction(&self, _: &[&<Party as Machine>::Durable], past: &History) -> State {
-        let story = past.story.as_ref().expect("the scope keeps it");
+        let story = past.story.as_ref().expect("a refinement scope records the story of the lock");
         let entry = |(_, update): &(Zxid, Update)| match *update {
             Update::Joined(client) => Entry::Create(self.client(client)),
             Update::Left(_, node) => Entry::Delete(token(story, node)),

@@ -2,8 +2,8 @@
 //!
 //! | file | what refines what |
 //! |---|---|
-//! | `door.rs` | servers with their clients refine the model of the lock recipe |
-//! | `expiry.rs` | servers with the clock of sessions refine the model of the clock |
+//! | `expiry.rs` | servers with session expiry refine the model `clock` |
+//! | `frontend.rs` | servers with their clients refine the model of the lock recipe |
 //! | `native.rs` | the locks of the service refine the model of the native lock |
 //! | `tree.rs` | the data tree refines the model of the tree |
 

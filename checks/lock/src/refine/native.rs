@@ -17,7 +17,7 @@ use quorate_model::lock::native::{
 /// Sequences of requests, with the claim that they refine the model.
 pub type Refining = Refinement<RefinesNative>;
 
-/// The mapping.
+/// The mapping from one lock of the service to the model.
 #[derive(Clone, Debug)]
 pub struct RefinesNative(Native);
 
@@ -81,7 +81,7 @@ impl Mapping for RefinesNative {
     }
 }
 
-/// The first client has the first session.
+/// The model's client for a session. Sessions count from 1, and clients from 0.
 fn client(session: SessionId) -> Client {
     Client(session.0 as u8 - 1)
 }
@@ -114,8 +114,8 @@ fn action(entry: &Entry) -> Action {
     }
 }
 
-fn reply(said: &ServiceOutput) -> Reply {
-    match said {
+fn reply(output: &ServiceOutput) -> Reply {
+    match output {
         ServiceOutput::Lock(LockReply::Holds(zxid)) => Reply::Holds(token(*zxid)),
         ServiceOutput::Lock(LockReply::Waits) => Reply::Waits,
         ServiceOutput::Lock(LockReply::Free) => Reply::Free,

@@ -1,4 +1,5 @@
-//! The data tree refines the model of the tree: each command does what the model's action says, and answers alike.
+//! The data tree refines its model: each command has the same effect and the same reply as the model's
+//! action.
 
 use quorate::{
     engine::fingerprint,
@@ -15,7 +16,7 @@ use quorate_model::lock::tree::{
 /// Sequences of writes, with the claim that they refine the model.
 pub type Refining = Refinement<RefinesTree>;
 
-/// The mapping.
+/// The mapping from the data tree to the model.
 #[derive(Clone, Debug)]
 pub struct RefinesTree {
     specification: model::Tree,
@@ -115,7 +116,7 @@ fn action(command: &Command) -> Action {
 }
 
 fn operation(operation: &core::Operation) -> Operation {
-    // A version below 0 is one that no node has.
+    // No node has a negative version, so a negative expected version never matches.
     let version =
         |expected: &Option<i32>| expected.map(|expected| u64::try_from(expected).unwrap_or(u64::MAX));
     match operation {

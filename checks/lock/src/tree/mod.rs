@@ -1,9 +1,9 @@
-//! The data tree with its sessions: every sequence of some writes, and long random ones.
+//! The data tree with its sessions: every short sequence of writes, and long random sequences.
 //!
 //! | file | what it holds |
 //! |---|---|
-//! | `scopes.rs` | the writes that are tried |
-//! | `property.rs` | the claims, beside those of the specification |
+//! | `scopes.rs` | the writes on offer |
+//! | `property.rs` | the claims in addition to those of the specification |
 //! | `planted.rs` | known defects |
 
 pub mod planted;
@@ -28,11 +28,11 @@ const QUICK_WRITES: u64 = 5;
 /// Adds the complete searches, and the planted defects.
 #[inline]
 pub fn register(registry: &mut Registry) {
-    let says = "the tree does what the model says, in every sequence of 14 writes of 2 sessions";
+    let says = "the data tree refines its model, in every sequence of 14 kinds of write by 2 sessions";
     registry.add(
         search(scopes::writes(scopes::MAX_WRITES), "writes", says).kind("refinement").in_tier(Tier::Full),
     );
-    let says = "as writes, in shorter sequences";
+    let says = "the data tree refines its model, in every short sequence of 14 kinds of write by 2 sessions";
     registry.add(search(scopes::writes(QUICK_WRITES), "few-writes", says).kind("refinement"));
     for planted in planted::all() {
         let scope = Sequences { apply: Some(planted.apply), ..scopes::writes(planted.steps.into()) };

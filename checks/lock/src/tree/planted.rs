@@ -4,15 +4,15 @@ use quorate::replicated::ApplyFn;
 use quorate_core::lock::{Command, Operations, Output, Tree};
 use quorate_machine::Replicated;
 
-/// A defect, and how soon the specification must refuse it.
+/// A planted defect, and the number of steps in which the refinement check must catch it.
 pub struct Planted {
-    /// Its id, the same as in the models.
+    /// The defect's id, the same as in the models.
     pub id: &'static str,
-    /// The fault in one sentence.
+    /// A short description of the defect.
     pub says: &'static str,
-    /// The steps of the shortest run that shows it.
+    /// The length of the shortest counterexample.
     pub steps: u32,
-    /// The wrong way to apply a command.
+    /// The defective function that applies a command.
     pub apply: ApplyFn<Tree>,
 }
 
@@ -20,18 +20,13 @@ pub struct Planted {
 pub fn all() -> Vec<Planted> {
     let plant = |id, says, steps, apply| Planted { id, says, steps, apply };
     vec![
-        plant("L15-touch", "a session expires that has just written", 2, expire_in_any_case),
-        plant(
-            "container-delete",
-            "a container is removed without a look at its children",
-            3,
-            reap_in_any_case,
-        ),
-        plant("multi-partial", "several operations are performed one by one", 2, one_by_one),
+        plant("L15-touch", "a session expires although it has just written", 2, expire_in_any_case),
+        plant("container-delete", "a container is removed although it has children", 3, reap_in_any_case),
+        plant("multi-partial", "a multi is applied operation by operation, not atomically", 2, one_by_one),
     ]
 }
 
-/// The proposal's own count of writes is ignored.
+/// Expires a session even if it has written since the expiry was proposed.
 fn expire_in_any_case(tree: &mut Tree, index: u64, command: &Command) -> Output {
     match command {
         Command::Expire { session, reign, at_ms, .. } => {
@@ -42,7 +37,7 @@ fn expire_in_any_case(tree: &mut Tree, index: u64, command: &Command) -> Output 
     }
 }
 
-/// Whatever stands in the way of the removal is removed before.
+/// Removes a container even if it has ephemeral children, by closing their sessions first.
 fn reap_in_any_case(tree: &mut Tree, index: u64, command: &Command) -> Output {
     if let Command::Reap { path, .. } = command {
         let holders = tree.children(path).filter_map(|(_, node)| node.stat().owner);
@@ -53,7 +48,7 @@ fn reap_in_any_case(tree: &mut Tree, index: u64, command: &Command) -> Output {
     tree.apply(index, command)
 }
 
-/// The first refusal ends the operations, and those before it stand.
+/// Applies a multi up to its first failing operation, and does not roll back the earlier ones.
 fn one_by_one(tree: &mut Tree, index: u64, command: &Command) -> Output {
     let Command::Write { caller, at_ms, operations: Operations::Many(all) } = command else {
         return tree.apply(index, command);

@@ -1,4 +1,4 @@
-//! The claims on the tree, beside those of the specification.
+//! The claims on the tree, in addition to those of the specification.
 
 use super::Sequences;
 use quorate::replicated::Applied;
@@ -9,12 +9,12 @@ use quorate_spec::Claims;
 pub(super) fn claims(claims: &mut Claims<Sequences>) {
     claims.always(
         "consistent",
-        "the parts of the state agree: counts, indices and lists with the nodes",
+        "the state is consistent: counts, indices and lists match the nodes",
         consistent,
     );
 }
 
-/// The parts of the state do not contradict each other. Its check panics with the place where they do.
+/// Checks the internal invariants of the tree. Panics with the location of any inconsistency.
 pub fn consistent(_: &Sequences, applied: &Applied<Tree>) -> bool {
     applied.machine.check_invariants();
     true

@@ -1,4 +1,4 @@
-//! The writes that are tried: few for complete searches, many for random runs.
+//! The writes on offer: a few for complete searches, and many for random runs.
 
 use super::{Sequences, property};
 use quorate::{refine::Waiver, replicated::Applied};
@@ -6,10 +6,10 @@ use quorate_core::lock::{Caller, Command, Create, Grant, Lifetime, Operation, Op
 use quorate_machine::NodeId;
 use quorate_spec::Kind;
 
-/// The most writes in one run of the complete search.
+/// The maximum number of writes in one run of the complete search.
 pub const MAX_WRITES: u64 = 6;
 
-/// Every sequence of 14 writes of two sessions.
+/// Every sequence of up to `longest` writes by two sessions, drawn from 14 kinds of write.
 pub fn writes(longest: u64) -> Sequences {
     Sequences {
         begin: begin(),
@@ -22,7 +22,7 @@ pub fn writes(longest: u64) -> Sequences {
     }
 }
 
-/// Runs over all writes that the specification has, on a tree of some depth.
+/// Sequences of all writes that the specification has, on a tree of several levels. For random runs.
 pub fn at_random(longest: u64) -> Sequences {
     let kinds = ["Open", "Close", "Write", "Reap", "Lead", "Expire"].map(Kind).to_vec();
     Sequences { offer: all_writes, kinds, ..writes(longest) }
@@ -33,7 +33,7 @@ pub fn unused() -> &'static [Waiver] {
     &[]
 }
 
-/// Two clients have a session, and a leader reigns.
+/// The initial commands: two sessions are opened, and a leader begins its term.
 fn begin() -> Vec<Command> {
     let open = Command::Open { timeout_ms: 1, password: [0; 16] };
     vec![open.clone(), open, Command::Lead { reign: 1, leader: NodeId(0) }]
@@ -90,7 +90,7 @@ fn some_writes(applied: &Applied<Tree>) -> Vec<Command> {
     writes
 }
 
-/// An expiry that is due, one of the reign before, and one that has missed a write.
+/// Three expiries of `session`: a valid one, one from the previous term, and one that has missed a write.
 fn expiries(tree: &Tree, session: SessionId) -> Vec<Command> {
     let Some(touches) = tree.session(session).map(|session| session.touches) else { return Vec::new() };
     let reign = tree.reign();
@@ -101,7 +101,7 @@ fn expiries(tree: &Tree, session: SessionId) -> Vec<Command> {
     known.into_iter().filter_map(expire).collect()
 }
 
-/// Every operation on every node that exists, and on one more below each.
+/// Every operation on every existing node, including the creation of children.
 fn all_writes(applied: &Applied<Tree>) -> Vec<Command> {
     let tree = &applied.machine;
     let mut writes = vec![
@@ -109,7 +109,7 @@ fn all_writes(applied: &Applied<Tree>) -> Vec<Command> {
         Command::Lead { reign: tree.reign() + 1, leader: NodeId(0) },
         Command::Lead { reign: tree.reign(), leader: NodeId(0) },
     ];
-    // One session that has ended, or never was, writes too.
+    // Session 9, which may have ended or never existed, writes too.
     let sessions: Vec<SessionId> = tree.sessions().map(|(id, _)| id).take(3).chain([SessionId(9)]).collect();
     writes.extend(sessions.iter().map(|session| Command::Close { session: *session }));
     writes.extend(sessions.iter().flat_map(|session| expiries(tree, *session)));
@@ -127,7 +127,7 @@ fn all_writes(applied: &Applied<Tree>) -> Vec<Command> {
             Operation::Check { path: path.to_owned(), expected },
             Operation::Delete { path: path.to_owned(), expected },
         ];
-        // Nobody deletes the root.
+        // The root is never deleted.
         let operations = &operations[..operations.len() - usize::from(path == "/")];
         writes.extend(operations.iter().map(|one| write(session, Operations::One(one.clone()))));
         writes.push(write(session, Operations::Many(operations[1..].to_vec())));

@@ -1,4 +1,4 @@
-//! A client that speaks ZooKeeper's frames, and shows every field of a reply.
+//! A minimal ZooKeeper client that exposes every field of a reply.
 
 use super::server::Server;
 use quorate_wire::zookeeper::{Body, Connect, Connected, Decode, Event, Header, Reply, Request, frame, open};
@@ -7,9 +7,9 @@ use std::{
     net::TcpStream,
 };
 
-/// The timeout that clients ask for, so that a busy machine ends no session.
+/// The session timeout that clients request. It is long, so that no session expires on a busy machine.
 pub(crate) const LONG_MS: i32 = 10_000;
-/// The timeout of a client that is about to fall silent.
+/// The session timeout of a client whose session is meant to expire.
 pub(crate) const SHORT_MS: i32 = 1_000;
 
 /// A connection with its session.
@@ -19,13 +19,13 @@ pub(crate) struct Client {
     pub(crate) session: i64,
     pub(crate) password: Vec<u8>,
     pub(crate) timeout_ms: i32,
-    /// The newest write that it has seen the effects of.
+    /// The last zxid that the client has seen.
     pub(crate) seen: i64,
     sent: i32,
 }
 
 impl Client {
-    /// Opens a session, or comes back to one.
+    /// Opens a session, or resumes the given one.
     pub(crate) fn connect(server: &Server, session: Option<(i64, Vec<u8>)>, timeout_ms: i32) -> Client {
         let mut stream = server.connect().expect("the server listens");
         let (session, password) = session.unwrap_or((0, vec![0; 16]));
@@ -50,7 +50,7 @@ impl Client {
         (first..).zip(requests).map(|(xid, request)| self.reply(xid, request)).collect()
     }
 
-    /// Sends a request, and returns the events that come before its reply, and the error of the reply.
+    /// Sends a request. Returns the watch events that precede its reply, and the reply's error code.
     pub(crate) fn ask_noting(&mut self, request: &Request) -> (Vec<Event>, i32) {
         self.sent += 1;
         let header = Header { xid: self.sent, code: request.code() };
@@ -63,7 +63,7 @@ impl Client {
                 self.seen = reply.zxid;
                 return (events, reply.error);
             }
-            assert_eq!(reply.xid, -1, "an event, and no other reply");
+            assert_eq!(reply.xid, -1, "expected a watch event, got the reply to another request");
             events.push(Event::decode(&mut rest).expect("ZooKeeper's events are valid"));
         }
     }
@@ -72,7 +72,7 @@ impl Client {
         let bytes = receive(&mut self.stream);
         let (reply, rest) = open::<Reply>(&bytes).expect("ZooKeeper's frames are valid");
         assert_eq!(reply.xid, xid, "replies come in the order of the requests");
-        // Several operations are answered one by one, whatever became of them.
+        // The reply to a multi has a result for each operation, even if the multi failed.
         let has_body = reply.error == 0 || (matches!(request, Request::Multi(_)) && !rest.is_empty());
         let body = has_body.then(|| Body::decode(request, rest));
         (reply, body.map(|body| body.unwrap_or_else(|error| panic!("the answer to {request:?}: {error}"))))
@@ -84,6 +84,6 @@ fn receive(stream: &mut TcpStream) -> Vec<u8> {
     let mut length = [0; 4];
     stream.read_exact(&mut length).expect("the server answers");
     let mut frame = vec![0; u32::from_be_bytes(length) as usize];
-    stream.read_exact(&mut frame).expect("the frame is whole");
+    stream.read_exact(&mut frame).expect("the whole frame arrives");
     frame
 }

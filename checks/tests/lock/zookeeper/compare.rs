@@ -16,30 +16,30 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// The password of [`IDENTITY`], with the user.
-const PROOF: &str = "quorate:secret";
+/// The `user:password` credentials of [`IDENTITY`].
+const CREDENTIALS: &str = "quorate:secret";
 
-/// The sessions that write in turn. Every second one has shown who it is.
+/// The number of sessions that write in turn. Every second one is authenticated.
 const SESSIONS: usize = 4;
 
-/// A session in both.
+/// One session, as ZooKeeper's client and as the tree's caller.
 struct Pair {
     client: Client,
     caller: Caller,
 }
 
-/// The tree, ZooKeeper, and what links them.
+/// The tree, ZooKeeper, and the mappings between their ids.
 pub(crate) struct Both<'s> {
     server: &'s Server,
     tree: Tree,
-    /// The next place in the log.
+    /// The index of the next log entry.
     index: u64,
     sessions: Vec<Pair>,
-    /// ZooKeeper's number of each write.
+    /// Our zxid for each of ZooKeeper's zxids.
     zxids: BTreeMap<i64, Zxid>,
-    /// ZooKeeper's name of each session.
+    /// ZooKeeper's id for each of our sessions.
     owners: BTreeMap<SessionId, i64>,
-    /// The writes that took effect.
+    /// The number of writes that took effect.
     pub(crate) effective: usize,
     refused: BTreeMap<Error, usize>,
 }
@@ -71,14 +71,14 @@ impl<'s> Both<'s> {
         both
     }
 
-    /// How often each refusal was met.
+    /// A summary of how often each error occurred.
     pub(crate) fn summary(&self) -> String {
         let refused = self.refused.iter().map(|(error, count)| format!("{error:?} {count}"));
         format!("refused: {}", refused.collect::<Vec<_>>().join(", "))
     }
 
-    /// Draws operations, performs them in both, and compares the replies. Sometimes a session ends first. Returns how many
-    /// operations it were.
+    /// Draws operations, applies them to the tree and to ZooKeeper, and compares the replies. Sometimes
+    /// closes a session first. Returns the number of operations.
     pub(crate) fn batch(&mut self, draw: &mut Draw, count: usize) -> usize {
         let at = draw.below(SESSIONS);
         if draw.below(20) == 0 {
@@ -87,7 +87,7 @@ impl<'s> Both<'s> {
         let nodes: Vec<String> = self.tree.nodes().map(|(path, _)| path.as_str().to_owned()).collect();
         // The root is left out: ZooKeeper keeps nodes of its own there.
         let mut asked = Vec::with_capacity(count);
-        // ZooKeeper judges writes that are under way by the access list before, so nothing may follow a new one.
+        // ZooKeeper checks in-flight writes against the previous ACL, so a `SetAcl` ends the batch.
         while asked.len() < count
             && !matches!(asked.last(), Some(Asked::Write(Operations::One(Operation::SetAcl { .. }))))
         {
@@ -98,20 +98,20 @@ impl<'s> Both<'s> {
         count
     }
 
-    fn open(&mut self, with_proof: bool, timeout_ms: i32) -> Pair {
+    fn open(&mut self, authenticated: bool, timeout_ms: i32) -> Pair {
         let mut client = Client::connect(self.server, None, timeout_ms);
         let open = Command::Open { timeout_ms: client.timeout_ms as u32, password: [0; 16] };
-        let Output::Opened(session) = self.apply(&open) else { panic!("there is room for a session") };
+        let Output::Opened(session) = self.apply(&open) else { panic!("expected the session to open") };
         self.owners.insert(session, client.session);
-        let identities = if with_proof { vec![IDENTITY.to_owned()] } else { Vec::new() };
-        if with_proof {
-            let auth = Request::Auth { scheme: "digest".to_owned(), auth: PROOF.as_bytes().to_vec() };
+        let identities = if authenticated { vec![IDENTITY.to_owned()] } else { Vec::new() };
+        if authenticated {
+            let auth = Request::Auth { scheme: "digest".to_owned(), auth: CREDENTIALS.as_bytes().to_vec() };
             assert_eq!(client.ask(&[auth])[0].0.error, 0);
         }
         Pair { client, caller: Caller { session, connection: 0, identities } }
     }
 
-    /// Ends a session in both, and opens another in its place.
+    /// Closes a session in the tree and in ZooKeeper, and opens another in its place.
     fn close(&mut self, at: usize) {
         let session = self.sessions[at].caller.session;
         let (reply, _) = self.sessions[at].client.ask(&[Request::Close]).remove(0);
@@ -125,7 +125,7 @@ impl<'s> Both<'s> {
         self.tree.apply(self.index - 1, command)
     }
 
-    /// The next write of the log is the one to which ZooKeeper gave this number.
+    /// Maps the zxid in `reply` to our next log entry.
     fn note(&mut self, reply: Reply) {
         self.zxids.insert(reply.zxid, Zxid(self.index + 1));
     }
@@ -154,13 +154,13 @@ impl<'s> Both<'s> {
         }
     }
 
-    /// ZooKeeper's answer with our numbers of writes.
+    /// ZooKeeper's reply, with its zxids translated to ours.
     fn renumbered(&self, shown: Shown) -> Shown {
         let point = |zxid: i64| self.zxids.get(&zxid).map_or(-zxid, |ours| ours.0 as i64);
         let stat = |stat: &mut RealStat| {
             (stat.czxid, stat.mzxid, stat.pzxid) = (point(stat.czxid), point(stat.mzxid), point(stat.pzxid));
             (stat.ctime, stat.mtime) = (0, 0);
-            // Containers and nodes with a time to live have marks there that no client may rely on.
+            // ZooKeeper marks containers and TTL nodes in `ephemeral_owner`, which clients must not rely on.
             if !self.owners.values().any(|owner| *owner == stat.ephemeral_owner) {
                 stat.ephemeral_owner = 0;
             }
@@ -168,12 +168,12 @@ impl<'s> Both<'s> {
         let Ok(mut bodies) = shown else { return shown };
         for body in &mut bodies {
             match body {
-                Body::Created(_, facts) | Body::Stat(facts) | Body::Data(_, facts) | Body::Acl(_, facts) => {
-                    stat(facts)
+                Body::Created(_, found) | Body::Stat(found) | Body::Data(_, found) | Body::Acl(_, found) => {
+                    stat(found)
                 }
-                Body::Children(names, facts) => {
+                Body::Children(names, found) => {
                     names.sort();
-                    stat(facts);
+                    stat(found);
                 }
                 Body::Path(_) | Body::Names(_) | Body::Parts(_) | Body::Code(_) | Body::Empty => {}
             }
@@ -198,7 +198,7 @@ impl<'s> Both<'s> {
         self.effective += 1;
         let is_single = outcomes.len() == 1 && !matches!(asked, Asked::Write(Operations::Many(_)));
         let body = |outcome| match outcome {
-            // ZooKeeper answers several operations with less.
+            // The results of a multi are compared without the `Stat` of a created node.
             Outcome::Created { path, .. } if !is_single => Body::Path(path),
             Outcome::Created { path, stat } => Body::Created(path, self.stat(stat)),
             Outcome::Set(stat) => Body::Stat(self.stat(stat)),
@@ -214,7 +214,7 @@ impl<'s> Both<'s> {
             Answer::Children(names, stat) => Body::Children(names, self.stat(stat)),
             Answer::Acl(acl, stat) => Body::Acl(access(&acl), self.stat(stat)),
             Answer::Refused(error) => return Err((0, error.code())),
-            Answer::Paths(_) => panic!("nobody asks for them"),
+            Answer::Paths(_) => panic!("the test never queries ephemerals"),
         }])
     }
 
@@ -234,8 +234,8 @@ impl<'s> Both<'s> {
         }
     }
 
-    /// Sessions create ephemeral nodes and fall silent. ZooKeeper expires them in its own time; the tree does as the leader
-    /// proposes. Both have lost the nodes then, and nothing else.
+    /// Opens `count` sessions that create ephemeral nodes and then go silent. ZooKeeper expires them by
+    /// timeout, and the tree by `Expire` commands. Both must have deleted the nodes afterwards.
     pub(crate) fn expire(&mut self, count: usize) {
         let silent: Vec<Pair> = (0..count).map(|_| self.open(false, SHORT_MS)).collect();
         for (at, pair) in silent.into_iter().enumerate() {
@@ -248,7 +248,7 @@ impl<'s> Both<'s> {
             };
             let kept = std::mem::replace(&mut self.sessions[0], pair);
             self.all(0, vec![Asked::Write(Operations::One(Operation::Create(node)))]);
-            // The connection is dropped here, and its session not closed.
+            // This drops the connection without closing its session.
             self.sessions[0] = kept;
         }
         let deadline = Instant::now() + Duration::from_secs(60);
@@ -260,7 +260,7 @@ impl<'s> Both<'s> {
             }
         };
         while names(self) > 0 {
-            assert!(Instant::now() < deadline, "ZooKeeper does not expire a session");
+            assert!(Instant::now() < deadline, "ZooKeeper did not expire the sessions within 60 s");
         }
         let watched: Vec<_> = self.tree.sessions().map(|(id, session)| (id, session.touches)).collect();
         self.apply(&Command::Lead { reign: 1, leader: NodeId(0) });
@@ -272,7 +272,7 @@ impl<'s> Both<'s> {
     }
 }
 
-/// The answers to one operation or several; or the place and the code of the refusal.
+/// The results of an operation or a multi, or the index and error code of the operation that failed.
 type Shown = Result<Vec<Body>, (u32, i32)>;
 
 fn shown(reply: Reply, body: Option<Body>) -> Shown {
@@ -286,7 +286,9 @@ fn shown(reply: Reply, body: Option<Body>) -> Shown {
             }
             let done = |part| match part {
                 Part::Done(_, body) => body,
-                Part::Refused(code) => panic!("refused with {code}, and no reason"),
+                Part::Refused(code) => {
+                    panic!("an operation was rolled back with code {code}, but none failed")
+                }
             };
             Ok(parts.into_iter().map(done).map(path_alone).collect())
         }
@@ -295,7 +297,7 @@ fn shown(reply: Reply, body: Option<Body>) -> Shown {
     }
 }
 
-/// The path that is asked for.
+/// The path that the request addresses.
 fn subject(asked: &Asked) -> &str {
     match asked {
         Asked::Read(Query::Exists(path) | Query::Data(path) | Query::Children(path) | Query::Acl(path))
@@ -310,7 +312,8 @@ fn subject(asked: &Asked) -> &str {
     }
 }
 
-/// Only some kinds of creation are answered with the facts about the node, if they are among several operations.
+/// Drops the `Stat` from the result of a creation. Within a multi, ZooKeeper returns it for some kinds of
+/// node only.
 fn path_alone(body: Body) -> Body {
     match body {
         Body::Created(path, _) => Body::Path(path),
@@ -328,7 +331,7 @@ fn request(asked: &Asked) -> Request {
             Request::GetChildren { path: path.clone(), watch: false, with_stat: true }
         }
         Asked::Read(Query::Acl(path)) => Request::GetAcl { path: path.clone() },
-        Asked::Read(Query::Ephemerals(..)) => panic!("not drawn"),
+        Asked::Read(Query::Ephemerals(..)) => panic!("the test never queries ephemerals"),
     }
 }
 

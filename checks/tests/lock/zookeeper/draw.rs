@@ -1,11 +1,12 @@
-//! Random operations on a small tree, so that they meet each other.
+//! Random operations on a small tree, so that they often touch the same nodes.
 
 use quorate_core::lock::{Create, Grant, Holder, Lifetime, Operation, Operations, Permissions, Query};
 
 /// The user `quorate`, as access lists name it.
 pub(crate) const IDENTITY: &str = "quorate:GIMCmt8zKhOqkEJTE8JaxHUBVHU=";
 
-/// Draws from a seed (Steele, Lea and Flood, *Fast splittable pseudorandom number generators*, OOPSLA 2014).
+/// A seeded generator of operations (SplitMix64: Steele, Lea and Flood, *Fast splittable pseudorandom number
+/// generators*, OOPSLA 2014).
 pub(crate) struct Draw(u64);
 
 /// A request of a client.
@@ -32,7 +33,7 @@ impl Draw {
         items[self.below(items.len())].clone()
     }
 
-    /// The next request, given the paths that existed a batch ago.
+    /// The next request, given the paths that existed before this batch.
     pub(crate) fn asked(&mut self, nodes: &[String]) -> Asked {
         match self.below(10) {
             0 => Asked::Read(Query::Exists(self.path(nodes))),
@@ -54,7 +55,7 @@ impl Draw {
             0..=4 => Operation::Create(self.creation(path)),
             5 | 6 => Operation::Delete { path, expected },
             7 | 8 => Operation::Set { path, data: vec![7; self.below(9)].into(), expected },
-            // ZooKeeper has no access lists among several operations.
+            // ZooKeeper does not allow `SetAcl` within a multi.
             9 if among_several => Operation::Delete { path, expected },
             9 => Operation::SetAcl { path, acl: self.acl(), expected },
             _ => Operation::Check { path, expected },
@@ -75,7 +76,7 @@ impl Draw {
         Create { path, data: vec![1; self.below(5)].into(), acl: self.acl(), lifetime, sequential }
     }
 
-    /// Nearly always everything to everybody.
+    /// A random ACL, which is usually the open one.
     fn acl(&mut self) -> quorate_core::lock::Acl {
         let digest = Holder::Digest(IDENTITY.to_owned());
         let bits = Permissions(1 + self.below(31) as u8);
@@ -97,7 +98,7 @@ impl Draw {
         (version < 3).then_some(version)
     }
 
-    /// A node that was there, or one of few names below one.
+    /// The path of a node in `nodes`, or of one of three possible children.
     fn path(&mut self, nodes: &[String]) -> String {
         let there = &nodes[self.below(nodes.len())];
         if self.below(2) == 0 {

@@ -1,4 +1,4 @@
-//! A ZooKeeper server of our own, from Debian's package.
+//! Starts a private ZooKeeper server from Debian's package.
 
 use std::{
     io::{Read, Write},
@@ -11,10 +11,10 @@ use std::{
 
 const JAR: &str = "/usr/share/java/zookeeper.jar";
 
-/// A session's timeout is between 2 and 20 of these.
+/// ZooKeeper's `tickTime`. A session timeout is between 2 and 20 ticks.
 const TICK_MS: u64 = 500;
 
-/// A running server, which ends with this value.
+/// A running server, which is killed on drop.
 pub(crate) struct Server {
     process: Child,
     port: u16,
@@ -22,11 +22,11 @@ pub(crate) struct Server {
 }
 
 impl Server {
-    /// Starts a server on a free port of the loopback interface. `None`, with a printed reason, if there is no ZooKeeper
-    /// here.
+    /// Starts a server on a free loopback port. Prints the reason and returns `None` if ZooKeeper is not
+    /// installed.
     ///
     /// # Panics
-    /// If `QUORATE_REQUIRE_ALL` is set and there is none, or if it does not answer within a minute.
+    /// If ZooKeeper is missing and `QUORATE_REQUIRE_ALL` is set, or if it does not answer within 20 seconds.
     pub(crate) fn start() -> Option<Server> {
         let has_java = Command::new("java").arg("-version").stderr(Stdio::null()).status().is_ok();
         if !has_java || !Path::new(JAR).exists() {
@@ -46,9 +46,10 @@ impl Server {
             folder.path().display()
         );
         let file = folder.path().join("zoo.cfg");
-        std::fs::write(&file, config).expect("the folder is ours");
+        std::fs::write(&file, config).expect("the temporary folder is writable");
         let process = Command::new("java")
-            // The server lives for seconds: its second compiler would take longer than it saves.
+            // The server runs for seconds, so the JVM's optimising compiler would cost more time than it
+            // saves.
             .args(["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"])
             // Results do not depend on the disk, and containers are only removed when a test asks for it.
             .args([
@@ -65,7 +66,7 @@ impl Server {
             .expect("java starts");
         let server = Server { process, port, _folder: folder };
         let deadline = Instant::now() + Duration::from_secs(20);
-        while !server.is_well() {
+        while !server.is_ready() {
             assert!(Instant::now() < deadline, "ZooKeeper does not answer on port {port}");
             std::thread::yield_now();
         }
@@ -80,7 +81,7 @@ impl Server {
         Ok(stream)
     }
 
-    fn is_well(&self) -> bool {
+    fn is_ready(&self) -> bool {
         let mut answer = String::new();
         let mut ask = || -> std::io::Result<()> {
             let mut stream = self.connect()?;
@@ -93,10 +94,10 @@ impl Server {
     }
 }
 
-/// A port on which nobody listens. It lies below those that outgoing connections get: a client that tries such a port before
-/// the server listens may be connected to itself.
+/// A free port below the ephemeral range. Within that range, a client that connects before the server listens
+/// may be connected to itself.
 ///
-/// Tests run side by side, so each begins its search elsewhere.
+/// Tests run in parallel, so each starts its search at a different port.
 fn free_port() -> u16 {
     static STARTED: AtomicU32 = AtomicU32::new(0);
     let first = (std::process::id() + 100 * STARTED.fetch_add(1, Relaxed)) as u16 % 10_000;
@@ -106,7 +107,7 @@ fn free_port() -> u16 {
 
 impl Drop for Server {
     fn drop(&mut self) {
-        // It may have ended already.
+        // The process may have exited already.
         let _ = self.process.kill();
         let _ = self.process.wait();
     }

@@ -1,4 +1,5 @@
-//! The same watches, changes and reconnections, in a door and in the real ZooKeeper: the same events, in the same order.
+//! Differential test of watches: given the same watches, changes and reconnections, our front end and a real
+//! ZooKeeper send the same events in the same order.
 
 use super::{
     client::{Client, LONG_MS},
@@ -10,8 +11,8 @@ use quorate_core::lock::{
     Answer, Change, Create, Grant, Lifetime, Operation, Operations, Output as TreeOutput, Query, Service,
     ServiceOutput, SessionId, Zxid,
     frontend::{
-        Body, Call, ClientRequest, Config, ConnectRequest, ConnectResponse, Disk, Event as News, Frontend,
-        FrontendMessage,
+        Body, Call, ClientRequest, Config, ConnectRequest, ConnectResponse, Disk, Event as FrontendEvent,
+        Frontend, FrontendMessage,
     },
     watches::Interest,
 };
@@ -20,32 +21,33 @@ use quorate_wire::zookeeper::{Creation, Event, Request, Watches};
 
 type Ours = Frontend<Sequencer<Service>>;
 
-/// A door with two clients: 0 watches, and 1 writes.
-struct House {
+/// Our front end with two clients: client 0 watches, and client 1 writes.
+struct Fixture {
     server: Driver<Ours>,
     connections: [Connection; 2],
     sessions: [SessionId; 2],
-    /// The newest state that each has seen.
+    /// The last zxid that each client has seen.
     seen: [Zxid; 2],
-    /// The events that each has not looked at.
+    /// The watch events that each client has received and `ask` has not yet returned.
     events: [Vec<Event>; 2],
 }
 
-impl House {
-    fn new() -> House {
+impl Fixture {
+    fn new() -> Fixture {
         let config =
             Config { log: sequencer::Config::new(1), queue: 10, greetings: 1_000, timeouts_ms: (1, 1) };
         let server = Driver::start(&config, NodeId(0), &Disk::default(), &mut Vec::new());
         let connections = [1, 2].map(|client| Connection { client: NodeId(client), number: 0 });
         let sessions = [SessionId(0); 2];
-        let mut house =
-            House { server, connections, sessions, seen: [Zxid(0); 2], events: Default::default() };
-        house.settle(0, &mut Vec::new());
-        (0..2).for_each(|client| house.greet(client, None));
-        house
+        let mut fixture =
+            Fixture { server, connections, sessions, seen: [Zxid(0); 2], events: Default::default() };
+        fixture.settle(0, &mut Vec::new());
+        (0..2).for_each(|client| fixture.handshake(client, None));
+        fixture
     }
 
-    /// Everything is on disk at once. Returns the last thing that `client` is told.
+    /// Syncs all writes and routes the outputs. Returns the last message to `client` that is not a watch
+    /// event.
     fn settle(
         &mut self,
         client: usize,
@@ -55,7 +57,10 @@ impl House {
         loop {
             for output in out.drain(..) {
                 match output {
-                    Output::Send { to, message: FrontendMessage::Event(_, News::Changed(change)) } => {
+                    Output::Send {
+                        to,
+                        message: FrontendMessage::Event(_, FrontendEvent::Changed(change)),
+                    } => {
                         self.events[usize::from(to.0) - 1].push(shown(&change));
                     }
                     Output::Send { to, message } if to == self.connections[client].client => {
@@ -71,7 +76,7 @@ impl House {
         }
     }
 
-    fn greet(&mut self, client: usize, session: Option<SessionId>) {
+    fn handshake(&mut self, client: usize, session: Option<SessionId>) {
         let (on, mut out) = (self.connections[client], Vec::new());
         let hello = ConnectRequest { session, password: [0; 16], timeout_ms: 1 };
         self.server.message(on.client, FrontendMessage::Hello(on, hello), &mut out);
@@ -83,12 +88,12 @@ impl House {
         }
     }
 
-    /// The events that come before the answer, and the error of the answer.
-    fn ask(&mut self, client: usize, wish: ClientRequest) -> (Vec<Event>, i32) {
+    /// Sends a request. Returns the watch events that precede its reply, and the reply's error code.
+    fn ask(&mut self, client: usize, request: ClientRequest) -> (Vec<Event>, i32) {
         let (on, mut out) = (self.connections[client], Vec::new());
-        self.server.message(on.client, FrontendMessage::Call(on, Call { xid: 0, wish }), &mut out);
+        self.server.message(on.client, FrontendMessage::Call(on, Call { xid: 0, wish: request }), &mut out);
         let Some(FrontendMessage::Reply(_, reply)) = self.settle(client, &mut out) else {
-            panic!("there is an answer")
+            panic!("expected a reply")
         };
         self.seen[client] = reply.zxid;
         let error = match reply.body {
@@ -99,13 +104,13 @@ impl House {
         (std::mem::take(&mut self.events[client]), error)
     }
 
-    /// Does the first client watch the path: in any way, or with a watch that lasts?
+    /// Whether client 0 has a watch on `path`: any watch if `in_any_way` is set, otherwise a persistent one.
     fn watches(&self, path: &str, in_any_way: bool) -> bool {
         let mut own = self.server.machine().watches().of(self.connections[0]);
         own.any(|(watched, interest)| watched == path && (in_any_way || interest.is_lasting()))
     }
 
-    fn come_back(&mut self, client: usize) -> Vec<(String, Interest)> {
+    fn reconnect(&mut self, client: usize) -> Vec<(String, Interest)> {
         let on = self.connections[client];
         let own = self.server.machine().watches().of(on);
         let own = own.map(|(path, interest)| (path.to_owned(), interest)).collect();
@@ -127,7 +132,7 @@ fn shown(change: &Change) -> Event {
 
 const PATHS: [&str; 5] = ["/w", "/w/a", "/w/b", "/w/a/c", "/w/a/d"];
 
-/// A change, for the door and for ZooKeeper.
+/// A random write to `path`, as a request to our front end and as one to ZooKeeper.
 fn write(draw: &mut Draw, path: &str) -> (ClientRequest, Request) {
     let path = path.to_owned();
     let (operation, request) = match draw.below(4) {
@@ -153,7 +158,7 @@ fn write(draw: &mut Draw, path: &str) -> (ClientRequest, Request) {
     (ClientRequest::Write(Operations::One(operation)), request)
 }
 
-/// A read that arms a watch, or a watch that stays.
+/// A random read that sets a one-shot watch, or a request that adds a persistent watch.
 fn watch(draw: &mut Draw, path: &str) -> (ClientRequest, Request) {
     let path = path.to_owned();
     let read = |query| ClientRequest::Read { query, watch: true };
@@ -172,44 +177,50 @@ fn watch(draw: &mut Draw, path: &str) -> (ClientRequest, Request) {
     }
 }
 
-/// Steps, and in every few hundred of them a reconnection.
+/// The number of steps. About one in 300 is followed by a reconnection.
 const STEPS: usize = 20_000;
 
 #[test]
-fn every_watch_tells_the_same() {
+fn watch_events_match_zookeepers() {
     let Some(server) = Server::start() else { return };
     let seed = std::env::var("QUORATE_SEED").ok().and_then(|text| text.parse().ok()).unwrap_or(1);
     println!("seed {seed} (QUORATE_SEED)");
-    let (mut draw, mut house) = (Draw::new(seed), House::new());
+    let (mut draw, mut fixture) = (Draw::new(seed), Fixture::new());
     let mut theirs = [0, 1].map(|_| Client::connect(&server, None, LONG_MS));
-    let mut told = 0;
+    let mut events = 0;
     for step in 0..STEPS {
         let path = PATHS[draw.below(PATHS.len())];
-        let (client, (wish, request)) =
+        let (client, (our_request, request)) =
             if draw.below(3) == 0 { (0, watch(&mut draw, path)) } else { (1, write(&mut draw, path)) };
-        // In ZooKeeper 3.8 a watch that lasts and any other one replace each other on one node (ZOOKEEPER-4466).
+        // In ZooKeeper 3.8 a persistent watch and any other watch on the same node replace each other
+        // (ZOOKEEPER-4466).
         let lasts = matches!(request, Request::AddWatch { .. });
-        if client == 0 && house.watches(path, lasts) {
+        if client == 0 && fixture.watches(path, lasts) {
             continue;
         }
-        assert_eq!(house.ask(client, wish), theirs[client].ask_noting(&request), "step {step}: {request:?}");
-        // Whatever is asked next shows all that was told before.
+        assert_eq!(
+            fixture.ask(client, our_request),
+            theirs[client].ask_noting(&request),
+            "step {step}: {request:?}"
+        );
+        // The reply to any further request flushes the watch events so far.
         let marker = || Query::Exists("/".to_owned());
-        let ours = house.ask(0, ClientRequest::Read { query: marker(), watch: false });
+        let ours = fixture.ask(0, ClientRequest::Read { query: marker(), watch: false });
         let real = theirs[0].ask_noting(&Request::Exists { path: "/".to_owned(), watch: false });
         assert_eq!(ours, real, "after step {step}: {request:?}");
-        told += ours.0.len();
+        events += ours.0.len();
         if draw.below(300) == 0 {
-            told += come_back(&server, &mut draw, &mut house, &mut theirs);
+            events += reconnect(&server, &mut draw, &mut fixture, &mut theirs);
         }
     }
-    println!("{STEPS} steps, {told} events");
-    assert!(told > STEPS / 20, "only {told} events");
+    println!("{STEPS} steps, {events} events");
+    assert!(events > STEPS / 20, "only {events} events");
 }
 
-/// The first client loses its connection, misses some changes, and comes back with its watches.
-fn come_back(server: &Server, draw: &mut Draw, house: &mut House, theirs: &mut [Client; 2]) -> usize {
-    let mut own = house.come_back(0);
+/// Client 0 disconnects, misses some changes, and reconnects with its watches. Returns the number of events
+/// that it gets.
+fn reconnect(server: &Server, draw: &mut Draw, fixture: &mut Fixture, theirs: &mut [Client; 2]) -> usize {
+    let mut own = fixture.reconnect(0);
     if draw.below(2) == 0 {
         own.retain(|(_, interest)| !interest.is_lasting());
     }
@@ -217,23 +228,23 @@ fn come_back(server: &Server, draw: &mut Draw, house: &mut House, theirs: &mut [
         own.iter().filter(|(_, interest)| *interest == wanted).map(|(path, _)| path.clone()).collect()
     };
     let (session, password, seen) = (theirs[0].session, theirs[0].password.clone(), theirs[0].seen);
-    let ours_seen = house.seen[0];
+    let ours_seen = fixture.seen[0];
     theirs[0] = Client::connect(server, Some((session, password)), LONG_MS);
-    let (one, two) = (house.sessions[0], theirs[0].session);
-    assert_eq!(two, session, "the session of {one:?} lives");
+    let (one, two) = (fixture.sessions[0], theirs[0].session);
+    assert_eq!(two, session, "ZooKeeper should resume the session that corresponds to {one:?}");
     for _ in 0..draw.below(6) {
         let path = PATHS[draw.below(PATHS.len())];
-        let (wish, request) = write(draw, path);
-        assert_eq!(house.ask(1, wish), theirs[1].ask_noting(&request), "{request:?}");
+        let (our_request, request) = write(draw, path);
+        assert_eq!(fixture.ask(1, our_request), theirs[1].ask_noting(&request), "{request:?}");
     }
-    house.greet(0, Some(one));
-    // ZooKeeper arms a lasting watch again without a word.
+    fixture.handshake(0, Some(one));
+    // ZooKeeper restores a persistent watch without sending events for missed changes.
     let (lasting, once): (Vec<_>, Vec<_>) =
         own.iter().cloned().partition(|(_, interest)| interest.is_lasting());
     for (path, interest) in lasting {
-        house.ask(0, ClientRequest::Arm { path, interest });
+        fixture.ask(0, ClientRequest::Arm { path, interest });
     }
-    let (mut ours, _) = house.ask(0, ClientRequest::Rearm { seen: ours_seen, watches: once });
+    let (mut ours, _) = fixture.ask(0, ClientRequest::Rearm { seen: ours_seen, watches: once });
     let watches = Watches {
         seen,
         data: of(Interest::Data),
@@ -243,7 +254,7 @@ fn come_back(server: &Server, draw: &mut Draw, house: &mut House, theirs: &mut [
         below: of(Interest::Below),
     };
     let (mut real, error) = theirs[0].ask_noting(&Request::SetWatches(watches));
-    // The order is that of the lists there, and that of the paths here.
+    // ZooKeeper orders these events by watch list, and our front end by path.
     ours.sort();
     real.sort();
     assert_eq!((&ours, 0), (&real, error), "{own:?}");

@@ -1,6 +1,7 @@
-//! A server for ZooKeeper's clients, in this process: a door on Paxos with bytes around it, and one client of our own.
+//! An in-process server for ZooKeeper clients: a front end on Paxos behind TCP sockets, plus one instance of
+//! our own client.
 
-use super::translate::{answer, event, wish};
+use super::translate::{answer, client_request, event};
 use quorate_core::{
     lock::{
         Service, SessionId,
@@ -25,44 +26,44 @@ use std::{
 };
 
 type Server = Frontend<Forwarder<Service>>;
-type Word = <Forwarder<Service> as Machine>::Message;
+type PeerMessage = <Forwarder<Service> as Machine>::Message;
 
-/// The number of a ping, which is answered at once.
+/// The xid of a ping, which is answered out of order.
 const PING: i32 = -2;
 
 const SERVER: NodeId = NodeId(0);
-/// Clients that come over a socket.
-const GUEST: NodeId = NodeId(1);
-/// The client of our own.
+/// The node id of all clients that connect over a socket.
+const REMOTE: NodeId = NodeId(1);
+/// The node id of our own client.
 const OWN: NodeId = NodeId(2);
 
-/// Something for the thread that has the server.
+/// An input for the server thread.
 enum Event {
     Opened(u32, TcpStream),
     Frame(u32, Vec<u8>),
     Gone(u32),
-    Demand(client::Request),
+    Request(client::Request),
     Stop,
 }
 
-/// The running server. It ends with this value.
-pub(super) struct House {
+/// The running server, which stops on drop.
+pub(super) struct TestServer {
     port: u16,
     events: Sender<Event>,
-    /// News for the user of our own client.
-    pub(super) told: Receiver<Notice>,
+    /// The notices of our own client.
+    pub(super) notices: Receiver<Notice>,
     threads: Vec<JoinHandle<()>>,
 }
 
-impl House {
-    /// A server on a free port, with a client that may take the lock of the recipe in this folder.
-    pub(super) fn open(folder: &str) -> House {
+impl TestServer {
+    /// Starts a server on a free port. Our own client uses the lock recipe under `folder`.
+    pub(super) fn open(folder: &str) -> TestServer {
         let listener = TcpListener::bind(("127.0.0.1", 0)).expect("a free port");
-        let port = listener.local_addr().expect("it is bound").port();
-        let ((events, inbox), (news, told)) = (channel(), channel());
+        let port = listener.local_addr().expect("the listener is bound").port();
+        let ((events, inbox), (to_test, notices)) = (channel(), channel());
         let (folder, own, to_server) = (folder.to_owned(), events.clone(), events.clone());
         let threads = vec![
-            spawn(move || Town::new(&folder, own, news).run(&inbox)),
+            spawn(move || EventLoop::new(&folder, own, to_test).run(&inbox)),
             spawn(move || {
                 for (number, stream) in (0..).zip(listener.incoming()) {
                     let Ok(stream) = stream else { return };
@@ -72,23 +73,24 @@ impl House {
                 }
             }),
         ];
-        House { port, events, told, threads }
+        TestServer { port, events, notices, threads }
     }
 
-    /// Its address, for ZooKeeper's clients.
+    /// The address that ZooKeeper clients connect to.
     pub(super) fn address(&self) -> String {
         format!("127.0.0.1:{}", self.port)
     }
 
-    /// Asks our own client.
-    pub(super) fn demand(&self, demand: client::Request) {
-        self.events.send(Event::Demand(demand)).expect("the server runs");
+    /// Sends a request to our own client.
+    pub(super) fn request(&self, request: client::Request) {
+        self.events.send(Event::Request(request)).expect("the server runs");
     }
 }
 
-impl Drop for House {
+impl Drop for TestServer {
     fn drop(&mut self) {
-        // The server ends; then the next connection finds it gone, and ends the listener. Both may have panicked already.
+        // Stop the server thread. The next connection then makes the listener thread exit. Either may have
+        // panicked already.
         let _ = self.events.send(Event::Stop);
         for thread in self.threads.drain(..) {
             let _ = TcpStream::connect(("127.0.0.1", self.port));
@@ -101,25 +103,25 @@ impl Drop for House {
 struct Socket {
     stream: TcpStream,
     password: Vec<u8>,
-    /// It has sent its first frame.
-    has_greeted: bool,
-    /// Its requests that are not answered, in order.
+    /// Whether the client has sent its handshake.
+    has_handshake: bool,
+    /// The client's unanswered requests, in order.
     asked: VecDeque<Request>,
 }
 
 /// The server, its sockets, and our own client.
-struct Town {
+struct EventLoop {
     server: Driver<Server>,
-    client: Driver<Client<Word>>,
+    client: Driver<Client<PeerMessage>>,
     sockets: BTreeMap<u32, Socket>,
     events: Sender<Event>,
-    news: Sender<Notice>,
+    to_test: Sender<Notice>,
     from_server: Vec<Output<Server>>,
-    from_client: Vec<Output<Client<Word>>>,
+    from_client: Vec<Output<Client<PeerMessage>>>,
 }
 
-impl Town {
-    fn new(folder: &str, events: Sender<Event>, news: Sender<Notice>) -> Town {
+impl EventLoop {
+    fn new(folder: &str, events: Sender<Event>, to_test: Sender<Notice>) -> EventLoop {
         let (mut from_server, mut from_client) = (Vec::new(), Vec::new());
         let config = frontend::Config {
             log: server::Config::new(1),
@@ -132,7 +134,7 @@ impl Town {
         let lock = Lock::Queue { folder: folder.to_owned(), data: b"quorate".to_vec().into() };
         let config = Config { servers: vec![SERVER], timeout_ms: 10_000, password: [7; 16], lock };
         let client = Driver::start(&config, OWN, &(), &mut from_client);
-        Town { server, client, sockets: BTreeMap::new(), events, news, from_server, from_client }
+        EventLoop { server, client, sockets: BTreeMap::new(), events, to_test, from_server, from_client }
     }
 
     fn run(mut self, inbox: &Receiver<Event>) {
@@ -141,11 +143,11 @@ impl Town {
             match event {
                 Event::Stop => return,
                 Event::Opened(number, stream) => self.admit(number, stream),
-                Event::Gone(number) => self.part(number),
-                Event::Demand(demand) => self.client.request(RequestId(0), demand, &mut self.from_client),
+                Event::Gone(number) => self.disconnect(number),
+                Event::Request(request) => self.client.request(RequestId(0), request, &mut self.from_client),
                 Event::Frame(number, bytes) => {
-                    if self.hear(number, &bytes).is_err() {
-                        self.part(number);
+                    if self.handle_frame(number, &bytes).is_err() {
+                        self.disconnect(number);
                     }
                 }
             }
@@ -156,7 +158,7 @@ impl Town {
     /// Reads the frames of a new connection in a thread of its own, which ends with the connection.
     fn admit(&mut self, number: u32, stream: TcpStream) {
         let (Ok(mut reader), events) = (stream.try_clone(), self.events.clone()) else { return };
-        let socket = Socket { stream, password: Vec::new(), has_greeted: false, asked: VecDeque::new() };
+        let socket = Socket { stream, password: Vec::new(), has_handshake: false, asked: VecDeque::new() };
         self.sockets.insert(number, socket);
         spawn(move || {
             let mut length = [0; 4];
@@ -172,28 +174,30 @@ impl Town {
         });
     }
 
-    /// A connection is gone, or is given up.
-    fn part(&mut self, number: u32) {
+    /// Closes a connection, and reports that to the front end.
+    fn disconnect(&mut self, number: u32) {
         let Some(socket) = self.sockets.remove(&number) else { return };
         // The client may have closed it already.
         let _ = socket.stream.shutdown(std::net::Shutdown::Both);
-        self.server.message(GUEST, FrontendMessage::Closed(on(number)), &mut self.from_server);
+        self.server.message(REMOTE, FrontendMessage::Closed(on(number)), &mut self.from_server);
     }
 
-    fn hear(&mut self, number: u32, bytes: &[u8]) -> Result<(), Malformed> {
+    fn handle_frame(&mut self, number: u32, bytes: &[u8]) -> Result<(), Malformed> {
         let Some(socket) = self.sockets.get_mut(&number) else { return Ok(()) };
-        let line = if socket.has_greeted {
+        let message = if socket.has_handshake {
             let (header, rest) = open::<Header>(bytes)?;
             let request = Request::decode(header.code, rest.clone())?;
-            let Some(wish) = wish(&request) else { return rest.malformed("no request of these tests") };
-            // These are answered at once.
+            let Some(translated) = client_request(&request) else {
+                return rest.malformed("a request that these tests do not support");
+            };
+            // Pings are answered out of order, so they are not queued.
             if !matches!(request, Request::Ping) {
                 socket.asked.push_back(request);
             }
-            FrontendMessage::Call(on(number), Call { xid: header.xid, wish })
+            FrontendMessage::Call(on(number), Call { xid: header.xid, wish: translated })
         } else {
             let (connect, _) = open::<Connect>(bytes)?;
-            socket.has_greeted = true;
+            socket.has_handshake = true;
             let session = (connect.session != 0).then_some(SessionId(connect.session as u64));
             let secret = || (0..2_u64).flat_map(|half| RandomState::new().hash_one(half).to_be_bytes());
             socket.password = if session.is_some() { connect.password } else { secret().collect() };
@@ -204,11 +208,11 @@ impl Town {
                 ConnectRequest { session, password, timeout_ms: connect.timeout_ms as u32 },
             )
         };
-        self.server.message(GUEST, line, &mut self.from_server);
+        self.server.message(REMOTE, message, &mut self.from_server);
         Ok(())
     }
 
-    /// Delivers everything. The disk of this server is its memory.
+    /// Delivers all pending messages, and treats every write as synced at once.
     fn settle(&mut self) {
         while !(self.from_server.is_empty() && self.from_client.is_empty() && self.server.unsynced() == 0) {
             for output in std::mem::take(&mut self.from_server) {
@@ -223,8 +227,8 @@ impl Town {
             for output in std::mem::take(&mut self.from_client) {
                 match output {
                     Output::Send { message, .. } => self.server.message(OWN, message, &mut self.from_server),
-                    // The test may have heard enough.
-                    Output::Publish(told) => drop(self.news.send(told)),
+                    // The test may have dropped the receiver.
+                    Output::Publish(notice) => drop(self.to_test.send(notice)),
                     _ => {}
                 }
             }
@@ -232,11 +236,11 @@ impl Town {
         }
     }
 
-    /// Writes a line for a client to its socket.
-    fn write(&mut self, line: FrontendMessage<Word>) {
-        let Some(number) = line.connection().map(|on| on.number) else { return };
+    /// Writes a message to its client's socket.
+    fn write(&mut self, message: FrontendMessage<PeerMessage>) {
+        let Some(number) = message.connection().map(|on| on.number) else { return };
         let Some(socket) = self.sockets.get_mut(&number) else { return };
-        let bytes = match line {
+        let bytes = match message {
             FrontendMessage::Welcome(_, ConnectResponse::Open { session, timeout_ms }) => {
                 Some(frame(&Connected {
                     timeout_ms: timeout_ms as i32,
@@ -252,15 +256,15 @@ impl Town {
             FrontendMessage::Reply(_, reply) => {
                 socket.asked.pop_front().map(|request| answer(&request, reply))
             }
-            FrontendMessage::Event(_, news) => event(&news),
-            FrontendMessage::Closed(_) => return self.part(number),
+            FrontendMessage::Event(_, fired) => event(&fired),
+            FrontendMessage::Closed(_) => return self.disconnect(number),
             _ => None,
         };
-        // A socket that takes nothing more is reported by its reader.
+        // A write error is ignored, because the socket's reader thread reports the closed connection.
         let _ = socket.stream.write_all(&bytes.unwrap_or_default());
     }
 }
 
 fn on(number: u32) -> Connection {
-    Connection { client: GUEST, number }
+    Connection { client: REMOTE, number }
 }

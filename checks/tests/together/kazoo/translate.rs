@@ -1,15 +1,15 @@
-//! ZooKeeper's requests as a door takes them, and the door's answers as ZooKeeper's clients expect them.
+//! Translates ZooKeeper's requests into those of our front end, and its replies and events back.
 
 use quorate_core::lock::{
     Acl, Answer, Change, Create, Grant, Holder, Lifetime, Operation, Operations, Outcome, Output,
     Permissions, Query, ServiceOutput, Stat, Zxid,
-    frontend::{self, ClientRequest, Event as News},
+    frontend::{self, ClientRequest, Event as FrontendEvent},
     watches::Interest,
 };
 use quorate_wire::zookeeper::{Access, Body, Creation, Event, Part, Reply, Request, frame};
 
-/// The request as a door takes it; `None` if these tests have no use for it.
-pub(super) fn wish(request: &Request) -> Option<ClientRequest> {
+/// The front end's form of `request`; `None` if these tests do not support it.
+pub(super) fn client_request(request: &Request) -> Option<ClientRequest> {
     let read = |query, watch: &bool| ClientRequest::Read { query, watch: *watch };
     Some(match request {
         Request::Exists { path, watch } => read(Query::Exists(path.clone()), watch),
@@ -77,7 +77,7 @@ fn operation(request: &Request) -> Option<Operation> {
     })
 }
 
-/// An access list with somebody who cannot be known is empty, and so refused.
+/// Translates an ACL. An unknown scheme yields an empty ACL, which the tree refuses.
 fn acl(access: &[Access]) -> Acl {
     let grant = |line: &Access| {
         let to = match line.scheme.as_str() {
@@ -103,11 +103,11 @@ pub(super) fn answer(request: &Request, frontend::Reply { xid, zxid, body }: fro
 fn body(request: &Request, body: frontend::Body) -> Result<Body, i32> {
     Ok(match body {
         frontend::Body::Answer(Answer::Refused(error)) => return Err(error.code()),
-        frontend::Body::Answer(Answer::Exists(stat)) => Body::Stat(facts(&stat)),
-        frontend::Body::Answer(Answer::Data(data, stat)) => Body::Data(data.to_vec(), facts(&stat)),
+        frontend::Body::Answer(Answer::Exists(stat)) => Body::Stat(wire_stat(&stat)),
+        frontend::Body::Answer(Answer::Data(data, stat)) => Body::Data(data.to_vec(), wire_stat(&stat)),
         frontend::Body::Answer(Answer::Children(names, stat)) => match request {
             Request::GetChildren { with_stat: false, .. } => Body::Names(names),
-            _ => Body::Children(names, facts(&stat)),
+            _ => Body::Children(names, wire_stat(&stat)),
         },
         frontend::Body::Answer(Answer::Acl(acl, stat)) => {
             let line = |grant: &Grant| {
@@ -117,7 +117,7 @@ fn body(request: &Request, body: frontend::Body) -> Result<Body, i32> {
                 };
                 Access { permissions: grant.permissions.0.into(), scheme: scheme.to_owned(), id }
             };
-            Body::Acl(acl.iter().map(line).collect(), facts(&stat))
+            Body::Acl(acl.iter().map(line).collect(), wire_stat(&stat))
         }
         frontend::Body::Said(ServiceOutput::Tree(output)) => match (request, output) {
             (_, Output::Refused(error)) => return Err(error.code()),
@@ -130,12 +130,12 @@ fn body(request: &Request, body: frontend::Body) -> Result<Body, i32> {
             }
             // 0 stands for an operation before the one that was refused, and -2 for one after it.
             (Request::Multi(all), Output::RefusedAt { at, error }) => {
-                let part = |place: usize| match place.cmp(&(at as usize)) {
+                let part = |index: usize| match index.cmp(&(at as usize)) {
                     std::cmp::Ordering::Less => 0,
                     std::cmp::Ordering::Equal => error.code(),
                     std::cmp::Ordering::Greater => -2,
                 };
-                Body::Parts((0..all.len()).map(|place| Part::Refused(part(place))).collect())
+                Body::Parts((0..all.len()).map(|index| Part::Refused(part(index))).collect())
             }
             (request, Output::One(outcome)) => self::outcome(request, outcome),
             _ => Body::Empty,
@@ -148,14 +148,14 @@ fn body(request: &Request, body: frontend::Body) -> Result<Body, i32> {
 fn outcome(request: &Request, outcome: Outcome) -> Body {
     match (request, outcome) {
         (Request::Create(creation), Outcome::Created { path, stat }) => {
-            Body::created(creation, path, facts(&stat))
+            Body::created(creation, path, wire_stat(&stat))
         }
-        (_, Outcome::Set(stat)) => Body::Stat(facts(&stat)),
+        (_, Outcome::Set(stat)) => Body::Stat(wire_stat(&stat)),
         _ => Body::Empty,
     }
 }
 
-fn facts(stat: &Stat) -> quorate_wire::zookeeper::Stat {
+fn wire_stat(stat: &Stat) -> quorate_wire::zookeeper::Stat {
     quorate_wire::zookeeper::Stat {
         czxid: stat.created.0 as i64,
         mzxid: stat.changed.0 as i64,
@@ -172,8 +172,8 @@ fn facts(stat: &Stat) -> quorate_wire::zookeeper::Stat {
 }
 
 /// The frame of an event; `None` if ZooKeeper has no such event.
-pub(super) fn event(news: &News) -> Option<Vec<u8>> {
-    let News::Changed(change) = news else { return None };
+pub(super) fn event(event: &FrontendEvent) -> Option<Vec<u8>> {
+    let FrontendEvent::Changed(change) = event else { return None };
     let kind = match change {
         Change::Created(_) => 1,
         Change::Deleted(_) => 2,

@@ -1,4 +1,4 @@
-//! Somebody who keeps a node in mind: reads it, and watches it.
+//! An application that caches a node: it reads the node and watches it.
 
 use super::{Application, ClientEvent, FOLDER, Task, Timer};
 use quorate_core::lock::{
@@ -9,28 +9,28 @@ use quorate_core::lock::{
 use quorate_machine::{Connection, Effects, Input, NodeId, Plain};
 use serde::{Deserialize, Serialize};
 
-/// The reader.
+/// An application that reads a node, and reads it again whenever its watch fires.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Reader {
     servers: Vec<NodeId>,
     on: Connection,
     session: Option<SessionId>,
-    /// The entry that wrote the data which it keeps in mind, or [`ABSENT`]. `None`: it must read.
+    /// The zxid of the cached data, or [`ABSENT`]. `None` while the node has to be read.
     known: Option<Zxid>,
-    /// The newest state that an answer was taken from.
+    /// The highest zxid in any reply so far.
     seen: Zxid,
-    /// It was shown a change that it had not been told of.
+    /// Whether a reply showed a change before the watch event for it arrived.
     is_fooled: bool,
-    /// Its session has ended.
+    /// Whether the session has ended.
     is_over: bool,
 }
 
-/// Stands for a node that does not exist.
+/// The zxid that stands for a node that does not exist.
 pub const ABSENT: Zxid = Zxid(0);
 
-/// The number of a read with a watch.
+/// The xid of a read with a watch.
 const WATCHING: i32 = 1;
-/// The number of a read without one, which follows a `sync`.
+/// The xid of a read without a watch, which follows a `sync`.
 pub const LOOKING: i32 = 2;
 
 impl Reader {
@@ -46,17 +46,17 @@ impl Reader {
         }
     }
 
-    /// The entry that wrote the data which it keeps in mind, or [`ABSENT`].
+    /// The zxid of the cached data, or [`ABSENT`]. `None` while the node has to be read.
     pub fn known(&self) -> Option<Zxid> {
         self.known
     }
 
-    /// Was it shown a change before it was told?
+    /// Whether a reply showed a change before the watch event for it arrived.
     pub fn is_fooled(&self) -> bool {
         self.is_fooled
     }
 
-    /// Has its session ended?
+    /// Whether the session has ended.
     pub fn is_over(&self) -> bool {
         self.is_over
     }
@@ -69,7 +69,8 @@ impl Reader {
         match input {
             Input::Start | Input::Timer(Timer::Client(_)) => self.connect(effects),
             Input::Timer(Timer::Look) => {
-                // Sent together: the answer to the second must wait for the first.
+                // The `sync` and the read are pipelined, so the server must hold back the read until the
+                // `sync` is done.
                 self.call(0, ClientRequest::Sync, effects);
                 let query = Query::Exists(FOLDER.to_owned());
                 self.call(LOOKING, ClientRequest::Read { query, watch: false }, effects);
@@ -103,8 +104,8 @@ impl Reader {
         effects.send(self.server(), FrontendMessage::Hello(self.on, hello));
     }
 
-    fn call<M: Plain + Ord>(&self, xid: i32, wish: ClientRequest, effects: &mut Effects<Application<M>>) {
-        effects.send(self.server(), FrontendMessage::Call(self.on, Call { xid, wish }));
+    fn call<M: Plain + Ord>(&self, xid: i32, request: ClientRequest, effects: &mut Effects<Application<M>>) {
+        effects.send(self.server(), FrontendMessage::Call(self.on, Call { xid, wish: request }));
     }
 
     fn begin<M: Plain + Ord>(&mut self, session: SessionId, effects: &mut Effects<Application<M>>) {

@@ -1,4 +1,4 @@
-//! Somebody who takes a lock once, with the production client.
+//! An application that takes a lock once, with the production client.
 
 use super::{Application, Behaviour, ClientEvent, LOCK, Task, Timer};
 use quorate_core::lock::{
@@ -11,20 +11,21 @@ use quorate_core::lock::{
 use quorate_machine::{Effect, Effects, Input, Machine, NodeId, Plain, RequestId};
 use serde::{Deserialize, Serialize};
 
-/// A client and its user.
+/// An application that takes a lock once, and its production client.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub enum User<M> {
-    /// It wants the lock, or has it.
+    /// The user wants or holds the lock.
     Busy {
         /// The production client.
         client: Box<Client<M>>,
-        /// The lock that it takes.
+        /// The kind of lock that the user takes.
         does: Behaviour,
-        /// It has had the lock, or has waited for it.
+        /// Whether the user has held the lock, or has waited for it.
         has_queued: bool,
     },
-    /// It was told this last: it has given the lock back, or its session has ended. It does nothing more.
+    /// The user has released the lock, failed or lost its session, as this last notice says. It does nothing
+    /// more.
     Done(Notice),
 }
 
@@ -40,7 +41,7 @@ impl<M: Plain + Ord> User<M> {
         User::Busy { client: Box::new(Client::recover(&config, id, &())), does, has_queued: false }
     }
 
-    /// The client, while it is of use.
+    /// The production client, until the user is done.
     pub fn client(&self) -> Option<&Client<M>> {
         match self {
             User::Busy { client, .. } => Some(client),
@@ -48,27 +49,27 @@ impl<M: Plain + Ord> User<M> {
         }
     }
 
-    /// Does it hold, or want, the lock of this kind? A user that is done does neither.
+    /// Whether the user holds or wants this kind of lock. A user that is done does neither.
     pub fn uses(&self, lock: Behaviour) -> bool {
         matches!(self, User::Busy { does, .. } if *does == lock)
     }
 
-    /// The fencing token, if it believes that it holds the lock.
+    /// The fencing token, if the user believes that it holds the lock.
     pub fn token(&self) -> Option<Zxid> {
         self.client()?.token()
     }
 
-    /// Its session, if it knows of one.
+    /// The user's session, if it knows of one.
     pub fn session(&self) -> Option<SessionId> {
         self.client()?.session()
     }
 
-    /// Has it had the lock, or waited for it?
+    /// Whether the user has held the lock or waited for it, or is done.
     pub fn has_queued(&self) -> bool {
         matches!(self, User::Done(_) | User::Busy { has_queued: true, .. })
     }
 
-    /// Has it had the lock, or lost its session?
+    /// Whether the user has released the lock, failed or lost its session.
     pub fn is_done(&self) -> bool {
         matches!(self, User::Done(_))
     }
@@ -91,18 +92,18 @@ impl<M: Plain + Ord> User<M> {
                 Effect::Send { to, message } => effects.send(to, message),
                 Effect::SetTimer(kind) => effects.set_timer(Timer::Client(kind)),
                 Effect::CancelTimer(kind) => effects.cancel_timer(Timer::Client(kind)),
-                Effect::Publish(told) => self.note(told, effects),
+                Effect::Publish(notice) => self.note(notice, effects),
                 Effect::Reply { .. } | Effect::Persist(()) | Effect::Barrier => {}
             }
         }
     }
 
-    fn note(&mut self, told: Notice, effects: &mut Effects<Application<M>>) {
-        effects.publish(ClientEvent::Heard(told));
-        match told {
+    fn note(&mut self, notice: Notice, effects: &mut Effects<Application<M>>) {
+        effects.publish(ClientEvent::Heard(notice));
+        match notice {
             Notice::Holds(_) => effects.set_timer(Timer::Release),
             Notice::Lost | Notice::Free | Notice::Failed => {
-                *self = User::Done(told);
+                *self = User::Done(notice);
                 for timer in
                     [Timer::Release, Timer::Client(Connect), Timer::Client(Ping), Timer::Client(Timeout)]
                 {
