@@ -1,5 +1,5 @@
-//! The registry and the keys on Paxos, with clients that watch them, in random runs: leaders change, servers crash, the network falls
-//! apart and connections are cut, all in one run.
+//! Random runs of the registry and the keys on Paxos, with clients that watch them. Each run mixes leader
+//! changes, server crashes, network partitions and cut connections.
 
 use crate::{
     PROTOCOL,
@@ -41,7 +41,7 @@ impl Serving for Server {
         self
     }
 
-    /// The first server that announces the value of the next slot tells the history.
+    /// The history takes each slot from the first server that announces it.
     fn learn(seen: &Observation<Party>, past: &mut History) {
         let Observation::Published(Member::Server(notice)) = seen else { return };
         for (slot, command) in faults::chosen(notice) {
@@ -57,7 +57,7 @@ impl Serving for Server {
 const SERVERS: u16 = 3;
 const CLIENTS: u16 = 4;
 
-/// The key that sessions take.
+/// The key that sessions acquire.
 const LEADER: &str = "leader";
 
 /// Two clients watch a service, one a key, and one a folder of keys.
@@ -69,7 +69,7 @@ fn asks(client: NodeId) -> Query {
     }
 }
 
-/// One client of the service accepts no old state, and one a state of the last moments.
+/// One client of the service makes consistent queries, and one accepts answers up to 5 ms old.
 fn max_age_ms(client: NodeId) -> Option<u32> {
     match client.0.saturating_sub(SERVERS) {
         0 => Some(0),
@@ -90,12 +90,13 @@ pub fn wild() -> Scope<Party, History> {
     scope
 }
 
-/// Clients stay: a client that crashes is one that never asks again.
+/// Only servers crash. A crashed client would just send nothing more.
 fn role(setup: &<Party as Machine>::Config, id: NodeId) -> Role {
     Role { crashes: id.0 < SERVERS, ..setup.role(id) }
 }
 
-/// Instances come and go, sessions take a key and end, and other keys are written.
+/// Offers to register and remove instances, to open and end sessions, to acquire a key, to write other keys,
+/// and to advance the time.
 fn offer(world: &Here, asks: &mut Vec<Member<ServerRequest, ()>>) {
     let History { store, index, .. } = &**world.ghost();
     let mut offer = |command: Command| asks.push(Member::Server(ServerRequest::Execute(command)));

@@ -1,5 +1,6 @@
-//! The policies that use chance, measured. Each test runs on fixed seeds and on a fresh one, and a failure prints its seed. The
-//! bounds are six standard deviations away: a right policy misses one of them about twice in a thousand million runs.
+//! Statistical tests of the random policies. Each test runs on fixed seeds and on a fresh one, and a failure
+//! prints its seed. The bounds are six standard deviations wide, so a correct policy misses one of them about
+//! twice in a billion runs.
 
 use quorate_core::balance::{Change, Config, Draw, Host, Members, Policy, Snapshot, decide};
 use std::hash::{BuildHasher, RandomState};
@@ -34,14 +35,15 @@ fn snapshot(policy: Policy, weights: &[u32]) -> Snapshot {
     Snapshot::of(&members, |_| ())
 }
 
-/// Panics if an event of this probability did not happen about as often as it should.
+/// Panics unless `happened` out of `of` trials is within six standard deviations of what `probability`
+/// predicts.
 fn assert_likely(seed: u64, what: &str, happened: u64, of: u64, probability: f64) {
     let (expected, of) = (of as f64 * probability, of as f64);
     let deviation = (of * probability * (1.0 - probability)).sqrt();
     let away = (happened as f64 - expected) / deviation;
     assert!(
         away.abs() < 6.0,
-        "seed {seed:#x}: {what} {happened} times, {away:.1} deviations from {expected:.0}"
+        "seed {seed:#x}: {what} occurred {happened} times, {away:.1} deviations from the expected {expected:.0}"
     );
 }
 
@@ -59,7 +61,7 @@ fn random_picks_are_in_proportion_to_the_weights() {
         for (host, weight) in weights.into_iter().enumerate().filter(|(_, weight)| *weight > 0) {
             assert_likely(seed, &format!("host {host}"), picked[host], picks, f64::from(weight) / 16.0);
         }
-        assert_eq!(picked[3], 0, "its weight is 0");
+        assert_eq!(picked[3], 0, "a host of weight 0 was picked");
     }
 }
 
@@ -88,11 +90,11 @@ fn every_pair_of_hosts_is_compared_equally_often() {
     }
 }
 
-/// Requests that never end, as many as there are hosts. Mitzenmacher (2001), section 1: the busiest host has about log
-/// n / log log n of them by chance, and about log log n / log 2 with two choices. With 10,000 hosts the first is 7 or
-/// so, and the second 3 or 4.
+/// Places n requests that never end on n hosts. By Mitzenmacher (2001), section 1, the busiest host gets
+/// about log n / log log n of them with random picks, and about log log n / log 2 with two choices. With
+/// 10,000 hosts that is about 7, against 3 or 4.
 #[test]
-fn two_choices_keep_the_busiest_host_far_below_chance() {
+fn two_choices_lower_the_maximum_load_below_random_picks() {
     for seed in seeds() {
         let hosts = 10_000;
         let busiest = |policy| {
@@ -106,6 +108,9 @@ fn two_choices_keep_the_busiest_host_far_below_chance() {
             loads.into_iter().max().unwrap_or(0)
         };
         let (chance, choices) = (busiest(Policy::Random), busiest(Policy::TwoChoices));
-        assert!(chance >= 5 && choices <= 5 && choices < chance, "{chance} and {choices}, seed {seed:#x}");
+        assert!(
+            chance >= 5 && choices <= 5 && choices < chance,
+            "seed {seed:#x}: maximum load {chance} at random, {choices} with two choices"
+        );
     }
 }

@@ -4,33 +4,33 @@ use quorate::lockstep::Choices;
 use quorate_checks::balance::refine::lockstep;
 
 #[test]
-fn a_health_check_does_what_the_model_says_in_runs_picked_by_proptest() {
+fn a_health_check_refines_the_model_in_runs_picked_by_proptest() {
     let choices = Choices { cases: 300, longest: 120, seed: 7 };
     let found = lockstep::health(choices, &["refines", "goes-on", "removal"]);
     found.expect("the check refines the model");
 }
 
 #[test]
-fn requests_do_what_the_model_says_in_runs_picked_by_proptest() {
+fn requests_refine_the_model_in_runs_picked_by_proptest() {
     let choices = Choices { cases: 300, longest: 80, seed: 7 };
     let found = lockstep::requests(choices, &["refines", "deadline", "total-deadline"]);
     found.expect("the requests refine the model");
 }
 
 #[test]
-fn the_registry_does_what_the_model_says_in_runs_picked_by_proptest() {
+fn the_registry_refines_the_model_in_runs_picked_by_proptest() {
     let choices = Choices { cases: 300, longest: 60, seed: 7 };
     lockstep::registry(choices, &["refines"]).expect("the registry refines the model");
 }
 
 #[test]
-fn keys_do_what_the_model_says_in_runs_picked_by_proptest() {
+fn keys_refine_the_model_in_runs_picked_by_proptest() {
     let choices = Choices { cases: 300, longest: 40, seed: 7 };
     lockstep::keys(choices, &["refines"]).expect("the keys refine the model");
 }
 
 #[test]
-fn servers_and_their_watchers_do_what_the_model_says_in_runs_picked_by_proptest() {
+fn servers_and_their_watchers_refine_the_model_in_runs_picked_by_proptest() {
     let choices = Choices { cases: 300, longest: 120, seed: 7 };
     let found = lockstep::queries(choices, &["refines", "RB-S17-watch", "RB-S18-watch"]);
     found.expect("the servers and the watchers refine the model");

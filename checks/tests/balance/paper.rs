@@ -1,5 +1,5 @@
-//! Statements of the sources about load balancing, tested on the production code. Where there are few enough
-//! inputs, a test tries all of them.
+//! Statements from the literature on load balancing, tested on the production code. Where there are few
+//! enough inputs, a test tries all of them.
 
 mod blocking;
 mod consul;
@@ -16,37 +16,37 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "Envoy, Panic threshold",
         "If the percentage of available hosts falls below the threshold, Envoy disregards health status and balances among all.",
-        "a_panic_begins_below_the_threshold_and_uses_all_hosts",
+        "panic_mode_begins_below_the_threshold_and_uses_all_hosts",
     ),
     (
         "Envoy, Panic threshold",
         "It is possible to set the panic threshold to 0, which disables panic mode.",
-        "a_threshold_of_zero_disables_panics",
+        "a_threshold_of_zero_disables_panic_mode",
     ),
     (
         "Envoy, Outlier detection",
         "The number of ejected hosts is limited by max_ejection_percent.",
-        "few_hosts_are_ejected_whoever_fails",
+        "ejections_stay_within_the_limit_whichever_hosts_fail",
     ),
     (
         "Envoy, Outlier detection",
         "An ejected host is brought back into service after its ejection time.",
-        "an_ejected_host_returns_after_its_time",
+        "an_ejected_host_returns_after_its_ejection_time",
     ),
     (
         "Envoy, Slow start mode",
         "Traffic to a host that has become healthy is increased progressively.",
-        "a_host_that_recovers_gets_its_share_in_steps",
+        "slow_start_raises_a_recovered_hosts_weight_in_steps",
     ),
     (
         "nginx, 52327e0627f4",
         "For weights 5, 1, 1 it produces a a b a c a a.",
-        "turns_are_spread_as_nginx_spreads_them",
+        "smooth_round_robin_matches_nginx",
     ),
     (
         "nginx, 52327e0627f4",
         "The distribution over a cycle is exactly that of the weights.",
-        "long_cycles_give_exactly_the_weights_too",
+        "a_long_cycle_matches_the_weights_exactly",
     ),
     (
         "Mirrokni et al., 1",
@@ -61,18 +61,18 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "Finagle, PeakEwma",
         "It reacts quickly to a latency spike, and cautiously to a recovery.",
-        "a_slow_answer_counts_at_once_and_fades",
+        "a_latency_spike_counts_at_once_and_decays",
     ),
     (
         "Mitzenmacher, The Power of Two Choices, 1",
         "With n hosts and n requests, the busiest host has about ln n / ln ln n if each is placed at random, and \
          ln ln n / ln 2 if each goes to the less busy one of two.",
-        "a_second_choice_makes_the_busiest_host_much_less_busy",
+        "a_second_choice_greatly_lowers_the_maximum_load",
     ),
     ("", "The table names each of its tests once.", "every_obligation_is_listed_once"),
 ];
 
-/// The state into which a test brings a host.
+/// The state that a test gives a host.
 #[derive(Clone, Copy, PartialEq, Debug)]
 enum State {
     Up,
@@ -83,11 +83,11 @@ enum State {
 
 const STATES: [State; 4] = [State::Up, State::Unhealthy, State::Draining, State::Weightless];
 
-/// Every combination of states, for up to so many hosts.
-fn combinations(most: usize) -> Vec<Vec<State>> {
+/// Every combination of states, for up to `max_hosts` hosts.
+fn combinations(max_hosts: usize) -> Vec<Vec<State>> {
     let mut all = vec![Vec::new()];
     let mut from = 0;
-    for _ in 0..most {
+    for _ in 0..max_hosts {
         let to = all.len();
         for at in from..to {
             for state in STATES {
@@ -121,9 +121,9 @@ fn snapshot(members: &Members) -> Snapshot {
     Snapshot::of(members, |_| ())
 }
 
-/// All 5,461 combinations of up to 6 hosts, with 5 thresholds and both ways to panic.
+/// Tries all 5,461 combinations of up to 6 hosts, with 5 thresholds and both panic policies.
 #[test]
-fn a_panic_begins_below_the_threshold_and_uses_all_hosts() {
+fn panic_mode_begins_below_the_threshold_and_uses_all_hosts() {
     for states in combinations(6) {
         let of = |wanted| states.iter().filter(|state| **state == wanted).count();
         let (up, down) = (of(State::Up), of(State::Unhealthy));
@@ -150,16 +150,16 @@ fn a_panic_begins_below_the_threshold_and_uses_all_hosts() {
 }
 
 #[test]
-fn a_threshold_of_zero_disables_panics() {
+fn a_threshold_of_zero_disables_panic_mode() {
     let config = Config { panic_threshold: 0, ..Config::default() };
     let shown = snapshot(&members(config, &[State::Unhealthy]));
     assert_eq!((shown.is_panic, shown.refusal()), (false, Some(Refused::AllDown)));
     assert_eq!(shown.explain(HostId(0)), Err(SkipReason::Unhealthy));
 }
 
-/// Every set of up to 6 hosts fails at once, among every combination of the others.
+/// Tries every subset of failing hosts, in every combination of states of up to 6 hosts.
 #[test]
-fn few_hosts_are_ejected_whoever_fails() {
+fn ejections_stay_within_the_limit_whichever_hosts_fail() {
     for percent in [0, 10, 34, 50, 100] {
         let ejection = Some(Ejection { failures: 1, ticks: 2, percent });
         let config = Config { ejection, ..Config::default() };
@@ -181,7 +181,7 @@ fn few_hosts_are_ejected_whoever_fails() {
 }
 
 #[test]
-fn an_ejected_host_returns_after_its_time() {
+fn an_ejected_host_returns_after_its_ejection_time() {
     let ejection = Some(Ejection { failures: 1, ticks: 3, percent: 50 });
     let mut members = Members::new(Config { ejection, ..Config::default() });
     members.apply(&Change::Hosts(equal(2)));
@@ -194,7 +194,7 @@ fn an_ejected_host_returns_after_its_time() {
 }
 
 #[test]
-fn a_host_that_recovers_gets_its_share_in_steps() {
+fn slow_start_raises_a_recovered_hosts_weight_in_steps() {
     let mut members = Members::new(Config { slow_start: 3, ..Config::default() });
     members.apply(&Change::Hosts(equal(2)));
     let tick = Change::Tick { failing: Vec::new() };
@@ -212,18 +212,22 @@ fn a_host_that_recovers_gets_its_share_in_steps() {
 }
 
 #[test]
-fn turns_are_spread_as_nginx_spreads_them() {
+fn smooth_round_robin_matches_nginx() {
     let turns = Schedule::new(&[5, 1, 1]);
     let cycle: Vec<usize> = (0..turns.cycle()).map(|turn| turns.host(turn)).collect();
     assert_eq!(cycle, [0, 0, 1, 0, 2, 0, 0]);
 }
 
-/// A cycle that is too long for a list walks along the shares.
+/// A cycle that is too long to store as a list uses the strided schedule.
 #[test]
-fn long_cycles_give_exactly_the_weights_too() {
+fn a_long_cycle_matches_the_weights_exactly() {
     for weights in [vec![1_000_003, 2, 999_983, 17], (1..=2_000).collect::<Vec<u64>>()] {
         let turns = Schedule::new(&weights);
-        assert!(matches!(turns, Schedule::Strided { .. }), "{} turns are listed", turns.cycle());
+        assert!(
+            matches!(turns, Schedule::Strided { .. }),
+            "expected a strided schedule for {} picks",
+            turns.cycle()
+        );
         let (mut had, mut turn, total) = (vec![0_u64; weights.len()], 0, turns.cycle());
         let mut ahead = 0.0_f64;
         for taken in 1..=total {
@@ -232,13 +236,13 @@ fn long_cycles_give_exactly_the_weights_too() {
             ahead = ahead.max(had[host] as f64 - taken as f64 * weights[host] as f64 / total as f64);
             turn = turns.after(turn);
         }
-        assert_eq!(had, weights, "a cycle is not exact");
-        println!("{} hosts: at most {ahead:.2} turns ahead in a cycle of {total}", weights.len());
-        assert!(ahead < 6.0, "a host is {ahead:.2} turns ahead");
+        assert_eq!(had, weights, "the picks of one cycle differ from the weights");
+        println!("{} hosts: at most {ahead:.2} picks ahead in a cycle of {total}", weights.len());
+        assert!(ahead < 6.0, "a host is {ahead:.2} picks ahead of its share, expected fewer than 6");
     }
 }
 
-/// Requests that never end, with keys that all want the same few hosts.
+/// The requests never end, and use only three keys, so they all prefer the same few hosts.
 #[test]
 fn a_ring_keeps_every_host_within_its_bound() {
     let policy = Policy::Hash { points: 32, bound: 125 };
@@ -250,8 +254,8 @@ fn a_ring_keeps_every_host_within_its_bound() {
         let cost = |host: &Candidate| loads[host.id.0 as usize];
         let index = decide(&shown, &draw, cost).expect("there are hosts").index;
         loads[index] += 1;
-        let most = ((all + 1) as f64 * 1.25 * [0.25, 0.5, 0.25][index]).ceil();
-        assert!(loads[index] as f64 <= most, "host {index} has {} of {}, not {most}", loads[index], all + 1);
+        let max = ((all + 1) as f64 * 1.25 * [0.25, 0.5, 0.25][index]).ceil();
+        assert!(loads[index] as f64 <= max, "host {index} has {} of {}, limit {max}", loads[index], all + 1);
     }
 }
 
@@ -270,20 +274,21 @@ fn only_the_keys_of_a_removed_host_move() {
 }
 
 #[test]
-fn a_slow_answer_counts_at_once_and_fades() {
-    let decay = Decay::new(10).expect("more than 0");
+fn a_latency_spike_counts_at_once_and_decays() {
+    let decay = Decay::new(10).expect("the decay time is positive");
     let fast = Latency::default().after(1_000, 0, decay);
     let slow = fast.after(50_000, 1, decay);
     assert_eq!(slow.at(1, decay), 50_000, "a peak counts at once");
     let recovering = slow.after(1_000, 2, decay);
     assert!((40_000..50_000).contains(&recovering.us), "{recovering:?}");
-    assert!(slow.at(11, decay).abs_diff(25_000) <= 1, "half is left after the decay");
+    assert!(slow.at(11, decay).abs_diff(25_000) <= 1, "half of the peak should be left after the decay time");
     assert_eq!(Latency::from_word(slow.to_word()), slow);
 }
 
-/// 100,000 requests that never end: ln n / ln ln n is 4.7, and ln ln n / ln 2 is 3.5. Both hold up to a constant.
+/// With n = 100,000 requests that never end, ln n / ln ln n is 4.7, and ln ln n / ln 2 is 3.5. Both hold up
+/// to a constant.
 #[test]
-fn a_second_choice_makes_the_busiest_host_much_less_busy() {
+fn a_second_choice_greatly_lowers_the_maximum_load() {
     let busiest = |policy| {
         let mut members = Members::new(Config { policy, ..Config::default() });
         members.apply(&Change::Hosts(equal(100_000)));

@@ -1,4 +1,4 @@
-//! Random runs of health checks and of requests, in scopes that no search finishes.
+//! Random runs of health checks and of requests, in scopes that are too large for an exhaustive search.
 
 use quorate::{
     registry::{Check, Context, Judgement},
@@ -7,12 +7,12 @@ use quorate::{
 use quorate_checks::balance::{health, requests};
 
 #[test]
-fn random_runs_over_many_registrations_find_nothing_and_put_every_claim_to_the_test() {
+fn random_runs_of_health_checks_trigger_every_claim_and_violate_none() {
     holds(&health::random(Plan { seeds: 0..300, ..health::RANDOM }));
 }
 
 #[test]
-fn random_runs_of_many_requests_find_nothing_and_put_every_claim_to_the_test() {
+fn random_runs_of_requests_trigger_every_claim_and_violate_none() {
     holds(&requests::random(Plan { seeds: 0..300, ..requests::RANDOM }));
 }
 

@@ -1,8 +1,8 @@
 //! The shared parts of a balancer, in every interleaving of its threads.
 //!
-//! loom runs each scenario once for every order in which its threads can meet, and for every value that a load may
-//! return. Each test asserts that at least so many interleavings were looked at. The known-wrong disciplines must be
-//! noticed by the scenarios that the right one passes.
+//! loom runs each scenario once for every order in which its threads can interact, and for every value that a
+//! load may return. Each test asserts a minimum number of interleavings. The deliberately wrong `Discipline`
+//! implementations must fail the scenarios that the correct one passes.
 
 use loom::{model::Builder, thread};
 use quorate_core_loom::balance::choose::{Discipline, Sound, open_under};
@@ -13,7 +13,7 @@ use std::sync::{
     atomic::{AtomicUsize, Ordering},
 };
 
-/// Looks at every interleaving, and says how many there were.
+/// Runs `scenario` in every interleaving. Returns the number of interleavings.
 fn interleavings(scenario: impl Fn() + Send + Sync + 'static) -> usize {
     let count = Arc::new(AtomicUsize::new(0));
     let counted = Arc::clone(&count);
@@ -24,12 +24,12 @@ fn interleavings(scenario: impl Fn() + Send + Sync + 'static) -> usize {
     count.load(Ordering::Relaxed)
 }
 
-/// The message of loom about a scenario that goes wrong.
-fn complaint(scenario: impl Fn() + Send + Sync + 'static) -> String {
+/// The message with which loom fails a scenario.
+fn failure_message(scenario: impl Fn() + Send + Sync + 'static) -> String {
     let failed = catch_unwind(AssertUnwindSafe(|| interleavings(scenario)));
-    let panic = failed.expect_err("some interleaving goes wrong");
+    let panic = failed.expect_err("some interleaving fails");
     let text = panic.downcast_ref::<String>().cloned();
-    text.or_else(|| panic.downcast_ref::<&str>().map(ToString::to_string)).expect("a panic says why")
+    text.or_else(|| panic.downcast_ref::<&str>().map(ToString::to_string)).expect("the panic has a message")
 }
 
 fn config() -> Config {
@@ -42,7 +42,7 @@ fn drain(host: u64, is_draining: bool) -> Change {
 
 /// A thread publishes that host 2 replaces host 1, while another picks twice.
 fn publish_and_pick<D: Discipline>() {
-    let (mut publisher, mut picker) = open_under::<D>(config()).expect("it makes sense");
+    let (mut publisher, mut picker) = open_under::<D>(config()).expect("the configuration is valid");
     publisher.publish(&[Change::Hosts(vec![Host::new(1, 1), Host::new(2, 1)]), drain(2, true)]);
     let publishing = thread::spawn(move || {
         publisher.publish(&[drain(1, true), drain(2, false)]);
@@ -50,81 +50,83 @@ fn publish_and_pick<D: Discipline>() {
     });
     let mut newest = HostId(1);
     for _ in 0..2 {
-        let pick = picker.pick(0).expect("one of them takes requests");
+        let pick = picker.pick(0).expect("one of the two hosts takes requests");
         assert!(newest <= pick.host(), "an older snapshot is used again");
         newest = pick.host();
         pick.end(Outcome::Answered);
     }
-    let publisher = publishing.join().expect("it publishes");
+    let publisher = publishing.join().expect("the publisher thread ends");
     assert_eq!(picker.peek(0), Ok(HostId(2)), "a replaced snapshot is used");
     for host in [1, 2] {
-        let load = publisher.load(HostId(host)).expect("it is configured");
+        let load = publisher.load(HostId(host)).expect("the host is a member");
         assert_eq!(load.in_flight(), 0, "a request stays counted");
     }
 }
 
-/// A host has as many free places as requests have ended.
-const FREE: &str = "the free places are not those of the ended requests";
+/// The failure message for a host whose free permits do not match its limit and its requests in flight.
+const WRONG_PERMITS: &str = "the host has the wrong number of free permits";
 
-/// Two threads send a request to one host, which may have two. One is answered, the other is dropped with its client.
+/// Two threads each send a request to one host with a limit of two. One request is answered, and the other is
+/// dropped.
 fn answer_and_drop<D: Discipline>() {
     let (mut publisher, mut picker) =
-        open_under::<D>(Config { limit: 2, ..config() }).expect("it makes sense");
+        open_under::<D>(Config { limit: 2, ..config() }).expect("the configuration is valid");
     publisher.publish(&[Change::Hosts(vec![Host::new(1, 1)])]);
     let dropping = {
         let mut picker = picker.clone();
-        thread::spawn(move || drop(picker.pick(0).expect(FREE)))
+        thread::spawn(move || drop(picker.pick(0).expect(WRONG_PERMITS)))
     };
-    picker.pick(0).expect(FREE).end(Outcome::Answered);
-    dropping.join().expect("it drops the request");
-    let load = publisher.load(HostId(1)).expect("it is configured");
-    assert_eq!(load.in_flight(), 0, "the count is not what is in flight");
+    picker.pick(0).expect(WRONG_PERMITS).end(Outcome::Answered);
+    dropping.join().expect("the dropping thread ends");
+    let load = publisher.load(HostId(1)).expect("the host is a member");
+    assert_eq!(load.in_flight(), 0, "the in-flight count is wrong");
     assert!(load.failures() <= 1, "an answer counts as a failure");
     let picks: Vec<_> = (0..3).map(|_| picker.pick(0)).collect();
-    assert_eq!(picks.iter().flatten().count(), 2, "{FREE}");
+    assert_eq!(picks.iter().flatten().count(), 2, "{WRONG_PERMITS}");
 }
 
-/// Two threads try a request again, and one retry is left.
+/// Two threads each retry a request, and the budget has one retry left.
 fn retry_at_once<D: Discipline>() {
     let config = Config { retries: Retries { burst: 1, percent: 0 }, ..config() };
-    let (mut publisher, mut picker) = open_under::<D>(config).expect("it makes sense");
+    let (mut publisher, mut picker) = open_under::<D>(config).expect("the configuration is valid");
     publisher.publish(&[Change::Hosts(vec![Host::new(1, 1), Host::new(2, 1)])]);
     let other = {
         let mut picker = picker.clone();
         thread::spawn(move || picker.retry(0, &[HostId(1)]).is_ok())
     };
-    let taken = u8::from(picker.retry(0, &[HostId(1)]).is_ok()) + u8::from(other.join().expect("it asks"));
-    assert_eq!(taken, 1, "the budget is not what is used");
+    let taken =
+        u8::from(picker.retry(0, &[HostId(1)]).is_ok()) + u8::from(other.join().expect("the thread ends"));
+    assert_eq!(taken, 1, "expected exactly one retry to be granted");
 }
 
-/// Two threads send a request to the only host, which may have one.
+/// Two threads each send a request to the only host, which has a limit of one.
 fn fill_at_once<D: Discipline>() {
     let (mut publisher, mut picker) =
-        open_under::<D>(Config { limit: 1, ..config() }).expect("it makes sense");
+        open_under::<D>(Config { limit: 1, ..config() }).expect("the configuration is valid");
     publisher.publish(&[Change::Hosts(vec![Host::new(1, 1)])]);
     let other = {
         let mut picker = picker.clone();
         thread::spawn(move || picker.pick(0))
     };
-    let picks = [picker.pick(0), other.join().expect("it asks")];
+    let picks = [picker.pick(0), other.join().expect("the thread ends")];
     assert_eq!(
         picks.iter().filter(|pick| pick.is_ok()).count(),
         1,
-        "a host has more requests than it may have"
+        "expected exactly one request within the host's limit"
     );
 }
 
-/// A thread changes to a ring with a limit of one request, while another sends one.
+/// One thread reloads to a hash ring with a limit of one request, while another sends a request.
 fn reload_and_pick() {
-    let (mut publisher, mut picker) = open_under::<Sound>(config()).expect("it makes sense");
+    let (mut publisher, mut picker) = open_under::<Sound>(config()).expect("the configuration is valid");
     publisher.publish(&[Change::Hosts(vec![Host::new(1, 1)])]);
     let ring = Config { policy: Policy::Hash { points: 1, bound: 100 }, limit: 1, ..config() };
     let reloading = thread::spawn(move || publisher.reload(ring));
-    let pick = picker.pick(0).expect(FREE);
-    reloading.join().expect("it reloads").expect("it makes sense");
+    let pick = picker.pick(0).expect(WRONG_PERMITS);
+    reloading.join().expect("the thread ends").expect("the configuration is valid");
     assert!(picker.pick(0).is_err(), "the new limit does not count the request");
     pick.end(Outcome::Answered);
-    assert!(picker.pick(0).is_ok(), "{FREE}");
+    assert!(picker.pick(0).is_ok(), "{WRONG_PERMITS}");
 }
 
 #[test]
@@ -133,23 +135,29 @@ fn a_request_that_begins_during_a_reload_counts_for_the_new_limit() {
     assert!(count >= 4, "exhaustive at 2 threads, 1 pick, 1 reload: {count} interleavings");
 }
 
-/// A thread changes to a ring or away from it, while a request begins and ends. Four picks of one key then show whether the total is 0.
+/// One thread reloads to or from a hash ring, while a request begins and ends. Four picks of one key then
+/// show whether the ring's total of requests in flight is back at 0.
 fn reload_and_count(was_ring: bool) {
     let ring = Config { policy: Policy::Hash { points: 1, bound: 125 }, ..config() };
     let (old, new) = if was_ring { (ring, config()) } else { (config(), ring) };
-    let (mut publisher, mut picker) = open_under::<Sound>(old).expect("it makes sense");
+    let (mut publisher, mut picker) = open_under::<Sound>(old).expect("the configuration is valid");
     publisher.publish(&[Change::Hosts(vec![Host::new(1, 1), Host::new(2, 1)])]);
     let reloading = thread::spawn(move || publisher.reload(new).map(|()| publisher));
-    picker.pick(0).expect(FREE).end(Outcome::Answered);
-    reloading.join().expect("it reloads").and_then(|mut it| it.reload(ring)).expect("it makes sense");
-    let picks = [(); 4].map(|()| picker.pick(0).expect(FREE));
-    // With a lower total the second pick is passed on, and with a higher one the third is not.
+    picker.pick(0).expect(WRONG_PERMITS).end(Outcome::Answered);
+    reloading
+        .join()
+        .expect("the thread ends")
+        .and_then(|mut it| it.reload(ring))
+        .expect("the configuration is valid");
+    let picks = [(); 4].map(|()| picker.pick(0).expect(WRONG_PERMITS));
+    // With too low a total, the second pick would overflow to the other host. With too high a total, the
+    // third would not.
     let stays = picks.each_ref().map(|pick| pick.host() == picks[0].host());
-    assert_eq!(stays, [true, true, false, true], "the total is wrong");
+    assert_eq!(stays, [true, true, false, true], "the ring's total of requests in flight is wrong");
 }
 
 #[test]
-fn the_total_of_a_ring_is_exact_after_a_reload() {
+fn a_rings_in_flight_total_is_exact_after_a_reload() {
     for was_ring in [false, true] {
         let count = interleavings(move || reload_and_count(was_ring));
         assert!(count >= 4, "exhaustive at 2 threads, 1 request, 1 reload: {count} interleavings");
@@ -157,19 +165,19 @@ fn the_total_of_a_ring_is_exact_after_a_reload() {
 }
 
 #[test]
-fn the_last_place_at_a_host_is_given_to_one_thread() {
+fn only_one_thread_gets_a_hosts_last_permit() {
     let count = interleavings(fill_at_once::<Sound>);
     assert!(count >= 2, "exhaustive at 2 threads, 2 picks: {count} interleavings");
-    let complaint = complaint(fill_at_once::<ReadThenWritten>);
-    assert!(complaint.contains("more requests than it may have"), "{complaint}");
+    let message = failure_message(fill_at_once::<ReadThenWritten>);
+    assert!(message.contains("exactly one request"), "{message}");
 }
 
 #[test]
-fn a_retry_is_given_to_one_thread() {
+fn only_one_thread_gets_the_last_retry() {
     let count = interleavings(retry_at_once::<Sound>);
     assert!(count >= 2, "exhaustive at 2 threads, 2 retries: {count} interleavings");
-    let complaint = complaint(retry_at_once::<ReadThenWritten>);
-    assert!(complaint.contains("the budget is not what is used"), "{complaint}");
+    let message = failure_message(retry_at_once::<ReadThenWritten>);
+    assert!(message.contains("exactly one retry"), "{message}");
 }
 
 #[test]
@@ -194,7 +202,7 @@ impl Discipline for AnnouncedFirst {
     const ENDS_WHEN_DROPPED: bool = Sound::ENDS_WHEN_DROPPED;
 }
 
-/// Planted: a counter is read, and then written.
+/// Planted: a counter is updated by a load and a store, not atomically.
 struct ReadThenWritten;
 
 impl Discipline for ReadThenWritten {
@@ -204,7 +212,7 @@ impl Discipline for ReadThenWritten {
     const ENDS_WHEN_DROPPED: bool = Sound::ENDS_WHEN_DROPPED;
 }
 
-/// Planted C05: the end of a request is counted twice, and gives two places back.
+/// Planted C05: the end of a request is counted twice, and returns two permits.
 struct EndedTwice;
 
 impl Discipline for EndedTwice {
@@ -226,24 +234,24 @@ impl Discipline for Leaking {
 
 #[test]
 fn planted_c01_a_version_announced_before_its_snapshot_is_caught() {
-    let said = complaint(publish_and_pick::<AnnouncedFirst>);
-    assert!(said.contains("a replaced snapshot is used"), "{said}");
+    let message = failure_message(publish_and_pick::<AnnouncedFirst>);
+    assert!(message.contains("a replaced snapshot is used"), "{message}");
 }
 
 #[test]
 fn planted_a_counter_that_loses_a_request_is_caught() {
-    let said = complaint(answer_and_drop::<ReadThenWritten>);
-    assert!(said.contains("the count is not what is in flight"), "{said}");
+    let message = failure_message(answer_and_drop::<ReadThenWritten>);
+    assert!(message.contains("the in-flight count is wrong"), "{message}");
 }
 
 #[test]
 fn planted_c05_a_request_that_ends_twice_is_caught() {
-    let said = complaint(answer_and_drop::<EndedTwice>);
-    assert!(said.contains("the free places are not those of the ended requests"), "{said}");
+    let message = failure_message(answer_and_drop::<EndedTwice>);
+    assert!(message.contains(WRONG_PERMITS), "{message}");
 }
 
 #[test]
 fn planted_b11_a_dropped_request_that_stays_counted_is_caught() {
-    let said = complaint(answer_and_drop::<Leaking>);
-    assert!(said.contains("the count is not what is in flight"), "{said}");
+    let message = failure_message(answer_and_drop::<Leaking>);
+    assert!(message.contains("the in-flight count is wrong"), "{message}");
 }

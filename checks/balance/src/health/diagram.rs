@@ -1,4 +1,5 @@
-//! A run on the board: the status of the instance, as its check sees it, and the names of messages and requests.
+//! The explorer's view of a run: the instance's status as its check sees it, and labels for messages and
+//! requests.
 
 use super::{
     history::History,
@@ -20,33 +21,33 @@ pub fn marks(
     let health = after.node(CHECK).driver().and_then(|driver| driver.machine().health());
     let what = health.and_then(|health| {
         let held = if health.is_held() { "held " } else { "" };
-        Some(format!("{held}{}", word(health.status()?)))
+        Some(format!("{held}{}", label(health.status()?)))
     });
     vec![Mark::Becomes { actor: "check0".to_owned(), what }]
 }
 
-/// The name of a message.
+/// The label of a message.
 pub fn called(message: &ProbeMessage) -> String {
     match message {
         ProbeMessage::Probe(probe) => format!("probe {}", probe.0),
-        ProbeMessage::Answer(probe, status) => format!("answer {}: {}", probe.0, word(*status)),
+        ProbeMessage::Answer(probe, status) => format!("answer {}: {}", probe.0, label(*status)),
     }
 }
 
-/// The name of a request, after "is asked to".
-pub fn asked(order: &HealthRequest) -> String {
-    match order {
+/// The label of a request, worded to follow "is asked to".
+pub fn asked(request: &HealthRequest) -> String {
+    match request {
         HealthRequest::Registered { incarnation, status, .. } => {
-            format!("check registration {}, {}", incarnation.0, word(*status))
+            format!("check registration {}, {}", incarnation.0, label(*status))
         }
         HealthRequest::Removed(incarnation) => format!("forget registration {}", incarnation.0),
         HealthRequest::Report(incarnation, status) => {
-            format!("take a report of registration {}: {}", incarnation.0, word(*status))
+            format!("take a report of registration {}: {}", incarnation.0, label(*status))
         }
     }
 }
 
-fn word(status: Status) -> &'static str {
+fn label(status: Status) -> &'static str {
     match status {
         Status::Passing => "passing",
         Status::Warning => "in warning",

@@ -1,4 +1,4 @@
-//! The history of a run: the registry, what the check was told and what it has announced.
+//! The history of a run: the registry's view, the check's inputs, and the check's announcements.
 
 use super::machine::Party;
 use quorate::world::{Ghost, Observation};
@@ -6,41 +6,42 @@ use quorate_core::balance::health::{HealthRequest, Incarnation, Notice, Probe, P
 use quorate_machine::NodeId;
 use serde::Serialize;
 
-/// The history.
+/// The history of one health check and its instance.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct History {
-    /// The latest registration, with its status; `None`: it has ended. The registry remembers this over a restart of the check.
+    /// The latest registration, with its status, which is `None` after a removal. It survives a restart of
+    /// the check.
     pub registry: (Incarnation, Option<Status>),
-    /// The latest registration that the check was told of since it started.
+    /// The latest registration that the check has received since it started.
     pub told: Incarnation,
-    /// The status by the check's announcements.
+    /// The instance's status according to the check's announcements.
     pub status: Option<Status>,
-    /// The number of probes, and the last one.
+    /// The number of probes sent, and the last probe.
     pub probes: (u8, Probe),
-    /// The check waits for a result of the last probe.
+    /// Whether the check waits for the result of the last probe.
     pub is_awaited: bool,
     /// The instance's answer to the last probe.
     pub answer: Option<Status>,
-    /// Every result that counted since the registration, and the status after it.
+    /// Every result that counted since the registration, each with the status after it.
     pub results: Vec<(Status, Status)>,
-    /// How often the instance became critical since the last calm.
+    /// How often the instance has become critical since flap damping was last reset.
     pub falls: u8,
-    /// While it is critical: the number of results when that began.
+    /// While the instance is critical, the number of results at the time when it became critical.
     pub critical_since: Option<u8>,
-    /// Its removal was asked for.
+    /// Whether the check has requested the instance's removal.
     pub is_reaped: bool,
 }
 
 impl History {
-    /// The check begins anew, with this registration.
+    /// Resets the check's part of the history, for the registration `told`.
     fn begin(&mut self, told: Incarnation, status: Option<Status>) {
         let (registry, probes, answer) = (self.registry, self.probes, self.answer);
         let critical_since = (status == Some(Status::Critical)).then_some(0);
         *self = History { registry, told, status, probes, answer, critical_since, ..History::default() };
     }
 
-    fn hear(&mut self, order: &HealthRequest) {
-        match *order {
+    fn record_request(&mut self, request: &HealthRequest) {
+        match *request {
             HealthRequest::Registered { incarnation, status, .. } => {
                 if incarnation > self.registry.0 {
                     self.registry = (incarnation, Some(status));
@@ -61,7 +62,7 @@ impl History {
         }
     }
 
-    fn learn(&mut self, notice: &Notice) {
+    fn record_notice(&mut self, notice: &Notice) {
         match *notice {
             Notice::Counted(result) => {
                 self.is_awaited = false;
@@ -75,7 +76,7 @@ impl History {
                 if self.registry.0 == incarnation {
                     self.registry.1 = Some(status);
                 }
-                // Said again, because the registry had another one.
+                // The check repeats its status when the registry has a different one. That is not a change.
                 if self.status.replace(status) == Some(status) {
                     return;
                 }
@@ -95,8 +96,8 @@ impl History {
 impl Ghost<Party> for History {
     fn observe(&mut self, _: NodeId, seen: &Observation<Party>) {
         match seen {
-            Observation::Requested { request, .. } => self.hear(request),
-            Observation::Published(notice) => self.learn(notice),
+            Observation::Requested { request, .. } => self.record_request(request),
+            Observation::Published(notice) => self.record_notice(notice),
             Observation::Sent { message: ProbeMessage::Probe(probe), .. } => {
                 self.probes = (self.probes.0 + 1, *probe);
                 (self.is_awaited, self.answer) = (true, None);

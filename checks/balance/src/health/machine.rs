@@ -1,4 +1,4 @@
-//! The check and its instance, as the two parties of a world.
+//! The health check and its instance, as the two nodes of a world.
 
 use super::planted::{Planted, Setup};
 use quorate::{world::Role, wrapper::Wrapper};
@@ -14,16 +14,16 @@ pub type Core = Wrapper<Health, Planted>;
 /// The node of the check.
 pub const CHECK: NodeId = NodeId(0);
 
-/// The timers of both.
+/// The timers of the check and of the instance.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Timer {
-    /// One of the check's own.
+    /// A timer of the check.
     Check(health::Timer),
-    /// The instance answers, and this is how it is.
+    /// The instance answers the last probe with this status.
     Answer(Status),
 }
 
-/// One of the two.
+/// A node of the world: the check or its instance.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub enum Party {
     /// The check.
@@ -32,16 +32,16 @@ pub enum Party {
     Instance(Instance),
 }
 
-/// An instance that answers each probe once, in any state of health, at any time or never.
+/// An instance that answers each probe at most once, with any status, at any time.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct Instance {
-    /// The last probe that has reached it.
+    /// The last probe that the instance has received.
     last: Probe,
-    /// It has not answered that one yet.
+    /// Whether that probe is still unanswered.
     owes: bool,
 }
 
-/// The check alone is asked, and loses its memory.
+/// The role of node `id`. Only the check gets requests, and only the check can crash.
 pub fn role(_: &Setup, id: NodeId) -> Role {
     match id {
         CHECK => Role { name: "check", ..Role::REPLICA },
@@ -130,7 +130,7 @@ fn inward(input: Input<Party>) -> Option<Input<Core>> {
 fn outward(effect: Effect<Core>, effects: &mut Effects<Party>) {
     match effect {
         Effect::Send { to, message } => {
-            assert_eq!(to, INSTANCE, "the check speaks to its instance alone");
+            assert_eq!(to, INSTANCE, "the check must send only to its instance");
             effects.send(to, message);
         }
         Effect::Reply { id, response } => effects.reply(id, response),

@@ -1,14 +1,14 @@
-//! The health check of one instance, in a world where answers are late, double or lost.
+//! The health check of one instance, in a world where answers are late, duplicated or lost.
 //!
 //! | file | what it holds |
 //! |---|---|
 //! | `machine.rs` | the check and its instance |
 //! | `history.rs` | the history of a run, and what the registry has |
-//! | `property.rs` | the claims on timers, beside those of the specification |
-//! | `registered.rs` | the check and the registry together: an instance is admitted again, or removed |
+//! | `property.rs` | the claims on timers, in addition to those of the specification |
+//! | `registered.rs` | the check and the registry together: an instance is readmitted or removed |
 //! | `scopes.rs` | the bounds |
 //! | `planted.rs` | known defects |
-//! | `picture.rs` | the status of the instance, for the board |
+//! | `diagram.rs` | the status of the instance, for the explorer |
 
 pub mod diagram;
 pub mod history;
@@ -43,12 +43,13 @@ pub fn register(registry: &mut Registry) {
             .kind("refinement")
             .in_tier(Tier::Full),
     );
-    let reports = search(scopes::reports(), "an instance that reports by itself").kind("refinement");
-    registry.add(reports.waive("deliver", "an instance that reports is not probed"));
+    let reports =
+        search(scopes::reports(), "a TTL check: the instance reports its own health").kind("refinement");
+    registry.add(reports.waive("deliver", "an instance with a TTL check is not probed"));
     registry.add(random(RANDOM).in_tier(Tier::Full));
     for (source, name, says) in [
-        (Source::Probes, "probes", "a check and the registry, until the instance stays well or stays down"),
-        (Source::Reports, "reports", "as probes, for an instance that reports by itself"),
+        (Source::Probes, "probes", "a probing check and the registry, until the instance stays up or down"),
+        (Source::Reports, "reports", "a TTL check and the registry, until the instance stays up or down"),
     ] {
         let search = Search::new(PROTOCOL, "registered", Registered(source), Form::serde());
         registry.add(search.scope(name, says).bound("scope", Registered(source).bounds()));
@@ -85,7 +86,7 @@ pub fn random(plan: Plan) -> Check {
     sampling.scope("wild", says).into()
 }
 
-/// The claims on timers alone, which need no specification.
+/// A search of the claims on timers only, which need no specification.
 #[inline]
 fn timers(scope: Scope<Party, History>, says: &str) -> Search<WorldModel<Party, History>> {
     let (name, bounds) = (scope.name, scope.to_string());
@@ -101,7 +102,7 @@ fn search(scope: Scope<Party, History>, says: &str) -> Search<Refining> {
     Search::new(PROTOCOL, "health-check", refining(scope), form).scope(name, says).bound("scope", bounds)
 }
 
-/// The intervals of a run, for the board.
+/// The intervals of a run, for the explorer.
 fn marks(
     model: &Refining,
     before: &World<Party, History>,

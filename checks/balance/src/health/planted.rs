@@ -8,28 +8,29 @@ use serde::Serialize;
 /// A known defect.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
 pub enum Defect {
-    /// B17: the first result decides.
+    /// B17: the first result changes the status, whatever the thresholds.
     Hasty,
-    /// B19: a critical instance is probed no more.
+    /// B19: a critical instance is no longer probed.
     Forsaken,
-    /// B23: a late answer counts as that to the present probe.
+    /// B23: a late answer counts as the answer to the current probe.
     Confused,
-    /// The time until removal goes on although the instance is well again.
+    /// The removal timer keeps running although the instance has recovered.
     Unforgotten,
 }
 
-/// Every planted defect: its name, what is wrong, and the claim that falls, in so many steps.
+/// Every planted defect, with its name, its description, the claim that it violates, and the length of the
+/// shortest counterexample.
 pub const ALL: [(Defect, &str, &str, (&str, u32)); 4] = [
     (Defect::Hasty, "b17", "the first result decides, whatever the thresholds", ("refines", 3)),
-    (Defect::Forsaken, "b19", "an instance that is critical is probed no more", ("goes-on", 1)),
-    (Defect::Confused, "b23", "a late answer counts as that to the present probe", ("refines", 7)),
-    (Defect::Unforgotten, "reap-goes-on", "an instance that is well again is removed", ("removal", 2)),
+    (Defect::Forsaken, "b19", "a critical instance is no longer probed", ("goes-on", 1)),
+    (Defect::Confused, "b23", "a late answer counts for the current probe", ("refines", 7)),
+    (Defect::Unforgotten, "reap-goes-on", "an instance that has recovered is removed", ("removal", 2)),
 ];
 
 /// The settings of a check with its layer.
 #[derive(Clone, Copy, Debug)]
 pub struct Setup {
-    /// The check's own.
+    /// The settings of the check.
     pub health: Config,
     /// The planted defect, if any.
     pub defect: Option<Defect>,

@@ -1,4 +1,4 @@
-//! The claims on timers, beside those of the specification, which has none.
+//! The claims on timers. The specification has no timers, so it cannot make them.
 
 use super::{
     history::History,
@@ -15,26 +15,24 @@ pub(super) fn claims(claims: &mut Claims<Model>) {
     claims
         .always(
             "goes-on",
-            "a host that is registered is probed again: a probe is under way, or the next one is due",
+            "a registered instance keeps being probed: a probe is in flight, or the next one is scheduled",
             goes_on,
         )
         .when(is_registered)
-        .always(
-            "removal",
-            "the time until removal runs while a host is critical, and at no other time",
-            removal_is_timed,
-        )
+        .always("removal", "the removal timer runs exactly while the instance is critical", removal_is_timed)
         .when(is_registered);
 }
 
-/// haproxy#1234, consul-esm#101: a check that has stopped.
+/// A probing check never stops: exactly one of its timers `Next` and `Deadline` is armed. Compare
+/// haproxy#1234 and consul-esm#101.
 pub fn goes_on(model: &Model, world: &World<Party, History>) -> bool {
     model.scope().config.health.source == Source::Reports
         || !is_registered(model, world)
         || is_armed(world, health::Timer::Next) != is_armed(world, health::Timer::Deadline)
 }
 
-/// RB-S15 for the real timer: it begins when the host becomes critical, so it is over only after the whole time.
+/// RB-S15 for the real timer: it starts when the instance becomes critical, so it fires only after the full
+/// period.
 pub fn removal_is_timed(model: &Model, world: &World<Party, History>) -> bool {
     let is_critical = status(world) == Some(Status::Critical);
     let wanted = model.scope().config.health.reap_ms > 0 && is_critical;

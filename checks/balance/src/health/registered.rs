@@ -1,11 +1,12 @@
 //! The production check, its reporter and the production registry together.
 //!
-//! A run has two parts. In the first, anything may happen a bounded number of times: results of both kinds, timers, restarts, lost
-//! commands, a new registration. Commands arrive in any order. In the second part the instance stays well or stays down, and time
-//! passes in rounds. A round has one result, and each timer that runs through the whole round fires in it. Commands arrive before the
-//! next round. These rounds are the fairness under which RB-L1 and RB-L4 are decided at the ends.
+//! A run has two phases. In the first, anything may happen a bounded number of times: passing and failing
+//! results, timers, restarts, lost commands and a new registration. Commands arrive in any order. In the
+//! second phase the instance stays up or stays down, and time passes in rounds. A round has one result, and
+//! each timer that runs through the whole round fires in it. Commands arrive before the next round. These
+//! rounds are the fairness assumption under which RB-L1 and RB-L4 are evaluated at the end of a run.
 //!
-//! A probe and its answer are one step here. The world of `machine.rs` has the answers that come late.
+//! A probe and its answer are one step here. The world of `machine.rs` covers late answers.
 
 use super::scopes::config;
 use quorate_core::balance::{
@@ -19,77 +20,79 @@ use quorate_spec::{Claims, Kind, Spec};
 use serde::{Serialize, Serializer};
 use stateright::Model;
 
-/// The rounds of the second part: two results reach a threshold, and one more round follows the calm or ends in the removal.
+/// The rounds of the second phase: two to reach a threshold, and one more for flap damping to end or for the
+/// removal.
 const ROUNDS: u8 = 3;
 
-/// One instance with a check of this kind.
+/// One instance with a check of this kind, and the registry.
 #[derive(Clone, Debug)]
 pub struct Registered(pub Source);
 
 impl Registered {
-    /// The events of the first part, not counting the arrival of commands and orders. Reports have no thresholds, and need fewer.
+    /// The number of events in the first phase, not counting the delivery of commands and updates. TTL checks
+    /// have no thresholds, and need fewer.
     fn events(&self) -> u8 {
         if self.0 == Source::Probes { 5 } else { 4 }
     }
 }
 
-/// The state of all three.
+/// The state of the check, its reporter and the registry.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct State {
     #[serde(serialize_with = "with_timers")]
     check: Driver<Health>,
     reporter: Reporter,
     registry: Registry,
-    /// The next place in the log.
+    /// The index of the next log entry.
     index: u64,
-    /// The commands under way, in their own order.
+    /// The commands in flight, sorted.
     sent: Vec<Sent>,
-    /// The registration that the check was told of last.
+    /// The last registration that the check has received.
     told: Incarnation,
-    /// The check is owed an order, by the rule of [`Reporter::order`].
+    /// Whether the check is due an update from the registry, by the rule of [`Reporter::order`].
     is_owed: bool,
-    /// The instance has reported since the deadline was set.
+    /// Whether the instance has reported since the deadline was set.
     is_renewed: bool,
-    /// The health of the instance in the second part; `None` in the first.
+    /// The health of the instance in the second phase; `None` in the first.
     stays: Option<Status>,
-    /// The removal of the present registration was asked for in the first part.
+    /// Whether the removal of the current registration was requested in the first phase.
     is_given_up: bool,
-    /// The events left in the first part, or the rounds in the second.
+    /// The number of events left in the first phase, or of rounds left in the second.
     left: u8,
     /// The events left in this round.
     due: Set<Event>,
 }
 
-/// A command under way.
+/// A command in flight.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize)]
 struct Sent {
     command: Command,
     /// The registration that was being checked.
     about: Incarnation,
-    /// Its sender has not restarted, and so learns of its end.
+    /// Whether its sender has not restarted since, and so will learn its outcome.
     is_awaited: bool,
 }
 
-/// One step.
+/// One step of the check, the registry or their environment.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize)]
 pub enum Event {
     /// The instance answers a probe, or reports.
     Pass,
     /// The instance is silent until the deadline.
     Fail,
-    /// The time of calm, or the time until removal, is over.
+    /// The flap-damping timer or the removal timer fires.
     Fire(Timer),
     /// The server of the check restarts.
     Restart,
     /// The owner removes the instance and registers it again.
     Replace,
-    /// The command at this place among those under way is lost.
+    /// Drops the in-flight command at this index.
     Lose(usize),
-    /// It enters the log.
+    /// Applies the in-flight command at this index to the registry.
     Apply(usize),
-    /// The check is told what the registry has.
+    /// The check receives the registry's current record.
     Tell,
-    /// From now on the instance has this health.
+    /// Starts the second phase, in which the instance keeps this health.
     Settle(Status),
     /// The next round begins.
     Round,
@@ -141,7 +144,7 @@ impl State {
         &mut self,
         input: impl FnOnce(&mut Driver<Health>, &mut Vec<Output<Health>>),
     ) -> Option<ProbeMessage> {
-        let (mut outputs, mut word) = (Vec::new(), None);
+        let (mut outputs, mut sent_message) = (Vec::new(), None);
         input(&mut self.check, &mut outputs);
         for output in outputs {
             match output {
@@ -149,7 +152,7 @@ impl State {
                     self.due.remove(&Event::Fire(timer));
                     self.is_renewed &= timer != Timer::Deadline;
                 }
-                Output::Send { message, .. } => word = Some(message),
+                Output::Send { message, .. } => sent_message = Some(message),
                 Output::Publish(notice) => {
                     let sent = |command| Sent { command, about: self.told, is_awaited: true };
                     self.sent.extend(self.reporter.command(&notice).map(sent));
@@ -157,7 +160,7 @@ impl State {
                 _ => {}
             }
         }
-        word
+        sent_message
     }
 
     fn fire(&mut self, timer: Timer) -> Option<ProbeMessage> {
@@ -190,16 +193,17 @@ impl State {
     }
 
     fn begin_round(&mut self) {
-        let is_well = self.stays == Some(Status::Passing);
-        self.due = self.timers().chain([if is_well { Event::Pass } else { Event::Fail }]).collect();
+        let is_up = self.stays == Some(Status::Passing);
+        self.due = self.timers().chain([if is_up { Event::Pass } else { Event::Fail }]).collect();
         self.left -= 1;
-        // RB-L1 assumes that the time until removal leaves room for the good results that the threshold demands.
-        if is_well && self.left > 0 {
+        // RB-L1 assumes that the removal period is long enough for the passing results that the threshold
+        // requires.
+        if is_up && self.left > 0 {
             self.due.remove(&Event::Fire(Timer::Reap));
         }
     }
 
-    /// The timers that run and belong to no result.
+    /// The firings of the armed timers, other than those for probes and deadlines.
     fn timers(&self) -> impl Iterator<Item = Event> {
         [Timer::Calm, Timer::Reap]
             .into_iter()
@@ -311,13 +315,13 @@ impl Spec for Registered {
         claims
             .at_end(
                 "RB-L1",
-                "admitted again: in the end the registry has an instance that stays well as passing",
+                "readmission: an instance that stays healthy is eventually passing in the registry",
                 is_admitted,
             )
             .when(|_, state| state.stays == Some(Status::Passing) && !state.is_given_up)
             .at_end(
                 "RB-L4",
-                "reaped: in the end the registry has removed an instance that stays down",
+                "reaping: the registry eventually removes an instance that stays down",
                 is_reaped,
             )
             .when(|_, state| state.stays == Some(Status::Critical))
@@ -341,22 +345,24 @@ impl Spec for Registered {
     }
 }
 
-/// RB-L1. haproxy#1234, consul-esm#101. An instance whose removal was asked for before it recovered is not concerned.
+/// RB-L1; compare haproxy#1234 and consul-esm#101. Does not apply if the instance's removal was requested
+/// before it recovered.
 fn is_admitted(_: &Registered, state: &State) -> bool {
     state.record().is_some_and(|record| record.status() == Status::Passing)
 }
 
-/// RB-L4. Consul's `deregister_critical_service_after`.
+/// RB-L4, as with Consul's `deregister_critical_service_after`.
 fn is_reaped(_: &Registered, state: &State) -> bool {
     state.record().is_none()
 }
 
-/// RB-S14, for commands.
+/// RB-S14 for commands: a late command leaves the record unchanged.
 fn keeps_the_record(_: &Registered, before: &State, _: &Event, after: &State) -> bool {
     before.record() == after.record()
 }
 
-/// RB-S14, for timers. consul#4742.
+/// RB-S14 for timers: a deadline from before the last report leaves the status unchanged. Compare
+/// consul#4742.
 fn keeps_the_status(_: &Registered, before: &State, _: &Event, after: &State) -> bool {
     !before.is_renewed || before.check.machine().status() == after.check.machine().status()
 }

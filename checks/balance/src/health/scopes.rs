@@ -10,8 +10,8 @@ use super::{
 use quorate::world::{Scope, World, WorldModel};
 use quorate_core::balance::health::{Config, HealthRequest, Incarnation, Source, Status, Timer::*};
 
-/// The production thresholds of the scopes: two failures, or two good results, decide, and an instance that
-/// has fallen is held until it was calm.
+/// The check's configuration in all scopes. Two failures or two passing results change the status. Flap
+/// damping keeps an instance that has become critical in that status until a quiet period has passed.
 pub fn config(source: Source) -> Config {
     Config { source, failures: 2, warnings: 1, successes: 2, falls: 1, reap_ms: 1, ..Config::default() }
 }
@@ -34,7 +34,7 @@ pub fn probes() -> Scope<Party, History> {
     scope
 }
 
-/// An instance that reports by itself, or forgets to.
+/// A TTL check: the instance reports its own health, or misses its deadline.
 pub fn reports() -> Scope<Party, History> {
     let setup = Setup { health: config(Source::Reports), defect: None };
     let mut scope = Scope { name: "reports", config: setup, ..probes() };
@@ -44,26 +44,26 @@ pub fn reports() -> Scope<Party, History> {
     scope
 }
 
-/// Long random runs.
+/// The scope of the long random runs.
 pub fn wild() -> Scope<Party, History> {
     let mut scope = Scope { name: "wild", crashes: 1, clients: Some((8, ask)), ..probes() };
     scope.timers.values_mut().for_each(|budget| *budget = 60);
-    // Most probes are answered, and an instance that has fallen mostly stays held.
+    // Most probes are answered, and flap damping rarely ends.
     scope
         .timers
         .extend([(Deadline, 12), (Calm, 2), (Reap, 3)].map(|(timer, budget)| (Timer::Check(timer), budget)));
     scope
 }
 
-/// The same as [`probes`] with a defect.
+/// The scope [`probes`] with a planted defect.
 pub fn planted(name: &'static str, defect: Defect) -> Scope<Party, History> {
     let mut scope = Scope { name, ..probes() };
     scope.config.defect = Some(defect);
     scope
 }
 
-/// The registry says again what it has, has a new registration, or has ended one. It also says so too late. An instance reports,
-/// in its present registration and in an earlier one.
+/// Offers the registry's updates: a new registration, the current one again (perhaps outdated), or its
+/// removal. Also offers the instance's reports, for its current registration and for an earlier one.
 fn ask(world: &World<Party, History>, asks: &mut Vec<HealthRequest>) {
     let past = world.ghost();
     let ((latest, _), probe) = (past.registry, past.probes.1.0);
@@ -72,7 +72,7 @@ fn ask(world: &World<Party, History>, asks: &mut Vec<HealthRequest>) {
         [Status::Passing, Status::Critical].map(|status| register(Incarnation(latest.0 + 1), status)),
     );
     if latest.0 > 0 {
-        // A late word may bear an earlier status.
+        // A late update may carry an outdated status.
         asks.extend([Status::Passing, Status::Critical].map(|status| register(latest, status)));
         asks.push(HealthRequest::Removed(latest));
         asks.extend([Status::Passing, Status::Critical].map(|status| HealthRequest::Report(latest, status)));
@@ -80,7 +80,7 @@ fn ask(world: &World<Party, History>, asks: &mut Vec<HealthRequest>) {
     }
 }
 
-/// The two in their scope, with their claims.
+/// The check and its instance in `scope`, with their claims.
 pub fn model(scope: Scope<Party, History>) -> WorldModel<Party, History> {
     WorldModel::new(scope).claim(property::claims)
 }

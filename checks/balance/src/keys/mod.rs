@@ -1,9 +1,9 @@
-//! Keys that sessions can hold: every sequence of some requests.
+//! Keys that sessions can lock: every short sequence of requests.
 //!
 //! | file | what it holds |
 //! |---|---|
-//! | `scopes.rs` | the requests that are tried |
-//! | `property.rs` | the claims, beside those of the specification |
+//! | `scopes.rs` | the requests on offer |
+//! | `property.rs` | the claims in addition to those of the specification |
 //! | `planted.rs` | known defects |
 
 pub mod planted;
@@ -26,7 +26,7 @@ pub type Sequences = quorate::replicated::Sequences<quorate_core::balance::keys:
 /// Adds the complete search, and the planted defects.
 #[inline]
 pub fn register(registry: &mut Registry) {
-    let says = "keys and sessions do what the model says, in every sequence of requests about one key";
+    let says = "keys and sessions refine their model, in every sequence of requests to one key";
     registry.add(search(scopes::requests(scopes::MAX_REQUESTS), "one-key", says).kind("refinement"));
     for planted in planted::all() {
         let scope = Sequences { apply: Some(planted.apply), ..scopes::requests(planted.steps.into()) };

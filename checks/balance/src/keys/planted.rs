@@ -4,32 +4,32 @@ use quorate::replicated::ApplyFn;
 use quorate_core::balance::keys::{Command, Keys, Output, Refused};
 use quorate_machine::Replicated;
 
-/// A defect, and how soon the specification must refuse it.
+/// A planted defect, and the number of steps in which the refinement check must catch it.
 pub struct Planted {
-    /// Its id, the same as in the models.
+    /// The defect's id, the same as in the models.
     pub id: &'static str,
-    /// The fault in one sentence.
+    /// A short description of the defect.
     pub says: &'static str,
-    /// The steps of the shortest run that shows it.
+    /// The length of the shortest counterexample.
     pub steps: u32,
-    /// The wrong way to apply a command.
+    /// The defective function that applies a command.
     pub apply: ApplyFn<Keys>,
 }
 
 /// Every planted defect.
 pub fn all() -> Vec<Planted> {
     vec![
-        Planted { id: "stolen", says: "a session takes a key that another one has", steps: 2, apply: steal },
+        Planted { id: "stolen", says: "a session acquires a key that another holds", steps: 2, apply: steal },
         Planted {
             id: "undelayed",
-            says: "a key is free at once when a session ends",
+            says: "a key is free without its lock-delay when a session ends",
             steps: 3,
             apply: end_early,
         },
     ]
 }
 
-/// The holder is made to release the key first.
+/// Lets a session acquire a held key, by releasing the key for its holder first.
 fn steal(keys: &mut Keys, index: u64, command: &Command) -> Output {
     let output = keys.apply(index, command);
     let (Command::Acquire { key, value, .. }, Output::Refused(Refused::Taken(session))) = (command, output)
@@ -40,7 +40,7 @@ fn steal(keys: &mut Keys, index: u64, command: &Command) -> Output {
     keys.apply(index, command)
 }
 
-/// The end of a session is dated back, so that the lock-delay is over.
+/// Backdates the end of a session, so that its lock-delay has already passed.
 fn end_early(keys: &mut Keys, index: u64, command: &Command) -> Output {
     match command {
         Command::End { session, .. } => keys.apply(index, &Command::End { session: *session, at_ms: 0 }),

@@ -1,4 +1,4 @@
-//! The claims on keys and sessions, beside those of the specification.
+//! The claims on keys and sessions, in addition to those of the specification.
 
 use super::Sequences;
 use quorate::replicated::Applied;
@@ -9,12 +9,12 @@ use quorate_spec::Claims;
 pub(super) fn claims(claims: &mut Claims<Sequences>) {
     claims.always(
         "holders-agree",
-        "the parts of the state agree: each key with the session that has it",
+        "the state is consistent: each key's holder matches the keys listed for each session",
         consistent,
     );
 }
 
-/// The parts of the state do not contradict each other. Its check panics with the place where they do.
+/// Checks the internal invariants of the keys. Panics with the location of any inconsistency.
 pub fn consistent(_: &Sequences, applied: &Applied<Keys>) -> bool {
     applied.machine.check_invariants();
     true

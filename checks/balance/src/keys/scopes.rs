@@ -1,4 +1,4 @@
-//! The requests that are tried.
+//! The requests that the search offers to the keys.
 
 use super::{Sequences, property};
 use quorate::replicated::Applied;
@@ -6,25 +6,26 @@ use quorate_core::balance::keys::{Command, Keys, Query, SessionId};
 use quorate_spec::Kind;
 use std::sync::Arc;
 
-/// The most requests in one run of the complete search.
+/// The maximum number of requests in one run of the complete search.
 pub const MAX_REQUESTS: u64 = 6;
 /// The number of sessions. The last one deletes its keys when it ends.
 pub const SESSIONS: u8 = 3;
-/// The key.
+/// The key that all requests address.
 pub const KEY: &str = "leader";
-/// How long the key rests when a session ends.
+/// The lock-delay: how long the key cannot be acquired after its holder's session ends.
 const DELAY_MS: u32 = 1_000;
-/// The time when sessions end, and when somebody asks before the end of the delay.
+/// The time at which sessions end, and at which an acquire still falls within the lock-delay.
 const EARLY_MS: u64 = 1_000;
-/// A time after any delay.
+/// A time after any lock-delay.
 pub const LATE_MS: u64 = 3_000;
 
-/// A session, by its number. Its id is the index of the entry that opened it, and the first entry has index 2.
+/// The id of session `number`. An id is the index of the entry that opened the session, and the first entry
+/// has index 2.
 pub fn session(number: u8) -> SessionId {
     SessionId(u64::from(number) + 2)
 }
 
-/// Every sequence of requests about one key.
+/// Every sequence of up to `longest` requests to one key.
 pub fn requests(longest: u64) -> Sequences {
     let open = |number| Command::Open { delay_ms: DELAY_MS, deletes: number + 1 == SESSIONS };
     Sequences {

@@ -1,44 +1,45 @@
-//! How new an answer has to be, and how old its server says it is. Only clients that set a bound are followed.
+//! Tracks how fresh an answer must be, and how old its server says it is, for the clients that set a maximum
+//! age.
 
 use quorate_core::balance::store::Query;
 use quorate_flat::Map;
 use quorate_machine::{Connection, NodeId};
 use serde::Serialize;
 
-/// The ages of answers.
+/// The freshness that each client requires, and the servers' clocks.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct Ages {
-    /// The question of each client, and the least index that the answer may have.
+    /// The query on each connection, and the lowest index that its answer may have.
     asked: Map<Connection, (Query, u64)>,
     clocks: Map<NodeId, Clock>,
-    /// Whether every answer was as new as its server said; `None` if none has said so.
+    /// Whether every answer was as fresh as its server said; `None` if no server has stated an age.
     pub are_true: Option<bool>,
 }
 
-/// The clock of a server, which adds up its steps forward.
+/// The clock of a server. It adds up the forward steps of the time that the server is given.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 struct Clock {
     noted_ms: u64,
     now_ms: u64,
-    /// The length of the log when each time began.
+    /// The length of the log at each time to which the clock advanced.
     lengths: Map<u64, u64>,
 }
 
 impl Ages {
-    /// A client asks, and its next answer has this index or a greater one.
+    /// Records a query whose next answer must have index `least` or higher.
     pub(super) fn ask(&mut self, on: Connection, question: &Query, least: u64) {
         self.asked.retain(|other, _| other.client != on.client);
         self.asked.insert(on, (question.clone(), least));
     }
 
-    /// The length of the log at the time when a state of this age was the newest, by the clock of a server.
+    /// The length that the log had `age_ms` ago, by the clock of server `at`.
     pub(super) fn length(&self, at: NodeId, age_ms: u64) -> u64 {
         let Some(clock) = self.clocks.get(&at) else { return 0 };
         let since = clock.now_ms.saturating_sub(age_ms);
         clock.lengths.range(..=since).next_back().map_or(0, |(_, length)| *length)
     }
 
-    /// The process around this server notes the time, while the log has this length.
+    /// Records that server `at` is given the time `ms` while the log has `length` entries.
     pub(super) fn time(&mut self, at: NodeId, ms: u64, length: u64) {
         if self.asked.is_empty() {
             return;
@@ -51,17 +52,17 @@ impl Ages {
         }
     }
 
-    /// This server has lost its memory.
+    /// Records that server `at` has crashed, which resets its clock.
     pub(super) fn restart(&mut self, at: NodeId) {
         self.clocks.remove(&at);
     }
 
-    /// The question on this connection, if its client sets a bound.
+    /// The query on this connection, if its client sets a maximum age.
     pub(super) fn question(&self, on: Connection) -> Option<&Query> {
         self.asked.get(&on).map(|(question, _)| question)
     }
 
-    /// The least index that the next answer on this connection may have, if its client sets a bound.
+    /// The lowest index that the next answer on this connection may have, if its client sets a maximum age.
     pub(super) fn least(&self, on: Connection) -> Option<u64> {
         self.asked.get(&on).map(|(_, least)| *least)
     }

@@ -1,4 +1,4 @@
-//! A run on the board: which answer each client has and when, and the words for what is said.
+//! The explorer's view of a run: which answer each client has and when, and labels for messages and requests.
 
 use super::{history::History, machine::Party};
 use quorate::{
@@ -30,9 +30,9 @@ pub fn marks(
     vec![Mark::Becomes { actor, what }]
 }
 
-/// A message in words.
-pub fn call<M: Debug>(line: &QueryMessage<M>) -> String {
-    match line {
+/// The label of a message.
+pub fn call<M: Debug>(message: &QueryMessage<M>) -> String {
+    match message {
         QueryMessage::Log(message) => first_word(message),
         QueryMessage::Ask(_, ask) => format!("Ask after {}", ask.after),
         QueryMessage::Reply(_, Reply::Changed { answer, .. }) => format!("Answer {}", answer.index()),
@@ -43,7 +43,7 @@ pub fn call<M: Debug>(line: &QueryMessage<M>) -> String {
     }
 }
 
-/// A request of the process around a server, in words.
+/// The label of a request that a server gets from its host process.
 pub fn ask(request: &Member<ServerRequest, ()>) -> String {
     match request {
         Member::Server(ServerRequest::Execute(Command::Registry(command))) => match command {

@@ -1,4 +1,4 @@
-//! The history of a run: the state after the whole log, and every answer that there was.
+//! The history of a run: the state after the whole log, and every answer that each query has had.
 
 use super::ages::Ages;
 use quorate::world::sequencer::Entry;
@@ -15,20 +15,20 @@ use std::{
     sync::Arc,
 };
 
-/// The history, which no server may know yet.
+/// The true state of the log, which no server may have reached yet.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct History {
     /// The state after the whole log.
     pub store: Store,
-    /// The next place in the log.
+    /// The index of the next log entry.
     pub index: u64,
-    /// For each question of a client, every answer by the entry that brought it about.
+    /// For each client query, every answer that it has had, by the index of the entry that caused it.
     answers: Vec<(Query, BTreeMap<u64, Answer>)>,
-    /// The names of the commands that took effect, where a log may have one twice.
+    /// The request ids of the commands that took effect, for logs that may contain duplicates.
     done: BTreeSet<(u64, u64)>,
-    /// How new the answers are.
+    /// The freshness of the answers.
     pub ages: Ages,
-    /// The answers that each client has had, if its balancer is looked at.
+    /// The answers that each client has received. Kept only in scopes that check the clients' balancers.
     pub heard: Option<BTreeMap<NodeId, Vec<Arc<Answer>>>>,
 }
 
@@ -39,10 +39,10 @@ impl Default for History {
 }
 
 impl History {
-    /// The history before anything has happened, for clients with these questions.
+    /// The initial history for clients with these queries.
     pub fn of(questions: impl IntoIterator<Item = Query>) -> History {
         let store = Store::default();
-        // 1 is the index of what never was.
+        // Data that has never existed has index 1.
         let first = |question: Query| {
             let answer = content(store.query(&question));
             (question, BTreeMap::from([(1, answer)]))
@@ -51,12 +51,12 @@ impl History {
         History { store, index: 0, answers, done: BTreeSet::new(), ages: Ages::default(), heard: None }
     }
 
-    /// The history before anything has happened, for clients with balancers.
+    /// The initial history for clients with balancers.
     pub fn balanced() -> History {
         History { heard: Some(BTreeMap::new()), ..History::of([all()]) }
     }
 
-    /// The next entry of the log.
+    /// Applies the next log entry.
     pub fn apply(&mut self, entry: &Entry<Command>) {
         if let Entry::Command { command, .. } = entry {
             self.store.apply(self.index, command);
@@ -65,7 +65,7 @@ impl History {
         self.index += 1;
     }
 
-    /// The next entry of a log that may have a command twice.
+    /// Applies the next log entry, skipping duplicates. `name` is the command's request id.
     pub fn execute(&mut self, name: (u64, u64), command: &Command) {
         if self.done.insert(name) {
             self.store.apply(self.index, command);
@@ -74,7 +74,8 @@ impl History {
         self.index += 1;
     }
 
-    /// Notes the answers that have changed. What their indices must be is told by their contents alone.
+    /// Records the answers that have changed. It derives their indices from their contents, not from the
+    /// production code.
     fn note(&mut self) {
         for (question, answers) in &mut self.answers {
             let answer = content(self.store.query(question));
@@ -84,45 +85,45 @@ impl History {
         }
     }
 
-    /// Every answer to this question, by its index.
+    /// Every answer to this query, by its index.
     fn answers(&self, question: &Query) -> Option<&BTreeMap<u64, Answer>> {
         self.answers.iter().find(|(own, _)| own == question).map(|(_, answers)| answers)
     }
 
-    /// Was this the answer at its index, and did it change there?
+    /// Whether the entry at the answer's index changed the query's result to exactly this answer.
     pub fn has(&self, question: &Query, answer: &Answer) -> bool {
         let then = self.answers(question).and_then(|answers| answers.get(&answer.index()));
         then == Some(&content(answer.clone()))
     }
 
-    /// Whether the entry at this place has changed the answer.
-    pub fn changes(&self, place: u64, question: &Query) -> bool {
-        self.answers(question).is_some_and(|answers| answers.contains_key(&(place + 2)))
+    /// Whether the log entry at `position` changed the answer to the query.
+    pub fn changes(&self, position: u64, question: &Query) -> bool {
+        self.answers(question).is_some_and(|answers| answers.contains_key(&(position + 2)))
     }
 
-    /// The index of the last answer.
+    /// The index of the latest answer to the query.
     pub fn last(&self, question: &Query) -> u64 {
         self.index_after(question, self.index)
     }
 
-    /// The index of the answer after so many entries.
+    /// The index of the answer after the first `length` entries.
     pub(super) fn index_after(&self, question: &Query, length: u64) -> u64 {
         let last = self.answers(question).and_then(|answers| answers.range(..length + 2).next_back());
         last.map_or(0, |(index, _)| *index)
     }
 }
 
-// How new the answers are.
+// The freshness of answers.
 impl History {
-    /// A client asks this server.
+    /// Records that a client sends a query to server `to`.
     pub(super) fn ask(&mut self, to: NodeId, on: Connection, ask: &BlockingQuery) {
-        let Some(most) = ask.max_age_ms else { return };
-        let length = if most == 0 { self.index } else { self.ages.length(to, most.into()) };
+        let Some(max_age_ms) = ask.max_age_ms else { return };
+        let length = if max_age_ms == 0 { self.index } else { self.ages.length(to, max_age_ms.into()) };
         let least = self.index_after(&ask.question, length);
         self.ages.ask(on, &ask.question, least);
     }
 
-    /// This server answers.
+    /// Records a reply of server `at`.
     pub(super) fn reply(&mut self, at: NodeId, on: Connection, reply: &Reply) {
         let Reply::Changed { answer, age_ms: Some(age) } = reply else { return };
         let Some(question) = self.ages.question(on) else { return };
@@ -139,12 +140,12 @@ fn content(answer: Answer) -> Answer {
     }
 }
 
-/// All instances of the service, also those that do not pass: the list that a balancer needs.
+/// The query for all instances of the service, healthy or not, which a balancer needs.
 pub fn all() -> Query {
     registry::Query::Instances(Set { service: "web".into(), tag: None, is_passing: false }).into()
 }
 
-/// The instances of a service that pass: the list that clients watch unless their scope says otherwise.
+/// The query for the passing instances of the service. Clients watch it unless their scope says otherwise.
 pub fn list() -> Query {
     registry::Query::Instances(Set { service: "web".into(), tag: None, is_passing: true }).into()
 }

@@ -19,18 +19,18 @@ use std::sync::Arc;
 
 /// The production server, with the defect that a scope may plant around it.
 pub type Server = Wrapper<Core, Planted>;
-/// The production client, with a question of its own.
+/// The production client, configured with its own query.
 pub type Client<M> = Wrapper<Watch<M>, Own>;
-/// A server of some kind, or a client.
-pub type Of<S> = Member<S, Client<Word<S>>>;
-/// A server, or a client.
+/// A node of the world: a server of type `S`, or a client.
+pub type Of<S> = Member<S, Client<PeerMessage<S>>>;
+/// A node of the world: a [`Server`], or a client.
 pub type Party = Of<Server>;
 /// A message between servers of this kind.
-type Word<S> = <<S as Serving>::Log as Machine>::Message;
+type PeerMessage<S> = <<S as Serving>::Log as Machine>::Message;
 
 /// A server of registry and keys on some log.
 pub trait Serving:
-    Connected<Message = QueryMessage<Word<Self>>, Request = ServerRequest> + Checkable
+    Connected<Message = QueryMessage<PeerMessage<Self>>, Request = ServerRequest> + Checkable
 {
     /// The log.
     type Log: Agreed<State = Store>;
@@ -38,7 +38,7 @@ pub trait Serving:
     /// The production server.
     fn queries(&self) -> &Queries<Self::Log>;
 
-    /// Tells the history what an event has shown of the log.
+    /// Updates the history with any log entries that an observation reveals.
     fn learn(seen: &Observation<Of<Self>>, past: &mut History);
 }
 
@@ -49,7 +49,7 @@ impl Serving for Server {
         self.inner()
     }
 
-    /// Server 0 orders the log, and alone has it on a disk.
+    /// Server 0 orders the log, and only its disk holds the entries.
     fn learn(seen: &Observation<Party>, past: &mut History) {
         if let Observation::Durable(Member::Server(Write::Log(entry))) = seen {
             past.apply(entry);
@@ -82,15 +82,15 @@ impl<S: Serving> Ghost<Of<S>> for History {
 pub struct Task {
     /// The servers, in the order in which a client tries them.
     pub servers: Vec<NodeId>,
-    /// What each client wants to know.
+    /// The query of each client.
     pub asks: fn(NodeId) -> Query,
-    /// The oldest state that each client accepts.
+    /// The maximum age of the answers that each client accepts.
     pub max_age_ms: fn(NodeId) -> Option<u32>,
-    /// The limit on the rate of each client.
+    /// The burst size of each client's rate limit.
     pub burst: fn(NodeId) -> Option<u32>,
 }
 
-/// Gives each client its question.
+/// The layer that configures each client with its own query.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct Own;
 

@@ -1,15 +1,16 @@
-//! Servers of the registry and the keys with the clients that wait for changes: an agreed log, and connections that are cut.
+//! Blocking queries: servers of the registry and the keys on an agreed log, their clients, and connections
+//! that are cut.
 //!
 //! | file | what it holds |
 //! |---|---|
 //! | `machine.rs` | the servers, and the production client `watch` |
-//! | `history.rs` | the log, and every answer that there was |
-//! | `ages.rs` | how new the answers are |
+//! | `history.rs` | the log, and every answer that each query has had |
+//! | `ages.rs` | the freshness of answers |
 //! | `property.rs` | the claims |
 //! | `routing.rs` | a balancer that follows the registry |
 //! | `scopes.rs` | the bounds |
 //! | `planted.rs` | known defects |
-//! | `picture.rs` | what each client knows and when, for the board |
+//! | `diagram.rs` | what each client knows and when, for the explorer |
 //!
 //! The queue of waiting clients has no test under loom. It belongs to a machine that takes one input at a time, so no two threads
 //! share it. A cancellation is one of these inputs, and the scope `cancelled` has it at every point between the others.
@@ -46,26 +47,28 @@ pub fn register(registry: &mut Registry) {
         scope.config.server.defect = Some(defect);
         let search = search(scope, says).planted(name).only(&[property]);
         let expect = Expect::Violated { steps: Some(steps) };
-        // `refines` may fall earlier, so the search goes on. To recognise an end, it has to look one step further.
+        // `refines` may be violated earlier, so the search continues. It needs one more step to recognise the
+        // end of a run.
         let limits = Limits { depth: Some(steps + 1), ..Limits::default() };
         registry.add(search.limits(limits).expect(property, expect));
     }
 }
 
-/// A defect, the scope in which it shows, its name there, what is wrong, and the property that breaks in so many steps.
+/// A planted defect, with the scope that catches it, its name, its description, the property that it
+/// violates, and the length of the shortest counterexample.
 pub type Known = (Defect, InScope, &'static str, &'static str, (&'static str, u32));
 
 /// Every planted defect.
 pub fn known() -> Vec<Known> {
-    let blind = "a server that was brought forward does not look for what its clients have missed";
-    let lost = "a client that waits is not told of a change";
-    let back = "a server that lags shows a client an earlier list than it has";
-    let index = "an answer bears the index of the last entry, although that has changed another list";
-    let stalled = "a server stops to follow the log";
+    let blind = "a server that catches up by snapshot does not wake the queries whose answers changed";
+    let lost = "a waiting client is not woken by a change";
+    let back = "a server that lags sends a client an older list than the client already has";
+    let index = "an answer carries the index of the last log entry, although that entry changed another list";
+    let stalled = "a server stops applying the log";
     let diverging = "a server ignores removals, so that its state differs from that of the others";
-    let careless = "a server that lags answers a client that accepts no old state";
-    let bound = "a server that lags ignores the bound on the age of its answer";
-    let boasting = "a server that lags says that its answer is of this moment";
+    let careless = "a server that lags answers a consistent query from its stale state";
+    let bound = "a server that lags ignores the client's maximum age";
+    let boasting = "a server that lags reports the age of its answer as 0";
     vec![
         (Defect::BlindJump, scopes::jump(), "blind-wait", blind, ("RB-L5", 10)),
         (Defect::LostWake, scopes::churn(), "lost-wake", lost, ("RB-L5", 11)),

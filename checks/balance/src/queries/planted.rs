@@ -21,28 +21,28 @@ pub type Core = Queries<Sequencer<Store>>;
 /// A known defect.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Defect {
-    /// A server that was brought forward by a snapshot does not look for changes that its clients have missed.
+    /// A server that catches up by snapshot does not wake the queries whose answers changed.
     BlindJump,
-    /// A change wakes nobody.
+    /// A change wakes no waiting query.
     LostWake,
-    /// A server answers with the list that it has, whatever the client has.
+    /// A server answers with its current list, even if the client already has a newer one.
     Backwards,
-    /// An answer bears the index of the last entry, and not that of the list.
+    /// An answer carries the index of the last log entry instead of the index of the list.
     WrongIndex,
-    /// A server stops to follow the log after its first entry.
+    /// A server stops applying the log after its first entry.
     Stalled,
     /// A server ignores removals.
     Diverging,
-    /// A server answers every question from the state that it has, however old that is.
+    /// A server answers every query from its current state, however stale that is.
     Careless,
-    /// A server says that its state is of this moment.
+    /// A server reports the age of every answer as 0.
     Boasting,
 }
 
 /// The settings of a server with its layer.
 #[derive(Clone, Copy, Debug)]
 pub struct Setup {
-    /// Those of its log.
+    /// The settings of the server's log.
     pub log: sequencer::Config,
     /// The planted defect, if any.
     pub defect: Option<Defect>,
@@ -78,7 +78,7 @@ impl Layer<Core> for Planted {
                 if let (Defect::Diverging, sequencer::Message::Entries { entries, .. }) =
                     (defect, &mut *message)
                 {
-                    entries.iter_mut().for_each(keep);
+                    entries.iter_mut().for_each(disable_removal);
                 }
                 let is_jump = matches!(message, sequencer::Message::Snapshot { .. });
                 is_lost = defect == if is_jump { Defect::BlindJump } else { Defect::LostWake };
@@ -96,7 +96,7 @@ impl Layer<Core> for Planted {
                     continue;
                 }
                 if defect == Defect::WrongIndex {
-                    rename(Arc::make_mut(answer), core.log().applied() + 1);
+                    set_index(Arc::make_mut(answer), core.log().applied() + 1);
                 }
                 if defect == Defect::Boasting {
                     *age_ms = Some(0);
@@ -111,8 +111,8 @@ impl Layer<Core> for Planted {
     }
 }
 
-/// Makes a removal one of a registration that never was.
-fn keep(entry: &mut sequencer::Entry<Command>) {
+/// Disables a removal, by pointing it at a registration that never existed.
+fn disable_removal(entry: &mut sequencer::Entry<Command>) {
     if let sequencer::Entry::Command { command: Command::Registry(command), .. } = entry
         && let registry::Command::Deregister { incarnation, .. } = command
     {
@@ -120,8 +120,8 @@ fn keep(entry: &mut sequencer::Entry<Command>) {
     }
 }
 
-/// Gives an answer another index.
-fn rename(answer: &mut Answer, now: u64) {
+/// Overwrites the index of an answer.
+fn set_index(answer: &mut Answer, now: u64) {
     match answer {
         Answer::Registry(registry::Answer { index, .. }) | Answer::Keys(keys::Answer { index, .. }) => {
             *index = now

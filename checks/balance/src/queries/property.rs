@@ -2,9 +2,9 @@
 //!
 //! | property | source |
 //! |---|---|
-//! | RB-S17 no client is shown an earlier answer | consul#5358 |
-//! | RB-S18 an answer is that of its index, which no other change moves | Consul, *Blocking queries*; consul#3890 |
-//! | RB-fresh, RB-age an answer is as new as was asked for, and as its server says | Consul, *Consistency modes* |
+//! | RB-S17 no client gets an older answer than it has | consul#5358 |
+//! | RB-S18 an answer matches its index, which unrelated changes do not move | Consul, *Blocking queries*; consul#3890 |
+//! | RB-fresh, RB-age an answer is as fresh as the client requested, and as its server says | Consul, *Consistency modes* |
 //! | RB-L3 servers agree | |
 //! | RB-L5 no lost wake-up | |
 
@@ -29,14 +29,12 @@ type WatchOf<S> = Watch<<<S as Serving>::Log as Machine>::Message>;
 pub fn claims<S: Serving>(claims: &mut Claims<Model<S>>) {
     always(claims);
     claims
-        .at_end(
-            "RB-L3",
-            "replicas converge: in the end every server has applied the whole log",
-            |_, world| servers(world).all(|server| server.log().applied() == world.ghost().index),
-        )
+        .at_end("RB-L3", "convergence: every server eventually applies the whole log", |_, world| {
+            servers(world).all(|server| server.log().applied() == world.ghost().index)
+        })
         .at_end(
             "RB-L5",
-            "no lost wake-up: in the end every client has the last answer",
+            "no lost wake-up: every watching client eventually has the latest result",
             everybody_has_the_last_answer,
         );
 }
@@ -46,45 +44,45 @@ pub fn always<S: Serving>(claims: &mut Claims<Model<S>>) {
     claims
         .always_step(
             "RB-S17-watch",
-            "a client that waits is answered only with a newer answer than it has",
+            "a blocking query returns only a result that is newer than the client's",
             answers_are_newer,
         )
         .when_step(|_, before, event, _| answered(before, event).is_some())
         .always_step(
             "RB-S18-watch",
-            "an answer is what the log says at the index that it names, and that entry has changed it",
+            "an answer matches the log at its index, and the entry at that index changed it",
             answers_are_those_of_their_index,
         )
         .when_step(|_, before, event, _| answered(before, event).is_some())
         .always(
             "RB-L3-state",
-            "a server that has applied the whole log has its state",
+            "a server that has applied the whole log has the state that the log defines",
             has_the_state_of_the_log,
         )
         .when(|_, world| servers(world).any(|server| server.log().applied() == world.ghost().index))
         .always(
             "RB-L5-wait",
-            "nobody waits at a server that knows a newer answer",
+            "no query waits at a server that has a newer answer",
             nobody_waits_for_what_is_known,
         )
         .when(|_, world| servers(world).any(|server| server.waiting().next().is_some()));
 }
 
-/// Adds the claim of clients that bound the age of their answers.
+/// Adds the claim for clients that set a maximum age.
 pub fn bounds<S: Serving>(claims: &mut Claims<Model<S>>) {
     claims
         .always_step(
             "RB-fresh",
-            "a client hears of every change that is older than it accepts",
+            "a reply reflects every change that is older than the client's maximum age",
             answers_have_what_was_before,
         )
         .when_step(|_, before, event, _| heard(before, event).is_some());
 }
 
-/// Adds the claim of servers that know how old their answers are.
+/// Adds the claim for servers that report the age of their answers.
 pub fn ages<S: Serving>(claims: &mut Claims<Model<S>>) {
     claims
-        .always("RB-age", "an answer has every change that is older than its server says", |_, world| {
+        .always("RB-age", "an answer reflects every change older than its reported age", |_, world| {
             world.ghost().ages.are_true != Some(false)
         })
         .when(|_, world| world.ghost().ages.are_true.is_some());
@@ -98,8 +96,8 @@ fn servers<S: Serving>(world: &Here<S>) -> impl Iterator<Item = &Queries<S::Log>
     })
 }
 
-/// The index that a client has after this event tells it of a change or of none, and the least that it may have, if it sets a
-/// bound.
+/// If `event` delivers a reply to a client that sets a maximum age: the index that the client has afterwards,
+/// and the lowest index that it may have.
 fn heard<S: Serving>(before: &Here<S>, event: &Event<Of<S>>) -> Option<(u64, u64)> {
     let Event::Deliver(envelope) = event else { return None };
     let QueryMessage::Reply(on, reply) = &envelope.message else { return None };
@@ -113,7 +111,7 @@ fn heard<S: Serving>(before: &Here<S>, event: &Event<Of<S>>) -> Option<(u64, u64
     }
 }
 
-/// The answer that a client hears with this event, and the client as it was before.
+/// If `event` delivers a new answer to a client: the answer, and the client before the event.
 fn answered<'w, S: Serving>(
     before: &'w Here<S>,
     event: &'w Event<Of<S>>,
@@ -126,7 +124,7 @@ fn answered<'w, S: Serving>(
     }
 }
 
-/// RB-S17.
+/// RB-S17: a new answer has a higher index than the client already has.
 pub fn answers_are_newer<S: Serving>(
     _: &Model<S>,
     before: &Here<S>,
@@ -136,7 +134,7 @@ pub fn answers_are_newer<S: Serving>(
     answered(before, event).is_none_or(|(answer, client)| answer.index() > client.known())
 }
 
-/// RB-S18. Two servers that name one index have one answer, and a change of something else has no index here.
+/// RB-S18: one index means one answer at every server, and an unrelated change does not move the index.
 pub fn answers_are_those_of_their_index<S: Serving>(
     _: &Model<S>,
     before: &Here<S>,
@@ -146,7 +144,8 @@ pub fn answers_are_those_of_their_index<S: Serving>(
     answered(before, event).is_none_or(|(answer, client)| before.ghost().has(client.question(), answer))
 }
 
-/// Strong consistency, as in Consul's `consistent` mode.
+/// RB-fresh: a reply reflects every change older than the client's maximum age. With a maximum age of 0, this
+/// is Consul's `consistent` mode.
 pub fn answers_have_what_was_before<S: Serving>(
     _: &Model<S>,
     before: &Here<S>,
@@ -156,13 +155,13 @@ pub fn answers_have_what_was_before<S: Serving>(
     heard(before, event).is_none_or(|(index, least)| index >= least)
 }
 
-/// RB-L3.
+/// RB-L3: a server that has applied the whole log has the state that the log defines.
 pub fn has_the_state_of_the_log<S: Serving>(_: &Model<S>, world: &Here<S>) -> bool {
     let past = world.ghost();
     servers(world).map(Queries::log).all(|log| log.applied() != past.index || *log.state() == past.store)
 }
 
-/// RB-L5, at any time.
+/// RB-L5 as an invariant: no query waits at a server that has a newer answer.
 pub fn nobody_waits_for_what_is_known<S: Serving>(_: &Model<S>, world: &Here<S>) -> bool {
     let has_last = |server: &Queries<S::Log>| {
         server.waiting().all(|(_, question, after)| server.log().state().index(question) <= after)
@@ -170,13 +169,13 @@ pub fn nobody_waits_for_what_is_known<S: Serving>(_: &Model<S>, world: &Here<S>)
     servers(world).all(has_last)
 }
 
-/// RB-L5, in the end.
+/// RB-L5 at the end of a run: every client has the latest answer.
 pub fn everybody_has_the_last_answer<S: Serving>(_: &Model<S>, world: &Here<S>) -> Result<(), Reason> {
     for (at, node) in world.nodes().iter().enumerate() {
         let Some(Member::Client(client)) = node.driver().map(|driver| driver.machine()) else { continue };
         let (known, last) = (client.inner().known(), world.ghost().last(client.inner().question()));
         if known != last {
-            let says = format!("a client has answer {known}, and the last is {last}");
+            let says = format!("a client has the answer of index {known}, expected the latest, {last}");
             return Err(Reason::new(says).rests_on(format!("nodes.{at}.memory.known")));
         }
     }

@@ -1,7 +1,8 @@
-//! A balancer that follows the registry: what registry, client and choice promise together.
+//! Claims on a balancer that follows the registry: what the registry, its client and the picker guarantee
+//! together.
 //!
-//! The balancer of a client is a function of the answers that the client has had. So it is built anew from them when there is
-//! another one, and each of its choices is looked at.
+//! A client's balancer is a function of the answers that the client has received. So the claims rebuild it
+//! from those answers whenever a new one arrives, and check each host that it can pick.
 
 use super::{
     history::{History, all},
@@ -24,7 +25,8 @@ use std::sync::Arc;
 type Model<S> = WorldModel<Of<S>, History>;
 type Here<S> = World<Of<S>, History>;
 
-/// More random numbers than hosts. Their lower halves, which decide on the first host, are spread over the whole range.
+/// Random numbers that reach every host. There are more of them than hosts, and their lower halves, which
+/// select the first host, are spread over the whole range.
 const RANDOM: [u64; 5] = [0, 1 << 30, 1 << 31, 3 << 30, u32::MAX as u64];
 
 /// Adds the claims.
@@ -32,63 +34,73 @@ pub fn claims<S: Serving>(claims: &mut Claims<Model<S>>) {
     claims
         .always_step(
             "RB-S1-registry",
-            "a balancer that follows the registry uses an answer from the moment at which it has it",
+            "a balancer that follows the registry uses each answer as soon as it arrives",
             |_, _, event, after| balanced(event, after).is_none_or(|balanced| balanced.old == balanced.new),
         )
-        .when_step(|_, _, event, after| balanced(event, after).is_some_and(|balanced| !balanced.new.is_empty()))
+        .when_step(|_, _, event, after| {
+            balanced(event, after).is_some_and(|balanced| !balanced.new.is_empty())
+        })
         .always_step(
             "RB-S13-registry",
-            "a balancer that follows the registry sends requests only to instances that are registered and well",
-            |_, _, event, after| balanced(event, after).is_none_or(|balanced| balanced.uses_only_the_well()),
+            "a balancer that follows the registry sends requests only to registered, healthy instances",
+            |_, _, event, after| {
+                balanced(event, after).is_none_or(|balanced| balanced.uses_only_healthy_hosts())
+            },
         )
-        .when_step(|_, _, event, after| balanced(event, after).is_some_and(|balanced| !balanced.new.is_empty()))
+        .when_step(|_, _, event, after| {
+            balanced(event, after).is_some_and(|balanced| !balanced.new.is_empty())
+        })
         .always_step(
             "RB-S2-registry",
             "a balancer that follows the registry stops using an instance that has failed or was removed",
-            |_, _, event, after| balanced(event, after).is_none_or(|balanced| balanced.avoids_the_fallen()),
+            |_, _, event, after| balanced(event, after).is_none_or(|balanced| balanced.avoids_failed_hosts()),
         )
-        .when_step(|_, _, event, after| balanced(event, after).is_some_and(|balanced| !balanced.fallen.is_empty()))
+        .when_step(|_, _, event, after| {
+            balanced(event, after).is_some_and(|balanced| !balanced.failed.is_empty())
+        })
         .always_step(
             "RB-S18-registry",
             "a balancer that follows the registry has the members, health and weights of one answer",
-            |_, _, event, after| balanced(event, after).is_none_or(|balanced| balanced.shown == balanced.listed),
+            |_, _, event, after| {
+                balanced(event, after).is_none_or(|balanced| balanced.shown == balanced.listed)
+            },
         )
         .when_step(|_, _, event, after| balanced(event, after).is_some())
         .at_end(
             "RB-L2-registry",
-            "in the end a balancer that follows the registry uses every instance that is well",
+            "a balancer that follows the registry eventually uses every healthy instance",
             |_, world| {
-                let well = well(&records(&world.ghost().store));
-                clients(world).all(|client| used(world, client).is_some_and(|used| used.new == well))
+                let healthy = healthy(&records(&world.ghost().store));
+                clients(world).all(|client| used(world, client).is_some_and(|used| used.new == healthy))
             },
         );
 }
 
 /// The hosts that a balancer uses.
 struct Balanced {
-    /// Those that are well in the last answer.
-    well: Set<u64>,
-    /// The choices of a picker that had chosen before this answer.
+    /// The hosts that are healthy in the last answer.
+    healthy: Set<u64>,
+    /// The picks of a picker that was already in use before the last answer.
     old: Set<u64>,
-    /// The choices of a new picker.
+    /// The picks of a new picker.
     new: Set<u64>,
-    /// The hosts that were well in an earlier answer, and are down or gone in the last.
-    fallen: Set<u64>,
-    /// The members in the last answer, each with its weight if it is well.
+    /// The hosts that were healthy in an earlier answer, and are down or removed in the last.
+    failed: Set<u64>,
+    /// The members in the last answer, each with its weight if it is healthy.
     listed: Set<(u64, Option<u64>)>,
-    /// The same, by the snapshot of the older picker.
+    /// The members and weights in the snapshot of the older picker.
     shown: Set<(u64, Option<u64>)>,
 }
 
 impl Balanced {
-    /// RB-S2. grpc-go#5274.
-    fn avoids_the_fallen(&self) -> bool {
-        !self.fallen.iter().any(|host| self.old.contains(host) || self.new.contains(host))
+    /// RB-S2: no picker uses a failed or removed host. Compare grpc-go#5274.
+    fn avoids_failed_hosts(&self) -> bool {
+        !self.failed.iter().any(|host| self.old.contains(host) || self.new.contains(host))
     }
 
-    /// RB-S13.
-    fn uses_only_the_well(&self) -> bool {
-        self.new.iter().all(|host| self.well.contains(host))
+    /// RB-S13: a new picker uses only healthy hosts.
+    fn uses_only_healthy_hosts(&self) -> bool {
+        self.new.iter().all(|host| self.healthy.contains(host))
     }
 }
 
@@ -100,7 +112,7 @@ fn clients<S: Serving>(world: &Here<S>) -> impl Iterator<Item = NodeId> {
     nodes.filter(move |(_, node)| is_client(node)).map(|(id, _)| id)
 }
 
-/// The hosts that the balancer of a client uses after this event has told it of a change.
+/// If `event` delivers a message to a client, the hosts that the client's balancer uses afterwards.
 fn balanced<S: Serving>(event: &Event<Of<S>>, after: &Here<S>) -> Option<Balanced> {
     let Event::Deliver(envelope) = event else { return None };
     used(after, envelope.to).filter(|_| envelope.message.connection().is_some())
@@ -110,7 +122,7 @@ fn used<S: Serving>(world: &Here<S>, client: NodeId) -> Option<Balanced> {
     let answers = world.ghost().heard.as_ref()?.get(&client)?;
     let lists: Vec<&[Record]> = answers.iter().map(|answer| instances(answer)).collect();
     let last = lists.last()?;
-    // A panic would send requests to all instances.
+    // Panic mode is off, because it would send requests to all instances.
     let (mut publisher, mut old) = open(Config { panic_threshold: 0, ..Config::default() }).ok()?;
     for list in &lists {
         choices(&mut old);
@@ -122,19 +134,19 @@ fn used<S: Serving>(world: &Here<S>, client: NodeId) -> Option<Balanced> {
     let weight =
         |record: &Record| (record.status() != Status::Critical).then_some(record.instance.weight.into());
     let listed = last.iter().map(|record| (record.incarnation.0, weight(record))).collect();
-    let now = well(last);
-    let fallen = lists.iter().flat_map(|list| well(list)).filter(|host| !now.contains(host)).collect();
+    let now = healthy(last);
+    let failed = lists.iter().flat_map(|list| healthy(list)).filter(|host| !now.contains(host)).collect();
     let (old, new) = (choices(&mut old), choices(&mut publisher.picker()));
-    Some(Balanced { well: now, old, new, fallen, listed, shown })
+    Some(Balanced { healthy: now, old, new, failed, listed, shown })
 }
 
 fn choices(picker: &mut Picker) -> Set<u64> {
     RANDOM.iter().filter_map(|random| picker.peek(*random).ok()).map(|host| host.0).collect()
 }
 
-fn well(records: &[Record]) -> Set<u64> {
-    let well = records.iter().filter(|record| record.status() != Status::Critical);
-    well.map(|record| record.incarnation.0).collect()
+fn healthy(records: &[Record]) -> Set<u64> {
+    let healthy = records.iter().filter(|record| record.status() != Status::Critical);
+    healthy.map(|record| record.incarnation.0).collect()
 }
 
 fn records(store: &Store) -> Vec<Record> {

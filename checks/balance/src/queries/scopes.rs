@@ -20,15 +20,15 @@ use quorate_machine::NodeId;
 use quorate_spec::Tier::{self, Full, Quick};
 use std::sync::Arc;
 
-/// The bounds.
+/// The bounds of a world of servers and clients.
 pub type InScope = Scope<Party, History>;
 
-/// Clients that connect to `doors` in turn. Server 0 orders the log, and is always up to date.
-fn scope(name: &'static str, clients: u16, doors: &[u16], commands: Vec<Command>) -> InScope {
-    let servers = doors.iter().max().map_or(1, |last| last + 1);
+/// A scope whose clients connect to `targets` in turn. Server 0 orders the log, and is always up to date.
+fn scope(name: &'static str, clients: u16, targets: &[u16], commands: Vec<Command>) -> InScope {
+    let servers = targets.iter().max().map_or(1, |last| last + 1);
     let log = sequencer::Config { batch: 2, ..sequencer::Config::new(servers) };
     let client = Task {
-        servers: doors.iter().copied().map(NodeId).collect(),
+        servers: targets.iter().copied().map(NodeId).collect(),
         asks: |_| list(),
         max_age_ms: |_| None,
         burst: |_| None,
@@ -44,7 +44,7 @@ fn scope(name: &'static str, clients: u16, doors: &[u16], commands: Vec<Command>
     scope
 }
 
-/// Server 0 alone is asked by the process around it.
+/// The role of node `id`. Only server 0 gets requests from its host process.
 fn role(setup: &Members<Setup, Task>, id: NodeId) -> Role {
     Role { is_asked: id == NodeId(0), ..setup.role(id) }
 }
@@ -74,7 +74,7 @@ pub fn churn() -> InScope {
     scope("churn", 2, &[1], vec![register("web"), register("other"), remove("web"), register("web")])
 }
 
-/// One client, whose connection is cut twice, and which comes back to another server each time.
+/// One client, whose connection is cut twice, and which reconnects to another server each time.
 pub fn moved() -> InScope {
     let mut scope = InScope {
         cuts: 2,
@@ -99,7 +99,7 @@ pub fn cancelled() -> InScope {
     scope
 }
 
-/// Two clients, whose server may be brought forward by a snapshot.
+/// Two clients, whose server may catch up by snapshot.
 pub fn jump() -> InScope {
     let mut scope = scope("jump", 2, &[1], vec![register("web"), remove("web"), register("web")]);
     scope.timers.insert(Member::Server(sequencer::Timer::Snapshot), 1);
@@ -132,7 +132,7 @@ fn jobs() -> Query {
     keys::Query::Below("jobs/".to_owned()).into()
 }
 
-/// One client, whose wait may be over before anything changes.
+/// One client, whose wait may time out before anything changes.
 pub fn patience() -> InScope {
     let mut scope = scope("patience", 1, &[0], vec![register("web")]);
     scope.requests.extend([1, 2].map(|ms| Member::Server(ServerRequest::Time(ms))));
@@ -141,20 +141,20 @@ pub fn patience() -> InScope {
     scope
 }
 
-/// Two clients that accept no old state, at a server that lags.
+/// Two clients that make consistent queries, at a server that lags.
 pub fn consistent() -> InScope {
     let mut scope = scope("consistent", 2, &[1], vec![register("web"), remove("web")]);
     scope.config.client.max_age_ms = |_| Some(0);
     scope
 }
 
-/// One client that accepts a state of the last millisecond, at a server that lags and whose time goes on.
+/// One client that accepts answers up to 1 ms old, at a server that lags and whose clock advances.
 pub fn aged() -> InScope {
     let mut scope = scope("aged", 1, &[1], vec![register("web")]);
     scope.config.client.max_age_ms = |_| Some(1);
     scope.role = |setup, id| Role { is_asked: id < NodeId(2), ..setup.role(id) };
     scope.requests.extend([1, 2, 3].map(|ms| Member::Server(ServerRequest::Time(ms))));
-    // It comes back if the server could not find out in time.
+    // The client reconnects if the server cannot confirm in time that its state is fresh enough.
     scope.timers.insert(Member::Client(watch::Timer::Connect), u8::MAX);
     scope
 }
@@ -174,8 +174,8 @@ pub fn routing() -> InScope {
     scope
 }
 
-/// One client with a balancer, which is cut off once and comes back to a server that lags. One instance passes and fails its check.
-/// Another gets a new weight, or is removed.
+/// One client with a balancer, which is cut off once and reconnects to a server that lags. One instance
+/// passes and fails its check. Another gets a new weight, or is removed.
 pub fn rerouting() -> InScope {
     let mut scope = scope("rerouting", 1, &[0, 1], vec![register("web"), describe(checked())]);
     (scope.config.client.asks, scope.past) = (|_| all(), History::balanced);
@@ -212,20 +212,20 @@ pub fn complete() -> Vec<(InScope, &'static str)> {
     Full.select(tiered())
 }
 
-/// As [`complete`], each with its tier.
+/// The scopes of [`complete`], each with its tier.
 pub fn tiered() -> Vec<(Tier, (InScope, &'static str))> {
     vec![
         (
             Quick,
             (churn(), "two clients watch a service at a server that lags, and another service changes too"),
         ),
-        (Full, (moved(), "one client watches a service, is cut off twice, and comes back to another server")),
-        (Full, (paced(), "one client limits the rate of its questions, and is cut off once")),
+        (Full, (moved(), "one client watches a service, is cut off twice, and reconnects to another server")),
+        (Full, (paced(), "one client limits the rate of its queries, and is cut off once")),
         (Quick, (cancelled(), "two clients wait at one server, and one of them is cut off")),
-        (Quick, (jump(), "two clients watch a service, and their server is brought forward by a snapshot")),
+        (Quick, (jump(), "two clients watch a service, and their server catches up by snapshot")),
         (Quick, (folder(), "one client watches a key and one a folder of keys, and another key changes too")),
-        (Quick, (consistent(), "two clients accept no old state, at a server that lags")),
-        (Full, (aged(), "one client accepts a state of the last millisecond, at a server that lags")),
+        (Quick, (consistent(), "two clients make consistent queries, at a server that lags")),
+        (Full, (aged(), "one client accepts answers up to 1 ms old, at a server that lags")),
         (Quick, (routing(), "one client has a balancer, and an instance is taken out of service")),
         (
             Full,
@@ -234,10 +234,7 @@ pub fn tiered() -> Vec<(Tier, (InScope, &'static str))> {
                 "one client has a balancer and is cut off, while health, weights and members change",
             ),
         ),
-        (
-            Quick,
-            (patience(), "one client watches a service, and its time may be over before there is a change"),
-        ),
+        (Quick, (patience(), "one client watches a service, and its wait may time out before a change")),
     ]
 }
 
@@ -246,10 +243,10 @@ pub fn model(scope: InScope) -> WorldModel<Party, History> {
     let (servers, is_balanced) = (scope.config.servers, (scope.past)().heard.is_some());
     let bound = (scope.config.client.max_age_ms)(NodeId(servers));
     let mut model = WorldModel::new(scope).claim(property::claims);
-    if let Some(most) = bound {
+    if let Some(max_age_ms) = bound {
         model = model.claim(property::bounds);
-        // Without a clock, no server knows an age.
-        model = if most > 0 { model.claim(property::ages) } else { model };
+        // Only the scopes with a maximum age above 0 have a clock, which a server needs to report an age.
+        model = if max_age_ms > 0 { model.claim(property::ages) } else { model };
     }
     if is_balanced { model.claim(routing::claims) } else { model }
 }

@@ -71,10 +71,12 @@ impl Refines for RefinesCheck {
             }
             Observation::Sent { message: ProbeMessage::Probe(_), .. } => Action::Probe,
             Observation::Published(Notice::Counted(result)) => {
-                // A result that the instance has not given to the last probe answers an earlier one.
+                // A result that differs from the instance's answer to the last probe must belong to an
+                // earlier probe.
                 let is_its_own = result.is_none() || *result == past.answer;
                 let probe = if is_its_own { past.probes.0 } else { 0 };
-                // A world does not show when a timer was set. `registered.rs` claims that the deadline is the last one.
+                // A world does not show when a timer was set. `health/registered.rs` checks that the deadline
+                // is the latest one.
                 let deadline = result.is_none().then_some(past.results.len() as u8);
                 let probe = if self.0.reports { deadline } else { Some(probe) };
                 Action::Count { probe, result: result.map_or(model::Status::Critical, status) }
@@ -82,7 +84,7 @@ impl Refines for RefinesCheck {
             Observation::Published(Notice::Calm) => Action::Calm,
             Observation::Published(Notice::Reap(_)) => Action::Reap,
             Observation::Crashed => Action::Restart,
-            // The status after a result is part of the result.
+            // The model's `Count` action already includes the change of status.
             Observation::Published(Notice::Became { .. })
             | Observation::Requested { request: HealthRequest::Report(..), .. }
             | Observation::Sent { message: ProbeMessage::Answer(..), .. }

@@ -16,7 +16,7 @@ use quorate_model::balance::keys::{
 /// Sequences of requests, with the claim that they refine the model.
 pub type Refining = Refinement<RefinesKeys>;
 
-/// The mapping.
+/// The mapping from one key and its sessions to the model.
 #[derive(Clone, Debug)]
 pub struct RefinesKeys(Keys);
 
@@ -37,7 +37,7 @@ impl Mapping for RefinesKeys {
     fn abstraction(&self, _: &Sequences<keys::Keys>, applied: &Applied<keys::Keys>) -> State {
         let keys = &applied.machine;
         let index = keys.index(&Query::Key(KEY.to_owned()));
-        // 1 is the index of a key that never was.
+        // A key that has never existed has index 1.
         let is_deleted = keys.entry(KEY).is_none() && index > 1;
         State {
             now: Index(applied.index + 1),

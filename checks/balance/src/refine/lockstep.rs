@@ -1,4 +1,5 @@
-//! Runs of the refinements that proptest picks. They are compiled here, beside the searches, so that no test compiles the worlds again.
+//! Runs of the refinement checks, picked by proptest. They are defined here, beside the searches, so that
+//! tests can share the compiled worlds.
 
 use crate::{health, keys, queries, registry, requests};
 use quorate::lockstep::{Choices, choice_driven_for};
@@ -6,7 +7,7 @@ use quorate::lockstep::{Choices, choice_driven_for};
 /// Runs of a health check, which must trigger the claims in `demanded`.
 ///
 /// # Errors
-/// As [`choice_driven_for`].
+/// If a claim is violated or not triggered; see [`choice_driven_for`].
 #[inline]
 pub fn health(choices: Choices, demanded: &[&str]) -> Result<(), String> {
     choice_driven_for(&super::health::refining(health::scopes::wild()), choices, demanded)
@@ -15,7 +16,7 @@ pub fn health(choices: Choices, demanded: &[&str]) -> Result<(), String> {
 /// Runs of requests, which must trigger the claims in `demanded`.
 ///
 /// # Errors
-/// As [`choice_driven_for`].
+/// If a claim is violated or not triggered; see [`choice_driven_for`].
 #[inline]
 pub fn requests(choices: Choices, demanded: &[&str]) -> Result<(), String> {
     choice_driven_for(&super::requests::refining(requests::scopes::wild()), choices, demanded)
@@ -24,7 +25,7 @@ pub fn requests(choices: Choices, demanded: &[&str]) -> Result<(), String> {
 /// Runs of the registry, which must trigger the claims in `demanded`.
 ///
 /// # Errors
-/// As [`choice_driven_for`].
+/// If a claim is violated or not triggered; see [`choice_driven_for`].
 #[inline]
 pub fn registry(choices: Choices, demanded: &[&str]) -> Result<(), String> {
     choice_driven_for(
@@ -37,7 +38,7 @@ pub fn registry(choices: Choices, demanded: &[&str]) -> Result<(), String> {
 /// Runs of keys and their sessions, which must trigger the claims in `demanded`.
 ///
 /// # Errors
-/// As [`choice_driven_for`].
+/// If a claim is violated or not triggered; see [`choice_driven_for`].
 #[inline]
 pub fn keys(choices: Choices, demanded: &[&str]) -> Result<(), String> {
     choice_driven_for(
@@ -50,7 +51,7 @@ pub fn keys(choices: Choices, demanded: &[&str]) -> Result<(), String> {
 /// Runs of servers with their watchers, which must trigger the claims in `demanded`.
 ///
 /// # Errors
-/// As [`choice_driven_for`].
+/// If a claim is violated or not triggered; see [`choice_driven_for`].
 #[inline]
 pub fn queries(choices: Choices, demanded: &[&str]) -> Result<(), String> {
     choice_driven_for(&super::queries::refining(queries::scopes::long()), choices, demanded)

@@ -2,9 +2,9 @@
 //!
 //! | file | what it holds |
 //! |---|---|
-//! | `choose/system.rs` | snapshots, policies and counters of the production code, with some requests |
-//! | `choose/planted.rs` | known defects, planted around them |
-//! | `choose/claim.rs` | they refine the model `choose` |
+//! | `choose/system.rs` | the production snapshots, policies and counters, with concurrent requests |
+//! | `choose/planted.rs` | known defects, planted around that system |
+//! | `choose/claim.rs` | that system refines the model `choose` |
 //! | `choose/handles.rs` | the publisher and a picker in every short sequence of calls, with claims of their own |
 //! | `choose/choice.rs` | what each policy promises about one of these picks |
 //! | `health.rs` | the health check refines the model `health` |
@@ -12,8 +12,8 @@
 //! | `lockstep.rs` | long runs of the refinements, for tests |
 //! | `queries.rs` | servers of the registry and their clients refine the model `queries` |
 //! | `registry.rs` | the registry refines the model `registry` |
-//! | `requests.rs` | the tries of requests refine the model `requests` |
-//! | `turns/claim.rs` | the schedule of smooth round robin refines the model `turns` |
+//! | `requests.rs` | the attempts of requests refine the model `requests` |
+//! | `schedule/claim.rs` | the schedule of smooth round robin refines the model `schedule` |
 
 pub mod choose;
 pub mod health;

@@ -1,7 +1,7 @@
 //! Servers of the registry and their clients refine the model `queries`.
 //!
-//! The log is read from the history. A waiting question is on no disk and sends no message, so this mapping also reads the memory of
-//! servers and clients, and what is under way on their connections.
+//! The log is read from the history. A waiting query is on no disk and sends no message, so this mapping also
+//! reads the memory of servers and clients, and the messages in flight on their connections.
 
 use crate::queries::{
     history::History,
@@ -32,11 +32,11 @@ type Here = World<Party, History>;
 /// Servers and clients, with the claim that they refine the model.
 pub type Refining = Refinement<RefinesQueries>;
 
-/// The mapping.
+/// The mapping from servers and their clients to the model.
 #[derive(Clone, Debug)]
 pub struct RefinesQueries {
     model: Queries,
-    /// The question of each list.
+    /// The query behind each of the model's lists.
     lists: Vec<Query>,
     waived: Vec<Waiver>,
 }
@@ -45,14 +45,14 @@ pub struct RefinesQueries {
 ///
 /// # Panics
 ///
-/// Unless the clients all ask the same question, or each another one than its neighbour.
+/// Unless the clients all have the same query, or each has a different query from its neighbour.
 pub fn refining(scope: InScope) -> Refining {
     let (servers, mut waived) = (scope.config.servers, Vec::new());
     let asked: Vec<Query> = (servers..scope.replicas).map(NodeId).map(scope.config.client.asks).collect();
     let (watchers, mut lists) = (asked.len() as u8, asked.clone());
     lists.dedup();
     let in_turn = lists.iter().cycle().take(asked.len());
-    assert!(in_turn.eq(&asked), "the model gives its lists to the watchers in turn, and this scope does not");
+    assert!(in_turn.eq(&asked), "expected the clients' queries to cycle through the model's lists");
     if !scope.timers.contains_key(&Member::Server(sequencer::Timer::Snapshot)) {
         waived.push(Waiver { kind: Kind("Install"), reason: "the scope has no snapshot" });
     }
@@ -76,7 +76,7 @@ impl Mapping for RefinesQueries {
 
     fn abstraction(&self, _: &Model, world: &Here) -> State {
         State {
-            log: (0..world.ghost().index).map(|place| self.changes(world, place)).collect(),
+            log: (0..world.ghost().index).map(|position| self.changes(world, position)).collect(),
             replicas: (0..self.model.replicas).map(|replica| self.replica(world, replica)).collect(),
             watchers: (0..self.model.watchers).map(|watcher| self.watcher(world, watcher)).collect(),
         }
@@ -94,8 +94,8 @@ impl Mapping for RefinesQueries {
         after: &Here,
         walk: &mut Walk<'_, Queries>,
     ) {
-        for place in before.ghost().index..after.ghost().index {
-            walk.take(Action::Append { changes: self.changes(after, place) });
+        for position in before.ghost().index..after.ghost().index {
+            walk.take(Action::Append { changes: self.changes(after, position) });
         }
         if let Some(replica) =
             event.node().map(|node| node.0 as u8).filter(|node| *node < self.model.replicas)
@@ -125,9 +125,9 @@ impl RefinesQueries {
         NodeId((self.model.replicas + watcher).into())
     }
 
-    fn changes(&self, world: &Here, place: u64) -> [bool; LISTS] {
+    fn changes(&self, world: &Here, position: u64) -> [bool; LISTS] {
         std::array::from_fn(|list| {
-            self.lists.get(list).is_some_and(|list| world.ghost().changes(place, list))
+            self.lists.get(list).is_some_and(|list| world.ghost().changes(position, list))
         })
     }
 
@@ -140,14 +140,15 @@ impl RefinesQueries {
 
     fn watcher(&self, world: &Here, watcher: u8) -> Watcher {
         let Some(Member::Client(client)) = world.machine(self.client(watcher)) else {
-            panic!("watcher {watcher} is no running client")
+            panic!("watcher {watcher} is not a running client")
         };
         let client = client.inner();
         let call = if client.is_paused() { Call::Idle } else { call(world, client.connection()) };
         Watcher { known: Index(client.known() as u8), call }
     }
 
-    /// Names the actions of one watcher. Only a cut of its connection or the clock of its server may end a question without an answer.
+    /// Takes the model's actions for one watcher. Only a cut of its connection or a timeout at its server may
+    /// end a query without an answer.
     fn follow(&self, watcher: u8, event: &Event<Party>, after: &Here, walk: &mut Walk<'_, Queries>) {
         let was = walk.state().watchers[usize::from(watcher)].call;
         let (now, is_own) = (self.watcher(after, watcher).call, event.node() == Some(self.client(watcher)));
@@ -177,11 +178,11 @@ impl RefinesQueries {
 fn server(world: &Here, replica: u8) -> &Core {
     match world.machine(NodeId(replica.into())) {
         Some(Member::Server(server)) => server.queries(),
-        _ => panic!("replica {replica} is no running server"),
+        _ => panic!("replica {replica} is not a running server"),
     }
 }
 
-/// The progress of the question on a connection. It is over as soon as no answer can arrive.
+/// The progress of the query on a connection. The query is over as soon as no answer can arrive.
 fn call(world: &Here, on: Connection) -> Call {
     let Some(stream) = world.connections().and_then(|all| all.stream(on)) else { return Call::Idle };
     let replica = stream.server().0 as u8;

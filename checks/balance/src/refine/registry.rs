@@ -19,7 +19,7 @@ use quorate_model::balance::registry::{
 /// Sequences of requests, with the claim that they refine the model.
 pub type Refining = Refinement<RefinesRegistry>;
 
-/// The mapping.
+/// The mapping from one service of the registry to the model.
 #[derive(Clone, Debug)]
 pub struct RefinesRegistry(Registry);
 
@@ -41,7 +41,7 @@ impl Mapping for RefinesRegistry {
         let registry = &applied.machine;
         let names = || (0..self.0.instances.into()).map(name);
         let removed = |name| match registry.instance(&name) {
-            // Only an instance that is gone shows when it was removed last.
+            // The registry keeps the index of a removal only while the instance stays removed.
             Some(_) => Index(0),
             None => Index(registry.known(&name)),
         };
@@ -74,7 +74,7 @@ impl Mapping for RefinesRegistry {
     }
 }
 
-/// The list of the service that the model calls so.
+/// The production query for one of the model's lists.
 fn set(list: List) -> Set {
     let tag = list.is_tagged.then(|| TAG.into());
     Set { service: SERVICE.into(), tag, is_passing: list.is_passing }
@@ -92,7 +92,7 @@ fn record(record: &registry::Record) -> Record {
     }
 }
 
-/// The names are the numbers of the instances.
+/// The model's number for an instance, parsed from its name.
 fn instance(name: &registry::Name) -> u8 {
     name.id.parse().expect("the scope names instances by numbers")
 }

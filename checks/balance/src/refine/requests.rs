@@ -1,4 +1,4 @@
-//! The tries of requests refine the model `requests`.
+//! The attempts of requests refine the model `requests`.
 
 use crate::requests::{
     history::{AttemptRecord, Client, History, RequestRecord},
@@ -66,7 +66,7 @@ impl Refines for RefinesRequests {
             Observation::Published(Seen::Sent { request, to, .. }) => {
                 Action::Try { request: *request, host: host(to.host) }
             }
-            // The end of a request whose client has gone is part of its going.
+            // The model's `Leave` action already includes the end of the abandoned attempt.
             Observation::Published(Seen::Over { outcome: Outcome::Abandoned, .. }) => return,
             Observation::Published(Seen::Over { request, number, outcome }) => {
                 let tries = past.requests.get(request).map_or(&[][..], |asked| &asked.tries);
@@ -78,7 +78,7 @@ impl Refines for RefinesRequests {
                 Action::Expire { request: *request }
             }
             Observation::Replied { response: (request, _), .. } => Action::Reply { request: *request },
-            // Hosts do as they like. It matters when the proxy hears of it.
+            // What a host does becomes a step of the model only when the proxy ends the attempt.
             Observation::Published(Seen::Host { .. })
             | Observation::Sent { .. }
             | Observation::Durable(())
@@ -105,7 +105,8 @@ fn asked(asked: &RequestRecord) -> Request {
     Request { client, is_safe: asked.repeat == Repeat::Safe, tries: tries.collect() }
 }
 
-/// The end of a try. The model has the end that the host gave it, or none.
+/// The model's fate of an attempt. An outcome that the host's result does not support maps to `Running`,
+/// which fails the refinement.
 fn fate(tried: &AttemptRecord) -> Fate {
     match (tried.outcome, tried.said) {
         (Some(Outcome::Answered), Some(None)) => Fate::Answered,

@@ -1,9 +1,9 @@
-//! The registry: every sequence of some requests.
+//! The registry: every short sequence of requests.
 //!
 //! | file | what it holds |
 //! |---|---|
-//! | `scopes.rs` | the requests that are tried |
-//! | `property.rs` | the claims, beside those of the specification |
+//! | `scopes.rs` | the requests on offer |
+//! | `property.rs` | the claims in addition to those of the specification |
 //! | `planted.rs` | known defects |
 
 pub mod planted;
@@ -30,9 +30,13 @@ pub fn register(registry: &mut Registry) {
         (
             "one-instance",
             1,
-            "the registry does what the model says, in every sequence of requests about one instance",
+            "the registry refines its model, in every sequence of requests about one instance",
         ),
-        ("two-instances", 2, "as one-instance, with two"),
+        (
+            "two-instances",
+            2,
+            "the registry refines its model, in every sequence of requests about two instances",
+        ),
     ] {
         let longest = scopes::MAX_REQUESTS[instances - 1];
         registry.add(search(instances, scopes::requests(instances, longest), name, says).kind("refinement"));

@@ -7,15 +7,15 @@ use quorate_core::balance::{
 };
 use quorate_machine::Replicated;
 
-/// A defect, and how soon the specification must refuse it.
+/// A planted defect, and the number of steps in which the refinement check must catch it.
 pub struct Planted {
-    /// Its id, the same as in the models.
+    /// The defect's id, the same as in the models.
     pub id: &'static str,
-    /// The fault in one sentence.
+    /// A short description of the defect.
     pub says: &'static str,
-    /// The steps of the shortest run that shows it.
+    /// The length of the shortest counterexample.
     pub steps: u32,
-    /// The wrong way to apply a command.
+    /// The defective function that applies a command.
     pub apply: ApplyFn<Registry>,
 }
 
@@ -23,13 +23,13 @@ pub struct Planted {
 pub fn all() -> Vec<Planted> {
     let plant = |id, says, steps, apply| Planted { id, says, steps, apply };
     vec![
-        plant("B21", "a late registration brings back what was removed", 2, forget_removals),
-        plant("B23-report", "a result of an earlier registration counts", 2, count_any_result),
-        plant("anew", "a repeated request registers an instance anew", 2, register_anew),
+        plant("B21", "a late registration resurrects a removed instance", 2, forget_removals),
+        plant("B23-report", "a check result of an earlier registration counts", 2, count_any_result),
+        plant("anew", "a repeated registration creates a new incarnation", 2, register_anew),
     ]
 }
 
-/// Every sender is taken to know everything.
+/// Treats every registration as if its sender had seen all removals.
 fn forget_removals(registry: &mut Registry, index: u64, command: &Command) -> Output {
     match command {
         Command::Register { instance, .. } => {
@@ -39,7 +39,7 @@ fn forget_removals(registry: &mut Registry, index: u64, command: &Command) -> Ou
     }
 }
 
-/// A result is taken to be of the registration that there is.
+/// Attributes every check result to the instance's current registration.
 fn count_any_result(registry: &mut Registry, index: u64, command: &Command) -> Output {
     let mut command = command.clone();
     if let Command::Report { name, incarnation, .. } = &mut command {
@@ -48,7 +48,7 @@ fn count_any_result(registry: &mut Registry, index: u64, command: &Command) -> O
     registry.apply(index, &command)
 }
 
-/// An instance is removed before it is registered again.
+/// Removes an existing instance before registering it again.
 fn register_anew(registry: &mut Registry, index: u64, command: &Command) -> Output {
     if let Command::Register { instance, .. } = command
         && registry.instance(&instance.name).is_some()

@@ -1,4 +1,4 @@
-//! The claims on the registry, beside those of the specification.
+//! The claims on the registry, in addition to those of the specification.
 
 use super::Sequences;
 use quorate::replicated::Applied;
@@ -9,12 +9,12 @@ use quorate_spec::Claims;
 pub(super) fn claims(claims: &mut Claims<Sequences>) {
     claims.always(
         "lists-agree",
-        "the parts of the state agree: the lists with the instances in them",
+        "the state is consistent: each list matches the instances that belong in it",
         consistent,
     );
 }
 
-/// The parts of the state do not contradict each other. Its check panics with the place where they do.
+/// Checks the internal invariants of the registry. Panics with the location of any inconsistency.
 pub fn consistent(_: &Sequences, applied: &Applied<Registry>) -> bool {
     applied.machine.check_invariants();
     true

@@ -1,4 +1,4 @@
-//! The requests that are tried.
+//! The requests that the search offers to the registry.
 
 use super::{Sequences, property};
 use quorate::replicated::Applied;
@@ -9,22 +9,23 @@ use quorate_core::balance::{
 use quorate_spec::Kind;
 use std::sync::Arc;
 
-/// The most requests in one run of the complete searches, with one instance and with two.
+/// The maximum number of requests in one run of the complete searches, with one instance and with two.
 pub const MAX_REQUESTS: [u64; 2] = [6, 4];
 
-/// The service.
+/// The name of the only service.
 pub const SERVICE: &str = "web";
 /// The tag that an instance may have.
 pub const TAG: &str = "new";
 /// The health check of each instance.
 const CHECK: &str = "http";
 
-/// An instance, by its number.
+/// The name of the instance with this number.
 pub fn name(instance: usize) -> Name {
     Name::new(SERVICE, &instance.to_string())
 }
 
-/// Every sequence of requests about so many instances, each of which may have been sent at any moment before.
+/// Every sequence of up to `longest` requests about `instances` instances. Each request may be arbitrarily
+/// delayed.
 pub fn requests(instances: usize, longest: u64) -> Sequences {
     Sequences {
         begin: Vec::new(),

@@ -1,4 +1,4 @@
-//! A run on the board: where each request is, and the names of what clients ask.
+//! The explorer's view of a run: which host has each request, and labels for messages and client inputs.
 
 use super::{
     history::{Client, History},
@@ -18,15 +18,15 @@ pub fn marks(
     after: &World<Party, History>,
 ) -> Vec<Mark> {
     let waiting = after.ghost().requests.iter().filter(|(_, asked)| asked.client == Client::Waits);
-    let places = waiting.filter_map(|(request, asked)| {
+    let locations = waiting.filter_map(|(request, asked)| {
         let host = asked.tries.last()?.to.host;
         Some(format!("request {request} on host {}", host.0))
     });
-    let places = places.collect::<Vec<_>>().join(", ");
-    vec![Mark::Becomes { actor: "proxy0".to_owned(), what: (!places.is_empty()).then_some(places) }]
+    let locations = locations.collect::<Vec<_>>().join(", ");
+    vec![Mark::Becomes { actor: "proxy0".to_owned(), what: (!locations.is_empty()).then_some(locations) }]
 }
 
-/// The name of a message.
+/// The label of a message.
 pub fn called(call: &Call) -> String {
     let (request, to) = match call {
         Call::Request(request, to) | Call::End(request, to, _) => (request, to.host.0),
@@ -35,15 +35,15 @@ pub fn called(call: &Call) -> String {
         Call::Request(..) => format!("request {request} to host {to}"),
         Call::End(_, _, None) => format!("answer of host {to} to request {request}"),
         Call::End(_, _, Some(Failure::Unreached)) => format!("request {request} not sent to host {to}"),
-        Call::End(_, _, Some(_)) => format!("failure of host {to} of request {request}"),
+        Call::End(_, _, Some(_)) => format!("failure of request {request} at host {to}"),
     }
 }
 
-/// The name of what a client asks, after "is asked to".
-pub fn asked((request, order): &(Number, ClientInput)) -> String {
-    match order {
+/// The label of a client input, worded to follow "is asked to".
+pub fn asked((request, input): &(Number, ClientInput)) -> String {
+    match input {
         ClientInput::Begin(Repeat::Safe) => format!("serve request {request}, which may be executed twice"),
-        ClientInput::Begin(Repeat::Unsafe) => format!("serve request {request}, once at most"),
+        ClientInput::Begin(Repeat::Unsafe) => format!("serve request {request}, at most once"),
         ClientInput::Leave => format!("forget request {request}"),
     }
 }

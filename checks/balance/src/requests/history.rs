@@ -10,45 +10,45 @@ use quorate_flat::Map;
 use quorate_machine::NodeId;
 use serde::Serialize;
 
-/// How a try has ended for the proxy, and what its host has done.
+/// How an attempt has ended for the proxy, and what its host has done.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct AttemptRecord {
-    /// The try.
+    /// The attempt.
     pub to: Attempt,
-    /// Its end; `None`: it is under way.
+    /// The attempt's outcome; `None` while it is in flight.
     pub outcome: Option<Outcome>,
-    /// The word of its host, if that came in time: it has answered, or this failure.
+    /// The host's result, if it arrived in time: `Some(None)` for an answer, or the failure.
     pub said: Option<Option<Failure>>,
 }
 
-/// The client of a request.
+/// The state of a request's client.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
 pub enum Client {
-    /// It waits.
+    /// The client waits for a reply.
     Waits,
-    /// It has a reply.
+    /// The client has received this reply.
     Has(Reply),
-    /// It has gone away.
+    /// The client has disconnected.
     Gone,
 }
 
-/// One request.
+/// The history of one request.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct RequestRecord {
-    /// Whether it may be executed twice.
+    /// Whether the request may be executed twice.
     pub repeat: Repeat,
-    /// Its client.
+    /// The state of the request's client.
     pub client: Client,
-    /// Its tries.
+    /// The request's attempts, in order.
     pub tries: Vec<AttemptRecord>,
 }
 
-/// The history.
+/// The history of all requests, and of the retry budget.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct History {
-    /// The requests that have come.
+    /// The requests that have arrived.
     pub requests: Map<Number, RequestRecord>,
-    /// The retries that are left, in hundredths; `None`: as many as at the start.
+    /// The remaining retry budget, in hundredths of a retry; `None` before the first attempt.
     pub left: Option<u64>,
 }
 

@@ -1,7 +1,8 @@
-//! A proxy, which has some requests and the balancer that they share, and the hosts.
+//! The two nodes of the world: a proxy, whose requests share a balancer, and the hosts.
 //!
-//! The proxy does what a program around the production code does: what a request wants is done at once and in order. The hosts
-//! are another party, so their answers may come at any time, and also after the request has gone on without them.
+//! The proxy stands for the program around the production code: it carries out each request's effects at once
+//! and in order. The hosts are a separate node, so their answers may arrive at any time, even after the
+//! request has moved on to another host.
 
 use super::planted::{Planted, Setup};
 use quorate::wrapper::Wrapper;
@@ -31,50 +32,51 @@ pub type Timer = (Number, requests::Timer);
 /// A message between the proxy and the hosts.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Call {
-    /// To a host.
+    /// An attempt of a request, sent to a host.
     Request(Number, Attempt),
     /// The host has answered, or failed.
     End(Number, Attempt, Option<Failure>),
 }
 
-/// An announcement of the proxy.
+/// A notice that the proxy publishes for the history.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Seen {
     /// A request goes to a host.
     Sent {
         /// The request.
         request: Number,
-        /// The try.
+        /// The attempt.
         to: Attempt,
-        /// The retries that are left, in hundredths.
+        /// The remaining retry budget, in hundredths of a retry.
         left: u64,
     },
     /// A host has answered or failed.
     Host {
         /// The request.
         request: Number,
-        /// The number of the try.
+        /// The number of the attempt.
         number: u8,
-        /// The failure, if it is one.
+        /// The failure; `None` for an answer.
         failure: Option<Failure>,
     },
-    /// A request is done with a try.
+    /// An attempt of a request has ended.
     Over {
         /// The request.
         request: Number,
-        /// The number of the try.
+        /// The number of the attempt.
         number: u8,
-        /// The end.
+        /// The attempt's outcome.
         outcome: Outcome,
     },
 }
 
-/// One of the two.
+/// A node of the world: the proxy or the hosts.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub enum Party {
     /// The proxy.
     Proxy(Proxy),
-    /// The hosts. Each answers and fails at once; which of these words comes, when, and whether any does, is up to the network.
+    /// The hosts. A host sends every possible result at once, and the network decides which arrives, when, or
+    /// whether any does.
     Hosts,
 }
 
@@ -85,18 +87,18 @@ pub struct Proxy {
     balancer: Balancer,
 }
 
-/// The hosts, which are all well, and the budget.
+/// The hosts, which are all healthy, and the retry budget.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 struct Balancer {
     hosts: u8,
     retries: Retries,
     left: u64,
-    /// The requests that have not yet earned their part.
+    /// The number of requests that have not been credited to the retry budget yet.
     sent: u64,
 }
 
 impl Proxy {
-    /// Does everything that follows from an input, as a program around the request would.
+    /// Gives an input to one request, and carries out all effects that follow.
     fn drive(&mut self, request: Number, input: Input<Core>, effects: &mut Effects<Party>) {
         let mut inputs = VecDeque::from([input]);
         while let Some(input) = inputs.pop_front() {
@@ -122,7 +124,7 @@ impl Proxy {
 }
 
 impl Balancer {
-    /// The answer to a request that wants a host.
+    /// Picks a host for an attempt and sends the attempt to it. Returns the balancer's reply to the request.
     fn send(
         &mut self,
         request: Number,
@@ -157,7 +159,7 @@ impl Balancer {
         is_taken
     }
 
-    /// The retries that are left, with the parts that requests have earned until now.
+    /// The remaining retry budget, including the credit of the requests so far.
     fn left(&self) -> u64 {
         let (left, is_taken) = self.retries.take(self.left, self.sent);
         left + if is_taken { 100 } else { 0 }
@@ -174,7 +176,7 @@ impl Proxy {
 }
 
 impl Party {
-    /// Whether there is a request of this number.
+    /// Whether this node is a proxy with a request of this number.
     pub fn serves(&self, request: Number) -> bool {
         matches!(self, Party::Proxy(proxy) if usize::from(request) < proxy.requests.len())
     }
@@ -196,8 +198,8 @@ impl Machine for Party {
 
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
         match (self, input) {
-            (Party::Proxy(proxy), Input::Request { id, request: (request, order) }) => {
-                proxy.drive(request, Input::Request { id, request: order }, effects);
+            (Party::Proxy(proxy), Input::Request { id, request: (request, input) }) => {
+                proxy.drive(request, Input::Request { id, request: input }, effects);
             }
             (Party::Proxy(proxy), Input::Timer((request, timer))) => {
                 proxy.drive(request, Input::Timer(timer), effects);

@@ -1,13 +1,13 @@
-//! The tries of some requests that share a balancer, with hosts that answer, fail, or do neither.
+//! The attempts of several requests that share a balancer, with hosts that answer, fail or hang.
 //!
 //! | file | what it holds |
 //! |---|---|
-//! | `machine.rs` | the requests, in a proxy as small as it can be |
+//! | `machine.rs` | a minimal proxy around the requests, and the hosts |
 //! | `history.rs` | what clients, hosts and the proxy have done |
-//! | `property.rs` | the claims on timers, beside those of the specification |
+//! | `property.rs` | the claims on timers, in addition to those of the specification |
 //! | `scopes.rs` | the bounds |
 //! | `planted.rs` | known defects |
-//! | `picture.rs` | where each request is, for the board |
+//! | `diagram.rs` | which host has each request, for the explorer |
 
 pub mod diagram;
 pub mod history;
@@ -54,7 +54,7 @@ pub fn register(registry: &mut Registry) {
 /// The number and length of the random runs.
 pub const RANDOM: Plan = Plan { seeds: 0..1_000, steps: 100 };
 
-/// Random runs of more requests, hosts and tries.
+/// Random runs with more requests, hosts and attempts.
 #[inline]
 pub fn random(plan: Plan) -> Check {
     let sampling = Sampling::new(
@@ -70,7 +70,7 @@ pub fn random(plan: Plan) -> Check {
     sampling.scope("wild", "four requests to four hosts").into()
 }
 
-/// The claims on timers alone, which need no specification.
+/// A search of the claims on timers only, which need no specification.
 #[inline]
 fn timers(scope: Scope<Party, History>, says: &str) -> Search<WorldModel<Party, History>> {
     let (name, bounds) = (scope.name, scope.to_string());
@@ -86,7 +86,7 @@ fn search(scope: Scope<Party, History>, says: &str) -> Search<Refining> {
     Search::new(PROTOCOL, "requests", refining(scope), form).scope(name, says).bound("scope", bounds)
 }
 
-/// The intervals of a run, for the board.
+/// The intervals of a run, for the explorer.
 fn marks(
     model: &Refining,
     before: &World<Party, History>,

@@ -11,37 +11,38 @@ use serde::Serialize;
 /// A known defect.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
 pub enum Defect {
-    /// B11: the host of a request whose client has gone is not told.
+    /// B11: when a client disconnects, its request stays counted at the host.
     Kept,
-    /// B15: the hosts that have failed are not excluded.
+    /// B15: a retry does not exclude the hosts that have failed.
     Forgetful,
-    /// A host that has failed counts as one that was not reached.
+    /// Every failure counts as a failure to connect, so an unsafe request is retried.
     Careless,
-    /// A try has no deadline.
+    /// An attempt has no deadline.
     Patient,
-    /// The answer of an earlier host counts as that of the present one.
+    /// The failure of an earlier attempt counts for the current attempt.
     Confused,
 }
 
-/// Every planted defect: its name, what is wrong, and the claim that falls, in so many steps.
+/// Every planted defect, with its name, its description, the claim that it violates, and the length of the
+/// shortest counterexample.
 pub const ALL: [(Defect, &str, &str, (&str, u32)); 5] = [
-    (Defect::Kept, "b11-kept", "the host of a client that has gone stays busy", ("refines", 2)),
-    (Defect::Forgetful, "b15", "a request is tried on the same host again", ("refines", 2)),
-    (Defect::Careless, "sent-twice", "whatever fails is tried again", ("refines", 3)),
-    (Defect::Patient, "no-deadline", "a host may take as long as it likes", ("deadline", 1)),
-    (Defect::Confused, "late-failure", "the failure of an earlier host counts again", ("refines", 4)),
+    (Defect::Kept, "b11-kept", "an abandoned request stays counted at its host", ("refines", 2)),
+    (Defect::Forgetful, "b15", "a request is retried on the same host", ("refines", 2)),
+    (Defect::Careless, "sent-twice", "a request is retried after any failure, safe or not", ("refines", 3)),
+    (Defect::Patient, "no-deadline", "an attempt has no deadline", ("deadline", 1)),
+    (Defect::Confused, "late-failure", "an earlier attempt's failure counts again", ("refines", 4)),
 ];
 
 /// The settings of a proxy.
 #[derive(Clone, Copy, Debug)]
 pub struct Setup {
-    /// The bounds of each request.
+    /// The limits on the attempts and the time of each request.
     pub bounds: Config,
     /// The number of requests.
     pub requests: u8,
     /// The number of hosts.
     pub hosts: u8,
-    /// The budget.
+    /// The retry budget.
     pub retries: Retries,
     /// The planted defect, if any.
     pub defect: Option<Defect>,
@@ -51,7 +52,7 @@ pub struct Setup {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct Planted {
     defect: Option<Defect>,
-    /// The number of the last try.
+    /// The number of the last attempt.
     number: u8,
 }
 

@@ -1,4 +1,4 @@
-//! The claims on timers, beside those of the specification, which has none.
+//! The claims on timers. The specification has no timers, so it cannot make them.
 
 use super::{
     history::{Client, History},
@@ -15,19 +15,20 @@ pub(super) fn claims(claims: &mut Claims<Model>) {
     claims
         .always(
             "deadline",
-            "a try has a deadline as long as a host has it, and no longer",
+            "an attempt's deadline is armed exactly while the attempt is in flight",
             tries_have_a_deadline,
         )
-        .when(is_with_a_host)
+        .when(is_in_flight)
         .always(
             "total-deadline",
-            "the time for all tries of a request runs as long as its client waits",
+            "a request's total deadline is armed exactly while its client waits",
             requests_have_a_deadline,
         )
-        .when(is_with_a_host);
+        .when(is_in_flight);
 }
 
-/// A host that accepts connections and never answers is noticed by the deadline alone.
+/// Every attempt in flight has a deadline. Only the deadline detects a host that accepts connections and
+/// never answers.
 pub fn tries_have_a_deadline(_: &Model, world: &World<Party, History>) -> bool {
     world.ghost().requests.iter().all(|(request, asked)| {
         let is_running = asked.tries.last().is_some_and(|tried| tried.outcome.is_none());
@@ -35,7 +36,7 @@ pub fn tries_have_a_deadline(_: &Model, world: &World<Party, History>) -> bool {
     })
 }
 
-/// The client waits for one time at most, however many tries there are.
+/// Every waiting client has a total deadline, which bounds its wait however many attempts there are.
 pub fn requests_have_a_deadline(_: &Model, world: &World<Party, History>) -> bool {
     world.ghost().requests.iter().all(|(request, asked)| {
         let waits = asked.client == Client::Waits;
@@ -43,7 +44,7 @@ pub fn requests_have_a_deadline(_: &Model, world: &World<Party, History>) -> boo
     })
 }
 
-fn is_with_a_host(_: &Model, world: &World<Party, History>) -> bool {
+fn is_in_flight(_: &Model, world: &World<Party, History>) -> bool {
     world.ghost().requests.values().any(|asked| asked.tries.iter().any(|tried| tried.outcome.is_none()))
 }
 

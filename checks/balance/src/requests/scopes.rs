@@ -1,4 +1,4 @@
-//! The bounds.
+//! The scopes of requests with retries.
 
 use super::{
     diagram::{asked, called},
@@ -25,13 +25,13 @@ pub fn budget() -> Scope<Party, History> {
     scope("budget", Setup { retries, ..setup(2) })
 }
 
-/// Long random runs.
+/// The scope of the long random runs.
 pub fn wild() -> Scope<Party, History> {
     let retries = Retries { burst: 4, percent: 40 };
     scope("wild", Setup { requests: 4, hosts: 4, retries, ..setup(3) })
 }
 
-/// The smallest scope of a defect.
+/// The smallest scope, with a planted defect.
 pub fn planted(name: &'static str, defect: Defect) -> Scope<Party, History> {
     scope(name, Setup { requests: 1, hosts: 2, defect: Some(defect), ..setup(2) })
 }
@@ -57,7 +57,7 @@ fn scope(name: &'static str, setup: Setup) -> Scope<Party, History> {
     scope
 }
 
-/// The next request comes, or a client that waits goes away.
+/// Offers the arrival of the next request, and the disconnection of any waiting client.
 fn ask(world: &World<Party, History>, asks: &mut Vec<(u8, ClientInput)>) {
     let requests = &world.ghost().requests;
     let next = requests.len() as u8;

@@ -1,5 +1,5 @@
 //! Statements of Consul's documentation of blocking queries and consistency modes, tested on the production server and client.
-//! `impl/core/tests/queries.rs` has further tests, on Paxos.
+//! `impl/core-tests/tests/balance/queries.rs` has further tests, on Paxos.
 
 use quorate::world::sequencer;
 use quorate_checks::balance::queries::planted::Core;
@@ -21,22 +21,22 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "Consul, Blocking queries",
         "A request with an index waits for a change after that index.",
-        "a_question_waits_for_a_change_after_its_index",
+        "a_query_waits_for_a_change_after_its_index",
     ),
     (
         "Consul, Blocking queries",
-        "A return is no guarantee of a change: a write may have been idempotent. Here such a write wakes nobody.",
-        "a_write_that_changes_nothing_ends_no_wait",
+        "A return is no guarantee of a change: a write may have been idempotent. Here such a write wakes no query.",
+        "a_write_that_changes_nothing_wakes_no_query",
     ),
     (
         "Consul, Blocking queries",
         "The parameter wait bounds the duration of the request.",
-        "a_wait_ends_after_its_time",
+        "a_query_times_out_after_its_wait",
     ),
     (
         "Consul, Blocking queries",
         "Up to a sixteenth is added to the wait, to spread the ends of concurrent requests.",
-        "waits_end_spread_over_a_sixteenth",
+        "timeouts_are_jittered_by_up_to_a_sixteenth",
     ),
     (
         "Consul, Blocking queries",
@@ -45,13 +45,13 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     ),
     (
         "Consul, Blocking queries",
-        "The index of a list of keys may go back when its newest key is removed. Here it grows.",
+        "The index of a list of keys may go back when its newest key is removed. Here it increases.",
         "the_removal_of_the_newest_key_raises_the_index",
     ),
     (
         "Consul, Blocking queries",
         "A client sends the index of its last answer, and should not sleep before it asks again.",
-        "a_client_asks_again_at_once_with_its_index",
+        "a_client_queries_again_at_once_with_its_index",
     ),
     (
         "Consul, Consistency modes",
@@ -66,12 +66,12 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "Consul, Consistency modes",
         "An answer says how long ago its server had contact with the leader.",
-        "a_stale_answer_has_its_age",
+        "a_stale_answer_reports_its_age",
     ),
     (
         "Consul, Blocking queries",
         "A client should limit its rate while the result changes quickly.",
-        "a_client_asks_once_for_each_refill_after_its_burst",
+        "a_client_sends_one_query_per_refill_after_its_burst",
     ),
 ];
 
@@ -95,19 +95,19 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str)] = &[
     (
         "Consul, Consistency modes",
         "By default the leader answers under a lease.",
-        "There are no leases: a consistent read takes its place.",
+        "There are no leases; use a consistent read instead.",
     ),
 ];
 
 /// Two servers. Server 0 orders the log.
 struct Servers {
     cluster: Cluster<Core>,
-    /// Messages between the two are held back.
+    /// Whether messages between the two servers are held back.
     is_cut: bool,
 }
 
 impl Servers {
-    /// Both have applied an entry, and the clock of server 1 runs.
+    /// Two servers that have applied one entry. The clock of server 1 is started.
     fn new() -> Servers {
         let mut servers = Servers { cluster: Cluster::new(sequencer::Config::new(2), 2), is_cut: false };
         servers.set("other", 1);
@@ -138,7 +138,7 @@ impl Servers {
         self.execute(keys::Command::Set { key: key.to_owned(), value: [value].into(), seen: None })
     }
 
-    /// Server 1 notes the time since the start.
+    /// Advances the clock of server 1 to `ms` after the start.
     fn time(&mut self, ms: u64) -> Vec<Reply> {
         self.cluster.ask(1, ServerRequest::Time(1_000 + ms));
         self.replies()
@@ -169,7 +169,9 @@ fn after(index: u64) -> BlockingQuery {
 
 /// The index of the only reply.
 fn index(replies: &[Reply]) -> u64 {
-    let [Reply::Changed { answer, .. }] = replies else { panic!("not one answer: {replies:?}") };
+    let [Reply::Changed { answer, .. }] = replies else {
+        panic!("expected exactly one answer, got {replies:?}")
+    };
     answer.index()
 }
 
@@ -185,17 +187,17 @@ fn an_index_identifies_the_state_at_every_server() {
 }
 
 #[test]
-fn a_question_waits_for_a_change_after_its_index() {
+fn a_query_waits_for_a_change_after_its_index() {
     let mut servers = Servers::new();
     let known = servers.index(1);
     assert_eq!(servers.ask(1, after(known)), []);
     let woken = index(&servers.set("jobs/1", 1));
     assert!(woken > known);
-    assert_eq!(index(&servers.ask(1, after(known))), woken, "a change before the question counts too");
+    assert_eq!(index(&servers.ask(1, after(known))), woken, "a change before the query counts too");
 }
 
 #[test]
-fn a_write_that_changes_nothing_ends_no_wait() {
+fn a_write_that_changes_nothing_wakes_no_query() {
     let mut servers = Servers::new();
     servers.set("jobs/1", 1);
     let known = servers.index(1);
@@ -205,7 +207,7 @@ fn a_write_that_changes_nothing_ends_no_wait() {
 }
 
 #[test]
-fn a_wait_ends_after_its_time() {
+fn a_query_times_out_after_its_wait() {
     let mut servers = Servers::new();
     servers.ask(1, BlockingQuery { wait_ms: Some(10), ..after(1) });
     assert_eq!(servers.time(9), []);
@@ -213,7 +215,7 @@ fn a_wait_ends_after_its_time() {
 }
 
 #[test]
-fn waits_end_spread_over_a_sixteenth() {
+fn timeouts_are_jittered_by_up_to_a_sixteenth() {
     let mut servers = Servers::new();
     for client in 100..164 {
         servers.ask_as(client, 1, BlockingQuery { wait_ms: Some(16_000), ..after(1) });
@@ -240,7 +242,7 @@ fn the_removal_of_the_newest_key_raises_the_index() {
 }
 
 #[test]
-fn a_client_asks_again_at_once_with_its_index() {
+fn a_client_queries_again_at_once_with_its_index() {
     let config = watch::Config {
         servers: vec![NodeId(0)],
         question: jobs(),
@@ -256,7 +258,7 @@ fn a_client_asks_again_at_once_with_its_index() {
 }
 
 #[test]
-fn a_client_asks_once_for_each_refill_after_its_burst() {
+fn a_client_sends_one_query_per_refill_after_its_burst() {
     let answer = Servers::new().ask(0, after(0)).remove(0);
     for (burst, hangs_up) in [(0, false), (0, true), (2, false), (2, true)] {
         let servers = vec![NodeId(0)];
@@ -264,7 +266,7 @@ fn a_client_asks_once_for_each_refill_after_its_burst() {
             watch::Config { servers, question: jobs(), wait_ms: 10, max_age_ms: None, burst: Some(burst) };
         let mut out = Vec::new();
         let mut client = Driver::<Watch<()>>::start(&config, NodeId(7), &(), &mut out);
-        // The server answers every question at once. The result is the number of its answers.
+        // Fires `refills` refills, and counts the queries that follow if the server answers each at once.
         let mut after_refills = |refills| {
             (0..refills).for_each(|_| client.timer(watch::Timer::Refill, &mut out));
             let answered = (0..100).take_while(|_| {
@@ -303,7 +305,7 @@ fn a_consistent_read_waits_for_earlier_writes() {
 }
 
 #[test]
-fn a_stale_answer_has_its_age() {
+fn a_stale_answer_reports_its_age() {
     let mut servers = Servers::new();
     servers.ask(1, BlockingQuery { max_age_ms: Some(0), ..after(0) });
     servers.time(300);

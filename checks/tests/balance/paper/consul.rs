@@ -11,27 +11,27 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "Consul, Health check configuration, success_before_passing",
         "The number of consecutive successful results required before the status becomes passing.",
-        "a_critical_instance_passes_after_exactly_so_many_good_results",
+        "a_critical_instance_passes_exactly_at_the_success_threshold",
     ),
     (
         "Consul, Health check configuration, failures_before_critical",
         "The number of consecutive unsuccessful results required before the status becomes critical.",
-        "a_passing_instance_is_critical_after_exactly_so_many_failures",
+        "a_passing_instance_becomes_critical_exactly_at_the_failure_threshold",
     ),
     (
         "Consul, Health check configuration, failures_before_warning",
         "The number of consecutive unsuccessful results required before the status becomes warning.",
-        "a_passing_instance_is_in_warning_after_exactly_so_many_failures",
+        "a_passing_instance_becomes_warning_exactly_at_the_warning_threshold",
     ),
     (
         "Consul, Define health checks, TTL check",
         "If the status is not updated within the time, the check is set to critical.",
-        "silence_is_critical_at_once",
+        "a_missed_ttl_is_critical_at_once",
     ),
     (
         "Consul, Define health checks, initial status",
-        "A registered check is critical at first, so that no instance is used before it is known to be well.",
-        "nothing_passes_before_its_first_good_result",
+        "A registered check is critical at first, so that no instance is used before it is known to be healthy.",
+        "an_instance_is_critical_until_its_first_passing_result",
     ),
     (
         "Consul, Health check configuration, deregister_critical_service_after",
@@ -42,7 +42,7 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
 
 use Status::{Critical, Passing, Warning};
 
-/// Every sequence of good results and failures, up to this length.
+/// Every sequence of passing and failing results, up to this length.
 fn sequences(longest: u32) -> impl Iterator<Item = Vec<Status>> {
     let of = |length: u32| {
         (0_u32..1 << length).map(move |bits| {
@@ -52,7 +52,7 @@ fn sequences(longest: u32) -> impl Iterator<Item = Vec<Status>> {
     (1..=longest).flat_map(of)
 }
 
-/// Every pair of thresholds up to 3, without damping of flaps.
+/// Every pair of thresholds up to 3, without flap damping.
 fn thresholds() -> impl Iterator<Item = Config> {
     (1..=3).flat_map(|failures| {
         (1..=3).map(move |successes| Config {
@@ -66,7 +66,7 @@ fn thresholds() -> impl Iterator<Item = Config> {
     })
 }
 
-/// A check of an instance that the registry has as `status`, and what it said last.
+/// The driver of a health check, and its latest outputs.
 struct Check(Driver<Health>, Vec<Output<Health>>);
 
 impl Check {
@@ -95,7 +95,7 @@ impl Check {
     }
 }
 
-/// Compares the status after each result with what `wanted` makes of the status before and the results so far.
+/// Runs every sequence of results, and compares each status with `wanted(previous status, results so far)`.
 fn compare(config: &Config, first: Status, wanted: impl Fn(Status, &[Status]) -> Status) {
     for results in sequences(8) {
         let (mut check, mut status) = (Check::of(config, first), first);
@@ -106,7 +106,7 @@ fn compare(config: &Config, first: Status, wanted: impl Fn(Status, &[Status]) ->
     }
 }
 
-/// Are the last `count` results all this one?
+/// Whether the last `count` results all equal `result`.
 fn ends_in(results: &[Status], count: u8, result: Status) -> bool {
     let last = results.len().checked_sub(count.into()).map(|from| &results[from..]);
     last.is_some_and(|last| last.iter().all(|one| *one == result))
@@ -123,21 +123,21 @@ fn as_consul(config: &Config, before: Status, results: &[Status]) -> Status {
 }
 
 #[test]
-fn a_critical_instance_passes_after_exactly_so_many_good_results() {
+fn a_critical_instance_passes_exactly_at_the_success_threshold() {
     thresholds().for_each(|config| {
         compare(&config, Critical, |before, results| as_consul(&config, before, results));
     });
 }
 
 #[test]
-fn a_passing_instance_is_critical_after_exactly_so_many_failures() {
+fn a_passing_instance_becomes_critical_exactly_at_the_failure_threshold() {
     thresholds().for_each(|config| {
         compare(&config, Passing, |before, results| as_consul(&config, before, results));
     });
 }
 
 #[test]
-fn a_passing_instance_is_in_warning_after_exactly_so_many_failures() {
+fn a_passing_instance_becomes_warning_exactly_at_the_warning_threshold() {
     for config in thresholds().filter(|config| config.failures == 3) {
         for warnings in 1..3 {
             let config = Config { warnings, successes: 1, ..config };
@@ -151,7 +151,7 @@ fn a_passing_instance_is_in_warning_after_exactly_so_many_failures() {
 }
 
 #[test]
-fn silence_is_critical_at_once() {
+fn a_missed_ttl_is_critical_at_once() {
     for config in thresholds().map(|config| Config { source: Source::Reports, ..config }) {
         for first in [Passing, Warning, Critical] {
             let mut check = Check::of(&config, first);
@@ -162,7 +162,7 @@ fn silence_is_critical_at_once() {
 }
 
 #[test]
-fn nothing_passes_before_its_first_good_result() {
+fn an_instance_is_critical_until_its_first_passing_result() {
     for config in thresholds() {
         let mut check = Check::of(&config, Critical);
         for _ in 0..10 {
@@ -171,7 +171,7 @@ fn nothing_passes_before_its_first_good_result() {
     }
 }
 
-/// The time to removal begins when an instance becomes critical, and ends when it is well.
+/// The removal timer starts when an instance becomes critical, and is cancelled when it recovers.
 #[test]
 fn only_an_instance_that_stays_critical_is_removed() {
     for config in thresholds() {

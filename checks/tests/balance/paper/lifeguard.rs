@@ -14,13 +14,13 @@ use quorate_machine::{Driver, NodeId, RequestId};
 pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "Lifeguard, on SWIM",
-        "A member that misses a probe is only suspected, and a sign of life refutes the suspicion.",
+        "A member that misses a probe is only suspected, and any answer from it refutes the suspicion.",
         "a_missed_probe_is_refuted_by_the_next_answer",
     ),
     (
         "Lifeguard, motivation",
         "Slow processing makes healthy members flap between failed and healthy.",
-        "an_instance_that_flaps_is_held",
+        "flap_damping_keeps_a_flapping_instance_critical",
     ),
     (
         "Lifeguard, Local Health Aware Probe",
@@ -30,7 +30,7 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "Lifeguard, motivation",
         "A detector that finds many members failed may itself be at fault.",
-        "a_detector_that_accuses_everybody_stops_no_requests",
+        "requests_continue_when_every_host_is_marked_unhealthy",
     ),
 ];
 
@@ -44,7 +44,7 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str)] = &[
     (
         "Lifeguard, Local Health Aware Suspicion",
         "The timeout of a suspicion shrinks with each independent confirmation.",
-        "An instance has one prober for each check, so nobody can confirm.",
+        "An instance has one prober for each check, so no other prober can confirm.",
     ),
     (
         "Lifeguard, Buddy System",
@@ -53,7 +53,8 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str)] = &[
     ),
 ];
 
-/// The check of an instance that was passing, after probes that were answered in time or not.
+/// The check of a passing instance after one probe for each of `answers`, which says whether it was answered
+/// in time.
 fn after(config: &Config, answers: &[bool]) -> Health {
     let mut out = Vec::new();
     let mut check = Driver::<Health>::start(config, NodeId(0), &(), &mut out);
@@ -78,7 +79,7 @@ fn a_missed_probe_is_refuted_by_the_next_answer() {
 }
 
 #[test]
-fn an_instance_that_flaps_is_held() {
+fn flap_damping_keeps_a_flapping_instance_critical() {
     let (config, flap) = (Config::default(), [false, false, true, true]);
     assert_eq!(after(&config, &flap.repeat(2)).status(), Some(Status::Passing));
     assert_eq!(after(&config, &flap.repeat(3)).status(), Some(Status::Critical));
@@ -93,8 +94,9 @@ fn missed_probes_lengthen_the_interval_up_to_a_limit() {
 }
 
 #[test]
-fn a_detector_that_accuses_everybody_stops_no_requests() {
-    let (mut publisher, mut picker) = balance::open(balance::Config::default()).expect("it is valid");
+fn requests_continue_when_every_host_is_marked_unhealthy() {
+    let (mut publisher, mut picker) =
+        balance::open(balance::Config::default()).expect("the default is valid");
     publisher.publish(&[Change::Hosts(vec![Host::new(1, 1), Host::new(2, 1)])]);
     publisher.publish(&[1, 2].map(|id| Change::Health { host: HostId(id), is_healthy: false }));
     assert!(picker.peek(0).is_ok());

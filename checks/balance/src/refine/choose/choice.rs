@@ -1,4 +1,5 @@
-//! One decision of a picker, and what each policy promises about it. The loads are counted beside the production code.
+//! One decision of a picker, and what each policy promises about it. The loads are counted independently of
+//! the production code.
 
 use quorate_core::balance::{HostId, Policy};
 use serde::Serialize;
@@ -8,9 +9,9 @@ use serde::Serialize;
 pub(super) struct Rival {
     pub(super) id: HostId,
     pub(super) weight: u64,
-    /// Its requests in flight.
+    /// The host's requests in flight.
     pub(super) requests: u64,
-    /// `None`: it has never answered.
+    /// The host's latency; `None` if it has never answered.
     pub(super) latency_us: Option<u32>,
 }
 
@@ -18,17 +19,18 @@ pub(super) struct Rival {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub(super) struct Choice {
     pub(super) policy: Policy,
-    /// The most requests that a host may have.
+    /// The maximum number of requests in flight at one host.
     pub(super) limit: u64,
-    /// The requests in flight, also those to hosts that are no longer eligible.
+    /// All requests in flight, including those at hosts that are no longer eligible.
     pub(super) all: u64,
     pub(super) rivals: Vec<Rival>,
-    /// `None`: the request was refused.
+    /// The picked host; `None` if the request was refused.
     pub(super) picked: Option<HostId>,
 }
 
 impl Choice {
-    /// RB-S3. ribbon#259: a counter overflowed, and no server was found any more.
+    /// RB-S3: a request is refused only if no eligible host is below its limit. In ribbon#259 a counter
+    /// overflowed, and no server was found any more.
     pub(super) fn is_total(&self) -> bool {
         let mut with_room = self.rivals.iter().filter(|rival| rival.requests < self.limit);
         match self.picked {
@@ -37,13 +39,15 @@ impl Choice {
         }
     }
 
-    /// Whether loads decide. If a host is at its limit, any host with room may take its place.
+    /// Whether the policy must decide by load. If a host is at its limit, any host below the limit may be
+    /// picked instead.
     pub(super) fn compares_loads(&self) -> bool {
         let is_blind = matches!(self.policy, Policy::Random | Policy::RoundRobin | Policy::SmoothRoundRobin);
         !is_blind && self.rivals.len() > 1 && self.rivals.iter().all(|rival| rival.requests < self.limit)
     }
 
-    /// RB-S8. Sources: Mitzenmacher for two choices, Finagle's `PeakEwma`, and Mirrokni, Thorup and Zadimoghaddam for the ring.
+    /// RB-S8: the pick respects the loads. Sources: Mitzenmacher for two choices, Finagle's `PeakEwma`, and
+    /// Mirrokni, Thorup and Zadimoghaddam for the ring.
     pub(super) fn follows_the_loads(&self) -> bool {
         let Some(picked) = self.rivals.iter().find(|rival| Some(rival.id) == self.picked) else {
             return false;
@@ -61,7 +65,8 @@ impl Choice {
         }
     }
 
-    /// The cost of a host for its weight. Under peak EWMA, a host that has never answered is tried by one request at a time.
+    /// The cost of a host divided by its weight. Under peak EWMA, a host that has never answered gets one
+    /// request at a time.
     fn cost(&self, rival: &Rival) -> f64 {
         let cost = match (self.policy, rival.latency_us, rival.requests) {
             (Policy::PeakEwma { .. }, Some(us), requests) => (requests + 1) as f64 * f64::from(us),

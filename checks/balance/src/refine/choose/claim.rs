@@ -18,7 +18,7 @@ use quorate_model::balance::choose::{
 /// The system, with the claim that it refines the model.
 pub type Refining = Refinement<RefinesChoose>;
 
-/// The mapping.
+/// The mapping from the production balancer to the model `choose`.
 #[derive(Clone, Debug)]
 pub struct RefinesChoose(Choose);
 
@@ -122,7 +122,7 @@ impl Mapping for RefinesChoose {
     }
 }
 
-/// The first host has the number 0 on both sides.
+/// Hosts count from 0 in both the production code and the model.
 fn host(id: HostId) -> Host {
     Host(id.0 as u8)
 }

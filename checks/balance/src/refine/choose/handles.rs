@@ -1,10 +1,12 @@
 //! The production publisher and a picker, in every short sequence of calls from one thread.
 //!
-//! `system.rs` interleaves the parts of a pick, and so leaves out the two handles. Here they are used as a user would. They cannot be
-//! copied, so a state is the list of calls, and each step performs them all again.
+//! `system.rs` interleaves the steps of a pick, and so bypasses the two handles, `Publisher` and `Picker`.
+//! Here they are called as a user would call them. They cannot be cloned, so a state is the list of calls so
+//! far, and each step replays them.
 //!
-//! A run ends with a rest: all requests end, the ejections pass, and more requests follow, whose random numbers and keys cover the whole range.
-//! That is the fairness under which RB-L2 is decided at the ends.
+//! A run ends with a quiet phase, [`Call::Rest`]: all requests end, the ejections expire, and more requests
+//! follow, whose random numbers and keys cover the whole range. That is the fairness assumption under which
+//! RB-L2 is evaluated at the end of a run.
 
 use super::choice::{Choice, Rival};
 use quorate_core::balance::{
@@ -16,14 +18,14 @@ use quorate_spec::{Claims, Kind, Spec};
 use serde::Serialize;
 use stateright::Model;
 
-/// The calls before the rest.
+/// The maximum number of calls before the quiet phase.
 const CALLS: usize = 4;
-/// The requests during the rest.
+/// The number of requests in the quiet phase.
 const REQUESTS: u64 = 12;
-/// The most requests that a host may have; one less after a reload.
+/// The limit on requests in flight at one host. A reload lowers it by one.
 const LIMIT: u32 = 2;
 
-/// The versions that can be published: the number, the weight and the health of each host. A run begins with the first.
+/// The versions that can be published: the id, weight and health of each host. A run begins with the first.
 const VERSIONS: [&[(u64, u32, bool)]; 4] = [
     &[(0, 1, true), (1, 1, true)],
     &[(0, 2, true), (1, 1, false), (2, 1, true)],
@@ -31,7 +33,7 @@ const VERSIONS: [&[(u64, u32, bool)]; 4] = [
     &[(0, 1, true), (1, 2, true), (2, 3, true)],
 ];
 
-/// The time that each answer of a host takes. The slowest is still faster than two requests to the fastest.
+/// The latency of a host. The slowest host is still faster than two requests to the fastest.
 fn latency_us(host: HostId) -> u32 {
     1_000 + 400 * host.0 as u32
 }
@@ -51,22 +53,23 @@ pub const POLICIES: [(&str, Policy); 7] = [
 #[derive(Clone, Debug)]
 pub struct Handles(pub Policy);
 
-/// One step.
+/// One step: a call to the publisher or the picker.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
 pub enum Call {
     /// The hosts of this version are published.
     Publish(usize),
     /// A request picks a host.
     Pick,
-    /// The oldest request ends. `None`: it is dropped.
+    /// The oldest request ends with this outcome, or is dropped if it is `None`.
     End(Option<Outcome>),
     /// The clock ticks.
     Tick,
-    /// The policy and the limit change to others, or back.
+    /// A reload switches to another policy and limit, or back.
     Reload,
-    /// The rest.
+    /// The quiet phase that ends a run.
     Rest {
-        /// Before each request, a host without weight joins or leaves, so each request meets a new snapshot.
+        /// Whether a host of weight 0 joins or leaves before each request, so that each request meets a new
+        /// snapshot.
         churns: bool,
     },
 }
@@ -83,31 +86,31 @@ pub struct State {
     counts: Vec<Count>,
     /// The number of requests in flight.
     running: usize,
-    /// The hosts that got a request during the rest.
+    /// The hosts that got a request in the quiet phase.
     served: Set<u64>,
     /// The decision of the last call, if that was a pick.
     choice: Option<Choice>,
 }
 
-/// The requests of one host.
+/// The request counts of one host.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 struct Count {
-    /// The requests that have picked it since it joined, and have not ended.
+    /// The requests that have picked the host since it joined, and have not ended.
     held: u64,
-    /// The requests that it counts.
+    /// The requests that the production code counts for the host.
     counted: u64,
-    /// The further requests that it admits.
+    /// The number of further requests that the host admits.
     free: u64,
 }
 
-/// The handles while they are used.
+/// The publisher and the picker during a replay, with the bookkeeping that the claims need.
 struct Balancer {
     publisher: Publisher,
     picker: Picker,
     version: usize,
-    /// The configuration that the next reload brings.
+    /// The configuration of the next reload.
     next: Config,
-    /// The requests in flight, each with whether its host has stayed since.
+    /// The requests in flight, each with whether its host has stayed a member since the pick.
     picks: Vec<(Pick, bool)>,
     served: Set<u64>,
     /// The hosts that have answered under peak EWMA since they joined.
@@ -180,7 +183,7 @@ impl Balancer {
                 self.publish(self.version, (request % 2 == 0).then(|| Host::new(9, 0)));
             }
             let half = (request << 32).div_ceil(REQUESTS);
-            // A minute has passed, in which the latencies are forgotten.
+            // A minute has passed, so the recorded latencies have decayed.
             let (random, now_ms) = (half << 32 | half, 60_000);
             if let Ok(pick) = self.picker.pick(PickRequest { random, key: random, now_ms }) {
                 pick.took(latency_us(pick.host()), now_ms);
@@ -294,32 +297,33 @@ impl Spec for Handles {
         let compares = |_: &Handles, state: &State| state.choice.as_ref().is_some_and(Choice::compares_loads);
         if !matches!(self.0, Policy::Random | Policy::RoundRobin | Policy::SmoothRoundRobin) {
             let says =
-                "the less loaded host is picked: by requests, by latency, or within the bound of a ring";
+                "least load: a pick follows request counts, latency, or the load bound of the hash ring";
             claims
                 .always("RB-S8", says, |_, state| state.choice.iter().all(Choice::follows_the_loads))
                 .when(compares);
         }
         claims
-            .always("RB-S3", "a pick whenever there is a host: none is refused while an eligible one has room", |_, state| state.choice.iter().all(Choice::is_total))
+            .always("RB-S3", "availability: a pick returns a host whenever an eligible one has spare capacity", |_, state| state.choice.iter().all(Choice::is_total))
             .when(|_, state| state.choice.is_some())
-            .always("RB-S9", "requests in flight are conserved: a host counts its requests, and admits others up to its limit", is_conserved)
+            .always("RB-S9", "in-flight accounting: each host counts its requests, and admits new ones up to its limit", is_conserved)
             .when(|_, state| state.calls.contains(&Call::Pick))
-            .always("RB-S18", "a snapshot is of one version: it has the members, health and weights that were published last", is_of_one_version)
-            .at_end("RB-L2", "everybody's turn comes again: in the end each healthy host with a weight gets requests, under churn too", everybody_is_served);
+            .always("RB-S18", "consistent snapshots: a snapshot has the members, health and weights that were published last", is_of_one_version)
+            .at_end("RB-L2", "no starvation: every healthy host with a positive weight is eventually picked, even under churn", every_host_is_served);
     }
 }
 
-/// RB-S9. linkerd2-proxy#4537; glommio#147: a permit was released twice.
+/// RB-S9: each host counts exactly its requests in flight. Compare linkerd2-proxy#4537, and glommio#147,
+/// where a permit was released twice.
 fn is_conserved(_: &Handles, state: &State) -> bool {
     let reloads = state.calls.iter().filter(|call| **call == Call::Reload).count() as u64;
     let limit = u64::from(LIMIT) - reloads % 2;
-    // A host may be above a limit that was lowered, but never above the first one.
+    // A host may be above a lowered limit, but never above the initial one.
     state.counts.iter().all(|&Count { held, counted, free }| {
         counted == held && held <= u64::from(LIMIT) && free == limit.saturating_sub(held)
     })
 }
 
-/// RB-S18.
+/// RB-S18: the picker's snapshot matches the version that was published last.
 fn is_of_one_version(_: &Handles, state: &State) -> bool {
     (0..).zip(&state.shown).all(|(id, shown)| {
         match VERSIONS[state.version].iter().find(|host| host.0 == id) {
@@ -333,8 +337,9 @@ fn is_of_one_version(_: &Handles, state: &State) -> bool {
     })
 }
 
-/// RB-L2. haproxy#1234.
-fn everybody_is_served(_: &Handles, state: &State) -> bool {
+/// RB-L2: exactly the healthy hosts with a positive weight get requests in the quiet phase. Compare
+/// haproxy#1234.
+fn every_host_is_served(_: &Handles, state: &State) -> bool {
     let mut hosts = VERSIONS[state.version].iter();
     hosts.all(|(id, weight, is_healthy)| state.served.contains(id) == (*weight > 0 && *is_healthy))
 }

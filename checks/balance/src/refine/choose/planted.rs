@@ -2,7 +2,7 @@
 
 use quorate_model::balance::choose::{Choose, Policy};
 
-/// A rule broken on purpose.
+/// A known defect.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Defect {
     /// A pick may take the previous snapshot after the newest was announced.
@@ -15,17 +15,17 @@ pub enum Defect {
     C05,
 }
 
-/// A defect, and how soon the specification must refuse it.
+/// A planted defect, and the number of steps in which the refinement check must catch it.
 pub struct Planted {
-    /// Its id, the same as in the models.
+    /// The defect's id, the same as in the models.
     pub id: &'static str,
-    /// The fault in one sentence.
+    /// A short description of the defect.
     pub says: &'static str,
-    /// The steps of the shortest run that shows it.
+    /// The length of the shortest counterexample.
     pub steps: u32,
     /// The defect.
     pub defect: Defect,
-    /// The smallest balancer in which it shows.
+    /// The smallest balancer in which the defect is caught.
     pub scope: Choose,
 }
 

@@ -1,8 +1,9 @@
-//! The production code of the balancer, with some requests that run at the same time.
+//! The production code of the balancer, with several concurrent requests.
 //!
-//! The hosts, the snapshots, the decisions and the counters are those of `quorate_core::balance`. The system only says
-//! who goes on next. A decision is a pure function that asks for loads, so the system stops it at each load that is not
-//! read yet, and repeats it with one more.
+//! The hosts, the snapshots, the decisions and the counters are those of `quorate_core::balance`. The system
+//! only schedules the steps. A decision is a pure function that reads loads through a callback. To interleave
+//! those reads, the system stops the decision at the first load that it has not read yet, and later repeats
+//! it with that load known.
 
 use super::planted::Defect;
 use quorate_core::balance::{
@@ -29,42 +30,42 @@ pub struct System {
     pub planted: Option<Defect>,
 }
 
-/// How far a request is.
+/// The progress of a request.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub enum Request {
-    /// It has not begun.
+    /// The request has not begun.
     Waiting,
-    /// It compares hosts of this snapshot.
+    /// The request is comparing hosts of a snapshot.
     Comparing {
         /// The snapshot.
         snapshot: Snapshot,
         /// The random number.
         random: u64,
-        /// The costs that the decision has read, by host.
+        /// The costs that the decision has read so far, in order.
         costs: Vec<u64>,
     },
-    /// There was no host for it.
+    /// No host was available.
     Refused,
-    /// It has a host, which does not count it yet.
+    /// The request has picked this host, which does not count it yet.
     Chosen(HostId),
-    /// Its host serves it.
+    /// The request is in flight at this host.
     Running(HostId),
-    /// It has ended.
+    /// The request has ended.
     Over,
-    /// It was cancelled.
+    /// The request was cancelled.
     Cancelled,
 }
 
-/// Everything there is.
+/// The state of the balancer and its requests.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct State {
     /// The hosts of the newest snapshot.
     pub newest: Members,
-    /// Those of the one before.
+    /// The hosts of the previous snapshot.
     pub previous: Members,
-    /// The version of the newest is published.
+    /// Whether the version of the newest snapshot is published.
     pub is_announced: bool,
-    /// For each host, its requests in flight and its failures in a row.
+    /// For each host, its requests in flight and its consecutive failures.
     pub counters: Vec<(u64, u64)>,
     /// The requests.
     pub requests: Vec<Request>,
@@ -74,25 +75,25 @@ pub struct State {
     pub ticks: u8,
 }
 
-/// One step.
+/// One step of a request or of the publisher.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Event {
     /// A request takes a snapshot and a random number.
     Look {
         /// The request.
         request: u8,
-        /// It takes the previous snapshot.
+        /// Whether the request takes the previous snapshot.
         is_behind: bool,
-        /// The number.
+        /// The random number.
         random: u64,
     },
-    /// It reads what one more host costs.
+    /// This request reads the cost of one more host.
     Read(u8),
-    /// It has read all that it needs.
+    /// This request has read all the costs that it needs, and picks a host.
     Decide(u8),
-    /// Its host counts it.
+    /// This request is counted at its host.
     Count(u8),
-    /// It ends.
+    /// This request ends.
     End(u8, Outcome),
     /// The health checks of a host have a new result.
     Health(HostId),
@@ -107,11 +108,11 @@ pub enum Event {
 const OUTCOMES: [Outcome; 5] =
     [Outcome::Answered, Outcome::Failed, Outcome::Late, Outcome::Abandoned, Outcome::Cancelled];
 
-/// How far a decision comes with the costs that are known.
+/// How far a decision gets with the costs that are known.
 enum Progress {
-    /// It asks what this host costs.
+    /// The decision needs the cost of this host.
     Asks(HostId),
-    /// It is made.
+    /// The decision is made.
     Made(Decision),
 }
 
@@ -127,7 +128,8 @@ fn progress(snapshot: &Snapshot, random: u64, costs: &[u64]) -> Option<Progress>
     Some(asked.map_or(Progress::Made(decision), Progress::Asks))
 }
 
-/// The hosts that a request considers, from the one that it prefers among equals. `each` meets them in the order in which they are read.
+/// The hosts that a request considers, starting with the one that wins a tie. `each` is called on them in the
+/// order in which their costs are read.
 pub fn considered<T>(snapshot: &Snapshot, random: u64, each: impl FnMut(HostId) -> T) -> Vec<T> {
     let mut hosts = Vec::new();
     let idle = |host: &quorate_core::balance::Candidate| {
@@ -143,8 +145,8 @@ pub fn considered<T>(snapshot: &Snapshot, random: u64, each: impl FnMut(HostId) 
     hosts
 }
 
-/// The random numbers that matter: one for each list of hosts to consider. Both halves of a number are used, and no
-/// host has less than a twelfth of the chances.
+/// The random numbers that matter: one for each distinct list of considered hosts. The candidates cover both
+/// halves of a number in twelfths, which assumes that no host has a probability below 1/12.
 fn randoms(snapshot: &Snapshot) -> Vec<u64> {
     let half = |part: u64| (part << 32).div_ceil(12);
     let mut found: Vec<(Vec<HostId>, u64)> = Vec::new();
@@ -155,14 +157,15 @@ fn randoms(snapshot: &Snapshot) -> Vec<u64> {
         }
     }
     let is_first = |id: HostId| found.iter().any(|(hosts, _)| hosts.first() == Some(&id));
-    // Where chance decides, it can begin with every host. If it takes turns instead, there is one list.
+    // A random policy must be able to begin with every host. A round-robin policy yields a single list.
     let mut weighty = snapshot.hosts.iter().filter(|host| host.weight > 0);
     let are_all = found.len() == 1 || weighty.all(|host| is_first(host.id));
-    assert!(are_all, "a host has so little weight that no number was tried that finds it");
+    assert!(are_all, "a host's weight is too small: none of the sampled random numbers selects it");
     found.into_iter().map(|(_, random)| random).collect()
 }
 
-/// A host that has these requests and failures: some requests fail there, and some run.
+/// Builds a production `Load` with these counters, by running requests through it. Also returns the requests
+/// in flight.
 fn counted((in_flight, failures): (u64, u64)) -> (std::sync::Arc<Load>, Vec<InFlight>) {
     let load = std::sync::Arc::new(Load::default());
     for _ in 0..failures {
@@ -191,7 +194,7 @@ impl System {
         }
     }
 
-    /// A request goes on.
+    /// The progress of a request after `event`.
     fn proceed(&self, state: &State, event: Event) -> Option<Request> {
         Some(match event {
             Event::Look { is_behind, random, .. } => {
@@ -223,7 +226,7 @@ impl System {
         })
     }
 
-    /// The counter of a host takes note of a request that begins or ends.
+    /// Updates a host's counters for a request that begins, or that ends with `outcome`.
     fn count(&self, counter: &mut (u64, u64), outcome: Option<Outcome>) {
         let (load, mut running) = counted(*counter);
         match (outcome, self.planted) {
@@ -237,7 +240,7 @@ impl System {
         }
     }
 
-    /// The publisher takes note of a change, as `Publisher::publish` does.
+    /// Applies a change, as `Publisher::publish` does.
     fn publish(&self, state: &mut State, change: &Change) {
         let before = state.newest.clone();
         let is_new = state.newest.apply(change);
@@ -254,8 +257,8 @@ impl System {
     }
 
     fn failing(&self, state: &State) -> Vec<HostId> {
-        let most = self.config.ejection.map_or(u64::MAX, |ejection| ejection.failures.into());
-        let failing = self.ids().zip(&state.counters).filter(|(_, (_, failures))| *failures >= most);
+        let threshold = self.config.ejection.map_or(u64::MAX, |ejection| ejection.failures.into());
+        let failing = self.ids().zip(&state.counters).filter(|(_, (_, failures))| *failures >= threshold);
         failing.map(|(host, _)| host).collect()
     }
 }
@@ -344,7 +347,7 @@ impl Model for System {
         Some(next)
     }
 
-    /// Its claims are for our own engine.
+    /// Empty: the claims are stated through `Spec`, for Quorate's own engine.
     fn properties(&self) -> Vec<Property<Self>> {
         Vec::new()
     }
@@ -379,11 +382,11 @@ impl Spec for System {
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {
-        claims.always("consistent", "the hosts, their ejections and their slow starts agree", consistent);
+        claims.always("consistent", "the hosts' ejections and slow starts are consistent", consistent);
     }
 }
 
-/// Its check panics with the numbers that contradict each other.
+/// Checks the internal invariants of the members. Panics with the numbers that contradict each other.
 fn consistent(_: &System, state: &State) -> bool {
     state.newest.check_invariants();
     true

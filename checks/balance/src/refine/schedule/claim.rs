@@ -1,4 +1,4 @@
-//! The schedule as a system, and its mapping to the model.
+//! The smooth round-robin schedule as a searchable system, and its mapping to the model.
 
 use quorate::{
     engine::fingerprint,
@@ -18,18 +18,19 @@ use stateright::{Model, Property};
 #[derive(Clone, Debug)]
 pub struct System(Schedule);
 
-/// The hosts, and the turns so far.
+/// The hosts, and the position in their schedule.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct Taken {
     /// The weight of each host, and whether it is up.
     hosts: Vec<(u32, bool)>,
-    /// The last turn, if there was one.
+    /// The position of the last pick in the schedule, if there was one.
     turn: Option<u64>,
-    /// The turns in this cycle. The cycle of the model is longer if the weights have a divisor in common.
+    /// The number of picks in this cycle. The model's cycle is longer than the schedule's if the weights have
+    /// a common divisor.
     count: u64,
 }
 
-/// The mapping.
+/// The mapping from the production schedule to the model.
 #[derive(Clone, Debug)]
 pub struct RefinesSchedule(Schedule);
 
@@ -55,7 +56,7 @@ impl Taken {
     }
 }
 
-/// The host that has this turn.
+/// The host at position `turn` of the schedule.
 fn host(snapshot: &Snapshot, turn: u64) -> Option<u8> {
     let decision = decide(snapshot, &Draw { turn, ..Draw::default() }, |_| 1)?;
     Some(snapshot.hosts[decision.index].id.0 as u8)
@@ -85,7 +86,7 @@ impl Model for System {
         Some(Taken { hosts: taken.hosts.clone(), turn: Some(turn), count })
     }
 
-    /// Its claims are for our own engine.
+    /// Empty: the claims are stated through `Spec`, for Quorate's own engine.
     fn properties(&self) -> Vec<Property<Self>> {
         Vec::new()
     }
@@ -116,7 +117,8 @@ impl Mapping for RefinesSchedule {
         &self.0
     }
 
-    /// The schedule holds no credits. They follow from the turns: each gave every host its weight, and cost the total.
+    /// The production schedule stores no credits, so they are derived: each pick credits every host its
+    /// weight, and debits the picked host the total weight.
     fn abstraction(&self, _: &System, taken: &Taken) -> State {
         let (snapshot, total) = (taken.snapshot(), taken.total() as i8);
         let mut turns = vec![0; taken.hosts.len()];

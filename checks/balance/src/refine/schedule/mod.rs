@@ -1,4 +1,4 @@
-//! The schedule of smooth round robin refines the model `turns`, for every snapshot within the bounds.
+//! The schedule of smooth round robin refines the model `schedule`, for every snapshot within the bounds.
 
 pub mod claim;
 
