@@ -1,4 +1,5 @@
-//! Searches one scope, and prints the result as one line of JSON.
+//! The shared `main` of the programs that `quorate-ci mutants` runs. Each searches one scope and prints the
+//! result as one line of JSON.
 
 use quorate::engine::{Ended, Limits, Options, Report, Stop, search};
 use quorate::refine::{Mapping, Mismatch, Refinement};
@@ -12,7 +13,7 @@ use std::{env, fmt::Debug, hash::Hash, process::ExitCode};
 pub type Entry<M> = (&'static str, fn() -> (String, M));
 
 /// Searches the scope named on the command line until the first violation, and prints the result. With `--trace` it also
-/// prints the shortest run, to the standard error.
+/// prints the shortest counterexample to standard error.
 pub fn main<M>(scopes: &[Entry<M>]) -> ExitCode
 where
     M: Spec + Sync,
@@ -22,7 +23,8 @@ where
     run(scopes, Stop::FirstViolation, |_, _| Vec::new())
 }
 
-/// As [`main`], for a refinement. If `refines` falls, the result also names the model's claims that this step breaks.
+/// Like [`main`], for a refinement. If `refines` is violated, the result also lists the model's claims that
+/// the violating step breaks.
 pub fn refinement<R: Mapping>(scopes: &[Entry<Refinement<R>>], stop: Stop) -> ExitCode
 where
     <R::Concrete as Model>::State: Clone + Debug + Hash + Eq + Send + Sync + 'static,
@@ -31,14 +33,16 @@ where
     run(scopes, stop, broken_by_the_last_step)
 }
 
-/// Evaluates the model's claims on the code's own step: its action, and the abstractions of both of its states.
+/// The model's claims that the last step of `run` violates, evaluated on the step's action and the
+/// abstractions of its two states.
 fn broken_by_the_last_step<R: Mapping>(model: &Refinement<R>, run: &Run<Refinement<R>>) -> Vec<&'static str> {
     let states: Vec<_> = run.states().collect();
     let ([.., before, after], Some(event)) = (&states[..], run.actions().last()) else { return Vec::new() };
     let action = match model.explain(before, event, after) {
         Some(Mismatch::Refused { taken, action, .. }) if taken.is_empty() => Some(action),
         Some(Mismatch::Differs { mut taken, .. }) if taken.len() == 1 => taken.pop(),
-        // The code has no state between two actions of one step.
+        // If one step of the code maps to several actions, there are no intermediate states to evaluate step
+        // claims on.
         _ => None,
     };
     let (specification, mut claims) = (model.mapping().specification(), Claims::default());
@@ -55,7 +59,7 @@ fn broken_by_the_last_step<R: Mapping>(model: &Refinement<R>, run: &Run<Refineme
     claims.as_slice().iter().filter(is_broken).map(Claim::id).collect()
 }
 
-/// `also` finds the claims that fall together with `refines`.
+/// Runs the search and prints its result. `also` finds the claims that are violated together with `refines`.
 fn run<M>(scopes: &[Entry<M>], stop: Stop, also: fn(&M, &Run<M>) -> Vec<&'static str>) -> ExitCode
 where
     M: Spec + Sync,
@@ -66,7 +70,7 @@ where
     let named = arguments.iter().find(|argument| !argument.starts_with("--"));
     let Some((_, make)) = scopes.iter().find(|(name, _)| Some(*name) == named.map(String::as_str)) else {
         let names: Vec<&str> = scopes.iter().map(|(name, _)| *name).collect();
-        eprintln!("name one of these scopes: {}", names.join(", "));
+        eprintln!("expected the name of a scope, one of: {}", names.join(", "));
         return ExitCode::FAILURE;
     };
     let (bounds, model) = make();

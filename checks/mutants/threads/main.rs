@@ -1,6 +1,8 @@
-//! Runs a publisher beside a picker in every interleaving, and prints the result as `../src/search.rs` does.
+//! Runs a publisher and a picker concurrently under loom, and prints the result in the format of
+//! `../src/lib.rs`.
 //!
-//! Its states are loom's interleavings, and its steps are the picks up to the wrong one.
+//! In the result, `states` counts loom's interleavings, and `steps` counts the picks up to the first wrong
+//! one.
 
 use quorate_core_loom::balance::{Change, Config, Host, HostId, Policy, open};
 use serde_json::json;
@@ -10,7 +12,8 @@ use std::{
     time::Instant,
 };
 
-/// Host 1 is replaced by host 2, which is down, and by host 3. Returns two picks during the change, and one after it.
+/// Replaces host 1 with host 2, which is down, and host 3. Returns two picks made during the change, and one
+/// after it.
 fn picks() -> [Option<u64>; 3] {
     let config = Config { policy: Policy::Random, panic_threshold: 0, ..Config::default() };
     let (mut publisher, mut picker) = open(config).expect("the configuration is valid");
@@ -22,7 +25,7 @@ fn picks() -> [Option<u64>; 3] {
     });
     let mut pick = || picker.peek(0).ok().map(|host| host.0);
     let (first, second) = (pick(), pick());
-    let _publisher = publishing.join().expect("it publishes");
+    let _publisher = publishing.join().expect("the publisher thread does not panic");
     [first, second, pick()]
 }
 

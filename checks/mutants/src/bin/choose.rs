@@ -23,10 +23,10 @@ fn main() -> ExitCode {
     )
 }
 
-/// The scope of this name in the model.
+/// The bounds and the refinement check of the model's scope with this name.
 fn checked(name: &str) -> (String, Refining) {
     let scope = choose::scopes::all().into_iter().find(|scope| scope.name == name);
-    let model = scope.expect("each of the names above is that of a scope").model;
+    let model = scope.expect("every name in main is a scope of the model").model;
     let Choose { requests, changes, ticks, .. } = model;
     let bounds =
         format!("{} hosts, {requests} requests, {changes} changes, {ticks} ticks", model.weights.len());

@@ -14,7 +14,8 @@ use std::process::ExitCode;
 fn main() -> ExitCode {
     search::main(&[
         ("duel-of-2", || checked(campaigns(scopes::duel(), 2))),
-        // The defect shows in PX-L2, which is about worlds at rest. These need all messages, so none is dropped as dead.
+        // The mutant violates PX-L2, a claim on quiescent worlds. That claim needs all messages, so none is
+        // dropped as dead.
         ("duel-of-2-whole", || checked(Scope { reduced: false, ..campaigns(scopes::duel(), 2) })),
         ("duel", || checked(scopes::duel())),
         ("crash-of-1", || checked(Scope { foretold: false, ..campaigns(scopes::crash(), 1) })),
@@ -48,8 +49,8 @@ fn checked(scope: Scope) -> (String, Refining) {
     (scope.to_string(), refining(scope))
 }
 
-/// Two slots in flight, and a bound of three. A correct core never proposes the third slot; one that assigns reported votes
-/// to the wrong slots does.
+/// Two slots in flight, and a bound of three slots. A correct core never proposes in the third slot, but a
+/// core that assigns reported votes to the wrong slots does.
 fn merged() -> Scope {
     Scope {
         name: "merged",
@@ -58,7 +59,7 @@ fn merged() -> Scope {
     }
 }
 
-/// Two campaigns, one command, and a crash at any time: a replica may campaign in both of its lives.
+/// Two campaigns, one command, and a crash at any time: a replica may campaign before and after its restart.
 fn restart() -> Scope {
     let mut scope = Scope { name: "restart", foretold: false, ..campaigns(scopes::crash(), 2) };
     scope.requests.truncate(1);
@@ -83,7 +84,7 @@ fn late_offer() -> Scope {
     scope
 }
 
-/// As `overtaken`, with a bound on the kept log that is below the weight of one slot.
+/// Like `overtaken`, but the limit on the pinned log is smaller than one slot.
 fn nothing_kept() -> Scope {
     let mut scope = Scope { name: "nothing-kept", ..scopes::overtaken() };
     scope.config.core.pin_bytes = 1;

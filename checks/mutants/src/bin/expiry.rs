@@ -1,4 +1,4 @@
-//! Searches servers with the clock of sessions, which must refine the model of the clock.
+//! Searches servers with session expiry, which must refine the model `clock`.
 
 use quorate_checks_lock::{expiry::scopes, refine::expiry::refining};
 use quorate_mutants as search;

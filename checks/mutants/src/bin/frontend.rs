@@ -1,4 +1,4 @@
-//! Searches servers with their clients.
+//! Searches the scopes of the lock service's session front end with its clients.
 
 use quorate::world::WorldModel;
 use quorate_checks_lock::frontend::{history::History, machine::Party, scopes};

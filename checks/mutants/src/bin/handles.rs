@@ -14,9 +14,9 @@ fn main() -> ExitCode {
     ])
 }
 
-/// The scope of this name.
+/// The bounds and the model of the scope with this name.
 fn checked(name: &str) -> (String, Handles) {
     let policy = POLICIES.iter().find(|(scope, _)| *scope == name);
-    let handles = Handles(policy.expect("each of the names above is that of a scope").1);
+    let handles = Handles(policy.expect("every name in main is a scope in POLICIES").1);
     (handles.bounds(), handles)
 }

@@ -1,4 +1,4 @@
-//! Searches every short sequence of requests about a key that sessions can hold, which must refine its model.
+//! Searches every short sequence of requests to a key that sessions can lock, which must refine its model.
 
 use quorate_checks_balance::{
     keys::scopes::{SESSIONS, requests},
@@ -7,7 +7,7 @@ use quorate_checks_balance::{
 use quorate_mutants as search;
 use std::process::ExitCode;
 
-/// The most requests in one run.
+/// The maximum number of requests in one run.
 const MAX_REQUESTS: u64 = 4;
 
 fn main() -> ExitCode {

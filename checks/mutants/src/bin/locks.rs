@@ -7,7 +7,7 @@ use quorate_checks_lock::{
 use quorate_mutants as search;
 use std::process::ExitCode;
 
-/// The most requests in one run.
+/// The maximum number of requests in one run.
 const MAX_REQUESTS: u64 = 4;
 
 fn main() -> ExitCode {

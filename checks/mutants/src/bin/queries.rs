@@ -1,4 +1,4 @@
-//! Searches the scopes of clients that wait for changes of the registry and the keys.
+//! Searches the scopes of blocking queries on the registry and the keys.
 
 use quorate_checks_balance::{
     queries::scopes::{self, InScope},

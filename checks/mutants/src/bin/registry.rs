@@ -5,7 +5,7 @@ use quorate_checks_balance::{refine::registry::refining, registry::scopes::reque
 use quorate_mutants as search;
 use std::process::ExitCode;
 
-/// The most requests in one run.
+/// The maximum number of requests in one run.
 const MAX_REQUESTS: u64 = 5;
 
 fn main() -> ExitCode {

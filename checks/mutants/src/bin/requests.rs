@@ -1,4 +1,4 @@
-//! Searches the scopes of requests that are tried again, which must refine the model.
+//! Searches the scopes of retried requests, which must refine the model.
 
 use quorate::{engine::Stop, world::Scope};
 use quorate_checks_balance::{
@@ -8,7 +8,8 @@ use quorate_checks_balance::{
 use quorate_mutants as search;
 use std::process::ExitCode;
 
-/// A budget is miscounted some steps before it is exceeded, so this search goes on after a violation.
+/// A retry budget is miscounted some steps before it is exceeded, so this search continues after the first
+/// violation.
 fn main() -> ExitCode {
     search::refinement(
         &[("retries", || checked(scopes::retries())), ("budget", || checked(scopes::budget()))],

@@ -37,7 +37,7 @@ fn capture() -> Scope {
     scope
 }
 
-/// As `capture`, with a follower that missed the command and installs the snapshot.
+/// Like `capture`, with a follower that missed the command and installs the snapshot.
 fn restore() -> Scope {
     let mut scope = Scope { name: "restore", ..capture() };
     scope.config.server.log.commit_messages = true;
