@@ -1,10 +1,10 @@
 //! A map and a set in one sorted vector each, with the interface of the standard `BTreeMap` and `BTreeSet`.
 //!
-//! A state that is searched holds many maps of a few entries, and is copied, hashed and compared at each step. One vector is one
-//! allocation and one stretch of memory, so that is faster than a tree. It also compiles faster: the code of a `BTreeMap` is compiled
-//! again for each pair of types, and was a third of the code of our searches.
+//! A model checker's state holds many small maps, and is cloned, hashed and compared at each step. A vector is
+//! one contiguous allocation, so it does these faster than a tree. It also compiles faster: `BTreeMap` is
+//! monomorphised for each pair of types, which measured a third of the generated code of our searches.
 //!
-//! An insertion moves every greater entry, so a map of thousands of entries that arrive in no order belongs into a tree.
+//! An insertion shifts every greater entry. Use a tree for thousands of entries that arrive in random order.
 //!
 //! ```
 //! use quorate_flat::{Map, Set};
@@ -25,7 +25,7 @@ pub use set::Set;
 
 use std::ops::{Bound, Range, RangeBounds};
 
-/// The places of a sorted slice whose keys are within `bounds`.
+/// The index range of the items of a sorted slice whose keys are within `bounds`.
 fn within<T, Q: Ord + ?Sized>(
     items: &[T],
     key: impl Fn(&T) -> &Q,

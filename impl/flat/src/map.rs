@@ -1,4 +1,4 @@
-//! [`Map`].
+//! A map backed by a sorted vector.
 
 use crate::within;
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
@@ -8,7 +8,7 @@ use std::fmt;
 use std::marker::PhantomData;
 use std::ops::{Index, RangeBounds};
 
-/// A map whose entries stand in one vector, in the order of their keys.
+/// A map that stores its entries in one vector, sorted by key.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Map<K, V>(Vec<(K, V)>);
 
@@ -23,7 +23,7 @@ impl<K, V> Map<K, V> {
         self.0.len()
     }
 
-    /// Whether there is none.
+    /// Whether the map has no entries.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
@@ -38,7 +38,7 @@ impl<K, V> Map<K, V> {
         self.0.iter().map(|(key, value)| (key, value))
     }
 
-    /// Every entry, by ascending key, with a value that can be changed.
+    /// Every entry, by ascending key, with mutable values.
     pub fn iter_mut(&mut self) -> impl DoubleEndedIterator<Item = (&K, &mut V)> + ExactSizeIterator {
         self.0.iter_mut().map(|(key, value)| (&*key, value))
     }
@@ -53,17 +53,17 @@ impl<K, V> Map<K, V> {
         self.0.iter().map(|(_, value)| value)
     }
 
-    /// Every value, by ascending key, to be changed.
+    /// A mutable reference to every value, by ascending key.
     pub fn values_mut(&mut self) -> impl DoubleEndedIterator<Item = &mut V> + ExactSizeIterator {
         self.0.iter_mut().map(|(_, value)| value)
     }
 
-    /// The values alone, by ascending key.
+    /// Consumes the map and yields its values, by ascending key.
     pub fn into_values(self) -> impl DoubleEndedIterator<Item = V> + ExactSizeIterator {
         self.0.into_iter().map(|(_, value)| value)
     }
 
-    /// The keys alone, in ascending order.
+    /// Consumes the map and yields its keys, in ascending order.
     pub fn into_keys(self) -> impl DoubleEndedIterator<Item = K> + ExactSizeIterator {
         self.0.into_iter().map(|(key, _)| key)
     }
@@ -78,7 +78,7 @@ impl<K, V> Map<K, V> {
         self.0.last().map(|(key, value)| (key, value))
     }
 
-    /// Removes the entry with the least key. It moves every other entry.
+    /// Removes the entry with the least key. Takes linear time, because all other entries shift.
     pub fn pop_first(&mut self) -> Option<(K, V)> {
         (!self.0.is_empty()).then(|| self.0.remove(0))
     }
@@ -88,14 +88,14 @@ impl<K, V> Map<K, V> {
         self.0.pop()
     }
 
-    /// Keeps the entries for which `keep` says so.
+    /// Keeps the entries for which `keep` returns true.
     pub fn retain(&mut self, mut keep: impl FnMut(&K, &mut V) -> bool) {
         self.0.retain_mut(|(key, value)| keep(key, value));
     }
 }
 
 impl<K: Ord, V> Map<K, V> {
-    fn place<Q: Ord + ?Sized>(&self, key: &Q) -> Result<usize, usize>
+    fn search<Q: Ord + ?Sized>(&self, key: &Q) -> Result<usize, usize>
     where
         K: Borrow<Q>,
     {
@@ -107,15 +107,15 @@ impl<K: Ord, V> Map<K, V> {
     where
         K: Borrow<Q>,
     {
-        self.place(key).ok().map(|at| &self.0[at].1)
+        self.search(key).ok().map(|at| &self.0[at].1)
     }
 
-    /// The value of a key, to be changed.
+    /// A mutable reference to the value of a key.
     pub fn get_mut<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<&mut V>
     where
         K: Borrow<Q>,
     {
-        self.place(key).ok().map(|at| &mut self.0[at].1)
+        self.search(key).ok().map(|at| &mut self.0[at].1)
     }
 
     /// Whether there is an entry with this key.
@@ -123,12 +123,12 @@ impl<K: Ord, V> Map<K, V> {
     where
         K: Borrow<Q>,
     {
-        self.place(key).is_ok()
+        self.search(key).is_ok()
     }
 
-    /// Sets the value of a key, and returns the one before. The key itself stays.
+    /// Sets the value of a key, and returns the previous value. An existing key is not replaced.
     pub fn insert(&mut self, key: K, value: V) -> Option<V> {
-        match self.place(&key) {
+        match self.search(&key) {
             Ok(at) => Some(std::mem::replace(&mut self.0[at].1, value)),
             Err(at) => {
                 self.0.insert(at, (key, value));
@@ -142,16 +142,16 @@ impl<K: Ord, V> Map<K, V> {
     where
         K: Borrow<Q>,
     {
-        self.place(key).ok().map(|at| self.0.remove(at).1)
+        self.search(key).ok().map(|at| self.0.remove(at).1)
     }
 
-    /// The place of a key, to be looked at or filled.
+    /// The entry of a key, for in-place update or insertion.
     pub fn entry(&mut self, key: K) -> Entry<'_, K, V> {
-        let place = self.place(&key);
-        Entry { map: self, key, place }
+        let position = self.search(&key);
+        Entry { map: self, key, position }
     }
 
-    /// The entries whose keys are within bounds, by ascending key. Bounds without a key between them give none.
+    /// The entries whose keys are within `bounds`, by ascending key. An empty or inverted range yields nothing.
     pub fn range<Q: Ord + ?Sized>(
         &self,
         bounds: impl RangeBounds<Q>,
@@ -159,8 +159,8 @@ impl<K: Ord, V> Map<K, V> {
     where
         K: Borrow<Q>,
     {
-        let places = within(&self.0, |(key, _)| key.borrow(), &bounds);
-        self.0[places].iter().map(|(key, value)| (key, value))
+        let indices = within(&self.0, |(key, _)| key.borrow(), &bounds);
+        self.0[indices].iter().map(|(key, value)| (key, value))
     }
 
     /// Removes the entries from this key on, and returns them.
@@ -168,34 +168,34 @@ impl<K: Ord, V> Map<K, V> {
     where
         K: Borrow<Q>,
     {
-        let at = self.place(key).unwrap_or_else(|at| at);
+        let at = self.search(key).unwrap_or_else(|at| at);
         Map(self.0.split_off(at))
     }
 }
 
-/// The place of a key in a [`Map`]: see [`Map::entry`].
+/// An occupied or vacant entry of a [`Map`]: see [`Map::entry`].
 pub struct Entry<'m, K, V> {
     map: &'m mut Map<K, V>,
     key: K,
-    place: Result<usize, usize>,
+    position: Result<usize, usize>,
 }
 
 impl<'m, K, V> Entry<'m, K, V> {
-    /// The value; `value` is inserted if there is none.
+    /// Inserts `value` if the entry is vacant, and returns the entry's value.
     pub fn or_insert(self, value: V) -> &'m mut V {
         self.or_insert_with(|| value)
     }
 
-    /// The value; that of `make` is inserted if there is none.
+    /// Inserts the result of `make` if the entry is vacant, and returns the entry's value.
     pub fn or_insert_with(self, make: impl FnOnce() -> V) -> &'m mut V {
-        let at = self.place.unwrap_or_else(|at| {
+        let at = self.position.unwrap_or_else(|at| {
             self.map.0.insert(at, (self.key, make()));
             at
         });
         &mut self.map.0[at].1
     }
 
-    /// The value; the default one is inserted if there is none.
+    /// Inserts the default value if the entry is vacant, and returns the entry's value.
     pub fn or_default(self) -> &'m mut V
     where
         V: Default,
@@ -203,10 +203,10 @@ impl<'m, K, V> Entry<'m, K, V> {
         self.or_insert_with(V::default)
     }
 
-    /// Changes the value if there is one.
-    #[must_use = "`or_insert` and its like follow"]
+    /// Applies `change` to the value if the entry is occupied.
+    #[must_use = "follow this with `or_insert`, `or_insert_with` or `or_default`"]
     pub fn and_modify(self, change: impl FnOnce(&mut V)) -> Self {
-        if let Ok(at) = self.place {
+        if let Ok(at) = self.position {
             change(&mut self.map.0[at].1);
         }
         self
@@ -231,12 +231,12 @@ impl<K: Ord + Borrow<Q>, Q: Ord + ?Sized, V> Index<&Q> for Map<K, V> {
     /// # Panics
     /// If there is no such key.
     fn index(&self, key: &Q) -> &V {
-        self.get(key).expect("the map has the key")
+        self.get(key).expect("no entry found for key")
     }
 }
 
 impl<K: Ord, V> FromIterator<(K, V)> for Map<K, V> {
-    /// The last value of a key counts.
+    /// If a key occurs more than once, its last value wins.
     fn from_iter<I: IntoIterator<Item = (K, V)>>(entries: I) -> Self {
         let mut map = Map::new();
         map.extend(entries);
@@ -251,7 +251,7 @@ impl<K: Ord, V, const N: usize> From<[(K, V); N]> for Map<K, V> {
 }
 
 impl<K: Ord, V> Extend<(K, V)> for Map<K, V> {
-    // One by one: the code of a sort would be compiled for each type, and small maps need none.
+    // Inserts one by one: a sort would be monomorphised for each type, and small maps do not need it.
     fn extend<I: IntoIterator<Item = (K, V)>>(&mut self, entries: I) {
         for (key, value) in entries {
             self.insert(key, value);
@@ -297,7 +297,7 @@ impl<'de, K: Ord + Deserialize<'de>, V: Deserialize<'de>> Deserialize<'de> for M
             fn visit_map<A: MapAccess<'de>>(self, mut entries: A) -> Result<Map<K, V>, A::Error> {
                 let mut all: Vec<(K, V)> =
                     std::iter::from_fn(|| entries.next_entry().transpose()).collect::<Result<_, _>>()?;
-                // One by one, many entries in descending order would take the square of their number.
+                // Sort once: inserting one by one would take quadratic time on input in descending order.
                 all.sort_by(|(one, _), (other, _)| one.cmp(other));
                 all.dedup_by(|later, earlier| {
                     let is_same = later.0 == earlier.0;

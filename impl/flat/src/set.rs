@@ -1,4 +1,4 @@
-//! [`Set`].
+//! A set backed by a sorted vector.
 
 use crate::within;
 use serde::{Deserialize, Deserializer, Serialize};
@@ -6,7 +6,7 @@ use std::borrow::Borrow;
 use std::fmt;
 use std::ops::RangeBounds;
 
-/// A set whose elements stand in one vector, in ascending order.
+/// A set that stores its elements in one sorted vector.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[serde(transparent)]
 pub struct Set<T>(Vec<T>);
@@ -22,7 +22,7 @@ impl<T> Set<T> {
         self.0.len()
     }
 
-    /// Whether there is none.
+    /// Whether the set has no elements.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
@@ -47,7 +47,7 @@ impl<T> Set<T> {
         self.0.last()
     }
 
-    /// Removes the least element. It moves every other one.
+    /// Removes the least element. Takes linear time, because all other elements shift.
     pub fn pop_first(&mut self) -> Option<T> {
         (!self.0.is_empty()).then(|| self.0.remove(0))
     }
@@ -57,31 +57,31 @@ impl<T> Set<T> {
         self.0.pop()
     }
 
-    /// Keeps the elements for which `keep` says so.
+    /// Keeps the elements for which `keep` returns true.
     pub fn retain(&mut self, keep: impl FnMut(&T) -> bool) {
         self.0.retain(keep);
     }
 }
 
 impl<T: Ord> Set<T> {
-    fn place<Q: Ord + ?Sized>(&self, element: &Q) -> Result<usize, usize>
+    fn search<Q: Ord + ?Sized>(&self, element: &Q) -> Result<usize, usize>
     where
         T: Borrow<Q>,
     {
         self.0.binary_search_by(|own| own.borrow().cmp(element))
     }
 
-    /// Whether the element is there.
+    /// Whether the set contains the element.
     pub fn contains<Q: Ord + ?Sized>(&self, element: &Q) -> bool
     where
         T: Borrow<Q>,
     {
-        self.place(element).is_ok()
+        self.search(element).is_ok()
     }
 
-    /// Adds an element. Returns whether it was not there.
+    /// Adds an element. Returns whether it was newly inserted.
     pub fn insert(&mut self, element: T) -> bool {
-        match self.place(&element) {
+        match self.search(&element) {
             Ok(_) => false,
             Err(at) => {
                 self.0.insert(at, element);
@@ -90,18 +90,18 @@ impl<T: Ord> Set<T> {
         }
     }
 
-    /// Removes an element. Returns whether it was there.
+    /// Removes an element. Returns whether it was present.
     pub fn remove<Q: Ord + ?Sized>(&mut self, element: &Q) -> bool
     where
         T: Borrow<Q>,
     {
-        self.place(element).is_ok_and(|at| {
+        self.search(element).is_ok_and(|at| {
             self.0.remove(at);
             true
         })
     }
 
-    /// The elements within bounds, in ascending order. Bounds without an element between them give none.
+    /// The elements within `bounds`, in ascending order. An empty or inverted range yields nothing.
     pub fn range<Q: Ord + ?Sized>(&self, bounds: impl RangeBounds<Q>) -> std::slice::Iter<'_, T>
     where
         T: Borrow<Q>,
@@ -135,12 +135,12 @@ impl<T: Ord> Set<T> {
         })
     }
 
-    /// Whether `other` has every element.
+    /// Whether `other` contains every element of this set.
     pub fn is_subset(&self, other: &Set<T>) -> bool {
         self.0.iter().all(|element| other.contains(element))
     }
 
-    /// Whether it has every element of `other`.
+    /// Whether this set contains every element of `other`.
     pub fn is_superset(&self, other: &Set<T>) -> bool {
         other.is_subset(self)
     }
@@ -212,7 +212,7 @@ impl<'s, T> IntoIterator for &'s Set<T> {
 impl<'de, T: Ord + Deserialize<'de>> Deserialize<'de> for Set<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let mut elements = Vec::deserialize(deserializer)?;
-        // One by one, a long list in descending order would take the square of its length.
+        // Sort once: inserting one by one would take quadratic time on input in descending order.
         elements.sort_unstable();
         elements.dedup();
         Ok(Set(elements))

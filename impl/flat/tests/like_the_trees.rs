@@ -1,4 +1,4 @@
-//! Both types behave as the standard trees do, in random sequences of operations.
+//! `Map` and `Set` behave like `BTreeMap` and `BTreeSet` under random sequences of operations.
 
 use proptest::prelude::*;
 use quorate_flat::{Map, Set};
@@ -10,7 +10,7 @@ fn pairs() -> impl Strategy<Value = Vec<(u8, u8)>> {
 
 proptest! {
     #[test]
-    fn a_map_is_like_a_tree(begin in pairs(), steps in prop::collection::vec((0..9_u8, 0..12_u8, any::<u8>()), 0..60)) {
+    fn map_behaves_like_btree_map(begin in pairs(), steps in prop::collection::vec((0..9_u8, 0..12_u8, any::<u8>()), 0..60)) {
         let (mut map, mut tree) = (Map::from_iter(begin.clone()), BTreeMap::from_iter(begin));
         for (what, key, value) in steps {
             match what {
@@ -48,8 +48,8 @@ proptest! {
     }
 
     #[test]
-    fn they_are_read_in_any_order_as_trees_are(pairs in pairs()) {
-        // The last value of a key counts.
+    fn unsorted_input_deserialises_like_the_btree_types(pairs in pairs()) {
+        // If a key occurs more than once, its last value wins.
         let entries: Vec<String> = pairs.iter().map(|(key, value)| format!("\"{key}\":{value}")).collect();
         let text = format!("{{{}}}", entries.join(","));
         let (map, tree): (Map<u8, u8>, BTreeMap<u8, u8>) =
@@ -62,7 +62,7 @@ proptest! {
     }
 
     #[test]
-    fn a_set_is_like_a_tree(one in prop::collection::vec(0..20_u8, 0..15), two in prop::collection::vec(0..20_u8, 0..15), gone in 0..20_u8) {
+    fn set_behaves_like_btree_set(one in prop::collection::vec(0..20_u8, 0..15), two in prop::collection::vec(0..20_u8, 0..15), gone in 0..20_u8) {
         let (mut a, b) = (Set::from_iter(one.clone()), Set::from_iter(two.clone()));
         let (mut c, d) = (BTreeSet::from_iter(one), BTreeSet::from_iter(two));
         prop_assert_eq!(a.remove(&gone), c.remove(&gone));

@@ -1,64 +1,66 @@
-//! A replicated log as the service above it sees it.
+//! The interface between a replicated log and the service that runs on it.
 
 use crate::{Effect, Effects, Machine, Replicated};
 
-/// A machine that agrees with others on one log, and applies that log to its own copy of a state machine.
+/// A machine that agrees with its peers on one log, and applies that log to its own copy of a state machine.
 ///
-/// A service contains one, whatever agrees beneath: it hands on what concerns the log, does what the log wants done, and reads
-/// [`Agreed::state`]. So a service that was searched on a small log runs on a real one.
+/// A service embeds an `Agreed` machine without depending on the consensus protocol. The service forwards the
+/// log's inputs, performs the log's effects, and reads [`Agreed::state`]. So a service that was model-checked
+/// on a simplified log runs unchanged on a real one.
 ///
 /// The contract:
 ///
-/// 1. A command takes effect at most once, however often it is proposed under one name, and every outcome is that of the first
-///    time.
-/// 2. What an entry changed is announced ([`Agreed::news`]) before its proposer is answered, and in the order of the log. An entry
-///    that changed nothing need not be announced.
-/// 3. After [`Outcome::Lost`] nobody knows yet what became of the command. The service proposes it again, under the same name.
+/// 1. A command takes effect at most once, however often it is proposed with the same client and sequence
+///    number. Every retry gets the outcome of the first execution.
+/// 2. The changes of an entry are published ([`Agreed::news`]) in log order, and before its proposer gets a
+///    reply. An entry that changed nothing need not be published.
+/// 3. After [`Outcome::Lost`] the command's outcome is still unknown. The service proposes it again, with the
+///    same client and sequence number.
 pub trait Agreed: Machine {
     /// The state machine.
     type State: Replicated;
 
-    /// The request to execute a command once. `client` is never used by another proposer, nor by another life of this one; it
-    /// numbers its commands from 0.
+    /// Builds the request to execute a command once. `client` must be unique to one incarnation of one proposer,
+    /// which numbers its commands from 0.
     fn propose(client: u64, sequence: u64, command: <Self::State as Replicated>::Command) -> Self::Request;
 
-    /// The fate of a command that was proposed.
+    /// Converts a response of the log into the outcome of the proposed command.
     fn outcome(response: Self::Response) -> Outcome<<Self::State as Replicated>::Output>;
 
-    /// The meaning of an announcement for the service, if it has one.
+    /// Converts a notice of the log into an event for the service; `None` if the notice does not concern it.
     fn news(notice: &Self::Notice) -> Option<LogEvent<'_, <Self::State as Replicated>::Change>>;
 
     /// The state after every entry before [`Agreed::applied`].
     fn state(&self) -> &Self::State;
 
-    /// Every entry before this one is applied.
+    /// The index of the first entry that is not yet applied.
     fn applied(&self) -> u64;
 
-    /// A number that no other disk of this server has; 0 if the log keeps no track of its disks. Whoever names commands puts it into the
-    /// names: a server that has lost its disk begins to count anew.
+    /// A number that distinguishes this disk from every other disk of this server; 0 if the log does not track
+    /// disks. A proposer includes it in its client id, because incarnation numbers restart after a lost disk.
     fn disk(&self) -> u64 {
         0
     }
 
-    /// May an entry be shown to clients as soon as it is applied here? It may if the log cannot lose it any more, as after the vote
-    /// of a quorum. If not, messages to clients wait for the disk of this server.
+    /// Whether clients may see an entry as soon as it is applied here. True if the log can no longer lose an
+    /// applied entry, as after a quorum's votes. If false, messages to clients wait for this server's disk.
     fn is_safe_when_applied(&self) -> bool;
 }
 
-/// Hands on what a service wants done, so that no client is shown an entry that the log may still lose.
+/// Moves a service's effects from `wanted` to `effects`, so that no client sees an entry that the log may lose.
 ///
-/// `is_safe` is [`Agreed::is_safe_when_applied`]. Lines for clients keep their order: either none of them waits for the disk, or all
-/// of them do.
+/// `is_safe` is [`Agreed::is_safe_when_applied`]. Messages to clients keep their order: either all of them
+/// wait for the disk, or none does.
 pub fn release<S: Machine>(
     mut wanted: Effects<S>,
     is_safe: bool,
     is_for_clients: impl Fn(&S::Message) -> bool,
     effects: &mut Effects<S>,
 ) {
-    let is_line =
+    let is_to_client =
         |effect: &Effect<S>| matches!(effect, Effect::Send { message, .. } if is_for_clients(message));
-    let (lines, rest): (Vec<_>, Vec<_>) = wanted.drain().partition(is_line);
-    let (first, last) = if is_safe { (lines, rest) } else { (rest, lines) };
+    let (to_clients, rest): (Vec<_>, Vec<_>) = wanted.drain().partition(is_to_client);
+    let (first, last) = if is_safe { (to_clients, rest) } else { (rest, to_clients) };
     first.into_iter().for_each(|effect| effects.push(effect));
     if !is_safe && !last.is_empty() {
         effects.barrier();
@@ -66,35 +68,35 @@ pub fn release<S: Machine>(
     last.into_iter().for_each(|effect| effects.push(effect));
 }
 
-/// The fate of a command. `O` is its output.
+/// The outcome of a proposed command. `O` is its output.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Outcome<O> {
-    /// It took effect, now or earlier.
+    /// The command took effect, in this attempt or an earlier one.
     Done {
-        /// Its place in the log.
+        /// The command's index in the log.
         index: u64,
-        /// The output that it had then.
+        /// The output of the first execution.
         output: O,
     },
-    /// Nobody knows yet. It may have taken effect, and may yet.
+    /// The outcome is not known yet. The command may have taken effect, or may still do so.
     Lost,
-    /// Nobody will ever know: the proposer was forgotten.
+    /// The outcome will never be known, because the log has forgotten the proposer's session.
     Refused,
 }
 
-/// News of the log. `C` is a change.
+/// An event that the log reports to its service. `C` is a change of the state machine.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum LogEvent<'n, C> {
     /// An entry was applied.
     Applied {
-        /// Its place.
+        /// The entry's index in the log.
         index: u64,
         /// Its changes, in order.
         changes: &'n [C],
     },
-    /// The state was replaced by a later one. What the entries in between changed is never announced here.
+    /// A snapshot replaced the state. The changes of the skipped entries are never published on this replica.
     Installed {
-        /// Every entry before this one is in the state.
+        /// The state reflects every entry before this index.
         index: u64,
     },
 }

@@ -1,4 +1,4 @@
-//! A cluster in one thread, whose network, disks, clocks and crashes do what a test says: for tests of any [`Machine`].
+//! A single-threaded cluster for tests of any [`Machine`]. The test controls network, disks, timers and crashes.
 //!
 //! Every machine runs under its [`Driver`], and [`Machine::check_invariants`] runs after each input. Nothing happens by
 //! itself: a message stays in the network until the test delivers or loses it, and a timer fires when the test says so.
@@ -6,7 +6,7 @@
 //! ```
 //! use quorate_machine::{Effects, Input, Machine, NodeId, cluster::Cluster};
 //!
-//! /// Keeps the highest number that it heard of, and tells all others once that is on disk.
+//! /// Keeps the highest number that it has received, and broadcasts it once it is on disk.
 //! struct Highest {
 //!     nodes: u16,
 //!     number: u64,
@@ -52,7 +52,7 @@
 //! assert_eq!(cluster.answer(0, 7), true);
 //! assert_eq!(cluster.machine(2).number, 7);
 //!
-//! // Node 0 hears of 9, and crashes before that is on its disk. Nobody ever hears of it.
+//! // Node 0 receives 9 and crashes before it is on disk, so no other node ever receives it.
 //! cluster.sync_at_once = false;
 //! cluster.ask(0, 9);
 //! cluster.crash(0, 0);
@@ -64,39 +64,39 @@
 use crate::{Driver, Machine, NodeId, Output, RequestId};
 use std::collections::{BTreeMap, VecDeque};
 
-/// A message on its way: the sender, the receiver, and what it says.
+/// A message in flight: the sender, the receiver, and the message.
 pub type Envelope<M> = (NodeId, NodeId, <M as Machine>::Message);
 
-/// The part of a run that a test keeps besides what [`Cluster`] does, and asserts after each step. `()` keeps nothing.
+/// A test's own record of a run, which [`Cluster`] updates and the test can check at each step. `()` records nothing.
 pub trait History<M: Machine>: Default {
-    /// `node` begins a life with this on its disk.
+    /// Called when `node` starts or restarts, with the contents of its disk.
     fn started(&mut self, _node: u16, _disk: &M::Durable) {}
 
-    /// `node` has taken a step, and announced `notices` in it.
+    /// Called after each step of `node`, with the notices that it published in that step.
     fn stepped(&mut self, _node: u16, _machine: &M, _notices: &[M::Notice]) {}
 }
 
 impl<M: Machine> History<M> for () {}
 
-/// Machines, their disks, and what is on its way between them. `node` is the number of a [`NodeId`] everywhere.
+/// Machines, their disks, and the messages in flight. Every `node` argument is the number in a [`NodeId`].
 pub struct Cluster<M: Machine, H: History<M> = ()> {
     /// The configuration of each machine.
     pub config: M::Config,
-    /// Whether writes become durable at once, as they do at the start. If not, see [`Cluster::sync`].
+    /// Whether writes become durable immediately; true by default. If false, call [`Cluster::sync`].
     pub sync_at_once: bool,
-    /// On their way, in the order in which they were sent.
+    /// The messages in flight, in the order in which they were sent.
     pub network: VecDeque<Envelope<M>>,
     /// Every message that was ever sent, in order.
     pub sent: Vec<Envelope<M>>,
-    /// Every write that became durable, in order, and on whose disk.
+    /// Every write that became durable, in order, with its node.
     pub written: Vec<(u16, M::Write)>,
-    /// Every notice, in order, and from whom.
+    /// Every published notice, in order, with its node.
     pub notices: Vec<(u16, M::Notice)>,
-    /// Every answer.
+    /// Every response, by request.
     pub replies: BTreeMap<RequestId, M::Response>,
     /// The synced part of each disk: what a crash would leave.
     pub disks: Vec<M::Durable>,
-    /// The part of the run that the test keeps.
+    /// The test's own record of the run.
     pub history: H,
     drivers: Vec<Option<Driver<M>>>,
     unsynced: Vec<VecDeque<M::Write>>,
@@ -143,7 +143,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
     /// The driver of `node`.
     ///
     /// # Panics
-    /// If the node is down. So do all methods that need it up.
+    /// If the node is down. Every method that needs a running node panics likewise.
     pub fn driver(&self, node: u16) -> &Driver<M> {
         self.drivers[usize::from(node)].as_ref().unwrap_or_else(|| panic!("node {node} is down"))
     }
@@ -162,19 +162,19 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         self.perform(node, out);
     }
 
-    /// The memory of `node` is gone, and all its writes that were not synced but the oldest `kept`.
+    /// Crashes `node`. It loses its memory, and all unsynced writes except the oldest `kept`.
     pub fn crash(&mut self, node: u16, kept: usize) {
         self.make_durable(node, kept.min(self.unsynced(node)));
         self.unsynced[usize::from(node)].clear();
         self.drivers[usize::from(node)] = None;
     }
 
-    /// The timer `kind` of `node` fires, if it is armed.
+    /// Fires the timer `kind` of `node`, if it is armed.
     pub fn timer(&mut self, node: u16, kind: M::TimerKind) {
         self.with(node, |driver, out| driver.timer(kind, out));
     }
 
-    /// Asks `node` for something. The answer may come later: see [`Cluster::reply`].
+    /// Sends a request to `node`. The response may come later: see [`Cluster::reply`].
     pub fn ask(&mut self, node: u16, request: M::Request) -> RequestId {
         let id = RequestId(self.requests);
         self.requests += 1;
@@ -182,24 +182,26 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         id
     }
 
-    /// The answer to a request, if there was one.
+    /// The response to a request, if there is one yet.
     pub fn reply(&self, id: RequestId) -> Option<&M::Response> {
         self.replies.get(&id)
     }
 
-    /// How many requests have no answer.
+    /// The number of requests without a response.
     pub fn unanswered(&self) -> usize {
         self.requests as usize - self.replies.len()
     }
 
-    /// Asks, delivers everything, and gives the answer.
+    /// Sends a request, delivers all messages, and returns the response.
     ///
     /// # Panics
-    /// If there is none.
+    /// If there is no response after that.
     pub fn answer(&mut self, node: u16, request: M::Request) -> M::Response {
         let id = self.ask(node, request);
         self.deliver_all();
-        self.reply(id).cloned().unwrap_or_else(|| panic!("node {node} does not answer {id:?}"))
+        self.reply(id)
+            .cloned()
+            .unwrap_or_else(|| panic!("expected a response to {id:?} from node {node}, got none"))
     }
 
     /// How many writes of `node` are not durable.
@@ -207,7 +209,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         self.unsynced[usize::from(node)].len()
     }
 
-    /// The oldest `writes` writes of `node` that are not durable become so.
+    /// Makes the oldest `writes` unsynced writes of `node` durable.
     pub fn sync(&mut self, node: u16, writes: usize) {
         self.make_durable(node, writes);
         self.with(node, |driver, out| driver.persisted(writes, out));
@@ -218,34 +220,34 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         self.with(to.0, |driver, out| driver.message(from, message, out));
     }
 
-    /// Delivers in order the messages that are `wanted`, and those that they bring about. Keeps the others, except those
-    /// to a node that is down.
+    /// Delivers, in order, the messages that match `wanted`, including those sent as a result. Other messages stay
+    /// in flight. Messages to a node that is down are dropped.
     pub fn deliver_where(&mut self, wanted: impl Fn(&Envelope<M>) -> bool) {
         let mut kept = VecDeque::new();
-        while let Some(letter) = self.network.pop_front() {
-            if !self.is_up(letter.1.0) {
+        while let Some(envelope) = self.network.pop_front() {
+            if !self.is_up(envelope.1.0) {
                 continue;
             }
-            if wanted(&letter) {
-                self.deliver(letter);
+            if wanted(&envelope) {
+                self.deliver(envelope);
             } else {
-                kept.push_back(letter);
+                kept.push_back(envelope);
             }
         }
         self.network = kept;
     }
 
-    /// Delivers every message, and those that they bring about.
+    /// Delivers every message, including those sent as a result.
     pub fn deliver_all(&mut self) {
         self.deliver_where(|_| true);
     }
 
-    /// Delivers the messages between these nodes, and keeps the others.
+    /// Delivers the messages between these nodes. Other messages stay in flight.
     pub fn deliver_among(&mut self, nodes: &[u16]) {
         self.deliver_where(|(from, to, _)| nodes.contains(&from.0) && nodes.contains(&to.0));
     }
 
-    /// Loses every message that is on its way.
+    /// Drops every message in flight.
     pub fn lose_all(&mut self) {
         self.network.clear();
     }
@@ -266,7 +268,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
                     self.network.push_back((NodeId(node), to, message));
                 }
                 Output::Write(write) => self.unsynced[usize::from(node)].push_back(write),
-                Output::Reply { id, response } => self.hear(node, id, response),
+                Output::Reply { id, response } => self.record_reply(node, id, response),
                 Output::Publish(notice) => notices.push(notice),
                 Output::SetTimer(_) | Output::CancelTimer(_) => {}
             }
@@ -281,10 +283,10 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         }
     }
 
-    fn hear(&mut self, node: u16, id: RequestId, response: M::Response) {
-        assert!(id.0 < self.requests, "node {node} answers {id:?}, which nobody asked");
+    fn record_reply(&mut self, node: u16, id: RequestId, response: M::Response) {
+        assert!(id.0 < self.requests, "node {node} replied to {id:?}, but no such request was sent");
         let earlier = self.replies.insert(id, response);
-        assert!(earlier.is_none(), "node {node} answers {id:?} again, after {earlier:?}");
+        assert!(earlier.is_none(), "node {node} replied to {id:?} twice; the first reply was {earlier:?}");
     }
 
     fn make_durable(&mut self, node: u16, writes: usize) {

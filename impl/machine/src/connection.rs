@@ -1,9 +1,9 @@
-//! Connections between clients and servers: ordered, reliable, and gone at any moment.
+//! Connections between clients and servers: ordered and reliable, but they may close at any moment.
 
 use crate::{Machine, NodeId};
 use serde::{Deserialize, Serialize};
 
-/// One of the connections that a client opened. It leads to one server.
+/// Identifies a connection from a client to one server.
 ///
 /// ```
 /// use quorate_machine::{Connection, NodeId};
@@ -33,35 +33,36 @@ impl std::fmt::Display for Connection {
     }
 }
 
-/// A machine that speaks over connections.
+/// A machine whose messages travel over connections.
 ///
 /// The contract, for both ends:
 ///
-/// 1. The first message that a client sends with a new number opens the connection to its receiver. A client has one
-///    connection at a time: it then reads nothing more from the one before.
-/// 2. Messages of one direction arrive in order, each once, or not at all: of what was sent, any prefix arrives.
-/// 3. When nothing more comes, the machine is told so by the message [`Connected::closed`], which the shell makes up if
-///    the other end did not send it. Each end hears of it at a moment of its own. What it still sends is lost.
-/// 4. A machine that sends [`Connected::closed`] closes the connection: it reads nothing more from it, and the other end
-///    is told once it has read everything before.
+/// 1. A client opens a connection by sending the first message with a new connection number. A client has one
+///    connection at a time, so it then stops reading from the previous one.
+/// 2. In each direction, a prefix of the sent messages arrives, in order and without duplicates.
+/// 3. When a connection ends, the machine receives the message [`Connected::closed`]. The shell synthesises it
+///    if the other end did not send it. The two ends learn of the close at different times, and messages sent
+///    in the meantime are lost.
+/// 4. A machine closes a connection by sending [`Connected::closed`], and reads nothing more from it. The other
+///    end receives that message after all earlier ones.
 ///
-/// News of a connection may thus be older than what other servers have heard from the same client since.
+/// A server may therefore receive a client's old messages after that client has sent newer ones to another server.
 ///
 /// ```
 /// use quorate_machine::{Connected, Connection, Effects, Input, Machine, NodeId};
 /// use serde::{Deserialize, Serialize};
 ///
 /// #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-/// enum Line {
+/// enum Message {
 ///     Say { on: Connection, text: String },
 ///     Closed(Connection),
 /// }
 ///
-/// /// Says back whatever it hears.
+/// /// Sends every message back.
 /// struct Echo;
 ///
 /// impl Machine for Echo {
-///     type Message = Line;
+///     type Message = Message;
 ///     type Config = ();
 ///     type Write = ();
 ///     type Durable = ();
@@ -75,29 +76,29 @@ impl std::fmt::Display for Connection {
 ///     fn persist((): &mut (), (): &()) {}
 ///
 ///     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
-///         if let Input::Message { from, message: Line::Say { on, text } } = input {
-///             effects.send(from, Line::Say { on, text });
+///         if let Input::Message { from, message: Message::Say { on, text } } = input {
+///             effects.send(from, Message::Say { on, text });
 ///         }
 ///     }
 /// }
 ///
 /// impl Connected for Echo {
-///     fn connection(message: &Line) -> Option<Connection> {
+///     fn connection(message: &Message) -> Option<Connection> {
 ///         match message {
-///             Line::Say { on, .. } | Line::Closed(on) => Some(*on),
+///             Message::Say { on, .. } | Message::Closed(on) => Some(*on),
 ///         }
 ///     }
 ///
-///     fn closed(connection: Connection) -> Line {
-///         Line::Closed(connection)
+///     fn closed(connection: Connection) -> Message {
+///         Message::Closed(connection)
 ///     }
 /// }
 /// ```
 pub trait Connected: Machine {
-    /// The connection over which this message travels. `None`: it is a datagram between peers, which may be lost,
-    /// delayed, repeated or overtaken.
+    /// The connection that carries this message. `None` for a datagram between peers, which may be lost, delayed,
+    /// duplicated or reordered.
     fn connection(message: &Self::Message) -> Option<Connection>;
 
-    /// The message that tells an end that its connection is gone.
+    /// The message that notifies one end that the connection is closed.
     fn closed(connection: Connection) -> Self::Message;
 }

@@ -8,27 +8,28 @@ use std::mem;
 /// An effect that waits for the disk.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Held<M: Machine> {
-    /// Writes that must become durable after whatever is held before it.
+    /// The writes that this effect waits for, beyond those that earlier held effects wait for.
     writes: usize,
     effect: Effect<M>,
 }
 
-/// Runs one machine by the contract: holds what waits for the disk, delivers own messages first, keeps the table
-/// of armed timers, and checks the invariants after each input if asked.
+/// Runs one machine according to the [contract](crate). It holds effects that wait for the disk, delivers the
+/// machine's messages to itself first, tracks armed timers, and optionally checks invariants after each input.
 ///
-/// A panic of the machine or the shell leaves an input half performed. Treat it as a crash: drop the driver, and start from the disk.
+/// A panic of the machine or the shell leaves an input half performed. Treat it as a crash: drop the driver,
+/// and start from the disk.
 #[derive(PartialEq, Eq, Hash, Debug)]
 pub struct Driver<M: Machine> {
     id: NodeId,
     machine: M,
     armed: Set<M::TimerKind>,
-    /// What waits for the disk, oldest first.
+    /// The effects that wait for the disk, oldest first.
     held: VecDeque<Held<M>>,
-    /// Writes after those that anything held waits for, which were handed to the shell and are not known to be durable.
+    /// The number of unsynced writes that were issued after the newest held effect.
     writes: usize,
-    /// Own messages to be delivered in this call. Empty between calls, and kept for its memory.
+    /// The machine's messages to itself, to be delivered in this call. Empty between calls; a reused buffer.
     own: VecDeque<M::Message>,
-    /// Effects of one step. Empty between steps, and kept for its memory.
+    /// The effects of one step. Empty between steps; a reused buffer.
     effects: Effects<M>,
     checked: bool,
 }
@@ -46,7 +47,7 @@ impl<M: Machine + Clone> Clone for Driver<M> {
     }
 }
 
-/// As `clone`, with less code to compile for each machine.
+/// Like `clone`, but generates less code for each machine type.
 fn copy<T: Clone>(queue: &VecDeque<T>) -> VecDeque<T> {
     let mut copy = VecDeque::with_capacity(queue.len());
     for item in queue {
@@ -55,8 +56,8 @@ fn copy<T: Clone>(queue: &VecDeque<T>) -> VecDeque<T> {
     copy
 }
 
-/// Own messages handled in one call, beyond which the machine is taken to be talking to itself for ever.
-const OWN_MESSAGES_PER_INPUT: usize = 100_000;
+/// The limit on a machine's messages to itself in one call. Reaching it is treated as an infinite loop.
+const MAX_SELF_MESSAGES: usize = 100_000;
 
 impl<M: Machine> Driver<M> {
     /// Recovers the machine and starts it. Its first effects are appended to `out`.
@@ -69,7 +70,7 @@ impl<M: Machine> Driver<M> {
         Self::start_with(config, id, durable, false, out)
     }
 
-    /// Like [`Driver::start`], and [`Machine::check_invariants`] runs after every input, then and later.
+    /// Like [`Driver::start`], but also runs [`Machine::check_invariants`] after every input.
     pub fn start_checked(
         config: &M::Config,
         id: NodeId,
@@ -101,26 +102,26 @@ impl<M: Machine> Driver<M> {
         driver
     }
 
-    /// This replica.
+    /// The id of this replica.
     pub fn id(&self) -> NodeId {
         self.id
     }
 
-    /// The machine, to look at.
+    /// The machine that this driver runs.
     pub fn machine(&self) -> &M {
         &self.machine
     }
 
-    /// Frees the buffers that the driver keeps between inputs. Call it after each input if you have many machines that are mostly
-    /// idle. The next input then allocates again.
+    /// Frees the buffers that the driver keeps between inputs. Call it after each input if you have many
+    /// machines that are mostly idle. The next input then allocates again.
     pub fn shrink_to_fit(&mut self) {
         self.effects = Effects::default();
         self.held.shrink_to_fit();
         self.own.shrink_to_fit();
     }
 
-    /// This driver at the node `id`, for a checker that exchanges the ids of nodes. `machine` renames the nodes in the machine, and
-    /// `effect` those in each effect that waits for the disk.
+    /// Moves this driver to the node `id`, for a checker's symmetry reduction. `machine` renames the node ids in
+    /// the machine, and `effect` those in each held effect.
     #[must_use]
     pub fn renamed(
         mut self,
@@ -142,34 +143,34 @@ impl<M: Machine> Driver<M> {
         self.held.iter().map(|held| &held.effect)
     }
 
-    /// Writes handed out and not known to be durable.
+    /// The number of writes that were passed to the shell and are not yet known to be durable.
     pub fn unsynced(&self) -> usize {
         self.held.iter().map(|held| held.writes).sum::<usize>() + self.writes
     }
 
-    /// The fewest writes whose durability would release something that is held; `None` if nothing is held.
+    /// The number of writes that must become durable to release the oldest held effect; `None` if none is held.
     pub fn writes_to_next_release(&self) -> Option<usize> {
         self.held.front().map(|held| held.writes)
     }
 
-    /// A message arrived from `from`.
+    /// Handles a message from `from`.
     pub fn message(&mut self, from: NodeId, message: M::Message, out: &mut (impl Shell<M> + ?Sized)) {
         self.run(Input::Message { from, message }, out);
     }
 
-    /// A client asked for something.
+    /// Handles a client's request.
     pub fn request(&mut self, id: RequestId, request: M::Request, out: &mut (impl Shell<M> + ?Sized)) {
         self.run(Input::Request { id, request }, out);
     }
 
-    /// The clock of `kind` ran out. Nothing happens if it was cancelled meanwhile: shells race with cancellation.
+    /// Handles the expiry of the timer `kind`. Does nothing if it is not armed: expiry can race with cancellation.
     pub fn timer(&mut self, kind: M::TimerKind, out: &mut (impl Shell<M> + ?Sized)) {
         if self.armed.remove(&kind) {
             self.run(Input::Timer(kind), out);
         }
     }
 
-    /// The oldest `writes` writes that were not known to be durable now are. Releases what waited for them.
+    /// Reports that the oldest `writes` unsynced writes are durable, and releases the effects that waited for them.
     ///
     /// # Panics
     /// If fewer writes are outstanding: the shell then acknowledged what was never written.
@@ -186,7 +187,7 @@ impl<M: Machine> Driver<M> {
         }
         assert!(
             writes <= self.writes,
-            "replica {}: {} writes acknowledged that were never handed out",
+            "replica {}: the shell reported {} more durable writes than were outstanding",
             self.id,
             writes - self.writes
         );
@@ -207,7 +208,11 @@ impl<M: Machine> Driver<M> {
         while let Some(message) = self.own.pop_front() {
             self.step(Input::Message { from: self.id, message }, out);
             handled += 1;
-            assert!(handled < OWN_MESSAGES_PER_INPUT, "replica {} talks to itself for ever", self.id);
+            assert!(
+                handled < MAX_SELF_MESSAGES,
+                "replica {} sends messages to itself in an infinite loop",
+                self.id
+            );
         }
     }
 
@@ -225,8 +230,8 @@ impl<M: Machine> Driver<M> {
     /// Performs the effects of one step in their order, and holds those behind a barrier.
     fn perform(&mut self, out: &mut (impl Shell<M> + ?Sized)) {
         let mut barred = false;
-        // Hot path: each effect is matched where it lies, and only its own fields are moved. A copy of the whole effect would wait
-        // until the processor has finished writing it.
+        // Hot path: each effect is matched in place, and only its own fields are moved. Copying the whole effect
+        // would stall until the processor has finished storing it.
         for at in 0..self.effects.as_slice().len() {
             match self.effects.as_slice()[at] {
                 Effect::Barrier => barred = self.writes > 0 || !self.held.is_empty(),
@@ -259,9 +264,9 @@ impl<M: Machine> Driver<M> {
         self.effects.forget();
     }
 
-    /// Keeps an effect until the writes before it are durable. A message that already waits for the same writes is not
-    /// kept twice: of two copies the network might lose one as well, and a peer that repeats itself while the disk
-    /// stalls must not fill the memory.
+    /// Holds an effect until the writes before it are durable. A message is dropped if an equal one already waits
+    /// for the same writes. That is safe, because the network might lose a copy too. It keeps memory bounded when
+    /// a peer retransmits while the disk stalls.
     #[inline]
     fn hold(&mut self, effect: Effect<M>) {
         if let Effect::Send { to, message } = &effect
@@ -273,14 +278,14 @@ impl<M: Machine> Driver<M> {
         self.held.push_back(Held { writes: mem::take(&mut self.writes), effect });
     }
 
-    /// Whether this message waits already for all the writes that there are.
+    /// Whether an equal message is already held behind the newest write.
     fn is_held(&self, to: NodeId, message: &M::Message) -> bool {
         let same = |effect: &Effect<M>| matches!(effect, Effect::Send { to: other, message: held } if (*other, held) == (to, message));
         let newest = self.held.iter().rposition(|held| held.writes > 0).unwrap_or(0);
         self.held.range(newest..).any(|held| same(&held.effect))
     }
 
-    /// Performs one effect that waits for nothing.
+    /// Performs an effect that does not have to wait.
     #[inline(always)]
     fn release(&mut self, effect: Effect<M>, out: &mut (impl Shell<M> + ?Sized)) {
         match effect {

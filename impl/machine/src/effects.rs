@@ -1,17 +1,17 @@
-//! Effects: what a machine wants done, in the order in which it must be done.
+//! Effects: the actions that a machine requests, in the order in which they must be performed.
 
 use crate::{Machine, NodeId, RequestId};
 use std::iter;
 use std::mem::{self, ManuallyDrop};
 
-/// One thing a machine wants done.
+/// One action that a machine requests.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Effect<M: Machine> {
     /// Send `message` to replica `to`, which may be this one.
     Send {
         /// The receiver.
         to: NodeId,
-        /// What is said.
+        /// The message.
         message: M::Message,
     },
     /// Append a record to the log. Durable only once a later sync completes.
@@ -25,11 +25,11 @@ pub enum Effect<M: Machine> {
         /// The answer.
         response: M::Response,
     },
-    /// Announce something to this process.
+    /// Publish a notice to the local process.
     Publish(M::Notice),
-    /// Arm a timer, or start it anew.
+    /// Arm a timer, or restart it if it is armed.
     SetTimer(M::TimerKind),
-    /// Disarm a timer; nothing if it is not armed.
+    /// Disarm a timer; a no-op if it is not armed.
     CancelTimer(M::TimerKind),
 }
 
@@ -45,8 +45,8 @@ impl<M: Machine> Default for Effects<M> {
     }
 }
 
-// Always inlined, so that an effect is written where it stays, piece by piece: one that is made elsewhere and copied in
-// the size of the largest message costs more than most of what a core does.
+// Always inlined, so that each effect is constructed in place. Building it on the stack and copying it, at the
+// size of the largest message, would cost more than most steps of a core.
 impl<M: Machine> Effects<M> {
     /// Send `message` to replica `to`.
     #[inline(always)]
@@ -60,7 +60,7 @@ impl<M: Machine> Effects<M> {
         self.push(Effect::Persist(write));
     }
 
-    /// What follows in this call waits until every write so far, of this call and of earlier ones, is durable.
+    /// Hold this call's later messages, replies and notices until all writes so far, also of earlier calls, are durable.
     #[inline(always)]
     pub fn barrier(&mut self) {
         self.push(Effect::Barrier);
@@ -72,7 +72,7 @@ impl<M: Machine> Effects<M> {
         self.push(Effect::Reply { id, response });
     }
 
-    /// Announce `notice` to this process.
+    /// Publish `notice` to the local process.
     #[inline(always)]
     pub fn publish(&mut self, notice: M::Notice) {
         self.push(Effect::Publish(notice));
@@ -90,7 +90,7 @@ impl<M: Machine> Effects<M> {
         self.push(Effect::CancelTimer(kind));
     }
 
-    /// Adds an effect as it is: for a machine that passes on what another one wants done.
+    /// Appends an effect unchanged, for a machine that forwards the effects of an embedded machine.
     #[inline(always)]
     pub fn push(&mut self, effect: Effect<M>) {
         push_in_place(&mut self.list, || Effect::Barrier, effect);
@@ -101,13 +101,13 @@ impl<M: Machine> Effects<M> {
         &self.list
     }
 
-    /// Takes one effect out, and leaves one in its place that owns nothing.
+    /// Takes one effect out, and leaves a placeholder that needs no drop.
     #[inline(always)]
     pub(crate) fn take(&mut self, at: usize) -> Effect<M> {
         mem::replace(&mut self.list[at], Effect::Barrier)
     }
 
-    /// Empties the list without a look at its effects. Each one that owns something must have been taken.
+    /// Empties the list without dropping its effects. Every effect that needs a drop must have been taken.
     #[inline(always)]
     pub(crate) fn forget(&mut self) {
         while self.list.pop().map(mem::forget).is_some() {}
@@ -119,10 +119,11 @@ impl<M: Machine> Effects<M> {
     }
 }
 
-/// Appends a large value on a hot path. `vacant` makes a value that owns nothing, which holds the place meanwhile.
+/// Appends a large value on a hot path. `vacant` makes a temporary placeholder that needs no drop.
 ///
-/// [`Vec::push`] must drop its argument if the list cannot grow. So the compiler builds the argument on the stack, and the copy from
-/// there waits until the processor has written it. Here the value is built in the list, and leaks if the list cannot grow.
+/// [`Vec::push`] must drop its argument if the list cannot grow. So the compiler builds the argument on the
+/// stack, and copying it stalls on those stores. Here the value is built in the list, and leaks if the list
+/// cannot grow.
 #[doc(hidden)]
 #[inline(always)]
 pub fn push_in_place<T>(list: &mut Vec<T>, vacant: impl FnOnce() -> T, value: T) {

@@ -1,8 +1,8 @@
-//! The contract between a protocol core and whoever drives it.
+//! The contract between a sans-IO protocol core and the code that drives it.
 //!
-//! A core is a [`Machine`]: a plain value with one entry, [`Machine::handle`]. It has no clock, no generator of
-//! random numbers, no sockets, no files. It is *told* everything as an [`Input`] and *answers* with [`Effects`],
-//! which are data. Because nothing else exists, the value that serves traffic is the value that is searched.
+//! A core is a [`Machine`]: a plain value with one entry point, [`Machine::handle`]. It has no clock, random
+//! number generator, sockets or files. Every event arrives as an [`Input`], and every action leaves as data in
+//! [`Effects`]. So the code that serves traffic is the same code that is model-checked.
 //!
 //! ```
 //! use quorate_machine::{Driver, Effects, Input, Machine, NodeId, Output, RequestId};
@@ -42,30 +42,32 @@
 //! assert_eq!(out[1], Output::Reply { id: RequestId(1), response: 42 });
 //! ```
 //!
-//! # The contract in prose
+//! # The contract
 //!
-//! 1. **One way in.** Only a [`Driver`] calls `handle` of a whole machine; a machine that contains another passes inputs on. Production, exhaustive search, simulation and trace replay
-//!    all hold a `Driver`, so that its obligations are checked where they live.
-//! 2. **Order is the contract.** Effects are performed in the order in which they were emitted. What a core emits
-//!    after [`Effects::barrier`] is released only when every write emitted before the barrier is on disk; the
-//!    driver holds it until the shell says so with [`Driver::persisted`]; of equal messages that wait for the same
-//!    writes it keeps one. What is emitted before the barrier goes out at once. So `persist(promise); barrier(); send(promise_reply)` never reveals an unsynced promise.
-//! 3. **Timers are named, not timed.** The core arms and cancels kinds; the shell chooses durations and jitter. In
-//!    search an armed timer may fire at any moment, which over-approximates every clock. Timer effects are never
-//!    held by a barrier: they concern only this replica's own memory.
-//! 4. **Own messages first.** What a replica sends to itself is delivered to it before any other input, after the
-//!    effects of the call that sent it were all performed. An own message behind a barrier waits like any other.
-//! 5. **Crash means: memory gone.** After a crash the machine is rebuilt by [`Machine::recover`] from the writes
-//!    that were durable, any number of the unsynced ones in order, and nothing else; then it gets
-//!    [`Input::Start`]. A crash can fall between any two outputs.
-//! 6. **Durable state is a fold.** [`Machine::persist`] says what one write does to the durable state. Storage
-//!    recovery replays writes through it, and refinement reads the disk with it.
-//! 7. **Broken invariants panic** in [`Machine::check_invariants`], with the numbers in the message. Errors that
-//!    a caller can act on are responses.
-//! 8. **Connections are ordered until they are gone.** A machine whose messages travel over connections between
-//!    clients and servers says so as [`Connected`]. Other messages are datagrams between peers.
+//! 1. **One entry point.** Only a [`Driver`] calls `handle` of an outermost machine; a machine that embeds
+//!    another forwards inputs to it. Production, exhaustive search, simulation and trace replay all use a
+//!    `Driver`, so the checks cover the driver too.
+//! 2. **Effects are ordered.** They are performed in the order in which they were emitted. The driver holds the
+//!    messages, replies and notices after [`Effects::barrier`] until the shell reports, by [`Driver::persisted`],
+//!    that every earlier write is on disk. Of equal messages that wait for the same writes it keeps one.
+//!    Effects before the barrier are performed immediately. So
+//!    `persist(promise); barrier(); send(promise_reply)` never reveals an unsynced promise.
+//! 3. **Timers have names, not durations.** The core arms and cancels timer kinds; the shell chooses durations
+//!    and jitter. In a search an armed timer may fire at any moment, which over-approximates every clock. A
+//!    barrier never holds timer effects, because they concern only this replica's memory.
+//! 4. **Messages to self come first.** A replica's message to itself is delivered before any other input, once
+//!    all effects of the sending call are performed. Behind a barrier it waits like any other message.
+//! 5. **A crash loses all memory.** [`Machine::recover`] rebuilds the machine from the durable writes plus any
+//!    prefix of the unsynced ones. The machine then gets [`Input::Start`]. A crash can occur between any two
+//!    outputs.
+//! 6. **Durable state is a fold.** [`Machine::persist`] defines the effect of one write on the durable state.
+//!    Recovery replays the writes through it, and refinement checks read the disk with it.
+//! 7. **Broken invariants panic** in [`Machine::check_invariants`], with the offending values in the message.
+//!    Errors that a caller can act on are responses.
+//! 8. **Connections are ordered until they close.** A machine whose messages travel over connections between
+//!    clients and servers implements [`Connected`]. Other messages are datagrams between peers.
 //!
-//! Tests of a machine begin with a scripted [`cluster`] of it.
+//! To test a machine, start with a scripted [`cluster`].
 
 mod agreed;
 pub mod cluster;
@@ -86,13 +88,13 @@ pub use shell::{Output, Shell};
 use serde::{Serialize, de::DeserializeOwned};
 use std::{fmt::Debug, hash::Hash};
 
-/// A value that can cross a machine's border: it can be copied, compared, hashed, shown and stored.
+/// Plain data that can enter or leave a machine: it can be cloned, compared, hashed, printed and serialised.
 pub trait Plain: Clone + Eq + Hash + Debug + Serialize + DeserializeOwned + Send + Sync + 'static {}
 impl<T: Clone + Eq + Hash + Debug + Serialize + DeserializeOwned + Send + Sync + 'static> Plain for T {}
 
-/// The weight of a command, so that batches and queues can be bounded by more than a count.
+/// The approximate size of a value, so that batches and queues can be bounded by bytes as well as by count.
 pub trait Weigh {
-    /// Bytes, roughly; 1 where nobody minds. Cheap, and always the same for the same value.
+    /// The approximate size in bytes, or 1 if size does not matter. Must be cheap and deterministic.
     fn weight(&self) -> u64 {
         1
     }
@@ -128,14 +130,14 @@ impl Weigh for [u8] {
     }
 }
 
-/// A replica's place in the configuration, from 0.
+/// A replica's index in the configuration, from 0.
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, serde::Deserialize,
 )]
 #[serde(transparent)]
 pub struct NodeId(pub u16);
 
-/// Names one request to one replica, so that its reply finds the caller. Chosen by the shell, never reused by it.
+/// Identifies a request at one replica, to route its reply. The shell chooses it and never reuses it.
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, serde::Deserialize,
 )]
@@ -150,8 +152,8 @@ impl std::fmt::Display for NodeId {
 
 /// Everything that can happen to a machine.
 ///
-/// Disk completions are missing on purpose: the [`Driver`] holds what waits for them, so a core never has to
-/// remember what it may say once a write is durable.
+/// There is no input for a completed write. The [`Driver`] holds the effects that wait for the disk, so a core
+/// never has to remember what to send once a write is durable.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Input<M: Machine> {
     /// The first input after [`Machine::recover`], once per incarnation.
@@ -165,9 +167,9 @@ pub enum Input<M: Machine> {
     },
     /// An armed timer fired. It is no longer armed.
     Timer(M::TimerKind),
-    /// A client asks this replica for something.
+    /// A request from a client.
     Request {
-        /// Names the reply.
+        /// The id that the reply must carry.
         id: RequestId,
         /// The request.
         request: M::Request,
@@ -176,7 +178,7 @@ pub enum Input<M: Machine> {
 
 /// A sans-IO protocol core. See the [crate documentation](crate) for the contract.
 pub trait Machine: Sized {
-    /// The settings that are fixed for the life of a cluster: members, limits, switches. The same for every replica.
+    /// The settings that are fixed for a cluster's lifetime: members, limits, switches. The same for every replica.
     type Config: Clone + Debug + Send + Sync + 'static;
     /// A message between replicas. `Ord` so that a set of messages has one canonical form.
     type Message: Plain + Ord;
@@ -188,27 +190,27 @@ pub trait Machine: Sized {
     type Request: Plain;
     /// A response to a client.
     type Response: Plain;
-    /// An announcement of the replica to its own process: decided entries, its role.
+    /// A notification from the replica to its own process, such as decided entries or a change of role.
     type Notice: Plain;
-    /// Names a timer. Arming a kind that is armed starts it anew.
+    /// Identifies a timer. Arming a timer that is already armed restarts it.
     type TimerKind: Plain + Copy + Ord;
 
-    /// Builds the machine from what a crash left, or from `Durable::default()` on the first start.
+    /// Builds the machine from its durable state, which is `Durable::default()` on the first start.
     fn recover(config: &Self::Config, id: NodeId, durable: &Self::Durable) -> Self;
 
     /// Takes one input and emits its effects in order.
     ///
     /// # Panics
-    /// Only on a broken invariant of the core itself. No input from outside, however wrong, may panic.
+    /// Only if an internal invariant is broken. No external input, however invalid, may cause a panic.
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>);
 
     /// Applies one write to the durable state.
     fn persist(durable: &mut Self::Durable, write: &Self::Write);
 
-    /// Asserts what must hold between any two inputs.
+    /// Asserts the invariants that must hold between any two inputs.
     ///
     /// # Panics
-    /// If it does not hold, with the numbers in the message.
+    /// If an invariant is violated, with the offending values in the message.
     fn check_invariants(&self) {}
 }
 

@@ -1,4 +1,4 @@
-//! The shell around a machine: whoever has a network, a disk, clients and a clock.
+//! The shell: the code around a machine that owns the network, the disk, the clients and the clock.
 
 use crate::{Machine, NodeId, RequestId};
 
@@ -12,7 +12,8 @@ pub enum Output<M: Machine> {
         /// The message.
         message: M::Message,
     },
-    /// Append a record to the log; sync when it suits, and then call [`Driver::persisted`](crate::Driver::persisted).
+    /// Append a record to the log. Sync at any later time, and then call
+    /// [`Driver::persisted`](crate::Driver::persisted).
     Write(M::Write),
     /// Answer a client.
     Reply {
@@ -21,20 +22,19 @@ pub enum Output<M: Machine> {
         /// The answer.
         response: M::Response,
     },
-    /// Announce something to this process.
+    /// Publish a notice to the local process.
     Publish(M::Notice),
-    /// Start the clock of this timer anew; call [`Driver::timer`](crate::Driver::timer) when it runs out.
+    /// Start or restart this timer; call [`Driver::timer`](crate::Driver::timer) when it expires.
     SetTimer(M::TimerKind),
-    /// Stop the clock of this timer.
+    /// Stop this timer.
     CancelTimer(M::TimerKind),
 }
 
-/// Takes what the driver asks for, in the order in which it is asked: each call stands for the [`Output`] of the same
-/// name.
+/// Receives the driver's outputs, in order. Each method corresponds to the [`Output`] of the same name.
 ///
-/// A list of outputs is a shell, to be gone through when the driver has returned. A shell of its own spares a server
-/// the list: what a replica says goes straight into the buffers of its connections. Such a shell only takes note; it
-/// cannot call the driver, whose call it is in.
+/// `Vec<Output<M>>` is a shell that collects the outputs, to be processed after the driver returns. A custom
+/// shell avoids that list, for example by writing messages straight into connection buffers. Its methods run
+/// inside a call of the driver, so they cannot call the driver.
 pub trait Shell<M: Machine> {
     /// See [`Output::Send`].
     fn send(&mut self, to: NodeId, message: M::Message);

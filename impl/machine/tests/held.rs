@@ -1,4 +1,4 @@
-//! Effects that wait for the disk: found by the crash scope, whose states had no end.
+//! Effects that the driver holds for the disk. They must stay bounded, or a search with crashes never ends.
 
 use quorate_machine::{Driver, Effects, Input, Machine, NodeId, Output, RequestId};
 use std::sync::Arc;
@@ -37,7 +37,7 @@ impl Machine for Answering {
 }
 
 #[test]
-fn a_peer_that_repeats_itself_while_the_disk_stalls_fills_no_memory() {
+fn duplicate_messages_are_held_once_while_the_disk_stalls() {
     let mut out = Vec::new();
     let mut driver = Driver::<Answering>::start(&(), NodeId(0), &Vec::new(), &mut out);
     out.clear();
@@ -53,7 +53,7 @@ fn a_peer_that_repeats_itself_while_the_disk_stalls_fills_no_memory() {
     assert_eq!(sent, [7, 8], "equal messages behind the same write are held once, in order");
 }
 
-/// Passes a request on in every kind of effect, before a barrier and behind it.
+/// Copies a request into every kind of effect, before a barrier and after it.
 struct Sharing;
 
 impl Machine for Sharing {

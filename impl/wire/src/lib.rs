@@ -1,6 +1,6 @@
-//! The bytes of a machine's messages, and the format of its write-ahead log.
+//! The encoding of a machine's messages, and the format of its write-ahead log.
 //!
-//! A server writes them and the harness searches with them, so that recovery is checked as it runs.
+//! Servers and the harness use the same code, so the recovery that is checked is the one that runs.
 //!
 //! ```
 //! use quorate_wire::{Records, append, decode, encode};
@@ -21,7 +21,7 @@
 //! let mut records = Records::<String>::new(&log);
 //! assert_eq!(records.next().as_deref(), Some("promised 7"));
 //! assert_eq!(records.next(), None);
-//! assert_eq!(records.whole(), whole); // Cut the file off here before you write on.
+//! assert_eq!(records.whole(), whole); // Truncate the file to this length before you append to it.
 //! ```
 //!
 //! # Format
@@ -34,14 +34,13 @@
 //! | 4 | the CRC-32 (IEEE) of the payload, little-endian |
 //! | length | the payload: one value |
 //!
-//! # What decoding promises
+//! # Decoding untrusted bytes
 //!
-//! Any bytes may be decoded: they yield a value or none, and never a panic. Two kinds of types are not for the wire,
-//! because a few garbled bytes can claim any number of them: a type that contains itself, and a sequence of values
-//! that take no bytes, like `Vec<()>`.
+//! Decoding any bytes yields a value or `None`, and never panics. Do not use recursive types, or sequences of
+//! zero-sized values such as `Vec<()>`: a few corrupt bytes could make the decoder build any number of them.
 //!
-//! A log ends at the first record that is not whole. A crash tears only the end of what was not synced; a disk that
-//! damages what it had synced makes the log end there as well, and nothing here can tell the two apart.
+//! A log ends at the first incomplete or corrupt record. A crash can tear only the unsynced tail. Corruption of
+//! synced data also ends the log at that record, and this crate cannot tell the two cases apart.
 
 pub mod zookeeper;
 
@@ -50,7 +49,7 @@ use std::marker::PhantomData;
 use std::mem;
 
 const HEADER: usize = 8;
-const ENCODES: &str = "a plain value encodes into a growing buffer";
+const ENCODES: &str = "encoding into a `Vec` fails only if the value's `Serialize` fails";
 
 /// Appends the bytes of `value` to `bytes`.
 ///
@@ -60,7 +59,7 @@ pub fn encode<T: Plain>(value: &T, bytes: &mut Vec<u8>) {
     *bytes = postcard::to_extend(value, mem::take(bytes)).expect(ENCODES);
 }
 
-/// The value that `bytes` hold, if they hold exactly one.
+/// Decodes a value. Returns `None` if `bytes` are invalid, incomplete, or have trailing data.
 pub fn decode<T: Plain>(bytes: &[u8]) -> Option<T> {
     let (value, rest) = postcard::take_from_bytes(bytes).ok()?;
     rest.is_empty().then_some(value)
@@ -69,19 +68,19 @@ pub fn decode<T: Plain>(bytes: &[u8]) -> Option<T> {
 /// Appends the record of one write to `log`.
 ///
 /// # Panics
-/// If the write takes no byte or 4 GiB, or its own `Serialize` fails.
+/// If the write encodes to 0 bytes or to 4 GiB or more, or if its `Serialize` fails.
 pub fn append<W: Plain>(write: &W, log: &mut Vec<u8>) {
     let start = log.len();
     log.extend_from_slice(&[0; HEADER]);
     encode(write, log);
     let (header, payload) = log[start..].split_at_mut(HEADER);
-    let length = u32::try_from(payload.len()).expect("a record is shorter than 4 GiB");
-    assert!(length > 0, "a record takes at least one byte: {write:?}");
+    let length = u32::try_from(payload.len()).expect("a record must be shorter than 4 GiB");
+    assert!(length > 0, "a record must encode to at least 1 byte, but {write:?} encodes to 0");
     header[..4].copy_from_slice(&length.to_le_bytes());
     header[4..].copy_from_slice(&crc32fast::hash(payload).to_le_bytes());
 }
 
-/// The writes of a log, up to the first record that is torn or garbled.
+/// An iterator over the writes of a log. It stops at the first torn or corrupt record.
 #[derive(Clone, Debug)]
 pub struct Records<'a, W> {
     log: &'a [u8],
@@ -90,12 +89,12 @@ pub struct Records<'a, W> {
 }
 
 impl<'a, W: Plain> Records<'a, W> {
-    /// From the first record on.
+    /// Starts reading at the first record of `log`.
     pub fn new(log: &'a [u8]) -> Self {
         Records { log, whole: 0, of: PhantomData }
     }
 
-    /// The bytes of the records so far.
+    /// The total length in bytes of the valid records read so far.
     pub fn whole(&self) -> usize {
         self.whole
     }

@@ -1,10 +1,10 @@
-//! Whatever a disk or a peer gives back is read without a panic, and nothing wrong is taken for right.
+//! Corrupt bytes from a disk or a peer cause no panic, and are never accepted as a valid record.
 
 use proptest::prelude::*;
 use quorate_wire::{Records, append, decode, encode};
 use std::collections::BTreeMap;
 
-/// Lengths, tags, text, options and maps: whatever a decoder can stumble over.
+/// A record type with lengths, tags, text, options and maps, to exercise the decoder's error paths.
 type Write = (u64, Option<String>, Vec<u16>, Result<bool, char>, BTreeMap<u8, i32>);
 
 fn write() -> impl Strategy<Value = Write> {
@@ -32,7 +32,7 @@ fn recovered(log: &[u8]) -> (Vec<Write>, usize) {
 
 proptest! {
     #[test]
-    fn a_value_is_decoded_from_its_own_bytes_and_from_no_more_or_less(write in write()) {
+    fn decoding_rejects_truncated_and_trailing_bytes(write in write()) {
         let mut bytes = vec![7];
         encode(&write, &mut bytes);
         prop_assert_eq!(decode(&bytes[1..]), Some(write));
@@ -53,15 +53,15 @@ proptest! {
         prop_assert_eq!(recovered(&log), (writes[..whole].to_vec(), end));
     }
 
-    /// CRC-32 finds every error within 32 neighbouring bits of a payload, so this one is found for certain there.
+    /// CRC-32 detects every burst error of up to 32 bits, so a wrong byte in a payload is always detected.
     #[test]
     fn a_log_ends_before_a_record_with_a_wrong_byte(
         writes in prop::collection::vec(write(), 1..6),
-        place in any::<prop::sample::Index>(),
+        position in any::<prop::sample::Index>(),
         change in 1..=u8::MAX,
     ) {
         let (mut log, ends) = log(&writes);
-        let at = place.index(log.len());
+        let at = position.index(log.len());
         log[at] ^= change;
         let before = ends.iter().filter(|end| **end <= at).count();
         prop_assert_eq!(recovered(&log).0, &writes[..before]);
@@ -73,9 +73,9 @@ proptest! {
         prop_assert!(recovered(&bytes).1 <= bytes.len());
     }
 
-    /// Garbage with a right header reaches the decoder of values.
+    /// Garbage with a valid header gets past the checksum, to the value decoder.
     #[test]
-    fn garbage_with_a_right_checksum_is_read_without_a_panic(bytes in prop::collection::vec(any::<u8>(), 1..200)) {
+    fn garbage_with_a_valid_checksum_is_read_without_a_panic(bytes in prop::collection::vec(any::<u8>(), 1..200)) {
         let length = bytes.len() as u32;
         let header = [length.to_le_bytes(), crc32fast::hash(&bytes).to_le_bytes()].concat();
         let log = [header, bytes].concat();
@@ -84,7 +84,7 @@ proptest! {
 }
 
 #[test]
-fn a_tail_of_zeros_is_no_record() {
+fn trailing_zeros_are_not_a_record() {
     let (mut log, ends) = log(&[(1, None, vec![], Ok(true), BTreeMap::new())]);
     log.extend_from_slice(&[0; 64]);
     assert_eq!(recovered(&log).1, ends[0]);

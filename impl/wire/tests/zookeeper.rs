@@ -1,4 +1,4 @@
-//! ZooKeeper's frames: what is written is read again, and whatever a client sends is read without a panic.
+//! ZooKeeper's frames survive an encode/decode round trip, and no input makes a decoder panic.
 
 use proptest::prelude::*;
 use quorate_wire::zookeeper::{
@@ -11,8 +11,11 @@ fn text() -> impl Strategy<Value = String> {
 }
 
 fn access() -> impl Strategy<Value = Vec<Access>> {
-    let line = (any::<i32>(), text(), text());
-    prop::collection::vec(line.prop_map(|(permissions, scheme, id)| Access { permissions, scheme, id }), 0..3)
+    let entry = (any::<i32>(), text(), text());
+    prop::collection::vec(
+        entry.prop_map(|(permissions, scheme, id)| Access { permissions, scheme, id }),
+        0..3,
+    )
 }
 
 fn creation() -> impl Strategy<Value = Request> {
@@ -25,7 +28,7 @@ fn creation() -> impl Strategy<Value = Request> {
     )
 }
 
-/// The operations that may stand among several.
+/// The operations that are allowed in a multi.
 fn write() -> impl Strategy<Value = Request> {
     prop_oneof![
         creation(),
@@ -79,14 +82,14 @@ fn request() -> impl Strategy<Value = Request> {
     ]
 }
 
-/// The codes of every kind of request, and of none.
+/// Opcodes, both valid and invalid.
 fn code() -> impl Strategy<Value = i32> {
     prop_oneof![-12..110, any::<i32>()]
 }
 
 proptest! {
     #[test]
-    fn a_request_is_read_as_it_was_written(request in request(), xid in any::<i32>()) {
+    fn a_request_round_trips(request in request(), xid in any::<i32>()) {
         let header = Header { xid, code: request.code() };
         let bytes = frame(&(header, request.clone()));
         prop_assert_eq!(bytes[..4].to_vec(), (bytes.len() as i32 - 4).to_be_bytes().to_vec());
@@ -96,7 +99,7 @@ proptest! {
     }
 
     #[test]
-    fn a_request_that_is_cut_off_is_an_error(request in request()) {
+    fn a_truncated_request_is_an_error(request in request()) {
         let bytes = frame(&request);
         let body = &bytes[4..];
         for length in 0..body.len() {
@@ -105,8 +108,8 @@ proptest! {
     }
 
     #[test]
-    fn no_bytes_make_a_reader_panic(code in code(), bytes in any::<Vec<u8>>(), request in request()) {
-        // Whatever they are read as, there is a value or an error.
+    fn no_input_makes_a_decoder_panic(code in code(), bytes in any::<Vec<u8>>(), request in request()) {
+        // Each decoder may return a value or an error, but must not panic.
         let _ = Request::decode(code, Input::new(&bytes));
         let _ = Body::decode(&request, Input::new(&bytes));
         let _ = (open::<Connect>(&bytes), open::<Connected>(&bytes), open::<Reply>(&bytes));
@@ -115,15 +118,15 @@ proptest! {
 }
 
 #[test]
-fn an_event_is_read_as_it_was_written() {
+fn a_watch_event_round_trips() {
     let event = Event { kind: 2, state: 3, path: "/a".to_owned() };
     let bytes = frame(&(Reply { xid: -1, zxid: -1, error: 0 }, event.clone()));
-    let (_, mut rest) = open::<Reply>(&bytes[4..]).expect("it is whole");
+    let (_, mut rest) = open::<Reply>(&bytes[4..]).expect("the frame is complete");
     assert_eq!(Event::decode(&mut rest), Ok(event));
 }
 
 #[test]
-fn the_answers_to_several_operations_are_read_as_they_were_written() {
+fn multi_results_round_trip() {
     let stat = Stat { czxid: 7, num_children: 2, ..Stat::default() };
     let done = vec![
         Part::Done(1, Body::Path("/a".to_owned())),
@@ -140,7 +143,7 @@ fn the_answers_to_several_operations_are_read_as_they_were_written() {
 }
 
 #[test]
-fn a_list_that_claims_to_be_endless_reserves_nothing() {
+fn a_huge_declared_list_length_is_an_error() {
     let mut bytes = vec![0, 0, 0, 1, b'/'];
     bytes.extend(i32::MAX.to_be_bytes());
     let read = Request::decode(7, Input::new(&bytes));

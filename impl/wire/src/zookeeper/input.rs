@@ -1,16 +1,16 @@
-//! Bytes that are being read.
+//! A cursor over the bytes of a frame, and the decoding error.
 
-/// Bytes that are no valid frame.
+/// The error for bytes that are not a valid frame.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("{what} at byte {at}")]
 pub struct Malformed {
-    /// The fault in one sentence.
+    /// A description of the problem.
     pub what: &'static str,
-    /// The place in the frame, from 0.
+    /// The byte offset in the frame, from 0.
     pub at: usize,
 }
 
-/// The rest of a frame.
+/// A cursor over the unread bytes of a frame.
 #[derive(Clone, Debug)]
 pub struct Input<'b> {
     bytes: &'b [u8],
@@ -18,17 +18,17 @@ pub struct Input<'b> {
 }
 
 impl<'b> Input<'b> {
-    /// A whole frame, without its length.
+    /// Starts reading a frame. `bytes` excludes the length prefix.
     pub fn new(bytes: &'b [u8]) -> Self {
         Input { bytes, at: 0 }
     }
 
-    /// An error at this place.
+    /// Returns an error at the current offset.
     pub fn malformed<T>(&self, what: &'static str) -> Result<T, Malformed> {
         Err(Malformed { what, at: self.at })
     }
 
-    /// Is nothing left?
+    /// Whether all bytes have been read.
     pub fn is_empty(&self) -> bool {
         self.at == self.bytes.len()
     }
@@ -41,22 +41,22 @@ impl<'b> Input<'b> {
 
     fn array<const N: usize>(&mut self, what: &'static str) -> Result<[u8; N], Malformed> {
         let taken = self.take(N, what)?;
-        Ok(taken.try_into().expect("as many bytes as were asked for"))
+        Ok(taken.try_into().expect("`take` returns exactly N bytes"))
     }
 
     pub(super) fn int(&mut self) -> Result<i32, Malformed> {
-        self.array("an int is cut off").map(i32::from_be_bytes)
+        self.array("expected an int, found the end of the frame").map(i32::from_be_bytes)
     }
 
     pub(super) fn long(&mut self) -> Result<i64, Malformed> {
-        self.array("a long is cut off").map(i64::from_be_bytes)
+        self.array("expected a long, found the end of the frame").map(i64::from_be_bytes)
     }
 
     pub(super) fn boolean(&mut self) -> Result<bool, Malformed> {
-        Ok(self.array::<1>("a boolean is missing")? != [0])
+        Ok(self.array::<1>("expected a boolean, found the end of the frame")? != [0])
     }
 
-    /// A buffer. Null, which has the length -1, is read as empty.
+    /// Reads a length-prefixed buffer. Null, which has the length -1, is read as empty.
     pub(super) fn buffer(&mut self) -> Result<&'b [u8], Malformed> {
         match usize::try_from(self.int()?) {
             Ok(length) => self.take(length, "a buffer is longer than the frame"),
@@ -70,7 +70,7 @@ impl<'b> Input<'b> {
         text.map(str::to_owned).map_err(|_| Malformed { what: "a string is not UTF-8", at })
     }
 
-    /// A list. Its claimed length reserves nothing, because it may be any number.
+    /// Reads a list. The declared length is untrusted, so it is not used to reserve memory.
     pub(super) fn list<T>(
         &mut self,
         mut item: impl FnMut(&mut Self) -> Result<T, Malformed>,

@@ -1,13 +1,13 @@
 //! ZooKeeper's wire format: the frames that its clients send, and those that they expect.
 //!
-//! A frame is its length, in four bytes, and that many bytes. The first frame of a connection is a [`Connect`], answered by a
-//! [`Connected`]. Each later one is a [`Header`] with a [`Request`], answered by a [`Reply`] with a [`Body`], in the order of
-//! the requests.
+//! A frame is a four-byte length followed by that many bytes. The first frame of a connection is a [`Connect`],
+//! answered by a [`Connected`]. Each later one is a [`Header`] with a [`Request`], answered by a [`Reply`] with
+//! a [`Body`], in the order of the requests.
 //!
 //! ```
 //! use quorate_wire::zookeeper::{Header, Malformed, Request, frame, open};
 //!
-//! // A client asks.
+//! // A client encodes a request.
 //! let request = Request::Exists { path: "/locks".to_owned(), watch: false };
 //! let bytes = frame(&(Header { xid: 1, code: request.code() }, request.clone()));
 //!
@@ -17,7 +17,7 @@
 //! # Ok::<(), Malformed>(())
 //! ```
 //!
-//! Any bytes may be read: they yield a value, or an error that names the field and its place.
+//! Decoding any bytes yields a value, or an error with a description and the byte offset.
 //!
 //! Sources: `zookeeper.jute`, `Record` and `BinaryInputArchive` of ZooKeeper 3.8.
 

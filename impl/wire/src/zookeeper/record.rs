@@ -8,12 +8,12 @@ pub trait Encode {
     fn encode(&self, out: &mut Vec<u8>);
 }
 
-/// A value that can be read from a frame without knowing what stands before it.
+/// A value that can be decoded without context from earlier parts of the frame.
 pub trait Decode: Sized {
     /// Reads a value.
     ///
     /// # Errors
-    /// [`Malformed`] if the bytes are none.
+    /// [`Malformed`] if the bytes are not a valid encoding.
     fn decode(input: &mut Input<'_>) -> Result<Self, Malformed>;
 }
 
@@ -24,22 +24,22 @@ impl<A: Encode, B: Encode> Encode for (A, B) {
     }
 }
 
-/// A frame, which begins with its length.
+/// Encodes a value as a frame with its length prefix.
 ///
 /// # Panics
 /// If the value takes 2 GB or more.
 pub fn frame(value: &impl Encode) -> Vec<u8> {
     let mut frame = vec![0; 4];
     value.encode(&mut frame);
-    let length = i32::try_from(frame.len() - 4).expect("a frame is shorter than 2 GB");
+    let length = i32::try_from(frame.len() - 4).expect("a frame must be shorter than 2 GB");
     frame[..4].copy_from_slice(&length.to_be_bytes());
     frame
 }
 
-/// The first value of a frame without its length, and the rest.
+/// Decodes the first value of a frame, and returns it with the unread rest. `bytes` excludes the length prefix.
 ///
 /// # Errors
-/// [`Malformed`] if the bytes are no such value.
+/// [`Malformed`] if the bytes do not begin with a valid `T`.
 pub fn open<T: Decode>(bytes: &[u8]) -> Result<(T, Input<'_>), Malformed> {
     let mut input = Input::new(bytes);
     Ok((T::decode(&mut input)?, input))
@@ -63,35 +63,35 @@ pub(super) fn put_list<T>(items: &[T], out: &mut Vec<u8>, mut put: impl FnMut(&T
     items.iter().for_each(|item| put(item, out));
 }
 
-/// The first frame of a client.
+/// A client's first frame: ZooKeeper's `ConnectRequest`.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Connect {
-    /// The newest write that the client has seen.
+    /// The zxid of the newest write that the client has seen.
     pub last_zxid: i64,
-    /// The timeout that it wants, in milliseconds.
+    /// The requested session timeout, in milliseconds.
     pub timeout_ms: i32,
-    /// The session that it comes back to; 0 for a new one.
+    /// The id of the session to resume; 0 for a new one.
     pub session: i64,
     /// The password of that session.
     pub password: Vec<u8>,
-    /// A server without a quorum will do.
+    /// Whether the client accepts a read-only server, which has no quorum.
     pub read_only: bool,
 }
 
 /// The answer to [`Connect`].
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Connected {
-    /// The timeout in force, in milliseconds; 0 if the session has expired.
+    /// The negotiated session timeout, in milliseconds; 0 if the session has expired.
     pub timeout_ms: i32,
-    /// The session.
+    /// The session id.
     pub session: i64,
-    /// Its password.
+    /// The session's password.
     pub password: Vec<u8>,
-    /// The server has no quorum.
+    /// Whether the server is read-only, because it has no quorum.
     pub read_only: bool,
 }
 
-/// The beginning of each request.
+/// The header of each request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Header {
     /// The client's number for the request: -2 for a ping, -4 for an authentication.
@@ -100,34 +100,34 @@ pub struct Header {
     pub code: i32,
 }
 
-/// The beginning of each reply.
+/// The header of each reply.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Reply {
-    /// The number of the request; -1 for an event that the client watches.
+    /// The `xid` of the request; -1 for a watch event.
     pub xid: i32,
-    /// The newest write that the server has applied.
+    /// The zxid of the newest write that the server has applied.
     pub zxid: i64,
-    /// 0, or the reason of a refusal. Nothing follows one.
+    /// 0 on success, or an error code. An error reply has no body.
     pub error: i32,
 }
 
-/// An event that the client watches. It follows a [`Reply`] whose `xid` is -1.
+/// A watch event. It follows a [`Reply`] whose `xid` is -1.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 pub struct Event {
-    /// 1: a node was created; 2: deleted; 3: its data was replaced; 4: a child came or went.
+    /// 1: node created; 2: node deleted; 3: data changed; 4: children changed.
     pub kind: i32,
-    /// 3: the client is connected.
+    /// The connection state; 3 means connected.
     pub state: i32,
     /// The path of the node.
     pub path: String,
 }
 
-/// The facts about a node.
+/// The metadata of a node.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Stat {
-    /// The write that created it.
+    /// The zxid of the node's creation.
     pub czxid: i64,
-    /// The last write of its data.
+    /// The zxid of the last change to the node's data.
     pub mzxid: i64,
     /// The time of its creation, in milliseconds since 1970.
     pub ctime: i64,
@@ -139,20 +139,20 @@ pub struct Stat {
     pub cversion: i32,
     /// The number of changes to its access list.
     pub aversion: i32,
-    /// The session that it belongs to; 0 if it is not ephemeral.
+    /// The session that owns the node; 0 if it is not ephemeral.
     pub ephemeral_owner: i64,
     /// The number of bytes of its data.
     pub data_length: i32,
     /// The number of its children.
     pub num_children: i32,
-    /// The last write by which a child came or went.
+    /// The zxid of the last creation or deletion of a child.
     pub pzxid: i64,
 }
 
-/// One line of an access list.
+/// One entry of an access control list (ACL).
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 pub struct Access {
-    /// The rights, as bits.
+    /// The permission bits.
     pub permissions: i32,
     /// The kind of identity: `world`, `digest`, `auth`.
     pub scheme: String,
@@ -188,7 +188,7 @@ impl Encode for Connect {
 impl Decode for Connect {
     fn decode(input: &mut Input<'_>) -> Result<Self, Malformed> {
         if input.int()? != 0 {
-            return input.malformed("another version of the protocol");
+            return input.malformed("expected protocol version 0");
         }
         Ok(Connect {
             last_zxid: input.long()?,
@@ -214,7 +214,7 @@ impl Encode for Connected {
 impl Decode for Connected {
     fn decode(input: &mut Input<'_>) -> Result<Self, Malformed> {
         if input.int()? != 0 {
-            return input.malformed("another version of the protocol");
+            return input.malformed("expected protocol version 0");
         }
         Ok(Connected {
             timeout_ms: input.int()?,

@@ -6,45 +6,45 @@ use super::{
     request::{Creation, END, Request},
 };
 
-/// The answer to a request that was not refused.
+/// The body of a successful reply.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Body {
     /// The path of the new node.
     Path(String),
-    /// The path of the new node, and its facts.
+    /// The path and metadata of the new node.
     Created(String, Stat),
-    /// The facts about a node.
+    /// The metadata of a node.
     Stat(Stat),
-    /// The data of a node, and its facts.
+    /// The data and metadata of a node.
     Data(Vec<u8>, Stat),
-    /// The access list of a node, and its facts.
+    /// The access list and metadata of a node.
     Acl(Vec<Access>, Stat),
     /// The names of a node's children.
     Names(Vec<String>),
-    /// The names of a node's children, and its facts.
+    /// The names of a node's children, and the node's metadata.
     Children(Vec<String>, Stat),
-    /// The results of several operations.
+    /// The results of the operations of a [`Request::Multi`].
     Parts(Vec<Part>),
-    /// 0, in answer to a watch that stays.
+    /// The status code in the reply to [`Request::AddWatch`]; 0 on success.
     Code(i32),
-    /// There is nothing to say.
+    /// The reply has no body.
     Empty,
 }
 
-/// The result of one operation among several.
+/// The result of one operation of a [`Request::Multi`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Part {
-    /// It took effect. The answer is that of a request of this code ([`Request::result_code`]).
+    /// The operation took effect. The code ([`Request::result_code`]) determines the format of the body.
     Done(i32, Body),
-    /// None took effect. The reason stands where it belongs, with 0 before it and -2 behind it.
+    /// The multi failed. The failing operation has its error code, those before it have 0, and those after it -2.
     Refused(i32),
 }
 
 impl Body {
-    /// The answer to `request` that a frame holds after its header.
+    /// Decodes the body of the reply to `request`, from the bytes after the header.
     ///
     /// # Errors
-    /// [`Malformed`] if the bytes are no such answer.
+    /// [`Malformed`] if the bytes are not a valid reply to that request.
     pub fn decode(request: &Request, mut input: Input<'_>) -> Result<Self, Malformed> {
         match request {
             Request::Multi(_) => Body::parts(&mut input),
@@ -75,11 +75,11 @@ impl Body {
             12 => Body::Children(input.list(Input::string)?, Stat::decode(input)?),
             106 => Body::Code(input.int()?),
             2 | 11 | 13 | 100 | 101 | 105 | -11 => Body::Empty,
-            _ => return input.malformed("an unknown kind of result"),
+            _ => return input.malformed("unknown result opcode"),
         })
     }
 
-    /// The answer to a creation.
+    /// The reply to a create request. It includes `stat` if that kind of request returns metadata.
     pub fn created(creation: &Creation, path: String, stat: Stat) -> Self {
         let has_stat = creation.with_stat || creation.mode >= 4;
         if has_stat { Body::Created(path, stat) } else { Body::Path(path) }

@@ -1,4 +1,4 @@
-//! Requests after the first.
+//! The requests that follow the connection handshake.
 
 use super::{
     input::{Input, Malformed},
@@ -8,7 +8,7 @@ use super::{
 /// A node to be created.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Creation {
-    /// Its path, or the beginning of it if it is sequential.
+    /// The node's path, or the path's prefix if the node is sequential.
     pub path: String,
     /// Its data.
     pub data: Vec<u8>,
@@ -19,14 +19,14 @@ pub struct Creation {
     pub mode: i32,
     /// The time to live, in milliseconds, if the mode is 5 or 6.
     pub ttl_ms: i64,
-    /// The reply shall hold the node's facts. It does in any case if the mode is 4 or higher.
+    /// Whether the reply includes the node's metadata. It always does if the mode is 4 or higher.
     pub with_stat: bool,
 }
 
-/// The watches of a client that comes back, and the newest write that it has seen. It is told at once what it has missed.
+/// The watches that a reconnecting client restores. The server immediately sends the events that it missed.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Watches {
-    /// The newest write.
+    /// The zxid of the newest write that the client has seen.
     pub seen: i64,
     /// The nodes whose data is watched.
     pub data: Vec<String>,
@@ -34,13 +34,13 @@ pub struct Watches {
     pub exist: Vec<String>,
     /// The nodes whose children are watched.
     pub children: Vec<String>,
-    /// The nodes that are watched until the watch is removed.
+    /// The paths with persistent watches, which stay until they are removed.
     pub lasting: Vec<String>,
-    /// The same, with all nodes below.
+    /// The paths with persistent recursive watches, which also cover all descendants.
     pub below: Vec<String>,
 }
 
-/// A request. A version of -1 is any version.
+/// A request. An expected version of -1 matches any version.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Request {
     /// Creates a node.
@@ -49,21 +49,21 @@ pub enum Request {
     Delete {
         /// The path.
         path: String,
-        /// The version that it must have.
+        /// The expected version of the node.
         version: i32,
     },
-    /// Asks for the facts about a node.
+    /// Reads the metadata of a node.
     Exists {
         /// The path.
         path: String,
-        /// Tell the client of the next change.
+        /// Whether to set a one-shot watch.
         watch: bool,
     },
-    /// Asks for the data of a node.
+    /// Reads the data of a node.
     GetData {
         /// The path.
         path: String,
-        /// Tell the client of the next change.
+        /// Whether to set a one-shot watch.
         watch: bool,
     },
     /// Replaces the data of a node.
@@ -72,10 +72,10 @@ pub enum Request {
         path: String,
         /// The new data.
         data: Vec<u8>,
-        /// The version that it must have.
+        /// The expected version of the node.
         version: i32,
     },
-    /// Asks for the access list of a node.
+    /// Reads the access list of a node.
     GetAcl {
         /// The path.
         path: String,
@@ -86,16 +86,16 @@ pub enum Request {
         path: String,
         /// The new list.
         acl: Vec<Access>,
-        /// The version that it must have.
+        /// The expected version of the access list.
         version: i32,
     },
-    /// Asks for the names of a node's children; `with_stat`, for its facts too.
+    /// Reads the names of a node's children.
     GetChildren {
         /// The path.
         path: String,
-        /// Tell the client of the next change.
+        /// Whether to set a one-shot watch.
         watch: bool,
-        /// Also the facts about the node.
+        /// Whether the reply includes the node's metadata.
         with_stat: bool,
     },
     /// Waits until the server has applied everything that the leader had.
@@ -103,31 +103,31 @@ pub enum Request {
         /// The path.
         path: String,
     },
-    /// Shows that the client lives.
+    /// A heartbeat, which keeps the session alive.
     Ping,
     /// Tests the version of a node. Only valid within [`Request::Multi`].
     Check {
         /// The path.
         path: String,
-        /// The version that it must have.
+        /// The expected version of the node.
         version: i32,
     },
     /// Several writes that take effect together or not at all.
     Multi(Vec<Request>),
-    /// Shows who the client is.
+    /// Authenticates the client.
     Auth {
-        /// The kind of proof: `digest`.
+        /// The authentication scheme: `digest`.
         scheme: String,
-        /// The proof: `user:password`.
+        /// The credentials: `user:password`.
         auth: Vec<u8>,
     },
-    /// Watches again after a reconnection.
+    /// Restores watches after a reconnection.
     SetWatches(Watches),
     /// Watches a node until the watch is removed.
     AddWatch {
         /// The path.
         path: String,
-        /// Also all nodes below it.
+        /// Whether the watch also covers all descendants.
         below: bool,
     },
     /// Ends the session.
@@ -138,7 +138,7 @@ pub enum Request {
 pub(super) const END: i32 = -1;
 
 impl Request {
-    /// The code of this kind of request.
+    /// The opcode of this request.
     pub fn code(&self) -> i32 {
         match self {
             Request::Create(Creation { mode: 5 | 6, .. }) => 21,
@@ -167,7 +167,7 @@ impl Request {
         }
     }
 
-    /// The code of its result among those of several operations. ZooKeeper has one for every node whose facts it tells.
+    /// The opcode of this operation's result in a multi. All creates that return metadata share the opcode 15.
     pub fn result_code(&self) -> i32 {
         match self.code() {
             19 | 21 => 15,
@@ -175,10 +175,10 @@ impl Request {
         }
     }
 
-    /// The request of this code that a frame holds after its header.
+    /// Decodes the request with the opcode `code`, from the bytes after the header.
     ///
     /// # Errors
-    /// [`Malformed`] if the code is unknown or the bytes are no such request.
+    /// [`Malformed`] if the opcode is unknown or the bytes are not a valid request.
     pub fn decode(code: i32, mut input: Input<'_>) -> Result<Self, Malformed> {
         match code {
             14 => Request::multi(&mut input),
@@ -194,7 +194,7 @@ impl Request {
                 return Ok(Request::Multi(operations));
             }
             if !matches!(code, 1 | 2 | 5 | 13 | 15 | 19 | 21) {
-                return input.malformed("no operation for several at once");
+                return input.malformed("expected a create, delete, setData or check operation in a multi");
             }
             operations.push(Request::fields(code, input)?);
         }
@@ -244,16 +244,16 @@ impl Request {
                 let (path, at_fault) = (input.string()?, input.clone());
                 match input.int()? {
                     mode @ (0 | 1) => Request::AddWatch { path, below: mode == 1 },
-                    _ => return at_fault.malformed("no such kind of watch"),
+                    _ => return at_fault.malformed("expected watch mode 0 or 1"),
                 }
             }
             -11 => Request::Close,
-            _ => return input.malformed("an unknown kind of request"),
+            _ => return input.malformed("unknown request opcode"),
         })
     }
 }
 
-/// The mode of a node to be created, which must go with the kind of request.
+/// Reads the create mode, which must match the request's opcode.
 fn mode(code: i32, input: &mut Input<'_>) -> Result<i32, Malformed> {
     let at_fault = input.clone();
     let mode = input.int()?;
@@ -262,7 +262,7 @@ fn mode(code: i32, input: &mut Input<'_>) -> Result<i32, Malformed> {
         19 => mode == 4,
         _ => (0..=3).contains(&mode),
     };
-    if fits { Ok(mode) } else { at_fault.malformed("no such mode for this request") }
+    if fits { Ok(mode) } else { at_fault.malformed("the create mode does not match the request opcode") }
 }
 
 impl Encode for Request {
@@ -330,7 +330,7 @@ impl Encode for Request {
     }
 }
 
-/// The header of one operation, or the end of the list.
+/// Appends the header of one operation of a multi, or the end marker.
 fn part(code: i32, is_end: bool, out: &mut Vec<u8>) {
     put_int(code, out);
     out.push(is_end.into());
