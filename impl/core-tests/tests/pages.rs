@@ -1,15 +1,15 @@
-//! The sorted map in pages beside the standard library's.
+//! Tests of `Pages`, mostly by comparison with `BTreeMap`.
 
 use quorate_core::pages::{Cursor, Key, Page, Pages};
 use std::collections::BTreeMap;
 
-/// A sequence without a pattern that a page could like (Knuth's multiplier).
+/// Pseudo-random keys (Knuth's multiplier), whose order is unrelated to page boundaries.
 fn keys(count: u64, below: u64) -> impl Iterator<Item = u64> {
     (0..count).map(move |at| at.wrapping_mul(6_364_136_223_846_793_005).rotate_left(23) % below)
 }
 
 #[test]
-fn any_writes_leave_the_same_entries_as_in_a_tree_map() {
+fn random_writes_match_a_btree_map() {
     for below in [3, 600, 20_000] {
         let (mut pages, mut map) = (Pages::<u64, Vec<u8>>::default(), BTreeMap::new());
         for (step, key) in keys(30_000, below).enumerate() {
@@ -30,7 +30,7 @@ fn any_writes_leave_the_same_entries_as_in_a_tree_map() {
 }
 
 #[test]
-fn a_copy_does_not_change_and_is_restored_from_its_pages() {
+fn a_clone_ignores_later_writes_and_is_restored_from_its_pages() {
     let mut pages: Pages<u64, u64> =
         keys(5_000, 1 << 40).map(|key| (key, 1)).fold(Pages::default(), |mut pages, (key, value)| {
             pages.insert(key, value);
@@ -48,41 +48,41 @@ fn a_copy_does_not_change_and_is_restored_from_its_pages() {
     assert_eq!(Pages::restore(parts.into_iter().rev().collect()), None, "the keys do not ascend");
 }
 
-/// Texts that share beginnings, some of them longer than what a search compares first.
+/// Strings with common prefixes, some of them longer than the 16 bytes of `Key::head`.
 fn names(count: u64) -> impl Iterator<Item = String> {
     let stems = ["", "a", "service-", "service-of-the-same-long-name-", "service-of-the-same\0"];
     keys(count, 1 << 20).map(move |key| format!("{}{}", stems[key as usize % stems.len()], key >> 9))
 }
 
 #[test]
-fn a_key_is_found_by_its_head_and_near_the_last_one() {
+fn seek_and_seek_after_find_keys_with_common_prefixes() {
     let (mut pages, mut map) = (Pages::<String, u64>::default(), BTreeMap::new());
-    let mut spot = Cursor::default();
+    let mut cursor = Cursor::default();
     for (step, name) in (0..).zip(names(40_000)) {
-        // The last spot may be of an entry that was removed since, or of a page that was cut.
-        spot = if step % 2 == 0 { pages.seek(&name) } else { pages.seek_after(spot, &name) };
-        assert_eq!(pages.at(spot), map.get(&name));
-        match (step % 3, pages.at(spot)) {
+        // The last cursor may be stale: its entry may have been removed, or its page split.
+        cursor = if step % 2 == 0 { pages.seek(&name) } else { pages.seek_after(cursor, &name) };
+        assert_eq!(pages.at(cursor), map.get(&name));
+        match (step % 3, pages.at(cursor)) {
             (0, Some(_)) => assert_eq!(pages.remove(&name), map.remove(&name)),
             (1, Some(_)) => {
-                pages.edit(spot, |value| *value += 1);
+                pages.edit(cursor, |value| *value += 1);
                 map.entry(name).and_modify(|value| *value += 1);
             }
-            _ => assert_eq!(pages.put(spot, name.clone(), step), map.insert(name, step)),
+            _ => assert_eq!(pages.put(cursor, name.clone(), step), map.insert(name, step)),
         }
     }
     assert!(pages.iter().eq(map.iter()) && pages.pages() > 30);
     for (name, next) in map.keys().zip(map.keys().skip(1)) {
         assert!(name.head() <= next.head());
-        let spot = pages.seek(name);
-        assert_eq!(pages.at(pages.seek_after(spot, next)), map.get(next));
+        let cursor = pages.seek(name);
+        assert_eq!(pages.at(pages.seek_after(cursor, next)), map.get(next));
     }
 }
 
 #[test]
-fn a_page_that_is_too_long_is_not_read() {
+fn an_oversized_page_fails_to_deserialise() {
     let entries: Vec<(u64, u64)> = (0..257).map(|key| (key, key)).collect();
-    let text = serde_json::to_string(&entries).expect("numbers are written");
-    let error = serde_json::from_str::<Page<u64, u64>>(&text).expect_err("it has 257 entries");
+    let text = serde_json::to_string(&entries).expect("integers serialise");
+    let error = serde_json::from_str::<Page<u64, u64>>(&text).expect_err("257 entries exceed the limit");
     assert!(error.to_string().contains("at most 256 entries"), "{error}");
 }

@@ -1,8 +1,8 @@
-//! Two workers share a queue of work, and each task is done once: `cargo run --example queue`.
+//! Two workers share a work queue, and each task is done once: `cargo run -p quorate-core --example queue`.
 //!
-//! The tasks are nodes, numbered by the server. A worker takes the lock, reads the list, and deletes the first task by a write that
-//! takes effect only while it holds the lock. If its connection breaks before the answer, it looks at the list again once it is
-//! told that it holds the lock still: nobody else can have taken the task.
+//! The tasks are sequential nodes. A worker takes the lock, lists the tasks, and deletes the first one with a
+//! write that succeeds only while it holds the lock. If its connection breaks before the response, the worker
+//! waits to learn that it still holds the lock, and lists the tasks again. No other worker can have taken the task.
 
 use quorate_core::{
     lock::{
@@ -31,8 +31,8 @@ struct Worker {
     out: Vec<Output<User>>,
     taking: Option<String>,
     done: Vec<String>,
-    /// It has found no task any more.
-    is_over: bool,
+    /// Whether this worker has found the queue empty.
+    is_finished: bool,
 }
 
 impl Worker {
@@ -41,68 +41,70 @@ impl Worker {
         let config = Config { servers: vec![SERVER], timeout_ms: 10_000, password: [id as u8; 16], lock };
         let mut out = Vec::new();
         let client = Driver::start(&config, NodeId(id), &(), &mut out);
-        Worker { client, out, taking: None, done: Vec::new(), is_over: false }
+        Worker { client, out, taking: None, done: Vec::new(), is_finished: false }
     }
 
-    fn ask(&mut self, request: Request) {
+    fn request(&mut self, request: Request) {
         self.client.request(RequestId(0), request, &mut self.out);
     }
 
-    fn hear(&mut self, output: Output<User>) {
+    fn handle(&mut self, output: Output<User>) {
         match output {
-            // After a broken connection too: the list says whether the task was taken.
-            Output::Publish(Notice::Holds(_)) => self.ask(Request::Read(Query::Children(TASKS.to_owned()))),
+            // This also follows a reconnection: the list then shows whether the deletion took effect.
+            Output::Publish(Notice::Holds(_)) => {
+                self.request(Request::Read(Query::Children(TASKS.to_owned())))
+            }
             Output::Reply {
                 response: Response::Answer(Body::Answer(Answer::Children(tasks, _))), ..
             } => {
-                // The answer to its deletion was lost. It has the task if that is gone.
+                // The response to the deletion was lost. If the task is gone, this worker took it.
                 if let Some(task) = self.taking.take().filter(|task| !tasks.contains(task)) {
                     self.done.push(task);
-                    return self.ask(Request::Release);
+                    return self.request(Request::Release);
                 }
                 match tasks.into_iter().min() {
                     Some(task) => {
                         let path = format!("{TASKS}/{task}");
                         self.taking = Some(task);
                         let delete = Operation::Delete { path, expected: None };
-                        self.ask(Request::Guarded(Operations::One(delete)));
+                        self.request(Request::Guarded(Operations::One(delete)));
                     }
                     None => {
-                        self.is_over = true;
-                        self.ask(Request::Release);
+                        self.is_finished = true;
+                        self.request(Request::Release);
                     }
                 }
             }
             Output::Reply { response: Response::Answer(Body::Said(_)), .. } if self.taking.is_some() => {
                 self.done.extend(self.taking.take());
-                self.ask(Request::Release);
+                self.request(Request::Release);
             }
-            Output::Publish(Notice::Free) if !self.is_over => self.ask(Request::Acquire),
+            Output::Publish(Notice::Free) if !self.is_finished => self.request(Request::Acquire),
             _ => {}
         }
     }
 }
 
-/// One server and some clients, with nothing but memory between them.
-struct Town {
+/// One server and its clients, connected in memory.
+struct Cluster {
     server: Driver<Server>,
     out: Vec<Output<Server>>,
     workers: Vec<Worker>,
-    /// A connection is still to break.
-    is_unlucky: bool,
+    /// Whether the example has yet to break one connection.
+    will_disconnect: bool,
 }
 
-impl Town {
-    fn new(workers: u16) -> Town {
+impl Cluster {
+    fn new(workers: u16) -> Cluster {
         let log = server::Config::new(1);
         let config = frontend::Config { log, queue: 100, greetings: 1_000, timeouts_ms: (4_000, 40_000) };
         let mut out = Vec::new();
         let mut server = Driver::start(&config, SERVER, &Disk::default(), &mut out);
         server.timer(Timer::Log(TimerKind::Election), &mut out);
-        Town { server, out, workers: (1..=workers).map(Worker::new).collect(), is_unlucky: true }
+        Cluster { server, out, workers: (1..=workers).map(Worker::new).collect(), will_disconnect: true }
     }
 
-    /// Delivers everything, until nobody has anything to say.
+    /// Delivers messages until none is left.
     fn run(&mut self) {
         let mut is_quiet = false;
         while !is_quiet {
@@ -112,8 +114,8 @@ impl Town {
                 {
                     let is_answer = matches!(message, FrontendMessage::Reply(..)) && worker.taking.is_some();
                     let message = match message.connection() {
-                        Some(on) if is_answer && std::mem::take(&mut self.is_unlucky) => {
-                            println!("A connection breaks before its worker hears that it has a task.");
+                        Some(on) if is_answer && std::mem::take(&mut self.will_disconnect) => {
+                            println!("A connection breaks before a worker learns that it has taken a task.");
                             self.server.message(to, FrontendMessage::Closed(on), &mut self.out);
                             FrontendMessage::Closed(on)
                         }
@@ -128,11 +130,11 @@ impl Town {
                         Output::Send { message, .. } => {
                             self.server.message(NodeId(id), message, &mut self.out);
                         }
-                        output => worker.hear(output),
+                        output => worker.handle(output),
                     }
                 }
             }
-            // The disk of this server is its memory.
+            // This server has no real disk, so every write counts as durable at once.
             self.server.persisted(self.server.unsynced(), &mut self.out);
             is_quiet = self.out.is_empty() && self.workers.iter().all(|worker| worker.out.is_empty());
         }
@@ -145,20 +147,20 @@ fn create(path: &str, sequential: bool) -> Operation {
 }
 
 fn main() {
-    let mut town = Town::new(3);
-    town.run();
-    let [boss, ..] = &mut town.workers[..] else { unreachable!("there are three") };
-    boss.ask(Request::Connect);
-    town.run();
+    let mut cluster = Cluster::new(3);
+    cluster.run();
+    let [producer, ..] = &mut cluster.workers[..] else { unreachable!("there are three clients") };
+    producer.request(Request::Connect);
+    cluster.run();
     let tasks = (0..6).map(|_| create("/tasks/task-", true));
     let tasks = Operations::Many([create(TASKS, false)].into_iter().chain(tasks).collect());
-    town.workers[0].ask(Request::Write(tasks));
-    town.run();
+    cluster.workers[0].request(Request::Write(tasks));
+    cluster.run();
 
-    town.workers[1..].iter_mut().for_each(|worker| worker.ask(Request::Acquire));
-    town.run();
+    cluster.workers[1..].iter_mut().for_each(|worker| worker.request(Request::Acquire));
+    cluster.run();
     let mut all = Vec::new();
-    for (id, worker) in (1..).zip(&town.workers[1..]) {
+    for (id, worker) in (1..).zip(&cluster.workers[1..]) {
         println!("Worker {id} has done {}.", worker.done.join(", "));
         all.extend(&worker.done);
     }

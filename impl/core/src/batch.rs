@@ -1,17 +1,17 @@
-//! A shared, immutable run of values.
+//! A shared, immutable slice of values.
 //!
-//! A leader sends the same values to every peer, writes them to its own log and announces them once they are chosen.
-//! A [`Batch`] makes each of these copies, and a copy of a part, a count instead of a clone. It compares, hashes and
-//! serialises exactly as the slice that it stands for, so sharing is invisible to a search.
+//! A leader sends the same values to every peer, writes them to its own log, and publishes them once they are
+//! chosen. With a [`Batch`], each such copy or subslice only increments a reference count. A batch compares,
+//! hashes and serialises exactly like its slice, so sharing does not affect a model checker's states.
 
 use quorate_machine::Weigh;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::{cmp::Ordering, fmt, hash, ops::Deref, ops::Range, sync::Arc};
 
-/// A shared, immutable run of values.
+/// A reference-counted, immutable slice of values.
 pub struct Batch<T> {
     all: Arc<[T]>,
-    /// The part of `all` that this batch stands for.
+    /// The range of `all` that this batch covers.
     from: u32,
     to: u32,
 }
@@ -22,24 +22,28 @@ impl<T> Batch<T> {
         Batch { all: Arc::new([value]), from: 0, to: 1 }
     }
 
-    /// A part of this batch, by positions in it, sharing its memory.
+    /// A subslice of this batch, which shares its memory.
     ///
     /// # Panics
     /// If the range is not within the batch.
     #[inline(always)]
     pub fn part(&self, range: Range<usize>) -> Self {
-        assert!(range.start <= range.end && range.end <= self.len(), "{range:?} of {} values", self.len());
+        assert!(
+            range.start <= range.end && range.end <= self.len(),
+            "range {range:?} is out of bounds for a batch of {} values",
+            self.len()
+        );
         let (from, to) = (self.from + range.start as u32, self.from + range.end as u32);
         Batch { all: Arc::clone(&self.all), from, to }
     }
 
     fn whole(all: Arc<[T]>) -> Self {
-        let to = u32::try_from(all.len()).expect("a batch of fewer than 2^32 values");
+        let to = u32::try_from(all.len()).expect("a batch must have fewer than 2^32 values");
         Batch { all, from: 0, to }
     }
 }
 
-/// The bytes of a command that is shared rather than copied.
+/// A batch of bytes weighs its length, so it can serve as a command that is cheap to clone.
 impl Weigh for Batch<u8> {
     #[inline]
     fn weight(&self) -> u64 {
@@ -129,7 +133,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_part_is_the_slice_that_it_stands_for() {
+    fn a_part_equals_the_corresponding_slice() {
         let batch: Batch<u8> = vec![0, 1, 2, 3, 4].into();
         let part = batch.part(1..4).part(1..3);
         assert_eq!(*part, [2, 3]);
@@ -138,8 +142,8 @@ mod tests {
     }
 
     #[test]
-    #[should_panic = "3..6 of 5 values"]
-    fn a_part_that_is_not_within_is_refused() {
+    #[should_panic = "range 3..6 is out of bounds for a batch of 5 values"]
+    fn an_out_of_bounds_part_panics() {
         let _ = Batch::from(vec![0; 5]).part(3..6);
     }
 }

@@ -1,31 +1,30 @@
 //! Sans-IO protocol cores for servers.
 //!
-//! Every core is a [`quorate_machine::Machine`]: a plain value that is told everything and answers with effects.
-//! There is no runtime here, no clock, no generator of random numbers, no socket and no file, and `clippy.toml`
-//! keeps it so. What many threads share is built on `sync.rs`, so that the very same files can be compiled against
-//! loom.
+//! Every core is a [`quorate_machine::Machine`]: a plain value that takes inputs and returns effects. This crate
+//! has no runtime, clock, random number generator, sockets or files, and `clippy.toml` enforces that. State that
+//! threads share is built on `sync.rs`, so that the same files can be compiled against loom.
 //!
 //! | module | what it is |
 //! |---|---|
-//! | [`desk`] | the thread-safe handle of any machine: submit, wait, cancel, close, status |
-//! | [`batch`] | a shared, immutable run of values |
-//! | [`lives`] | the disk of a server whose commands need a name of their own in each life |
-//! | [`pages`] | a sorted map whose copies share its pages |
+//! | [`channel`] | a thread-safe request channel to any machine: submit, wait, cancel, close, read the status |
+//! | [`batch`] | a shared, immutable slice of values |
+//! | [`incarnation`] | a durable restart counter, which keeps a server's command ids unique across restarts |
+//! | [`pages`] | a copy-on-write sorted map; clones share pages |
 //! | [`paxos`] | Multi-Paxos: one replicated log |
-//! | [`lock`] | locks and coordination, as ZooKeeper has them, on such a log |
+//! | [`lock`] | ZooKeeper-style locks and coordination on a replicated log |
 //! | [`balance`] | load balancing: which host serves the next request |
-//! | [`paxos::server`] | clients' commands executed once on that log, reads, and snapshots |
-//! | [`paxos::server::clients`] | the client table, by which a command takes effect once |
-//! | [`paxos::quorum`] | how many replicas are enough, as data |
+//! | [`paxos::server`] | a replicated state machine on that log: exactly-once commands, reads, and snapshots |
+//! | [`paxos::server::clients`] | the client table, which deduplicates commands |
+//! | [`paxos::quorum`] | quorum sizes and vote counting |
 //! | [`paxos::log`] | a growing sequence of numbered slots with holes |
 //!
-//! The protocols use what stands at the top, and not each other.
+//! The three protocols depend on the first four modules, and not on each other.
 //!
 //! # A server and its clients
 //!
-//! [`paxos::server::Server`] executes the commands of a log on whatever is [`quorate_machine::Replicated`]. Clients
-//! share a [`channel::Handle`]; the thread that drives the server has the [`channel::Receiver`]. Here is a
-//! counter on a cluster of one, so that there is no network to show:
+//! [`paxos::server::Server`] executes the log's commands on any [`quorate_machine::Replicated`] state machine.
+//! Clients share a [`channel::Handle`]; the thread that drives the server has the [`channel::Receiver`]. This
+//! example is a counter on a single-node cluster, so it needs no network:
 //!
 //! ```
 //! use quorate_core::channel::{Receiver, Outcome, open};
@@ -69,24 +68,24 @@
 //! }
 //!
 //! type Counters = Server<Counter>;
-//! type Front = Receiver<Status, Request<u64, ()>, Response<u64, u64>>;
+//! type Requests = Receiver<Status, Request<u64, ()>, Response<u64, u64>>;
 //!
-//! /// The loop around a server. It runs until nothing is left to do.
-//! fn work(driver: &mut Driver<Counters>, desk: &mut Front, out: &mut Vec<Output<Counters>>) {
+//! /// The server's I/O loop. It runs until no outputs are left.
+//! fn work(driver: &mut Driver<Counters>, receiver: &mut Requests, out: &mut Vec<Output<Counters>>) {
 //!     while !out.is_empty() {
-//!         desk.publish(Status::of(driver.machine().replica())); // before anybody is answered
+//!         receiver.publish(Status::of(driver.machine().replica())); // before any reply
 //!         for output in out.drain(..) {
 //!             match output {
 //!                 Output::Write(_) => {}   // append it to a file
 //!                 Output::Send { .. } => {} // hand it to the network
-//!                 Output::Reply { id, response } => desk.settle(id, response),
-//!                 Output::SetTimer(_) | Output::CancelTimer(_) => {} // start or stop a clock
+//!                 Output::Reply { id, response } => receiver.settle(id, response),
+//!                 Output::SetTimer(_) | Output::CancelTimer(_) => {} // start or stop a timer
 //!                 Output::Publish(_) => {}
 //!             }
 //!         }
 //!         driver.persisted(driver.unsynced(), out); // once the file is synced
 //!     }
-//!     desk.publish(Status::of(driver.machine().replica()));
+//!     receiver.publish(Status::of(driver.machine().replica()));
 //! }
 //!
 //! fn main() -> Result<(), Box<dyn std::error::Error>> {
@@ -96,20 +95,20 @@
 //!
 //!     let mut out = Vec::new();
 //!     let mut driver = Driver::<Counters>::start(&config, NodeId(0), &Durable::default(), &mut out);
-//!     let (mut desk, handle): (Front, _) = open(Status::of(driver.machine().replica()), 64);
-//!     driver.timer(TimerKind::Election, &mut out); // Its clock ran out: nobody leads.
-//!     work(&mut driver, &mut desk, &mut out);
+//!     let (mut receiver, handle): (Requests, _) = open(Status::of(driver.machine().replica()), 64);
+//!     driver.timer(TimerKind::Election, &mut out); // The election timer expires: there is no leader.
+//!     work(&mut driver, &mut receiver, &mut out);
 //!
-//!     // Any number of client threads do this. The same stamp twice is one command.
+//!     // Any number of client threads can submit. Requests with the same command id execute once.
 //!     let stamp = CommandId { client: ClientId(0), sequence: Sequence(0), acknowledged: Sequence(0) };
 //!     let add = || Request::Execute { stamp, command: 5 };
 //!     let tickets = [handle.submit(add())?, handle.submit(add())?];
 //!
-//!     // And one thread this.
-//!     for (id, request) in desk.take() {
+//!     // One thread drives the server.
+//!     for (id, request) in receiver.take() {
 //!         driver.request(id, request, &mut out);
 //!     }
-//!     work(&mut driver, &mut desk, &mut out);
+//!     work(&mut driver, &mut receiver, &mut out);
 //!
 //!     for ticket in tickets {
 //!         assert_eq!(ticket.wait(), Outcome::Answered(Response::Done { output: 5 }));
@@ -125,7 +124,7 @@ pub mod balance;
 pub mod batch;
 pub mod channel;
 pub mod incarnation;
-// The lock service shares nothing between threads, so the twin for loom need not compile it.
+// The lock service shares nothing between threads, so the loom build skips it.
 #[cfg(not(feature = "loom"))]
 pub mod lock;
 pub mod pages;

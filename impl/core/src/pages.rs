@@ -1,8 +1,8 @@
-//! A sorted map in pages, whose copies share them.
+//! A copy-on-write sorted map; clones share pages.
 //!
-//! The state of a service on the log may hold a million entries. A snapshot must be taken between two commands without a
-//! copy of the state, and be sent in parts that are the same on every replica. A [`Pages`] has both: a copy is two counts, a
-//! write after it copies the one page that changes, and a page is a part of a snapshot as it stands.
+//! A replicated service may hold a million entries. It must take a snapshot between two commands without copying
+//! them, and send it in chunks that are the same on every replica. [`Pages`] does both: a clone increments two
+//! reference counts, a later write copies only the page that changes, and each page is a snapshot chunk.
 //!
 //! ```
 //! use quorate_core::pages::Pages;
@@ -20,13 +20,13 @@
 //! assert_eq!(Pages::restore(pages), Some(yesterday));
 //! ```
 //!
-//! In a map of a million nodes of the lock service, an entry takes 245 bytes beyond its text and data, and the first write after
-//! a copy less than half a millisecond (`benches/README.md`).
+//! With a million nodes of the lock service, an entry takes 245 bytes beyond its text and data, and the first
+//! write after a clone takes less than half a millisecond (`docs/performance.md`).
 //!
-//! The borders of pages are a function of the writes, so replicas that applied the same commands have the same pages, also
-//! if one of them began with a snapshot. Two maps are equal if they hold the same entries, whatever their borders.
+//! Page boundaries depend only on the writes. So replicas that applied the same commands have the same pages, even
+//! if one started from a snapshot. Two maps are equal if they hold the same entries, whatever their boundaries.
 
-mod firsts;
+mod first_keys;
 mod guess;
 mod key;
 mod page;
@@ -35,8 +35,8 @@ pub(crate) use guess::guess_both;
 pub use key::{Key, head};
 pub use page::Page;
 
-use firsts::Firsts;
-use page::{HEAVIEST, Inner, MOST, weigh};
+use first_keys::FirstKeys;
+use page::{Inner, MAX_ENTRIES, MAX_WEIGHT, weigh};
 use quorate_machine::Weigh;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::{
@@ -46,22 +46,22 @@ use std::{
     sync::Arc,
 };
 
-/// A sorted map in shared pages.
+/// A copy-on-write sorted map; clones share pages.
 pub struct Pages<K, V> {
     /// No page is empty, and every key is greater than those before it.
     pages: Arc<Vec<Page<K, V>>>,
-    /// The first key of each page. They lie side by side, so that a search does not open the pages that it passes.
-    firsts: Arc<Firsts<K>>,
+    /// The first key of each page, stored contiguously so that a search need not load the pages that it skips.
+    firsts: Arc<FirstKeys<K>>,
     len: usize,
-    /// Of all keys and values.
+    /// The total weight of all keys and values.
     weight: u64,
 }
 
-/// The place of a key in a [`Pages`], or the page where it would be. It is right until the next write, and saves a second search.
+/// The position of a key in a [`Pages`], or the page where it would be. Valid until the next write.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Cursor {
     page: usize,
-    place: Option<usize>,
+    index: Option<usize>,
 }
 
 impl<K, V> Pages<K, V> {
@@ -70,12 +70,12 @@ impl<K, V> Pages<K, V> {
         self.len
     }
 
-    /// Are there none?
+    /// Whether the map has no entries.
     pub fn is_empty(&self) -> bool {
         self.len == 0
     }
 
-    /// How much all keys and values weigh: about their bytes.
+    /// The total weight of all keys and values: roughly their size in bytes.
     pub fn weight(&self) -> u64 {
         self.weight
     }
@@ -85,7 +85,7 @@ impl<K, V> Pages<K, V> {
         self.pages.len()
     }
 
-    /// One page, counted from 0.
+    /// The page at index `at`.
     pub fn page(&self, at: usize) -> Option<Page<K, V>> {
         self.pages.get(at).cloned()
     }
@@ -95,30 +95,29 @@ impl<K, V> Pages<K, V> {
         self.pages.iter().flat_map(|page| &page.0.entries).map(|(key, value)| (key, value))
     }
 
-    /// The entry for which `order` is `Equal`. Like the function of a binary search, `order` compares a key with the one
-    /// that is sought.
+    /// The entry for which `order` returns `Equal`. As in `binary_search_by`, `order` compares a key with the target.
     pub fn find(&self, order: impl Fn(&K) -> Ordering) -> Option<(&K, &V)> {
-        let (page, place) = self.locate(&order);
-        let (key, value) = &self.pages.get(page)?.0.entries[place.ok()?];
+        let (page, index) = self.locate(&order);
+        let (key, value) = &self.pages.get(page)?.0.entries[index.ok()?];
         Some((key, value))
     }
 
-    /// Every entry from the first on for which `order` is not `Less`.
+    /// Iterates from the first entry for which `order` does not return `Less`.
     pub fn from(&self, order: impl Fn(&K) -> Ordering) -> impl Iterator<Item = (&K, &V)> {
-        let (page, place) = self.locate(&order);
-        let skipped = place.unwrap_or_else(|place| place);
+        let (page, index) = self.locate(&order);
+        let skipped = index.unwrap_or_else(|index| index);
         let rest = self.pages.get(page..).unwrap_or_default();
         rest.iter().flat_map(|page| &page.0.entries).skip(skipped).map(|(key, value)| (key, value))
     }
 
-    /// The page in which a key is or would be, and its place there.
+    /// The page in which a key is or would be, and its index in that page.
     fn locate(&self, order: &impl Fn(&K) -> Ordering) -> (usize, Result<usize, usize>) {
         let page = self.nearest(order);
-        let place = self
+        let index = self
             .pages
             .get(page)
             .map_or(Err(0), |page| page.0.entries.binary_search_by(|(key, _)| order(key)));
-        (page, place)
+        (page, index)
     }
 
     /// The page in which a key is or would be.
@@ -128,9 +127,9 @@ impl<K, V> Pages<K, V> {
 }
 
 impl<K: Key, V> Pages<K, V> {
-    /// The value that [`Pages::seek`] has found.
-    pub fn at(&self, spot: Cursor) -> Option<&V> {
-        Some(&self.pages.get(spot.page)?.0.entries[spot.place?].1)
+    /// The value at a cursor from [`Pages::seek`]; `None` if the key was not found.
+    pub fn at(&self, cursor: Cursor) -> Option<&V> {
+        Some(&self.pages.get(cursor.page)?.0.entries[cursor.index?].1)
     }
 
     /// The value of a key.
@@ -138,32 +137,32 @@ impl<K: Key, V> Pages<K, V> {
         self.at(self.seek(key))
     }
 
-    /// Where a key is or would be.
+    /// Finds the position of a key. Pass the cursor to other methods to avoid a second search.
     pub fn seek(&self, key: &K) -> Cursor {
-        self.look(self.firsts.nearest(key), key)
+        self.seek_in_page(self.firsts.nearest(key), key)
     }
 
-    /// As [`Pages::seek`], and faster if the key stands right after the given spot, or at least near it. The map may have changed since
-    /// that spot was found.
-    pub fn seek_after(&self, Cursor { page, place }: Cursor, key: &K) -> Cursor {
-        let next = place.map(|place| place + 1);
+    /// Like [`Pages::seek`], but faster if the key is right after the given cursor, or near it. The cursor is only
+    /// a hint, so the map may have changed since it was obtained.
+    pub fn seek_after(&self, Cursor { page, index }: Cursor, key: &K) -> Cursor {
+        let next = index.map(|index| index + 1);
         let entry = self.pages.get(page).zip(next).and_then(|(page, next)| page.0.entries.get(next));
         if entry.is_some_and(|(other, _)| other == key) {
-            return Cursor { page, place: next };
+            return Cursor { page, index: next };
         }
-        self.look(if self.firsts.is_within(page, key) { page } else { self.firsts.nearest(key) }, key)
+        self.seek_in_page(if self.firsts.is_within(page, key) { page } else { self.firsts.nearest(key) }, key)
     }
 
-    fn look(&self, page: usize, key: &K) -> Cursor {
-        Cursor { page, place: self.pages.get(page).and_then(|page| page.0.place(key)) }
+    fn seek_in_page(&self, page: usize, key: &K) -> Cursor {
+        Cursor { page, index: self.pages.get(page).and_then(|page| page.0.index_of(key)) }
     }
 
-    /// Is there such a key?
+    /// Whether the map contains the key.
     pub fn contains(&self, key: &K) -> bool {
         self.get(key).is_some()
     }
 
-    /// The map of these pages; `None` if a page is empty or a key is not greater than the one before it.
+    /// Rebuilds a map from its pages; `None` if a page is empty or the keys are not strictly ascending.
     pub fn restore(pages: Vec<Page<K, V>>) -> Option<Self>
     where
         K: Clone,
@@ -173,152 +172,153 @@ impl<K: Key, V> Pages<K, V> {
         let is_whole = ascend && pages.iter().all(|page| !page.0.entries.is_empty());
         let len = pages.iter().map(|page| page.0.entries.len()).sum();
         let weight = pages.iter().map(|page| page.0.weight).sum();
-        is_whole.then(|| Pages { firsts: Arc::new(Firsts::of(&pages)), pages: Arc::new(pages), len, weight })
+        let firsts = is_whole.then(|| Arc::new(FirstKeys::of(&pages)))?;
+        Some(Pages { firsts, pages: Arc::new(pages), len, weight })
     }
 }
 
 impl<K: Key + Clone + Weigh, V: Clone + Weigh> Pages<K, V> {
-    /// Sets the value of a key, and returns the one before.
+    /// Sets the value of a key, and returns the previous value.
     pub fn insert(&mut self, key: K, value: V) -> Option<V> {
         self.put(self.seek(&key), key, value)
     }
 
-    /// As [`Pages::insert`], at the spot that [`Pages::seek`] has found for this key. At another one, the map would be out of order.
-    pub fn put(&mut self, spot: Cursor, key: K, value: V) -> Option<V> {
-        debug_assert_eq!(self.seek(&key), spot, "the spot is that of another key, or the map has changed");
-        let Cursor { page, place } = spot;
+    /// Like [`Pages::insert`], at this key's cursor from [`Pages::seek`]. Any other cursor corrupts the order.
+    pub fn put(&mut self, cursor: Cursor, key: K, value: V) -> Option<V> {
+        debug_assert_eq!(self.seek(&key), cursor, "the cursor is stale or belongs to another key");
+        let Cursor { page, index } = cursor;
         let added = weigh(&key, &value);
         self.weight += added;
-        match place {
-            Some(place) => {
+        match index {
+            Some(index) => {
                 let inner = self.inner(page);
-                let before = std::mem::replace(&mut inner.entries[place].1, value);
+                let before = std::mem::replace(&mut inner.entries[index].1, value);
                 let gone = weigh(&key, &before);
                 inner.weight = inner.weight + added - gone;
                 self.weight -= gone;
-                self.cut(page);
+                self.split(page);
                 Some(before)
             }
             None => {
                 self.len += 1;
                 let before = |page: &Page<K, V>| page.0.entries.partition_point(|(other, _)| *other < key);
-                let place = self.pages.get(page).map_or(0, before);
+                let index = self.pages.get(page).map_or(0, before);
                 let pages = Arc::make_mut(&mut self.pages);
                 // Keys that arrive in order fill one page after the other, instead of leaving each half empty.
                 let is_last = pages.get(page).is_none_or(|last| {
-                    page + 1 == pages.len() && place == last.0.entries.len() && last.is_full(added)
+                    page + 1 == pages.len() && index == last.0.entries.len() && last.is_full(added)
                 });
                 if is_last {
                     Arc::make_mut(&mut self.firsts).push(key.clone());
                     pages.push(Page::new(vec![(key, value)]));
                 } else {
-                    if place == 0 {
+                    if index == 0 {
                         Arc::make_mut(&mut self.firsts).set(page, key.clone());
                     }
                     let inner = self.inner(page);
-                    inner.insert(place, key, value);
+                    inner.insert(index, key, value);
                     inner.weight += added;
-                    self.cut(page);
+                    self.split(page);
                 }
                 None
             }
         }
     }
 
-    /// Changes the value that [`Pages::seek`] has found, but not its weight.
-    pub fn edit(&mut self, Cursor { page, place }: Cursor, change: impl FnOnce(&mut V)) {
-        if let Some(place) = place {
-            let value = &mut self.inner(page).entries[place].1;
+    /// Changes the value at a cursor from [`Pages::seek`]. `change` must not alter the value's weight.
+    pub fn edit(&mut self, Cursor { page, index }: Cursor, change: impl FnOnce(&mut V)) {
+        if let Some(index) = index {
+            let value = &mut self.inner(page).entries[index].1;
             let weight = |value: &V| cfg!(debug_assertions).then(|| value.weight());
             let before = weight(value);
             change(value);
-            debug_assert_eq!(weight(value), before, "the weight has changed");
+            debug_assert_eq!(weight(value), before, "`edit` must not change the value's weight");
         }
     }
 
-    /// Changes the value of a key, and returns what `change` does; `None` if there is no such key.
+    /// Changes the value of a key, and returns the result of `change`; `None` if there is no such key.
     pub fn update<T>(&mut self, key: &K, change: impl FnOnce(&mut V) -> T) -> Option<T> {
-        let Cursor { page, place } = self.seek(key);
-        Some(self.change(page, place?, change))
+        let Cursor { page, index } = self.seek(key);
+        Some(self.change(page, index?, change))
     }
 
-    /// As [`Pages::update`], for the entry that [`Pages::find`] finds.
+    /// Like [`Pages::update`], for the entry that [`Pages::find`] returns.
     pub fn update_at<T>(
         &mut self,
         order: impl Fn(&K) -> Ordering,
         change: impl FnOnce(&mut V) -> T,
     ) -> Option<T> {
-        let (page, place) = self.locate(&order);
-        Some(self.change(page, place.ok()?, change))
+        let (page, index) = self.locate(&order);
+        Some(self.change(page, index.ok()?, change))
     }
 
-    fn change<T>(&mut self, page: usize, place: usize, change: impl FnOnce(&mut V) -> T) -> T {
+    fn change<T>(&mut self, page: usize, index: usize, change: impl FnOnce(&mut V) -> T) -> T {
         let inner = self.inner(page);
-        let (key, value) = &mut inner.entries[place];
+        let (key, value) = &mut inner.entries[index];
         let before = weigh(key, value);
         let result = change(value);
         let after = weigh(key, value);
         inner.weight = inner.weight + after - before;
         self.weight = self.weight + after - before;
-        self.cut(page);
+        self.split(page);
         result
     }
 
     /// Removes a key, and returns its value.
     pub fn remove(&mut self, key: &K) -> Option<V> {
-        let Cursor { page, place } = self.seek(key);
-        Some(self.take(page, place?).1)
+        let Cursor { page, index } = self.seek(key);
+        Some(self.take(page, index?).1)
     }
 
     /// Removes the entry that [`Pages::find`] finds, and returns it.
     pub fn remove_at(&mut self, order: impl Fn(&K) -> Ordering) -> Option<(K, V)> {
-        let (page, place) = self.locate(&order);
-        Some(self.take(page, place.ok()?))
+        let (page, index) = self.locate(&order);
+        Some(self.take(page, index.ok()?))
     }
 
-    fn take(&mut self, page: usize, place: usize) -> (K, V) {
+    fn take(&mut self, page: usize, index: usize) -> (K, V) {
         self.len -= 1;
         let inner = self.inner(page);
-        let (key, value) = inner.remove(place);
+        let (key, value) = inner.remove(index);
         let gone = weigh(&key, &value);
         inner.weight -= gone;
-        let first = inner.entries.first().filter(|_| place == 0).map(|(key, _)| key.clone());
+        let first = inner.entries.first().filter(|_| index == 0).map(|(key, _)| key.clone());
         self.weight -= gone;
         if let Some(first) = first {
             Arc::make_mut(&mut self.firsts).set(page, first);
         }
-        self.join(page);
+        self.merge(page);
         (key, value)
     }
 
-    /// The contents of a page, to be changed.
+    /// Mutable access to a page, which is copied first if it is shared.
     fn inner(&mut self, page: usize) -> &mut Inner<K, V> {
         Arc::make_mut(&mut Arc::make_mut(&mut self.pages)[page].0)
     }
 
-    /// Cuts a page that is over its bounds into pages that are half full.
-    fn cut(&mut self, page: usize) {
-        if !self.pages[page].is_over() {
+    /// Splits a page that exceeds its limits into half-full pages.
+    fn split(&mut self, page: usize) {
+        if !self.pages[page].is_overfull() {
             return;
         }
         let entries = std::mem::take(&mut self.inner(page).entries);
-        let (mut cut, mut part, mut weight) = (Vec::new(), Vec::with_capacity(MOST / 2), 0);
+        let (mut split, mut part, mut weight) = (Vec::new(), Vec::with_capacity(MAX_ENTRIES / 2), 0);
         for (key, value) in entries {
             let added = weigh(&key, &value);
-            if part.len() == MOST / 2 || (weight + added > HEAVIEST / 2 && !part.is_empty()) {
-                cut.push(Page::new(std::mem::take(&mut part)));
+            if part.len() == MAX_ENTRIES / 2 || (weight + added > MAX_WEIGHT / 2 && !part.is_empty()) {
+                split.push(Page::new(std::mem::take(&mut part)));
                 weight = 0;
             }
             weight += added;
             part.push((key, value));
         }
-        cut.push(Page::new(part));
-        Arc::make_mut(&mut self.firsts).cut(page, Firsts::of(&cut));
-        Arc::make_mut(&mut self.pages).splice(page..=page, cut);
+        split.push(Page::new(part));
+        Arc::make_mut(&mut self.firsts).split(page, FirstKeys::of(&split));
+        Arc::make_mut(&mut self.pages).splice(page..=page, split);
     }
 
-    /// Joins a page that has become small with the next one, if both are small.
-    fn join(&mut self, page: usize) {
+    /// Removes an empty page, or merges a page with the next one if both are small.
+    fn merge(&mut self, page: usize) {
         let pages = Arc::make_mut(&mut self.pages);
         if pages[page].0.entries.is_empty() {
             pages.remove(page);
@@ -327,7 +327,8 @@ impl<K: Key + Clone + Weigh, V: Clone + Weigh> Pages<K, V> {
         }
         let Some(next) = pages.get(page + 1) else { return };
         let (one, next) = (&pages[page].0, &next.0);
-        if one.entries.len() + next.entries.len() <= MOST / 4 && one.weight + next.weight <= HEAVIEST / 4 {
+        let (len, weight) = (one.entries.len() + next.entries.len(), one.weight + next.weight);
+        if len <= MAX_ENTRIES / 4 && weight <= MAX_WEIGHT / 4 {
             let next = pages.remove(page + 1);
             Arc::make_mut(&mut self.firsts).remove(page + 1);
             let entries = pages[page].0.entries.iter().chain(&next.0.entries).cloned();
@@ -388,7 +389,7 @@ where
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let pages = Vec::deserialize(deserializer)?;
         Pages::restore(pages)
-            .ok_or_else(|| serde::de::Error::custom("the keys of pages ascend, and none is empty"))
+            .ok_or_else(|| serde::de::Error::custom("expected non-empty pages with strictly ascending keys"))
     }
 }
 

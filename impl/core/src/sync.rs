@@ -1,9 +1,9 @@
 //! The one place that chooses between the standard library's primitives and loom's.
 //!
-//! The package `quorate-core-loom` compiles these same files, except `lock`, with its feature `loom` on, so that a test can look at
-//! every interleaving of what is built on them.
+//! The package `quorate-core-loom` compiles these same files, except `lock`, with the feature `loom`. Tests can
+//! then explore every interleaving of the code that is built on these primitives.
 
-// Counting references is not what is looked at, and loom's own count cannot unwind through a deadlock that it found.
+// Always std's `Arc`: reference counting is not under test, and loom's `Arc` cannot unwind after a deadlock.
 pub(crate) use std::sync::Arc;
 
 #[cfg(feature = "loom")]

@@ -1,6 +1,6 @@
-//! How often a command that is executed on three servers asks for memory: counted, and few.
+//! Counts the heap allocations for each command that three servers execute.
 //!
-//! The counts are of everything: the three servers, their drivers, the network between them, and the client's loop.
+//! The counts include everything: the three servers, their drivers, the network, and the client's loop.
 
 use allocation_counter::measure;
 use quorate_core::batch::Batch;
@@ -10,7 +10,7 @@ use quorate_core::paxos::{self, Durable, Message, TimerKind};
 use quorate_machine::{Driver, Machine, NodeId, Output, Replicated, RequestId};
 use serde::{Deserialize, Serialize};
 
-/// Counts bytes. It asks for no memory itself.
+/// A state machine that counts bytes, and never allocates.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 struct Bytes(u64);
 
@@ -49,16 +49,16 @@ impl Replicated for Bytes {
     }
 }
 
-type Letter = (NodeId, <Server<Bytes> as Machine>::Message);
+type Envelope = (NodeId, <Server<Bytes> as Machine>::Message);
 
-/// Three servers, of which the first leads. Each client has one command under way.
+/// Three servers, of which the first leads. Each client has one command in flight.
 struct Trio {
     drivers: Vec<Driver<Server<Bytes>>>,
-    inboxes: [Vec<Letter>; 3],
-    reading: Vec<Letter>,
+    inboxes: [Vec<Envelope>; 3],
+    reading: Vec<Envelope>,
     out: Vec<Output<Server<Bytes>>>,
     command: Batch<u8>,
-    /// By client, the number of its next command.
+    /// The sequence number of each client's next command.
     next: Vec<u64>,
     done: usize,
     idle: Vec<u32>,
@@ -118,7 +118,7 @@ impl Trio {
         }
     }
 
-    /// Has this many commands executed, every client's next as soon as it is idle.
+    /// Executes this many commands. Each client submits its next one as soon as it is idle.
     fn run(&mut self, commands: usize) {
         let target = self.done + commands;
         while self.done < target {
@@ -143,36 +143,39 @@ fn per_command(clients: u32) -> f64 {
     let counted = measure(|| trio.run(20_000));
     let done = trio.done - before;
     let log = trio.drivers[0].machine().replica().durable().log.end();
-    assert!(log >= 40_000, "{log} in the log");
+    assert!(log >= 40_000, "expected at least 40000 log entries, got {log}");
     let count = counted.count_total as f64 / done as f64;
     println!("{count} allocations for each command, with {clients} clients");
     count
 }
 
-/// The allocations that the growth of three logs and of the buffers may add: they double, a few times in a run.
+/// The allowance per command for the growth of three logs and of the buffers, which double a few times in a run.
 const GROWTH: f64 = 0.0002;
 
-/// The batch in which it is proposed is the one thing that is made for it: messages, records of the log, the logs of all
-/// three servers and what they announce share it.
+/// The only allocation is the batch in which the command is proposed. Messages, log records, notices and the logs
+/// of all three servers share that batch.
 #[test]
-fn a_command_alone_asks_for_memory_once() {
+fn a_single_command_allocates_once() {
     let count = per_command(1);
-    assert!(count <= 1.0 + GROWTH, "{count} allocations for each command, with 1 client");
+    assert!(count <= 1.0 + GROWTH, "expected 1 allocation per command with 1 client, got {count}");
 }
 
-/// Each client has one command under way, so of each round of commands one is proposed alone, because nothing else is
-/// under way or because the others wait for what is, and the others together: two batches, and nothing else.
+/// Each client has one command in flight. In each round the first command is proposed alone, and the others wait
+/// for it and are proposed together. So a round allocates two batches and nothing else.
 #[test]
-fn commands_that_travel_together_share_what_they_ask_for() {
+fn batched_commands_share_one_allocation() {
     for clients in [64, 256] {
         let count = per_command(clients);
-        let most = 2.0 / f64::from(clients) + GROWTH;
-        assert!(count <= most, "{count} allocations for each command, with {clients} clients, of {most}");
+        let limit = 2.0 / f64::from(clients) + GROWTH;
+        assert!(
+            count <= limit,
+            "expected at most {limit} allocations per command with {clients} clients, got {count}"
+        );
     }
 }
 
 #[test]
-fn a_message_is_no_larger_than_it_was() {
+fn a_message_takes_at_most_104_bytes() {
     let size = size_of::<Message<paxos::server::Command<Batch<u8>>, ()>>();
-    assert!(size <= 104, "{size} bytes for a message that is moved many times");
+    assert!(size <= 104, "messages are moved often, so expected at most 104 bytes, got {size}");
 }

@@ -1,4 +1,4 @@
-//! The two ends of a desk: many threads submit and wait, one thread takes and answers.
+//! The two ends of a request channel: many threads submit and wait, and one thread receives and replies.
 
 use super::seqlock::{Publisher, Reader, Status, board};
 use super::window::{Permit, Window};
@@ -7,84 +7,84 @@ use crate::sync::{Arc, Condvar, Mutex};
 use quorate_machine::RequestId;
 use std::collections::{BTreeMap, VecDeque};
 
-/// Where one ticket waits, alone.
+/// The one-shot slot in which a ticket receives its outcome.
 #[derive(Debug)]
-struct Place<R> {
+struct ReplySlot<R> {
     outcome: Mutex<Option<Outcome<R>>>,
-    news: Condvar,
+    ready: Condvar,
 }
 
-impl<R> Place<R> {
-    fn settle(&self, outcome: Outcome<R>, tells: bool) {
+impl<R> ReplySlot<R> {
+    fn settle(&self, outcome: Outcome<R>, wakes: bool) {
         *lock(&self.outcome) = Some(outcome);
-        if tells {
-            self.news.notify_one();
+        if wakes {
+            self.ready.notify_one();
         }
     }
 }
 
 #[derive(Debug)]
-struct Counter<Q, R> {
-    /// Whether requests are taken.
+struct Queue<Q, R> {
+    /// Whether new requests are accepted.
     open: bool,
     next: u64,
-    /// Submitted, and not taken by the desk, oldest first.
+    /// The requests that the receiver has not yet taken, oldest first.
     submitted: VecDeque<(RequestId, Q)>,
-    /// By request that is not answered, the place of its ticket.
-    waiting: BTreeMap<RequestId, Arc<Place<R>>>,
+    /// The reply slot of each unanswered request.
+    waiting: BTreeMap<RequestId, Arc<ReplySlot<R>>>,
 }
 
 #[derive(Debug)]
-struct Office<Q, R, D: Discipline> {
+struct Shared<Q, R, D: Discipline> {
     window: Window<D>,
-    counter: Mutex<Counter<Q, R>>,
-    /// Something was submitted, or nothing will be any more.
+    queue: Mutex<Queue<Q, R>>,
+    /// Signalled on submit and on close.
     work: Condvar,
 }
 
-/// The side of the desk that any number of threads hold, for a machine with status `S`, requests `Q` and responses `R`.
-/// Clones are the same.
+/// The client end of the channel, for a machine with status `S`, requests `Q` and responses `R`. Clone it for
+/// each thread; all clones use the same channel.
 #[derive(Debug)]
 pub struct Handle<S, Q, R, D: Discipline = Sound> {
     reader: Reader<S, D>,
-    office: Arc<Office<Q, R, D>>,
+    shared: Arc<Shared<Q, R, D>>,
 }
 
-/// The side of the desk that the thread with the driver holds. When it is dropped, everybody who waits is
-/// told [`Outcome::Closed`].
+/// The end of the channel that belongs to the driver's thread. When it is dropped, every waiting ticket gets
+/// [`Outcome::Closed`].
 #[derive(Debug)]
 pub struct Receiver<S, Q, R, D: Discipline = Sound> {
     publisher: Publisher<S, D>,
-    office: Arc<Office<Q, R, D>>,
+    shared: Arc<Shared<Q, R, D>>,
 }
 
-/// A request under way. Dropping it cancels the request, if the desk has not taken it, and gives up waiting.
+/// A request in flight. Dropping it discards the response, and cancels the request if that is still queued.
 #[derive(Debug)]
 pub struct Ticket<Q, R, D: Discipline = Sound> {
     id: RequestId,
-    office: Arc<Office<Q, R, D>>,
-    place: Arc<Place<R>>,
-    /// Whether its outcome is taken, so that nothing is left behind at the counter.
-    is_over: bool,
+    shared: Arc<Shared<Q, R, D>>,
+    slot: Arc<ReplySlot<R>>,
+    /// Whether the outcome was taken, so that dropping the ticket has nothing to clean up.
+    is_finished: bool,
     _permit: Permit<D>,
 }
 
-/// Both sides of one desk.
+/// Both ends of one channel.
 pub type Endpoints<S, Q, R, D> = (Receiver<S, Q, R, D>, Handle<S, Q, R, D>);
 
-/// A desk that shows `status`, and a handle to it, with at most `window` callers that wait at a time. A request that its caller has
-/// given up may still be under way in the machine.
+/// Creates a channel with the initial `status` and at most `window` outstanding tickets. The request of a dropped
+/// ticket no longer counts, although the machine may still be working on it.
 pub fn open<S: Status, Q, R, D: Discipline>(status: S, window: usize) -> Endpoints<S, Q, R, D> {
     let (publisher, reader) = board(status);
-    let counter = Counter { open: true, next: 0, submitted: VecDeque::new(), waiting: BTreeMap::new() };
-    let office =
-        Arc::new(Office { window: Window::new(window), counter: Mutex::new(counter), work: Condvar::new() });
-    (Receiver { publisher, office: Arc::clone(&office) }, Handle { reader, office })
+    let queue = Queue { open: true, next: 0, submitted: VecDeque::new(), waiting: BTreeMap::new() };
+    let shared =
+        Arc::new(Shared { window: Window::new(window), queue: Mutex::new(queue), work: Condvar::new() });
+    (Receiver { publisher, shared: Arc::clone(&shared) }, Handle { reader, shared })
 }
 
 impl<S, Q, R, D: Discipline> Clone for Handle<S, Q, R, D> {
     fn clone(&self) -> Self {
-        Handle { reader: self.reader.clone(), office: Arc::clone(&self.office) }
+        Handle { reader: self.reader.clone(), shared: Arc::clone(&self.shared) }
     }
 }
 
@@ -94,133 +94,133 @@ impl<S: Status, Q, R, D: Discipline> Handle<S, Q, R, D> {
         self.reader.read()
     }
 
-    /// Hands a request to the desk, and waits for room if it must.
+    /// Submits a request, and blocks while the window is full.
     ///
     /// # Errors
-    /// [`SubmitError::Closed`] after [`Handle::close`], or if the desk is gone.
+    /// [`SubmitError::Closed`] after [`Handle::close`], or if the receiver was dropped.
     pub fn submit(&self, request: Q) -> Result<Ticket<Q, R, D>, SubmitError> {
-        self.enter(self.office.window.acquire()?, request)
+        self.enqueue(self.shared.window.acquire()?, request)
     }
 
-    /// Hands a request to the desk if there is room.
+    /// Submits a request without blocking.
     ///
     /// # Errors
-    /// [`SubmitError::Full`] if there is none, [`SubmitError::Closed`] after [`Handle::close`].
+    /// [`SubmitError::Full`] if the window is full, [`SubmitError::Closed`] after [`Handle::close`].
     pub fn try_submit(&self, request: Q) -> Result<Ticket<Q, R, D>, SubmitError> {
-        self.enter(self.office.window.try_acquire()?, request)
+        self.enqueue(self.shared.window.try_acquire()?, request)
     }
 
-    /// No request is taken any more. Those that were can still be waited for.
+    /// Rejects all further requests. Tickets of earlier requests can still be waited for.
     pub fn close(&self) {
-        lock(&self.office.counter).open = false;
-        self.office.work.notify_all();
-        self.office.window.close();
+        lock(&self.shared.queue).open = false;
+        self.shared.work.notify_all();
+        self.shared.window.close();
     }
 
-    fn enter(&self, permit: Permit<D>, request: Q) -> Result<Ticket<Q, R, D>, SubmitError> {
-        let place = Arc::new(Place { outcome: Mutex::new(None), news: Condvar::new() });
-        let mut counter = lock(&self.office.counter);
-        if !counter.open {
+    fn enqueue(&self, permit: Permit<D>, request: Q) -> Result<Ticket<Q, R, D>, SubmitError> {
+        let slot = Arc::new(ReplySlot { outcome: Mutex::new(None), ready: Condvar::new() });
+        let mut queue = lock(&self.shared.queue);
+        if !queue.open {
             return Err(SubmitError::Closed);
         }
-        let id = RequestId(counter.next);
-        counter.next += 1;
-        counter.submitted.push_back((id, request));
-        counter.waiting.insert(id, Arc::clone(&place));
-        self.office.work.notify_one();
-        drop(counter);
-        Ok(Ticket { id, office: Arc::clone(&self.office), place, is_over: false, _permit: permit })
+        let id = RequestId(queue.next);
+        queue.next += 1;
+        queue.submitted.push_back((id, request));
+        queue.waiting.insert(id, Arc::clone(&slot));
+        self.shared.work.notify_one();
+        drop(queue);
+        Ok(Ticket { id, shared: Arc::clone(&self.shared), slot, is_finished: false, _permit: permit })
     }
 }
 
 impl<Q, R, D: Discipline> Ticket<Q, R, D> {
-    /// Waits for the answer.
+    /// Blocks until the request has an outcome.
     pub fn wait(mut self) -> Outcome<R> {
-        let mut outcome = lock(&self.place.outcome);
-        let told = loop {
+        let mut outcome = lock(&self.slot.outcome);
+        let result = loop {
             match outcome.take() {
-                Some(told) => break told,
-                None => outcome = self.place.news.wait(outcome).expect(UNPOISONED),
+                Some(result) => break result,
+                None => outcome = self.slot.ready.wait(outcome).expect(UNPOISONED),
             }
         };
         drop(outcome);
-        self.is_over = true;
-        told
+        self.is_finished = true;
+        result
     }
 
-    /// The answer if it is there; otherwise the ticket again.
+    /// Returns the outcome without blocking.
     ///
     /// # Errors
-    /// The ticket itself, if there is no answer yet.
+    /// The ticket itself, if there is no outcome yet.
     pub fn try_wait(mut self) -> Result<Outcome<R>, Self> {
-        let told = lock(&self.place.outcome).take();
-        self.is_over = told.is_some();
-        told.ok_or(self)
+        let result = lock(&self.slot.outcome).take();
+        self.is_finished = result.is_some();
+        result.ok_or(self)
     }
 }
 
 impl<Q, R, D: Discipline> Drop for Ticket<Q, R, D> {
     fn drop(&mut self) {
-        if self.is_over {
+        if self.is_finished {
             return;
         }
-        let mut counter = lock(&self.office.counter);
-        counter.waiting.remove(&self.id);
+        let mut queue = lock(&self.shared.queue);
+        queue.waiting.remove(&self.id);
         if D::WITHDRAWS
-            && let Ok(at) = counter.submitted.binary_search_by_key(&self.id, |(id, _)| *id)
+            && let Ok(at) = queue.submitted.binary_search_by_key(&self.id, |(id, _)| *id)
         {
-            counter.submitted.remove(at);
+            queue.submitted.remove(at);
         }
     }
 }
 
 impl<S: Status, Q, R, D: Discipline> Receiver<S, Q, R, D> {
-    /// Shows `status` to every handle. Call it before [`Receiver::settle`] answers the requests of the same step: a client that
-    /// is answered then sees a status in which its request is done.
+    /// Publishes `status` to every handle. Call it before [`Receiver::settle`] for the requests of the same step, so
+    /// that a client with a response sees a status that includes its request.
     pub fn publish(&mut self, status: S) {
         self.publisher.publish(status);
     }
 
     /// The requests submitted since the last call, oldest first.
     pub fn take(&mut self) -> VecDeque<(RequestId, Q)> {
-        std::mem::take(&mut lock(&self.office.counter).submitted)
+        std::mem::take(&mut lock(&self.shared.queue).submitted)
     }
 
-    /// Like [`Receiver::take`], and waits until there is something. `None` once closed and empty.
+    /// Like [`Receiver::take`], but blocks until there is a request. `None` once the channel is closed and empty.
     pub fn take_some(&mut self) -> Option<VecDeque<(RequestId, Q)>> {
-        let mut counter = lock(&self.office.counter);
-        while counter.submitted.is_empty() {
-            if !counter.open {
+        let mut queue = lock(&self.shared.queue);
+        while queue.submitted.is_empty() {
+            if !queue.open {
                 return None;
             }
-            counter = self.office.work.wait(counter).expect(UNPOISONED);
+            queue = self.shared.work.wait(queue).expect(UNPOISONED);
         }
-        Some(std::mem::take(&mut counter.submitted))
+        Some(std::mem::take(&mut queue.submitted))
     }
 
-    /// Answers `id`, and wakes the thread that waits for it, and no other. Does nothing if none waits any more. The client
-    /// may read the status at once, and sees the one that was published last: [`Receiver::publish`] comes first.
+    /// Responds to request `id`, and wakes only the thread that waits for it. Does nothing if the ticket was dropped.
+    /// Call [`Receiver::publish`] first, because the client may read the status immediately.
     pub fn settle(&mut self, id: RequestId, response: R) {
-        let place = lock(&self.office.counter).waiting.remove(&id);
-        if let Some(place) = place {
-            place.settle(Outcome::Answered(response), D::TELLS);
+        let slot = lock(&self.shared.queue).waiting.remove(&id);
+        if let Some(slot) = slot {
+            slot.settle(Outcome::Answered(response), D::TELLS);
         }
     }
 
-    /// How many requests are not answered and still waited for.
+    /// The number of unanswered requests whose tickets still exist.
     pub fn waiting(&self) -> usize {
-        lock(&self.office.counter).waiting.len()
+        lock(&self.shared.queue).waiting.len()
     }
 }
 
 impl<S, Q, R, D: Discipline> Drop for Receiver<S, Q, R, D> {
     fn drop(&mut self) {
-        let mut counter = lock(&self.office.counter);
-        counter.open = false;
-        counter.submitted.clear();
-        let waiting = std::mem::take(&mut counter.waiting);
-        drop(counter);
-        waiting.into_values().for_each(|place| place.settle(Outcome::Closed, true));
-        self.office.window.close();
+        let mut queue = lock(&self.shared.queue);
+        queue.open = false;
+        queue.submitted.clear();
+        let waiting = std::mem::take(&mut queue.waiting);
+        drop(queue);
+        waiting.into_values().for_each(|slot| slot.settle(Outcome::Closed, true));
+        self.shared.window.close();
     }
 }

@@ -1,7 +1,7 @@
-//! The thread-safe handle of any machine: submit, wait, cancel, close, and read its status.
+//! A thread-safe request channel to any machine: submit, wait, cancel, close, and read the machine's status.
 //!
-//! One thread owns the driver; it has the [`Receiver`]. Any number of threads have a [`Handle`]: they read the machine's
-//! [`Status`] without a lock, submit requests within a window of permits, and wait for what is answered.
+//! One thread owns the driver and the [`Receiver`]. Any number of threads have a [`Handle`]. They read the
+//! machine's [`Status`] without a lock, submit requests within a window of permits, and wait for responses.
 //!
 //! ```
 //! use quorate_core::channel::{Receiver, Outcome, Status, open};
@@ -22,16 +22,16 @@
 //!     }
 //! }
 //!
-//! // Requests are numbers, and so are responses. Four may be under way at a time.
-//! let (mut desk, handle): (Receiver<Answered, u64, u64>, _) = open(Answered(0), 4);
+//! // Requests and responses are numbers. Four requests may be in flight at a time.
+//! let (mut receiver, handle): (Receiver<Answered, u64, u64>, _) = open(Answered(0), 4);
 //!
-//! // Any number of threads do this.
+//! // Any number of threads can submit.
 //! let ticket = handle.submit(20)?;
 //!
-//! // And one thread this, with a driver between the request and the response.
-//! for (id, request) in desk.take() {
-//!     desk.publish(Answered(1));
-//!     desk.settle(id, request + 1);
+//! // One thread receives. A real server runs a driver between the request and the response.
+//! for (id, request) in receiver.take() {
+//!     receiver.publish(Answered(1));
+//!     receiver.settle(id, request + 1);
 //! }
 //!
 //! assert_eq!(ticket.wait(), Outcome::Answered(21));
@@ -39,19 +39,19 @@
 //! # Ok::<(), quorate_core::channel::SubmitError>(())
 //! ```
 //!
-//! | part | what it waits for |
+//! | part | when it blocks |
 //! |---|---|
-//! | [`Reader`] | nothing: a reader tries again only if something newer was published meanwhile |
-//! | [`Window`] | a submitter for a permit, which comes back when a [`Ticket`] ends |
-//! | [`Ticket::wait`] | a submitter for its answer, or for the end of the desk; no other submitter is woken for it |
-//! | [`Receiver::take_some`] | the desk for a request, or for [`Handle::close`] |
+//! | [`Reader`] | never: a read retries only if a newer status was published meanwhile |
+//! | [`Window`] | until a permit is free; a [`Ticket`] returns its permit when it is dropped |
+//! | [`Ticket::wait`] | until its response arrives or the receiver is dropped; no other submitter is woken |
+//! | [`Receiver::take_some`] | until a request arrives, or until [`Handle::close`] |
 //!
-//! A ticket that is dropped cancels its request. If the desk has not taken the request, the machine never sees it, so a
-//! client that submits and gives up, over and over, fills nothing. If the desk has taken it, the machine goes on with it,
-//! and its answer is thrown away.
+//! Dropping a ticket cancels its request. If the request is still queued, the machine never sees it, so a client
+//! that repeatedly submits and cancels cannot fill the queue. If the receiver has taken the request, the machine
+//! completes it, and the response is discarded.
 //!
-//! The choices that make this sound are named in [`Discipline`], so that a check can get each of them wrong and see
-//! that it is noticed.
+//! The synchronisation choices that make this correct are constants of [`Discipline`]. Tests plant a wrong value
+//! for each, to show that the checks catch it.
 
 use crate::sync::{Mutex, MutexGuard, Ordering};
 use thiserror::Error;
@@ -64,23 +64,23 @@ pub use handle::{Endpoints, Handle, Receiver, Ticket, open};
 pub use seqlock::{Publisher, Reader, Status, board};
 pub use window::{Permit, Window};
 
-/// The choices on which the soundness of the desk rests.
+/// The synchronisation choices on which the channel's correctness depends. Only tests use another than [`Sound`].
 pub trait Discipline: Send + Sync + 'static {
-    /// The order of the store that makes a status visible.
+    /// The memory ordering of the store that publishes a status.
     const PUBLISH: Ordering;
-    /// The order of the load that finds it.
+    /// The memory ordering of the load that begins a read of the status.
     const READ: Ordering;
-    /// Permits that the end of one permit gives back.
+    /// How many permits are returned when one [`Permit`] is dropped.
     const RETURNS: usize;
-    /// Whether giving back a permit wakes somebody who waits for one.
+    /// Whether returning a permit wakes a thread that waits for one.
     const WAKES: bool;
-    /// Whether an answer wakes the thread that waits for it.
+    /// Whether a response wakes the thread that waits for it.
     const TELLS: bool;
-    /// Whether a ticket that is dropped takes back what the desk has not taken.
+    /// Whether dropping a ticket cancels a request that is still queued.
     const WITHDRAWS: bool;
 }
 
-/// The choices that are right.
+/// The correct [`Discipline`], and the default.
 #[derive(Debug)]
 pub struct Sound;
 
@@ -93,23 +93,23 @@ impl Discipline for Sound {
     const WITHDRAWS: bool = true;
 }
 
-/// Why a request was not taken.
+/// Why a request was rejected.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
 pub enum SubmitError {
-    /// Every permit is out. Wait for a ticket, or submit with [`Handle::submit`].
-    #[error("the window is full")]
+    /// All permits are in use. Wait for a ticket to finish, or block in [`Handle::submit`].
+    #[error("too many requests in flight: the window is full")]
     Full,
-    /// The machine is stopping.
-    #[error("the machine is closed")]
+    /// The channel was closed, or its receiver was dropped.
+    #[error("the request channel is closed")]
     Closed,
 }
 
 /// The outcome of a request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Outcome<R> {
-    /// It was answered.
+    /// The machine responded.
     Answered(R),
-    /// The machine stopped before it was: what was asked may be done or not.
+    /// The machine stopped before it responded. The request may or may not have taken effect.
     Closed,
 }
 

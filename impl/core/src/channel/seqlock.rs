@@ -1,15 +1,15 @@
-//! A status that one thread publishes and others read without a lock.
+//! A seqlock: one thread publishes a status, and others read it without a lock.
 
 use super::{Discipline, Sound};
 use crate::sync::{Arc, AtomicU64, Ordering, fence};
 use std::marker::PhantomData;
 
-/// The status that a machine shows to every thread: a value of a few words, published and read without a lock.
+/// A machine's status for other threads: a value of a few 64-bit words, published and read without a lock.
 ///
 /// ```
 /// use quorate_core::channel::Status;
 ///
-/// /// How far a registry is, and how many services it holds.
+/// /// A registry's applied index, and its number of services.
 /// #[derive(Clone, Copy, PartialEq, Debug)]
 /// struct Registry {
 ///     applied: u64,
@@ -35,79 +35,83 @@ pub trait Status: Copy {
     /// `[u64; N]`, for at most 32 words.
     type Words: Default + AsRef<[u64]> + AsMut<[u64]>;
 
-    /// The words that stand for this status.
+    /// Encodes this status as words.
     fn to_words(self) -> Self::Words;
 
-    /// The status for which `words` stand. They come from [`Status::to_words`], always.
+    /// Decodes a status. `words` always come from [`Status::to_words`].
     fn from_words(words: Self::Words) -> Self;
 }
 
-/// Two places take turns. A status is written to the place that readers do not look at, and then the version moves
-/// there. A reader whose place was taken for a newer status notices by the version and tries again.
+/// A double-buffered seqlock. The publisher writes to the buffer that readers are not using, and then increments
+/// the version, whose parity selects the buffer. A reader retries if the version changed during its read.
 #[derive(Debug)]
-struct Board {
+struct Seqlock {
     version: AtomicU64,
-    places: [Box<[AtomicU64]>; 2],
+    buffers: [Box<[AtomicU64]>; 2],
 }
 
-/// Shows a status to readers. There is one, so that nobody else moves the version.
+/// The seqlock's writer. It cannot be cloned, so only one thread changes the version.
 #[derive(Debug)]
 pub struct Publisher<S, D = Sound> {
-    board: Arc<Board>,
+    seqlock: Arc<Seqlock>,
     version: u64,
     of: PhantomData<(S, D)>,
 }
 
-/// Reads the newest status, without a lock. Clones read the same.
+/// Reads the newest status, without a lock. All clones read the same seqlock.
 #[derive(Debug)]
 pub struct Reader<S, D = Sound> {
-    board: Arc<Board>,
+    seqlock: Arc<Seqlock>,
     of: PhantomData<(S, D)>,
 }
 
-/// A publisher that shows `status`, and its reader.
+/// Creates a seqlock with the initial `status`, and returns its publisher and a reader.
 ///
 /// # Panics
-/// If [`Status::Words`] is no array: a list that grows has no words by default, and would show nothing.
+/// If [`Status::Words`] is not an array. The default of a `Vec` is empty, so it could hold no status.
 pub fn board<S: Status, D: Discipline>(status: S) -> (Publisher<S, D>, Reader<S, D>) {
-    let place = |words: S::Words| words.as_ref().iter().map(|word| AtomicU64::new(*word)).collect();
-    let places: [Box<[AtomicU64]>; 2] = [place(status.to_words()), place(S::Words::default())];
-    assert_eq!(places[0].len(), places[1].len(), "a status has a fixed number of words");
-    let board = Arc::new(Board { version: AtomicU64::new(0), places });
-    (Publisher { board: Arc::clone(&board), version: 0, of: PhantomData }, Reader { board, of: PhantomData })
+    let buffer = |words: S::Words| words.as_ref().iter().map(|word| AtomicU64::new(*word)).collect();
+    let buffers: [Box<[AtomicU64]>; 2] = [buffer(status.to_words()), buffer(S::Words::default())];
+    assert_eq!(buffers[0].len(), buffers[1].len(), "`Status::Words` must be a fixed-size array");
+    let seqlock = Arc::new(Seqlock { version: AtomicU64::new(0), buffers });
+    (
+        Publisher { seqlock: Arc::clone(&seqlock), version: 0, of: PhantomData },
+        Reader { seqlock, of: PhantomData },
+    )
 }
 
 impl<S: Status, D: Discipline> Publisher<S, D> {
-    /// Shows `status` from now on.
+    /// Replaces the status that readers see.
     pub fn publish(&mut self, status: S) {
         self.version += 1;
         // A reader that sees a word of this status also sees that the version before it was published.
         fence(Ordering::Release);
-        let place = &self.board.places[(self.version % 2) as usize];
-        for (word, value) in place.iter().zip(status.to_words().as_ref()) {
+        let buffer = &self.seqlock.buffers[(self.version % 2) as usize];
+        for (word, value) in buffer.iter().zip(status.to_words().as_ref()) {
             word.store(*value, Ordering::Relaxed);
         }
-        self.board.version.store(self.version, D::PUBLISH);
+        self.seqlock.version.store(self.version, D::PUBLISH);
     }
 }
 
 impl<S, D> Clone for Reader<S, D> {
     fn clone(&self) -> Self {
-        Reader { board: Arc::clone(&self.board), of: PhantomData }
+        Reader { seqlock: Arc::clone(&self.seqlock), of: PhantomData }
     }
 }
 
 impl<S: Status, D: Discipline> Reader<S, D> {
-    /// The newest status, whole.
+    /// The newest status. The result is never torn.
     pub fn read(&self) -> S {
         loop {
-            let version = self.board.version.load(D::READ);
+            let version = self.seqlock.version.load(D::READ);
             let mut words = S::Words::default();
-            for (value, word) in words.as_mut().iter_mut().zip(&self.board.places[(version % 2) as usize]) {
+            for (value, word) in words.as_mut().iter_mut().zip(&self.seqlock.buffers[(version % 2) as usize])
+            {
                 *value = word.load(Ordering::Relaxed);
             }
             fence(Ordering::Acquire);
-            if self.board.version.load(Ordering::Relaxed) == version {
+            if self.seqlock.version.load(Ordering::Relaxed) == version {
                 return S::from_words(words);
             }
         }

@@ -1,24 +1,24 @@
-//! Permits, which limit the number of requests under way.
+//! A closable semaphore, which limits the number of requests in flight.
 
 use super::{Discipline, Sound, SubmitError, UNPOISONED, lock};
 use crate::sync::{Arc, Condvar, Mutex};
 use std::marker::PhantomData;
 
-/// A limit on the number of requests that are under way at a time. Clones are the same window.
+/// A semaphore that limits the number of requests in flight. Clones share the same permits.
 #[derive(Debug)]
 pub struct Window<D = Sound> {
-    gate: Arc<Gate>,
+    semaphore: Arc<Semaphore>,
     discipline: PhantomData<D>,
 }
 
 #[derive(Debug)]
-struct Gate {
+struct Semaphore {
     /// Permits left; `None` once closed.
     left: Mutex<Option<usize>>,
     returned: Condvar,
 }
 
-/// The right to have one request under way. Ends when it is dropped, and only then.
+/// The right to have one request in flight. Dropping it returns it to the window.
 #[derive(Debug)]
 pub struct Permit<D: Discipline = Sound> {
     window: Window<D>,
@@ -26,38 +26,38 @@ pub struct Permit<D: Discipline = Sound> {
 
 impl<D> Clone for Window<D> {
     fn clone(&self) -> Self {
-        Window { gate: Arc::clone(&self.gate), discipline: PhantomData }
+        Window { semaphore: Arc::clone(&self.semaphore), discipline: PhantomData }
     }
 }
 
 impl<D: Discipline> Window<D> {
-    /// A window of `permits`.
+    /// Creates a window with this many permits.
     pub fn new(permits: usize) -> Self {
-        let gate = Gate { left: Mutex::new(Some(permits)), returned: Condvar::new() };
-        Window { gate: Arc::new(gate), discipline: PhantomData }
+        let semaphore = Semaphore { left: Mutex::new(Some(permits)), returned: Condvar::new() };
+        Window { semaphore: Arc::new(semaphore), discipline: PhantomData }
     }
 
     /// Takes a permit if there is one.
     ///
     /// # Errors
-    /// [`SubmitError::Full`] if there is none, [`SubmitError::Closed`] after [`Window::close`].
+    /// [`SubmitError::Full`] if no permit is free, [`SubmitError::Closed`] after [`Window::close`].
     pub fn try_acquire(&self) -> Result<Permit<D>, SubmitError> {
-        let mut left = lock(&self.gate.left);
+        let mut left = lock(&self.semaphore.left);
         let permits = left.as_mut().ok_or(SubmitError::Closed)?;
         *permits = permits.checked_sub(1).ok_or(SubmitError::Full)?;
         Ok(Permit { window: self.clone() })
     }
 
-    /// Takes a permit, and waits for it if it must.
+    /// Takes a permit, and blocks until one is free.
     ///
     /// # Errors
     /// [`SubmitError::Closed`] after [`Window::close`].
     pub fn acquire(&self) -> Result<Permit<D>, SubmitError> {
-        let mut left = lock(&self.gate.left);
+        let mut left = lock(&self.semaphore.left);
         loop {
             match left.as_mut() {
                 None => return Err(SubmitError::Closed),
-                Some(0) => left = self.gate.returned.wait(left).expect(UNPOISONED),
+                Some(0) => left = self.semaphore.returned.wait(left).expect(UNPOISONED),
                 Some(permits) => {
                     *permits -= 1;
                     return Ok(Permit { window: self.clone() });
@@ -66,26 +66,26 @@ impl<D: Discipline> Window<D> {
         }
     }
 
-    /// No permit is given any more, and every thread that waits for one is told so.
+    /// Closes the window. Every waiting or later attempt to take a permit fails with [`SubmitError::Closed`].
     pub fn close(&self) {
-        *lock(&self.gate.left) = None;
-        self.gate.returned.notify_all();
+        *lock(&self.semaphore.left) = None;
+        self.semaphore.returned.notify_all();
     }
 
     /// Permits left; `None` once closed.
     pub fn left(&self) -> Option<usize> {
-        *lock(&self.gate.left)
+        *lock(&self.semaphore.left)
     }
 }
 
 impl<D: Discipline> Drop for Permit<D> {
     fn drop(&mut self) {
-        let gate = &self.window.gate;
-        if let Some(permits) = lock(&gate.left).as_mut() {
+        let semaphore = &self.window.semaphore;
+        if let Some(permits) = lock(&semaphore.left).as_mut() {
             *permits += D::RETURNS;
         }
         if D::WAKES {
-            gate.returned.notify_one();
+            semaphore.returned.notify_one();
         }
     }
 }

@@ -1,16 +1,16 @@
-//! Searches in two maps at once.
+//! Prefetching for lookups in two maps at once.
 //!
-//! In a large map a search waits for memory at each stage: for the marks of a page, and then for the entry. A processor can wait for
-//! many places at a time, if it is told them together.
+//! A lookup in a large map misses the cache twice: for the page's fingerprints, and then for the entry. A
+//! processor overlaps cache misses if the loads are issued together.
 
 use super::{Cursor, Key, Pages};
 use std::hint::black_box;
 
-/// The spot at which a key probably is. No entry was opened for it.
+/// The probable position of a key, found by its fingerprint without loading any entry.
 #[derive(Clone, Copy)]
 pub(crate) struct Guess(Cursor);
 
-/// A guess for a key in each of two maps.
+/// Guesses the position of one key in each of two maps, with overlapping cache misses.
 pub(crate) fn guess_both<A: Key, B: Key, V, W>(
     (one, a): (&Pages<A, V>, &A),
     (other, b): (&Pages<B, W>, &B),
@@ -19,28 +19,28 @@ pub(crate) fn guess_both<A: Key, B: Key, V, W>(
     let (one, other) = (one.pages.get(first), other.pages.get(second));
     black_box((one.map(|page| page.0.touch()), other.map(|page| page.0.touch())));
     (
-        Guess(Cursor { page: first, place: one.and_then(|page| page.0.guess(a)) }),
-        Guess(Cursor { page: second, place: other.and_then(|page| page.0.guess(b)) }),
+        Guess(Cursor { page: first, index: one.and_then(|page| page.0.guess(a)) }),
+        Guess(Cursor { page: second, index: other.and_then(|page| page.0.guess(b)) }),
     )
 }
 
 impl Guess {
-    /// The spot from which [`Pages::seek_after`] tries this guess first.
+    /// The cursor to pass to [`Pages::seek_after`], so that it tries this guess first.
     pub(crate) fn before(self) -> Cursor {
-        Cursor { place: self.0.place.and_then(|place| place.checked_sub(1)), ..self.0 }
+        Cursor { index: self.0.index.and_then(|index| index.checked_sub(1)), ..self.0 }
     }
 }
 
 impl<K: Key, V> Pages<K, V> {
-    /// Starts to load up to `count` entries from a guess on. `read` names the fields that will be needed.
+    /// Prefetches up to `count` entries, starting at a guess. `read` accesses the fields that will be needed.
     #[inline]
     pub(crate) fn touch<T>(
         &self,
-        Guess(Cursor { page, place }): Guess,
+        Guess(Cursor { page, index }): Guess,
         count: usize,
         read: impl Fn(&K, &V) -> T,
     ) {
-        let entries = self.pages.get(page).zip(place).and_then(|(page, place)| page.0.entries.get(place..));
+        let entries = self.pages.get(page).zip(index).and_then(|(page, index)| page.0.entries.get(index..));
         for (key, value) in entries.unwrap_or_default().iter().take(count) {
             black_box(read(key, value));
         }

@@ -1,17 +1,17 @@
-//! Keys, and the integers by which a page is found.
+//! Keys, and the integer prefixes that speed up the search for a page.
 
 use std::hash::Hash;
 
 /// A key of a [`Pages`](super::Pages).
 pub trait Key: Ord + Hash {
-    /// An integer by which pages are found without a look at their keys. Of two keys, the smaller one never has the greater head.
-    /// [`head`] gives that of a text.
+    /// An order-preserving integer prefix of the key, used to find pages without comparing whole keys. If `a < b`,
+    /// then `a.head() <= b.head()` must hold. [`head`] computes it for a string.
     fn head(&self) -> u128 {
         0
     }
 }
 
-/// The first 16 bytes of a text, as [`Key::head`] wants them.
+/// The first 16 bytes of a string as a big-endian integer, for use in [`Key::head`].
 pub fn head(text: &str) -> u128 {
     let mut first = [0; 16];
     let length = text.len().min(16);

@@ -1,4 +1,4 @@
-//! One page: a run of entries that copies share.
+//! One page: a sorted run of entries that clones of a map share.
 
 use quorate_machine::Weigh;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -9,11 +9,11 @@ use std::{
     sync::Arc,
 };
 
-/// The most entries in one page.
-pub(super) const MOST: usize = 256;
+/// The maximum number of entries in a page.
+pub(super) const MAX_ENTRIES: usize = 256;
 
-/// The most bytes in one page of more than one entry.
-pub(super) const HEAVIEST: u64 = 256 << 10;
+/// The maximum weight in bytes of a page with more than one entry.
+pub(super) const MAX_WEIGHT: u64 = 256 << 10;
 
 /// One page: a shared, immutable run of entries. It serialises as a list of pairs.
 pub struct Page<K, V>(pub(super) Arc<Inner<K, V>>);
@@ -21,64 +21,66 @@ pub struct Page<K, V>(pub(super) Arc<Inner<K, V>>);
 #[derive(Clone)]
 pub(super) struct Inner<K, V> {
     pub(super) entries: Vec<(K, V)>,
-    /// For each entry the [`Mark`] of its key.
-    marks: Vec<Mark>,
+    /// The [`Fingerprint`] of each entry's key.
+    fingerprints: Vec<Fingerprint>,
     pub(super) weight: u64,
 }
 
-/// A few bits of the hash of a key. A search compares marks, which lie side by side, and opens the one key that has the right
-/// mark. A binary search would open eight keys, each somewhere else in memory. A hash table would be searched faster, and take
-/// microseconds for a new entry, because the places after it change.
-type Mark = u16;
+/// A few bits of a key's hash. A search scans the contiguous fingerprints, and loads only the key that matches.
+/// A binary search would load eight scattered keys. A hash table would be faster to search, but an insertion
+/// would take microseconds, because the indices of all later entries change.
+type Fingerprint = u16;
 
-/// The marks in one line of the cache. They are compared at once, in a few vector instructions.
-const RUN: usize = 32;
+/// The number of fingerprints in a cache line. They are compared together, in a few vector instructions.
+const PER_CACHE_LINE: usize = 32;
 
-fn mark<K: Hash>(key: &K) -> Mark {
-    foldhash::fast::FixedState::default().hash_one(key) as Mark
+fn fingerprint<K: Hash>(key: &K) -> Fingerprint {
+    foldhash::fast::FixedState::default().hash_one(key) as Fingerprint
 }
 
 impl<K: Hash, V> Inner<K, V> {
-    /// The place of a key.
-    pub(super) fn place(&self, key: &K) -> Option<usize>
+    /// The index of a key in this page.
+    pub(super) fn index_of(&self, key: &K) -> Option<usize>
     where
         K: Eq,
     {
-        let wanted = mark(key);
-        let mut place = self.marked(wanted, 0)?;
-        while self.entries[place].0 != *key {
-            place = self.marked(wanted, place + 1)?;
+        let wanted = fingerprint(key);
+        let mut index = self.find_fingerprint(wanted, 0)?;
+        while self.entries[index].0 != *key {
+            index = self.find_fingerprint(wanted, index + 1)?;
         }
-        Some(place)
+        Some(index)
     }
 
-    /// Starts to load the marks: it reads one in each line of the cache.
+    /// Prefetches the fingerprints, by reading one in each cache line.
     #[inline]
-    pub(super) fn touch(&self) -> Mark {
-        self.marks.iter().step_by(RUN).fold(0, |sum, mark| sum ^ mark)
+    pub(super) fn touch(&self) -> Fingerprint {
+        self.fingerprints.iter().step_by(PER_CACHE_LINE).fold(0, |sum, fingerprint| sum ^ fingerprint)
     }
 
-    /// The first place with the mark of a key. It opens no entry, and is nearly always the place of that key, if it has one.
+    /// The first index with the key's fingerprint. It loads no entry, and is nearly always right if the key is present.
     pub(super) fn guess(&self, key: &K) -> Option<usize> {
-        self.marked(mark(key), 0)
+        self.find_fingerprint(fingerprint(key), 0)
     }
 
-    /// The first place from `from` on with this mark.
-    fn marked(&self, wanted: Mark, from: usize) -> Option<usize> {
-        let marks = &self.marks[from..];
-        let has = |run: &[Mark; RUN]| run.iter().fold(false, |found, mark| found | (*mark == wanted));
-        let passed = RUN * marks.as_chunks().0.iter().take_while(|run| !has(run)).count();
-        Some(from + passed + marks[passed..].iter().position(|mark| *mark == wanted)?)
+    /// The first index from `from` on with this fingerprint.
+    fn find_fingerprint(&self, wanted: Fingerprint, from: usize) -> Option<usize> {
+        let fingerprints = &self.fingerprints[from..];
+        let has = |run: &[Fingerprint; PER_CACHE_LINE]| {
+            run.iter().fold(false, |found, fingerprint| found | (*fingerprint == wanted))
+        };
+        let passed = PER_CACHE_LINE * fingerprints.as_chunks().0.iter().take_while(|run| !has(run)).count();
+        Some(from + passed + fingerprints[passed..].iter().position(|fingerprint| *fingerprint == wanted)?)
     }
 
-    pub(super) fn insert(&mut self, place: usize, key: K, value: V) {
-        self.marks.insert(place, mark(&key));
-        self.entries.insert(place, (key, value));
+    pub(super) fn insert(&mut self, index: usize, key: K, value: V) {
+        self.fingerprints.insert(index, fingerprint(&key));
+        self.entries.insert(index, (key, value));
     }
 
-    pub(super) fn remove(&mut self, place: usize) -> (K, V) {
-        self.marks.remove(place);
-        self.entries.remove(place)
+    pub(super) fn remove(&mut self, index: usize) -> (K, V) {
+        self.fingerprints.remove(index);
+        self.entries.remove(index)
     }
 }
 
@@ -88,21 +90,21 @@ impl<K, V> Page<K, V> {
         &self.0.entries
     }
 
-    pub(super) fn is_over(&self) -> bool {
-        self.0.entries.len() > MOST || (self.0.weight > HEAVIEST && self.0.entries.len() > 1)
+    pub(super) fn is_overfull(&self) -> bool {
+        self.0.entries.len() > MAX_ENTRIES || (self.0.weight > MAX_WEIGHT && self.0.entries.len() > 1)
     }
 
-    /// Would an entry of this weight be one too many?
+    /// Whether adding an entry of this weight would exceed the page's limits.
     pub(super) fn is_full(&self, added: u64) -> bool {
-        self.0.entries.len() == MOST || self.0.weight + added > HEAVIEST
+        self.0.entries.len() == MAX_ENTRIES || self.0.weight + added > MAX_WEIGHT
     }
 }
 
 impl<K: Hash + Weigh, V: Weigh> Page<K, V> {
     pub(super) fn new(entries: Vec<(K, V)>) -> Self {
         let weight = entries.iter().map(|(key, value)| weigh(key, value)).sum();
-        let marks = entries.iter().map(|(key, _)| mark(key)).collect();
-        Page(Arc::new(Inner { entries, marks, weight }))
+        let fingerprints = entries.iter().map(|(key, _)| fingerprint(key)).collect();
+        Page(Arc::new(Inner { entries, fingerprints, weight }))
     }
 }
 
@@ -157,8 +159,11 @@ impl<K: Serialize, V: Serialize> Serialize for Page<K, V> {
 impl<'de, K: Deserialize<'de> + Hash + Weigh, V: Deserialize<'de> + Weigh> Deserialize<'de> for Page<K, V> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let entries = Vec::deserialize(deserializer)?;
-        if entries.len() > MOST {
-            return Err(serde::de::Error::custom(format!("a page has at most {MOST} entries")));
+        if entries.len() > MAX_ENTRIES {
+            return Err(serde::de::Error::custom(format!(
+                "expected at most {MAX_ENTRIES} entries in a page, got {}",
+                entries.len()
+            )));
         }
         Ok(Page::new(entries))
     }

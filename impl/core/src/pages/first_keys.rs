@@ -1,38 +1,38 @@
-//! The first key of each page, by which a page is found.
+//! The page index: the first key of each page.
 
 use super::{Key, Page};
 
 /// The first key of each page, by ascending key.
 #[derive(Clone)]
-pub(super) struct Firsts<K> {
+pub(super) struct FirstKeys<K> {
     keys: Vec<K>,
-    /// For each key its [head](Key::head). A search compares heads, which lie side by side, and then the few keys of the same head.
+    /// The [head](Key::head) of each key. A search compares these integers, and then only keys with an equal head.
     heads: Vec<u128>,
 }
 
-impl<K> Default for Firsts<K> {
+impl<K> Default for FirstKeys<K> {
     fn default() -> Self {
-        Firsts { keys: Vec::new(), heads: Vec::new() }
+        FirstKeys { keys: Vec::new(), heads: Vec::new() }
     }
 }
 
-impl<K> Firsts<K> {
+impl<K> FirstKeys<K> {
     pub(super) fn keys(&self) -> &[K] {
         &self.keys
     }
 }
 
-impl<K: Key> Firsts<K> {
+impl<K: Key> FirstKeys<K> {
     pub(super) fn of<V>(pages: &[Page<K, V>]) -> Self
     where
         K: Clone,
     {
         let keys: Vec<K> =
             pages.iter().filter_map(|page| page.0.entries.first()).map(|(key, _)| key.clone()).collect();
-        Firsts { heads: keys.iter().map(Key::head).collect(), keys }
+        FirstKeys { heads: keys.iter().map(Key::head).collect(), keys }
     }
 
-    /// Does this page certainly hold the key, or the place for it? `false` if heads alone do not tell.
+    /// Whether the key certainly belongs in this page. `false` if the heads alone cannot decide that.
     pub(super) fn is_within(&self, page: usize, key: &K) -> bool {
         let head = key.head();
         let is_after = self.heads.get(page).is_some_and(|first| *first < head);
@@ -50,7 +50,7 @@ impl<K: Key> Firsts<K> {
         debug_assert_eq!(
             after,
             self.keys.partition_point(|first| first <= key),
-            "the heads of keys do not sort as the keys do"
+            "`Key::head` must preserve the order of keys"
         );
         after.saturating_sub(1)
     }
@@ -70,15 +70,15 @@ impl<K: Key> Firsts<K> {
         self.keys.remove(page);
     }
 
-    /// Puts the first keys of several pages in the place of one.
-    pub(super) fn cut(&mut self, page: usize, parts: Self) {
+    /// Replaces the first key of a page with those of the pages that it was split into.
+    pub(super) fn split(&mut self, page: usize, parts: Self) {
         self.heads.splice(page..=page, parts.heads);
         self.keys.splice(page..=page, parts.keys);
     }
 }
 
-/// The number of ascending `heads` that are less than `head`. Each step compares three and keeps a quarter, without a branch: the
-/// binary search of the standard library branches on numbers of 128 bits, and a processor predicts half of that wrongly.
+/// The number of sorted `heads` that are less than `head`. Each step compares three and keeps a quarter, without
+/// a branch. The standard binary search branches on 128-bit integers, and half of those branches are mispredicted.
 fn count_below(heads: &[u128], head: u128) -> usize {
     let (mut low, mut size) = (0, heads.len());
     while size >= 4 {
