@@ -1,13 +1,13 @@
 //! A replica votes only with the first disk that it ever had.
 
-use crate::cluster::{Cluster, Letter, ballot, command, commands, telling};
+use crate::cluster::{Cluster, Envelope, ballot, command, commands, with_commits};
 use quorate_core::paxos::quorum::Quorums;
 use quorate_core::paxos::{
     Config, Durable, Message, Replica, ReplicaRole, Request, Response, Slot, TimerKind, Write,
 };
 use quorate_machine::NodeId;
 
-/// Replicas with new disks, with epochs 10, 11, …; none has heard of another.
+/// Replicas with new disks, with epochs 10, 11, …; none knows another's epoch yet.
 fn fresh(config: Config) -> Cluster {
     Cluster::on(config, (0..config.replicas).map(|node| Durable::blank(10 + u64::from(node))).collect())
 }
@@ -16,34 +16,34 @@ fn fresh(config: Config) -> Cluster {
 fn admitted(config: Config) -> Cluster {
     let mut cluster = fresh(config);
     cluster.deliver_all();
-    assert_eq!(cluster.history.admitted.len(), usize::from(config.replicas), "everybody is admitted");
+    assert_eq!(cluster.history.admitted.len(), usize::from(config.replicas), "all replicas are admitted");
     cluster
 }
 
 fn of(replicas: u16) -> Config {
-    Config { replicas, quorums: Quorums::majority(replicas), rejects: true, reads: 2, ..telling() }
+    Config { replicas, quorums: Quorums::majority(replicas), rejects: true, reads: 2, ..with_commits() }
 }
 
-/// The memory of replica 1 is gone, and its disk: it has a new one.
+/// Crashes replica 1, and restarts it on a replacement disk.
 fn wipe(cluster: &mut Cluster, disk: Durable<u32>) {
     cluster.crash(1, 0);
     cluster.disks[1] = disk;
     cluster.restart(1);
 }
 
-/// The messages from one replica to another.
-fn said(cluster: &Cluster, from: u16, wanted: impl Fn(&Message<u32>) -> bool) -> usize {
+/// Counts the messages from one replica that match `wanted`.
+fn count_sent(cluster: &Cluster, from: u16, wanted: impl Fn(&Message<u32>) -> bool) -> usize {
     cluster.sent.iter().filter(|(by, _, message)| by.0 == from && wanted(message)).count()
 }
 
-fn is_introduction((_, _, message): &Letter) -> bool {
+fn is_introduction((_, _, message): &Envelope) -> bool {
     matches!(message, Message::Introduce { .. } | Message::Known { .. })
 }
 
-/// The fault from the field: replicas 0 and 1 choose a value, replica 1 comes back with an empty disk, and replica 2 leads
-/// with it.
+/// The lost-disk fault: replicas 0 and 1 choose a value, replica 1 returns with an empty disk, and replica 2 tries to
+/// form a quorum with it.
 #[test]
-fn a_replica_that_lost_its_disk_does_not_choose_a_slot_a_second_time() {
+fn a_lost_disk_does_not_let_a_slot_be_chosen_twice() {
     let mut cluster = admitted(of(3));
     cluster.elect_among(0, &[0, 1]);
     cluster.submit(0, 7);
@@ -52,20 +52,24 @@ fn a_replica_that_lost_its_disk_does_not_choose_a_slot_a_second_time() {
     cluster.lose_all();
     wipe(&mut cluster, Durable::blank(99));
     cluster.deliver_among(&[1, 2]);
-    assert_eq!(cluster.history.refused, [(1, 2, 11)], "replica 2 knows its first disk, and says so");
+    assert_eq!(cluster.history.refused, [(1, 2, 11)], "replica 2 reports the first disk of replica 1");
     cluster.timer(2, TimerKind::Election);
     cluster.deliver_among(&[1, 2]);
-    assert_eq!(cluster.replica(2).standing(), ReplicaRole::Candidate, "its own promise is no quorum");
+    assert_eq!(cluster.replica(2).standing(), ReplicaRole::Candidate, "its own promise is not a quorum");
     cluster.lose_all();
-    // With replica 0 it is one, and finds what was chosen.
+    // With replica 0 it has a quorum, and finds the chosen value.
     cluster.elect_among(2, &[0, 2]);
     cluster.submit(2, 8);
     cluster.deliver_all();
-    assert_eq!(cluster.history.learned, vec![commands([7, 8]); 3], "the newcomer learns");
+    assert_eq!(
+        cluster.history.learned,
+        vec![commands([7, 8]); 3],
+        "the replica with the new disk learns too"
+    );
     assert!(!cluster.replica(1).is_admitted());
 }
 
-/// The same on disks that do not keep track of their epochs: this is the fault.
+/// Without epochs, the lost-disk fault makes a new leader propose another value for a chosen slot.
 #[test]
 fn without_an_epoch_a_lost_disk_goes_unnoticed() {
     let mut cluster = Cluster::new(of(3));
@@ -80,14 +84,18 @@ fn without_an_epoch_a_lost_disk_goes_unnoticed() {
 }
 
 #[test]
-fn new_replicas_admit_each_other_and_none_votes_before() {
+fn new_replicas_vote_only_after_admitting_each_other() {
     for replicas in [3, 5] {
         let mut cluster = fresh(of(replicas));
-        cluster.deliver_where(|letter| !is_introduction(letter));
+        cluster.deliver_where(|envelope| !is_introduction(envelope));
         cluster.deliver((NodeId(1), NodeId(0), Message::Prepare { ballot: ballot(1, 1), from: Slot(0) }));
-        assert_eq!(said(&cluster, 0, |message| matches!(message, Message::Promise { .. })), 0);
+        assert_eq!(count_sent(&cluster, 0, |message| matches!(message, Message::Promise { .. })), 0);
         cluster.timer(0, TimerKind::Election);
-        assert_eq!(cluster.replica(0).standing(), ReplicaRole::Follower, "it does not campaign");
+        assert_eq!(
+            cluster.replica(0).standing(),
+            ReplicaRole::Follower,
+            "an unadmitted replica does not campaign"
+        );
         assert!(matches!(cluster.submit(0, 1), Response::NotLeader { .. }));
         cluster.deliver_all();
         assert_eq!(cluster.history.admitted.len(), usize::from(replicas));
@@ -99,9 +107,9 @@ fn new_replicas_admit_each_other_and_none_votes_before() {
 }
 
 #[test]
-fn a_replica_with_a_new_disk_asks_so_many_that_some_keep_theirs() {
+fn admission_needs_enough_witnesses_to_tolerate_other_lost_disks() {
     for (replicas, wanted) in [(1, 0), (2, 1), (3, 2), (4, 2), (5, 3), (6, 4), (7, 5), (9, 6)] {
-        // Of two groups that know two disks of it, those in both know one of them, unless they lost theirs as well.
+        // Two groups of witnesses must share a member that has kept its disk, so that they cannot admit two disks.
         let (in_both, lost) = ((2 * wanted + 1_u16).saturating_sub(replicas), (replicas - 1) / 2);
         assert!(in_both >= lost, "{replicas} replicas: {in_both} are in both groups, and {lost} may be lost");
         let mut cluster = fresh(of(replicas));
@@ -111,7 +119,7 @@ fn a_replica_with_a_new_disk_asks_so_many_that_some_keep_theirs() {
             assert_eq!(
                 cluster.replica(0).is_admitted(),
                 is_enough,
-                "{replicas} replicas, {} know it",
+                "{replicas} replicas, {} witnesses",
                 node - 1
             );
             // The same answer twice counts once.
@@ -119,26 +127,29 @@ fn a_replica_with_a_new_disk_asks_so_many_that_some_keep_theirs() {
                 cluster.deliver((NodeId(node), NodeId(0), Message::Known { epoch: 10 }));
             }
         }
-        assert!(cluster.replica(0).is_admitted(), "of {replicas} all know it");
+        assert!(
+            cluster.replica(0).is_admitted(),
+            "not admitted although all others of {replicas} replicas know the disk"
+        );
     }
 }
 
-/// Everything that stands for a vote is held back, and everything that learns or teaches goes on.
+/// A replica that is not admitted ignores every request for a vote, but still takes part in catch-up.
 #[test]
-fn who_is_not_admitted_learns_and_teaches_and_does_nothing_else() {
+fn an_unadmitted_replica_only_learns_and_serves_catch_up() {
     let mut cluster = admitted(Config { pre_vote: true, ..of(3) });
     cluster.elect(0);
     cluster.submit_all(0, [1, 2]);
     cluster.deliver_all();
     wipe(&mut cluster, Durable::blank(99));
     cluster.deliver_all();
-    assert!(cluster.history.learned[1].is_empty(), "nobody told it yet");
+    assert!(cluster.history.learned[1].is_empty(), "replica 1 has received no commit yet");
     cluster.submit(0, 3);
     cluster.deliver_all();
     assert_eq!(
         cluster.history.learned[1],
         commands([1, 2, 3]),
-        "told what is chosen, it asks for what it missed"
+        "after a commit, replica 1 requests what it missed"
     );
     let before = cluster.sent.len();
     let disk = cluster.disks[1].clone();
@@ -159,31 +170,39 @@ fn who_is_not_admitted_learns_and_teaches_and_does_nothing_else() {
     for message in asked {
         cluster.deliver((NodeId(2), NodeId(1), message));
     }
-    assert_eq!(cluster.sent.len(), before, "it says nothing");
-    assert_eq!(cluster.disks[1], disk, "and writes nothing");
+    assert_eq!(cluster.sent.len(), before, "an unadmitted replica sends no reply");
+    assert_eq!(cluster.disks[1], disk, "an unadmitted replica writes nothing");
     cluster.timer(1, TimerKind::Election);
     let new: Vec<_> = cluster.sent[before..].iter().map(|(.., message)| message.clone()).collect();
-    assert_eq!(new, vec![Message::Introduce { epoch: 99 }; 2], "it asks once more to be admitted");
+    assert_eq!(new, vec![Message::Introduce { epoch: 99 }; 2], "the election timer repeats the introduction");
     cluster.lose_all();
     cluster.deliver((NodeId(2), NodeId(1), Message::CatchUp { from: Slot(0) }));
-    assert_eq!(said(&cluster, 1, |message| matches!(message, Message::Learn { .. })), 1, "it teaches");
+    assert_eq!(
+        count_sent(&cluster, 1, |message| matches!(message, Message::Learn { .. })),
+        1,
+        "catch-up is still served"
+    );
 }
 
 /// The first epoch heard of a disk is durable before it is announced, survives a crash, and is never replaced.
 #[test]
-fn the_first_epoch_is_on_disk_before_it_is_answered() {
+fn a_peers_first_epoch_is_durable_before_it_is_confirmed() {
     let mut cluster = fresh(of(3));
     cluster.lose_all();
     cluster.sync_at_once = false;
     cluster.deliver((NodeId(1), NodeId(0), Message::Introduce { epoch: 11 }));
-    assert_eq!(said(&cluster, 0, |message| matches!(message, Message::Known { .. })), 0);
+    assert_eq!(count_sent(&cluster, 0, |message| matches!(message, Message::Known { .. })), 0);
     cluster.crash(0, 0);
     cluster.restart(0);
     cluster.sync_at_once = true;
     cluster.deliver((NodeId(1), NodeId(0), Message::Introduce { epoch: 12 }));
     cluster.deliver((NodeId(1), NodeId(0), Message::Introduce { epoch: 13 }));
     assert_eq!(cluster.disks[0].known, [(NodeId(1), 12)].into());
-    assert_eq!(said(&cluster, 0, |message| *message == Message::Known { epoch: 12 }), 2, "the first is told");
+    assert_eq!(
+        count_sent(&cluster, 0, |message| *message == Message::Known { epoch: 12 }),
+        2,
+        "both replies carry the first epoch"
+    );
     let again = Write::Known { node: NodeId(1), epoch: 14 };
     let mut disk = cluster.disks[0].clone();
     disk.apply(&again);
@@ -191,19 +210,19 @@ fn the_first_epoch_is_on_disk_before_it_is_answered() {
 }
 
 #[test]
-fn to_be_admitted_lasts_over_restarts_and_belongs_to_one_disk() {
+fn admission_survives_a_restart_and_applies_to_one_disk() {
     let mut cluster = admitted(of(3));
+    let before = cluster.sent.len();
     cluster.crash(1, 0);
     cluster.restart(1);
     assert!(cluster.replica(1).is_admitted());
-    let before = cluster.sent.len();
-    assert_eq!(cluster.sent.len(), before, "it need not ask again");
+    assert_eq!(cluster.sent.len(), before, "an admitted replica does not introduce itself again");
     let mut other: Durable<u32> = Durable::blank(99);
     other.apply(&Write::Admitted(11));
-    assert!(!other.may_vote(), "the record is of another disk");
+    assert!(!other.may_vote(), "the admission record belongs to another disk");
 }
 
-/// A read counts who still follows its leader: an empty disk follows nobody.
+/// A read needs a quorum without a higher promise. A replica with an empty disk has forgotten its promises.
 #[test]
 fn a_read_is_not_confirmed_by_a_replica_that_lost_its_disk() {
     let mut cluster = admitted(of(3));
@@ -220,16 +239,16 @@ fn a_read_is_not_confirmed_by_a_replica_that_lost_its_disk() {
     assert!(matches!(cluster.replies.get(&read), Some(Response::Confirmed { .. })), "replica 2 confirms it");
 }
 
-/// Nobody had voted with the first disk, and a majority never heard of it.
+/// The first disk never voted, and only one other replica knows its epoch.
 #[test]
-fn a_disk_that_few_heard_of_may_be_replaced_before_it_votes() {
+fn an_unadmitted_disk_known_to_few_peers_can_be_replaced() {
     let mut cluster = fresh(of(5));
-    cluster.deliver_where(|letter| letter.0 != NodeId(1) && letter.1 != NodeId(1));
+    cluster.deliver_where(|envelope| envelope.0 != NodeId(1) && envelope.1 != NodeId(1));
     cluster.deliver((NodeId(1), NodeId(0), Message::Introduce { epoch: 11 }));
     cluster.lose_all();
     wipe(&mut cluster, Durable::blank(99));
     cluster.deliver_all();
     assert_eq!(cluster.history.refused, [(1, 0, 11)]);
-    assert!(cluster.replica(1).is_admitted(), "three of four others know this one as the first");
+    assert!(cluster.replica(1).is_admitted(), "three of four others know the new disk as the first");
     let _: &Replica<u32> = cluster.replica(1);
 }

@@ -9,8 +9,8 @@ use quorate_machine::{Machine, NodeId};
 use std::collections::BTreeMap;
 use std::ops::{Deref, DerefMut};
 
-/// A message on its way.
-pub(crate) type Letter<S = ()> = (NodeId, NodeId, Message<u32, S>);
+/// A message in flight.
+pub(crate) type Envelope<S = ()> = (NodeId, NodeId, Message<u32, S>);
 
 /// The machines of a cluster: replicas, alone or with a layer above that captures snapshots.
 pub(crate) trait Member:
@@ -31,7 +31,7 @@ pub(crate) trait Member:
     /// The replica inside.
     fn replica(&self) -> &Replica<u32, Self::Part>;
 
-    /// The slots that a snapshot stands for.
+    /// The values of the slots that a snapshot covers.
     fn restored(chunks: &[Self::Part]) -> Vec<Value<u32>>;
 }
 
@@ -43,28 +43,28 @@ impl Member for Replica<u32> {
     }
 
     fn restored(_: &[()]) -> Vec<Value<u32>> {
-        unreachable!("nobody captures a snapshot")
+        unreachable!("a bare replica captures no snapshots")
     }
 }
 
 /// The announcements of replicas.
 #[derive(Default)]
 pub(crate) struct Announced {
-    /// By replica, what it announced in this life, slot by slot.
+    /// The values that each replica has announced since its last start, by slot.
     pub(crate) learned: Vec<Vec<Value<u32>>>,
     chosen: BTreeMap<u64, Value<u32>>,
-    /// The replicas that gave up a snapshot for another, and for which.
-    pub(crate) anew: Vec<(u16, Slot)>,
+    /// Each replica that abandoned a snapshot transfer, with the end slot of the new snapshot.
+    pub(crate) restarted_transfers: Vec<(u16, Slot)>,
     /// The replicas that have stopped.
     pub(crate) stopped: Vec<u16>,
     /// The replicas that were admitted.
     pub(crate) admitted: Vec<u16>,
-    /// The replicas that were refused, by whom, and the epoch of the disk that is known there.
+    /// Each refused replica, the replica that refused it, and the epoch known there.
     pub(crate) refused: Vec<(u16, u16, u64)>,
 }
 
 impl Announced {
-    /// Replica `node` says that these values stand in the slots from `first` on.
+    /// Asserts that the values that `node` announced from slot `first` on agree with all earlier announcements.
     fn agree(&mut self, node: u16, first: u64, values: &[Value<u32>]) {
         for (slot, value) in (first..).zip(values) {
             let chosen = self.chosen.entry(slot).or_insert_with(|| value.clone());
@@ -80,8 +80,15 @@ impl Announced {
     }
 
     fn install(&mut self, node: u16, upto: u64, restored: Vec<Value<u32>>) {
-        assert_eq!(upto, restored.len() as u64, "replica {node} installed what it says");
-        assert!(self.learned[usize::from(node)].len() < restored.len(), "replica {node} goes ahead");
+        assert_eq!(
+            upto,
+            restored.len() as u64,
+            "replica {node}: the snapshot must end at the announced slot"
+        );
+        assert!(
+            self.learned[usize::from(node)].len() < restored.len(),
+            "replica {node} installed an outdated snapshot"
+        );
         self.agree(node, 0, &restored);
         self.learned[usize::from(node)] = restored;
     }
@@ -99,10 +106,11 @@ impl<M: Member> History<M> for Announced {
             match notice {
                 Notice::Chosen { first, values } => self.choose(node, first.0, values),
                 Notice::Installed { upto } => {
-                    let snapshot = machine.replica().durable().snapshot.as_ref().expect("it was installed");
+                    let snapshot =
+                        machine.replica().durable().snapshot.as_ref().expect("a snapshot was installed");
                     self.install(node, upto.0, M::restored(&snapshot.chunks));
                 }
-                Notice::StartedAnew { upto } => self.anew.push((node, *upto)),
+                Notice::StartedAnew { upto } => self.restarted_transfers.push((node, *upto)),
                 Notice::Stopped => self.stopped.push(node),
                 Notice::Admitted => self.admitted.push(node),
                 Notice::Refused { by, epoch } => self.refused.push((node, by.0, *epoch)),
@@ -112,7 +120,7 @@ impl<M: Member> History<M> for Announced {
     }
 }
 
-/// A scripted cluster, and the verbs of Paxos.
+/// A scripted cluster of replicas, with methods to elect a leader and submit commands.
 pub(crate) struct Cluster<M: Member = Replica<u32>>(cluster::Cluster<M, Announced>);
 
 impl<M: Member> Deref for Cluster<M> {
@@ -140,7 +148,7 @@ impl<M: Member> Cluster<M> {
         Self::on(config, Vec::new())
     }
 
-    /// A cluster whose first members find this on their disks.
+    /// A cluster whose first members start from these disks. The others start from empty ones.
     pub(crate) fn on(config: Config, mut disks: Vec<M::Durable>) -> Self {
         disks.resize(usize::from(config.replicas + config.observers), Durable::default());
         Cluster(cluster::Cluster::on(config, disks))
@@ -150,37 +158,41 @@ impl<M: Member> Cluster<M> {
         self.machine(node).replica()
     }
 
-    /// Submits a command, and gives the answer, which comes at once.
+    /// Submits a command, and returns the immediate response.
     pub(crate) fn submit(&mut self, node: u16, command: u32) -> Response {
         let id = self.ask(node, Request::Submit(command));
         self.replies[&id].clone()
     }
 
-    /// Submits these commands and does not look at the answers.
+    /// Submits these commands and ignores the responses.
     pub(crate) fn submit_all(&mut self, node: u16, commands: impl IntoIterator<Item = u32>) {
         for command in commands {
             self.submit(node, command);
         }
     }
 
-    /// Campaigns with the whole network at work.
+    /// Elects `node`, with all messages delivered.
     pub(crate) fn elect(&mut self, node: u16) {
         self.elect_among(node, &self.nodes().collect::<Vec<_>>());
     }
 
-    /// Campaigns while only these replicas hear each other.
+    /// Elects `node`, with only the messages between `nodes` delivered.
     pub(crate) fn elect_among(&mut self, node: u16, nodes: &[u16]) {
         if self.config.pre_vote {
             let others = nodes.iter().copied().filter(|other| *other != node && self.is_up(*other));
             for other in others.collect::<Vec<_>>() {
                 self.timer(other, TimerKind::Election);
             }
-            // They miss a leader too, but nobody hears of that.
+            // The others have timed out and will grant pre-votes. Drop their own pre-vote requests.
             self.network.retain(|(.., message)| !matches!(message, Message::PreVote { .. }));
         }
         self.timer(node, TimerKind::Election);
         self.deliver_among(nodes);
-        assert_eq!(self.replica(node).standing(), ReplicaRole::Leader, "replica {node} was elected");
+        assert_eq!(
+            self.replica(node).standing(),
+            ReplicaRole::Leader,
+            "replica {node} should have been elected"
+        );
     }
 }
 
@@ -192,7 +204,7 @@ pub(crate) fn commands(commands: impl IntoIterator<Item = u32>) -> Vec<Value<u32
     commands.into_iter().map(Value::Command).collect()
 }
 
-/// A ballot of a replica's first life.
+/// A ballot of a replica's first incarnation.
 pub(crate) fn ballot(round: u64, node: u16) -> Ballot {
     Ballot { round, node: NodeId(node), incarnation: 1 }
 }
@@ -201,12 +213,12 @@ pub(crate) fn entry(ballot: Ballot, value: Value<u32>) -> Entry<u32> {
     Entry { ballot, value }
 }
 
-/// The protocol without what production adds to it, and a window of 8 slots.
+/// The protocol without optional mechanisms, with a window of 8 slots.
 pub(crate) fn bare() -> Config {
     Config::bare(3, 8)
 }
 
-/// Like [`bare`], and followers are told at once what is chosen.
-pub(crate) fn telling() -> Config {
+/// Like [`bare`], but the leader sends a `Commit` as soon as a slot is chosen.
+pub(crate) fn with_commits() -> Config {
     Config { commit_messages: true, ..bare() }
 }

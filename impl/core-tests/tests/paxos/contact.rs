@@ -1,6 +1,6 @@
-//! A leader that no quorum answers steps down, and one that is answered goes on.
+//! The quorum check: a leader steps down if no quorum responds, and keeps leading otherwise.
 
-use crate::cluster::{Cluster, Letter, commands, telling};
+use crate::cluster::{Cluster, Envelope, commands, with_commits};
 use quorate_core::paxos::{Config, ConfigError, Message, ReplicaRole, Request, Response, TimerKind};
 
 fn checked(replicas: u16) -> Config {
@@ -10,12 +10,16 @@ fn checked(replicas: u16) -> Config {
         rejects: true,
         quorum_check: true,
         reads: 4,
-        ..Config { replicas, quorums: quorate_core::paxos::quorum::Quorums::majority(replicas), ..telling() }
+        ..Config {
+            replicas,
+            quorums: quorate_core::paxos::quorum::Quorums::majority(replicas),
+            ..with_commits()
+        }
     }
 }
 
-/// A period of the leader's election timer: a few heartbeats, and then it fires.
-fn period(cluster: &mut Cluster, leader: u16, arrives: impl Fn(&Letter) -> bool) {
+/// Runs one period of the leader's election timer: three heartbeats, and then the timeout.
+fn period(cluster: &mut Cluster, leader: u16, arrives: impl Fn(&Envelope) -> bool) {
     for _ in 0..3 {
         cluster.timer(leader, TimerKind::Heartbeat);
         cluster.deliver_where(&arrives);
@@ -24,13 +28,13 @@ fn period(cluster: &mut Cluster, leader: u16, arrives: impl Fn(&Letter) -> bool)
     cluster.timer(leader, TimerKind::Election);
 }
 
-/// Some links, each in both directions.
-fn links(links: &'static [(u16, u16)]) -> impl Fn(&Letter) -> bool {
+/// A filter that delivers messages over these links, in both directions.
+fn links(links: &'static [(u16, u16)]) -> impl Fn(&Envelope) -> bool {
     |(from, to, _)| links.contains(&(from.0, to.0)) || links.contains(&(to.0, from.0))
 }
 
 #[test]
-fn where_links_are_partial_a_leader_without_a_quorum_makes_way_for_one_that_has_it() {
+fn a_leader_without_a_quorum_is_replaced_in_a_partial_partition() {
     let mut cluster = Cluster::new(checked(5));
     cluster.elect(0);
     let arrives = links(&[(0, 1), (1, 2), (1, 3), (2, 3)]);
@@ -38,9 +42,9 @@ fn where_links_are_partial_a_leader_without_a_quorum_makes_way_for_one_that_has_
     assert!(matches!(waiting, Response::Queued { .. }));
     cluster.lose_all();
     (0..2).for_each(|_| period(&mut cluster, 0, &arrives));
-    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Follower, "it hears replica 1 and nobody else");
-    assert_eq!(cluster.replica(0).leader(), None, "and claims nothing");
-    // Nobody hears of a leader now, and replica 1 is the one that reaches a quorum.
+    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Follower, "only replica 1 responds to the leader");
+    assert_eq!(cluster.replica(0).leader(), None, "the old leader knows of no leader");
+    // There is no leader now, and replica 1 can reach a quorum.
     [2, 3].into_iter().for_each(|node| cluster.timer(node, TimerKind::Election));
     cluster.lose_all();
     cluster.timer(1, TimerKind::Election);
@@ -50,11 +54,15 @@ fn where_links_are_partial_a_leader_without_a_quorum_makes_way_for_one_that_has_
     cluster.deliver_where(&arrives);
     assert_eq!(cluster.history.learned[2].last(), commands([8]).last());
     (0..3).for_each(|_| period(&mut cluster, 1, &arrives));
-    assert_eq!(cluster.replica(1).standing(), ReplicaRole::Leader, "it hears a quorum of four");
+    assert_eq!(
+        cluster.replica(1).standing(),
+        ReplicaRole::Leader,
+        "the new leader reaches four of five replicas"
+    );
 }
 
 #[test]
-fn without_the_check_it_leads_for_ever_and_nobody_else_does() {
+fn without_the_quorum_check_a_leader_without_a_quorum_blocks_elections() {
     let mut cluster = Cluster::new(Config { quorum_check: false, ..checked(5) });
     cluster.elect(0);
     let arrives = links(&[(0, 1), (1, 2), (1, 3), (2, 3)]);
@@ -68,11 +76,11 @@ fn without_the_check_it_leads_for_ever_and_nobody_else_does() {
     assert!((1..5).all(|node| cluster.replica(node).standing() != ReplicaRole::Leader));
     cluster.submit(0, 7);
     cluster.deliver_where(&arrives);
-    assert!(cluster.history.learned[0].is_empty(), "and nothing is chosen");
+    assert!(cluster.history.learned[0].is_empty(), "nothing is chosen without a quorum");
 }
 
 #[test]
-fn a_leader_that_can_only_send_steps_down_and_tells_who_waits() {
+fn a_leader_that_cannot_receive_steps_down_and_fails_waiting_reads() {
     let mut cluster = Cluster::new(checked(3));
     cluster.elect(0);
     let read = cluster.ask(0, Request::Confirm);
@@ -89,23 +97,23 @@ fn a_leader_that_can_only_send_steps_down_and_tells_who_waits() {
 }
 
 #[test]
-fn a_leader_that_is_answered_leads_on_and_says_one_word_to_each_in_a_period() {
+fn an_idle_leader_probes_each_peer_once_per_period() {
     let mut cluster = Cluster::new(checked(3));
     cluster.elect(0);
     (0..5).for_each(|_| period(&mut cluster, 0, |_| true));
     assert_eq!(cluster.replica(0).standing(), ReplicaRole::Leader);
     let before = cluster.sent.len();
     period(&mut cluster, 0, |_| true);
-    let said = &cluster.sent[before..];
-    let count = |is: fn(&Message<u32>) -> bool| said.iter().filter(|(.., message)| is(message)).count();
+    let sent = &cluster.sent[before..];
+    let count = |is: fn(&Message<u32>) -> bool| sent.iter().filter(|(.., message)| is(message)).count();
     assert_eq!(count(|m| matches!(m, Message::Commit { .. })), 6, "three heartbeats to two others");
-    assert_eq!(count(|m| matches!(m, Message::Probe { round: 0, .. })), 2, "one word to each");
-    assert_eq!(count(|m| matches!(m, Message::Alive { round: 0, .. })), 2, "and its answer");
-    assert_eq!(said.len(), 10);
+    assert_eq!(count(|m| matches!(m, Message::Probe { round: 0, .. })), 2, "one probe to each peer");
+    assert_eq!(count(|m| matches!(m, Message::Alive { round: 0, .. })), 2, "one reply from each peer");
+    assert_eq!(sent.len(), 10);
 }
 
 #[test]
-fn votes_are_answers_so_a_busy_leader_probes_nobody() {
+fn a_busy_leader_sends_no_probes() {
     let mut cluster = Cluster::new(checked(3));
     cluster.elect(0);
     period(&mut cluster, 0, |_| true);
@@ -120,7 +128,7 @@ fn votes_are_answers_so_a_busy_leader_probes_nobody() {
 }
 
 #[test]
-fn answers_of_an_earlier_period_or_ballot_do_not_count() {
+fn the_quorum_check_ignores_responses_of_an_earlier_period_or_ballot() {
     let mut cluster = Cluster::new(checked(3));
     cluster.elect(0);
     period(&mut cluster, 0, |_| true);
@@ -136,7 +144,11 @@ fn answers_of_an_earlier_period_or_ballot_do_not_count() {
     period(&mut cluster, 0, |_| true);
     answers.into_iter().for_each(|answer| cluster.deliver(answer));
     period(&mut cluster, 0, |(_, to, _)| to.0 != 0);
-    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Follower, "they answer another ballot");
+    assert_eq!(
+        cluster.replica(0).standing(),
+        ReplicaRole::Follower,
+        "the responses belong to an earlier ballot"
+    );
 }
 
 #[test]
@@ -148,14 +160,14 @@ fn a_lone_replica_is_its_own_quorum() {
 }
 
 #[test]
-fn a_check_of_leaders_that_say_nothing_is_refused() {
+fn a_quorum_check_without_heartbeats_is_an_invalid_configuration() {
     assert_eq!(Config { heartbeats: false, ..checked(3) }.validate(), Err(ConfigError::SilentLeader));
     assert_eq!(checked(3).validate(), Ok(()));
 }
 
-/// Its heartbeats need no disk, so everybody takes it for well.
+/// Heartbeats need no disk, so the followers still consider this leader healthy.
 #[test]
-fn a_leader_whose_disk_hangs_makes_way() {
+fn a_leader_whose_disk_hangs_steps_down() {
     let mut cluster = Cluster::new(Config { peer_window: 8, ..checked(3) });
     cluster.elect(0);
     period(&mut cluster, 0, |_| true);

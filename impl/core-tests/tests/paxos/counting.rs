@@ -1,6 +1,6 @@
 //! The metrics of a replica.
 
-use crate::cluster::telling;
+use crate::cluster::with_commits;
 use quorate_core::paxos::{Config, Counters, Durable, Message, Replica, Request, Slot, TimerKind};
 use quorate_machine::{Driver, Input, NodeId, Output, RequestId};
 
@@ -13,7 +13,7 @@ struct Counted {
 }
 
 impl Counted {
-    fn tell(&mut self, input: Input<Core>) {
+    fn handle(&mut self, input: Input<Core>) {
         self.counters.input(&input);
         let mut out = Vec::new();
         match input {
@@ -37,23 +37,23 @@ impl Counted {
 }
 
 #[test]
-fn what_a_replica_is_told_and_does_is_counted() {
-    let config = Config { window: 1, reads: 1, rejects: true, ..telling() };
+fn counters_track_a_replicas_inputs_and_outputs() {
+    let config = Config { window: 1, reads: 1, rejects: true, ..with_commits() };
     let driver = Driver::start(&config, NodeId(0), &Durable::default(), &mut Vec::new());
     let mut replica = Counted { driver, counters: Counters::default() };
     let request = |request| Input::Request { id: RequestId(0), request };
     let message = |message| Input::Message { from: NodeId(1), message };
-    replica.tell(request(Request::Submit(1)));
-    replica.tell(Input::Timer(TimerKind::Election));
+    replica.handle(request(Request::Submit(1)));
+    replica.handle(Input::Timer(TimerKind::Election));
     let ballot = replica.driver.machine().promised();
     let (chosen, first, accepted) = (Slot(0), Slot(0), Vec::new());
-    replica.tell(message(Message::Promise { ballot, chosen, first, accepted, more: false }));
-    replica.tell(request(Request::Submit(2)));
-    replica.tell(request(Request::Submit(3)));
-    replica.tell(message(Message::Accepted { ballot, upto: Slot(1) }));
-    replica.tell(request(Request::Confirm));
-    replica.tell(message(Message::Alive { ballot, round: 1 }));
-    replica.tell(message(Message::Reject { promised: crate::cluster::ballot(7, 1) }));
+    replica.handle(message(Message::Promise { ballot, chosen, first, accepted, more: false }));
+    replica.handle(request(Request::Submit(2)));
+    replica.handle(request(Request::Submit(3)));
+    replica.handle(message(Message::Accepted { ballot, upto: Slot(1) }));
+    replica.handle(request(Request::Confirm));
+    replica.handle(message(Message::Alive { ballot, round: 1 }));
+    replica.handle(message(Message::Reject { promised: crate::cluster::ballot(7, 1) }));
     let counters = replica.counters;
     assert_eq!((counters.timeouts, counters.elections, counters.won, counters.step_downs), (1, 1, 1, 1));
     assert_eq!((counters.submitted, counters.queued, counters.full, counters.not_leader), (3, 1, 1, 1));

@@ -1,16 +1,16 @@
 //! The conditions under which a replica campaigns.
 
-use crate::cluster::{Cluster, ballot, bare, commands, telling};
+use crate::cluster::{Cluster, ballot, bare, commands, with_commits};
 use quorate_core::paxos::{Config, Message, ReplicaRole, Slot, TimerKind};
 use quorate_machine::NodeId;
 
-fn polite() -> Config {
-    Config { pre_vote: true, heartbeats: true, rejects: true, ..telling() }
+fn with_pre_votes() -> Config {
+    Config { pre_vote: true, heartbeats: true, rejects: true, ..with_commits() }
 }
 
 #[test]
-fn who_returns_does_not_depose_a_leader_who_is_well() {
-    let mut cluster = Cluster::new(polite());
+fn a_returning_replica_does_not_depose_a_healthy_leader() {
+    let mut cluster = Cluster::new(with_pre_votes());
     cluster.elect(0);
     cluster.timer(0, TimerKind::Heartbeat);
     cluster.deliver_among(&[0, 1]);
@@ -19,7 +19,11 @@ fn who_returns_does_not_depose_a_leader_who_is_well() {
     cluster.deliver_all();
     assert_eq!(cluster.replica(0).standing(), ReplicaRole::Leader);
     assert_eq!(cluster.replica(0).promised(), ballot(1, 0));
-    assert_eq!(cluster.replica(2).promised(), ballot(1, 0), "it has promised nothing, not even to itself");
+    assert_eq!(
+        cluster.replica(2).promised(),
+        ballot(1, 0),
+        "a pre-vote does not raise the replica's own promise"
+    );
     assert_eq!(cluster.unsynced(2), 0);
     cluster.submit(0, 1);
     cluster.deliver_all();
@@ -27,15 +31,15 @@ fn who_returns_does_not_depose_a_leader_who_is_well() {
 }
 
 #[test]
-fn a_leader_that_died_is_succeeded_once_a_quorum_misses_it() {
-    let mut cluster = Cluster::new(polite());
+fn a_dead_leader_is_replaced_once_a_quorum_times_out() {
+    let mut cluster = Cluster::new(with_pre_votes());
     cluster.elect(0);
     cluster.submit(0, 1);
     cluster.deliver_all();
     cluster.crash(0, 0);
     cluster.timer(1, TimerKind::Election);
     cluster.deliver_all();
-    assert_eq!(cluster.replica(1).standing(), ReplicaRole::Follower, "replica 2 has not missed it yet");
+    assert_eq!(cluster.replica(1).standing(), ReplicaRole::Follower, "replica 2 has not timed out yet");
     cluster.timer(2, TimerKind::Election);
     cluster.deliver_all();
     assert_eq!(cluster.replica(2).standing(), ReplicaRole::Leader);
@@ -45,8 +49,8 @@ fn a_leader_that_died_is_succeeded_once_a_quorum_misses_it() {
 }
 
 #[test]
-fn one_that_was_granted_and_hears_of_the_leader_lets_it_be() {
-    let mut cluster = Cluster::new(polite());
+fn a_heartbeat_cancels_a_pre_vote_before_its_grants_arrive() {
+    let mut cluster = Cluster::new(with_pre_votes());
     cluster.elect(0);
     cluster.timer(1, TimerKind::Election);
     cluster.timer(2, TimerKind::Election);
@@ -61,8 +65,8 @@ fn one_that_was_granted_and_hears_of_the_leader_lets_it_be() {
 }
 
 #[test]
-fn a_grant_of_a_ballot_that_is_too_low_by_now_makes_no_higher_one() {
-    let mut cluster = Cluster::new(polite());
+fn a_pre_vote_grant_for_an_outdated_ballot_starts_no_campaign() {
+    let mut cluster = Cluster::new(with_pre_votes());
     cluster.timer(1, TimerKind::Election);
     cluster.lose_all();
     cluster.timer(2, TimerKind::Election);
@@ -84,13 +88,13 @@ fn a_grant_of_a_ballot_that_is_too_low_by_now_makes_no_higher_one() {
     assert_eq!(cluster.replica(2).heard(), ballot(2, 0));
     grants.into_iter().for_each(|grant| cluster.deliver(grant));
     cluster.deliver_all();
-    assert_eq!(cluster.replica(2).standing(), ReplicaRole::Follower, "nobody granted it a ballot above that");
+    assert_eq!(cluster.replica(2).standing(), ReplicaRole::Follower, "no higher ballot was granted");
     assert_eq!(cluster.replica(0).standing(), ReplicaRole::Leader);
 }
 
 #[test]
-fn a_pre_vote_below_what_was_promised_is_told_so() {
-    let mut cluster = Cluster::new(polite());
+fn a_pre_vote_below_the_promised_ballot_is_rejected() {
+    let mut cluster = Cluster::new(with_pre_votes());
     cluster.elect_among(1, &[1, 2]);
     cluster.timer(2, TimerKind::Election);
     cluster.lose_all();
@@ -107,8 +111,8 @@ fn a_pre_vote_below_what_was_promised_is_told_so() {
 }
 
 #[test]
-fn who_lags_too_far_is_taught_when_it_asks() {
-    let mut cluster = Cluster::new(Config { chunk: 2, ..polite() });
+fn a_lagging_replicas_pre_vote_is_answered_with_catch_up() {
+    let mut cluster = Cluster::new(Config { chunk: 2, ..with_pre_votes() });
     cluster.elect_among(0, &[0, 1]);
     cluster.submit_all(0, 0..5);
     cluster.deliver_among(&[0, 1]);
@@ -119,14 +123,18 @@ fn who_lags_too_far_is_taught_when_it_asks() {
     cluster.timer(2, TimerKind::Election);
     cluster.deliver_all();
     let (chosen, standing) = (cluster.replica(2).chosen(), cluster.replica(2).standing());
-    assert_eq!((chosen, standing), (Slot(5), ReplicaRole::Follower), "taught, and not granted");
+    assert_eq!(
+        (chosen, standing),
+        (Slot(5), ReplicaRole::Follower),
+        "replica 2 gets catch-up data, not a grant"
+    );
     cluster.timer(2, TimerKind::Election);
     cluster.deliver_all();
     assert_eq!(cluster.replica(2).standing(), ReplicaRole::Leader);
 }
 
 #[test]
-fn without_pre_votes_nobody_asks() {
+fn disabled_pre_votes_are_neither_sent_nor_granted() {
     let mut cluster = Cluster::new(bare());
     cluster.deliver((NodeId(1), NodeId(0), Message::PreVote { ballot: ballot(1, 1), from: Slot(0) }));
     cluster.timer(0, TimerKind::Election);
@@ -136,10 +144,10 @@ fn without_pre_votes_nobody_asks() {
     );
 }
 
-/// Replica 2 makes a ballot, of which replica 0 hears by a reject alone, and dies.
+/// Replica 2 campaigns and then crashes. Replica 0 learns of its ballot only from a `Reject`.
 #[test]
-fn a_ballot_that_came_to_nothing_does_not_hide_who_leads() {
-    let mut cluster = Cluster::new(Config { rejects: true, heartbeats: true, ..telling() });
+fn a_failed_campaign_does_not_hide_the_current_leader() {
+    let mut cluster = Cluster::new(Config { rejects: true, heartbeats: true, ..with_commits() });
     cluster.elect(0);
     cluster.timer(2, TimerKind::Election);
     cluster.lose_all();

@@ -1,6 +1,6 @@
-//! The cost of a slow or absent member, and the length of the queue.
+//! Flow control: the cost of a slow or absent member, queue limits, and observers.
 
-use crate::cluster::{Cluster, Letter, ballot, bare, command, commands, telling};
+use crate::cluster::{Cluster, Envelope, ballot, bare, command, commands, with_commits};
 use crate::host::Hosts;
 use quorate_core::batch::Batch;
 use quorate_core::paxos::{Config, Entry, Message, Replica, Request, Response, Slot, TimerKind};
@@ -8,7 +8,7 @@ use quorate_machine::{Driver, NodeId, Output, RequestId};
 
 /// Windows of 4 slots per peer.
 fn windowed() -> Config {
-    Config { window: 64, peer_window: 4, resend: true, heartbeats: true, ..telling() }
+    Config { window: 64, peer_window: 4, resend: true, heartbeats: true, ..with_commits() }
 }
 
 fn accepts_to(cluster: &Cluster, node: u16) -> usize {
@@ -23,7 +23,7 @@ fn a_peer_that_does_not_answer_is_sent_a_window_and_no_more() {
         cluster.submit(0, n);
         cluster.deliver_among(&[0, 1]);
     }
-    assert_eq!(cluster.history.learned[0], commands(0..50), "the others go on");
+    assert_eq!(cluster.history.learned[0], commands(0..50), "the other replicas keep choosing");
     assert_eq!(accepts_to(&cluster, 1), 50);
     assert_eq!(accepts_to(&cluster, 2), 4);
     cluster.lose_all();
@@ -33,19 +33,19 @@ fn a_peer_that_does_not_answer_is_sent_a_window_and_no_more() {
         cluster.deliver_among(&[0, 1]);
         cluster.lose_all();
     }
-    assert_eq!(accepts_to(&cluster, 2), 4 + 10, "one a period");
-    assert_eq!(cluster.sent.len() - before, 20, "and a word about what is chosen");
+    assert_eq!(accepts_to(&cluster, 2), 4 + 10, "one proposal is resent per period");
+    assert_eq!(cluster.sent.len() - before, 20, "one proposal and one commit per period");
 }
 
 #[test]
-fn a_peer_that_comes_back_is_brought_up_within_its_window() {
+fn a_returning_peer_catches_up_within_its_window() {
     let config = Config { commit_messages: false, heartbeats: false, ..windowed() };
     let mut cluster = Cluster::new(config);
     cluster.elect(0);
     cluster.submit_all(0, 0..20);
     cluster.deliver_among(&[0, 1]);
     cluster.lose_all();
-    // It hears proposals alone, and acknowledges: its window moves on.
+    // Replica 2 receives only proposals. Its acknowledgements advance its window.
     cluster.timer(0, TimerKind::Resend);
     let in_flight = |cluster: &Cluster| {
         cluster.network.iter().filter(|(_, to, m)| to.0 == 2 && matches!(m, Message::Accept { .. })).count()
@@ -63,7 +63,7 @@ fn a_peer_that_comes_back_is_brought_up_within_its_window() {
 }
 
 #[test]
-fn a_peer_that_is_behind_the_log_is_fed_after_it_has_installed() {
+fn a_peer_gets_proposals_again_after_installing_a_snapshot() {
     let mut cluster = Hosts::of(windowed());
     cluster.elect_among(0, &[0, 1]);
     for n in 0..20 {
@@ -81,23 +81,23 @@ fn a_peer_that_is_behind_the_log_is_fed_after_it_has_installed() {
     cluster.deliver_all();
     assert_eq!(cluster.history.learned[2], commands(0..22));
     let accepts = cluster.sent.iter().filter(|(_, to, m)| to.0 == 2 && matches!(m, Message::Accept { .. }));
-    assert!(accepts.count() <= 4 + 2, "its slots were not proposed to it one by one");
+    assert!(accepts.count() <= 4 + 2, "compacted slots must not be sent as individual proposals");
 }
 
 #[test]
-fn a_lost_proposal_is_sent_again_and_what_follows_it() {
+fn lost_proposals_are_resent_starting_with_the_first() {
     let mut cluster = Cluster::new(Config { commit_messages: false, heartbeats: false, ..windowed() });
     cluster.elect(0);
     cluster.submit_all(0, 0..3);
     cluster.lose_all();
     cluster.timer(0, TimerKind::Resend);
-    assert_eq!(accepts_to(&cluster, 1), 4, "the first of three");
+    assert_eq!(accepts_to(&cluster, 1), 4, "only the first of three proposals is resent");
     cluster.deliver_all();
     assert_eq!(cluster.history.learned[0], commands(0..3));
 }
 
 #[test]
-fn a_peer_that_answers_is_not_sent_again_what_is_on_its_way() {
+fn nothing_is_resent_to_a_peer_that_makes_progress() {
     let mut cluster = Cluster::new(windowed());
     cluster.elect(0);
     cluster.submit_all(0, 0..3);
@@ -106,17 +106,17 @@ fn a_peer_that_answers_is_not_sent_again_what_is_on_its_way() {
     assert_eq!(
         (accepts_to(&cluster, 1), accepts_to(&cluster, 2)),
         (3, 3),
-        "both have acknowledged the first"
+        "nothing is resent, because both peers have acknowledged the first proposal"
     );
     cluster.timer(0, TimerKind::Resend);
-    assert_eq!((accepts_to(&cluster, 1), accepts_to(&cluster, 2)), (4, 4), "and nothing since");
+    assert_eq!((accepts_to(&cluster, 1), accepts_to(&cluster, 2)), (4, 4), "resent after an idle period");
 }
 
-/// The disk of the leader stalls. The others choose without it, and it stops taking commands when as much as a window
-/// is not on its disk.
+/// The leader's disk stalls. The others choose without it, and it stops accepting commands once a whole window is
+/// not on its disk.
 #[test]
 fn a_leader_whose_disk_stalls_stops_taking_commands() {
-    let mut cluster = Cluster::new(Config { window: 8, queue: 4, peer_window: 64, ..telling() });
+    let mut cluster = Cluster::new(Config { window: 8, queue: 4, peer_window: 64, ..with_commits() });
     cluster.elect(0);
     cluster.sync_at_once = false;
     let mut taken = 0;
@@ -134,7 +134,7 @@ fn a_leader_whose_disk_stalls_stops_taking_commands() {
         cluster.deliver_all();
     }
     assert_eq!(cluster.replica(0).chosen(), Slot(8), "the others are a quorum");
-    assert_eq!((taken, cluster.unsynced(0)), (12, 8), "a window, and a queue");
+    assert_eq!((taken, cluster.unsynced(0)), (12, 8), "the window takes 8 commands and the queue 4");
     let writes = cluster.unsynced(0);
     cluster.sync(0, writes);
     cluster.sync_at_once = true;
@@ -146,9 +146,9 @@ fn a_leader_whose_disk_stalls_stops_taking_commands() {
     assert_eq!(cluster.replica(0).chosen(), Slot(12));
 }
 
-/// The disk of a follower stalls while it catches up: it asks for no more before what it has is on disk.
+/// A follower's disk stalls during catch-up. It requests no more until what it has received is on disk.
 #[test]
-fn a_follower_whose_disk_stalls_asks_for_no_more() {
+fn a_follower_whose_disk_stalls_pauses_catch_up() {
     let mut cluster = Cluster::new(Config { chunk: 4, ..windowed() });
     cluster.elect_among(0, &[0, 1]);
     for n in 0..40 {
@@ -162,7 +162,7 @@ fn a_follower_whose_disk_stalls_asks_for_no_more() {
         cluster.deliver_all();
     }
     assert_eq!(cluster.replica(2).chosen(), Slot(8));
-    assert_eq!(cluster.unsynced(2), 5, "a chunk of the log, and proposals for a window");
+    assert_eq!(cluster.unsynced(2), 5, "one catch-up message, and one window of proposals");
     cluster.sync_at_once = true;
     cluster.sync(2, 5);
     cluster.deliver_all();
@@ -187,7 +187,7 @@ fn batches_and_the_queue_are_bounded_by_weight() {
         &mut out,
     );
     out.clear();
-    // The first goes out at once. Then nothing is chosen: a batch goes when it weighs 10.
+    // The first command is sent at once. Nothing is chosen after that, so a batch is sent when it weighs 10.
     let mut submit = |bytes: usize| {
         leader.request(RequestId(0), Request::Submit(vec![0; bytes]), &mut out);
         let mut sizes = Vec::new();
@@ -204,13 +204,13 @@ fn batches_and_the_queue_are_bounded_by_weight() {
     };
     assert_eq!(submit(3), Some(vec![1]));
     assert_eq!([submit(4), submit(4)], [Some(vec![]), Some(vec![])]);
-    assert_eq!(submit(4), Some(vec![2, 1]), "12 in two");
-    assert_eq!(submit(50), Some(vec![1]), "one alone may be heavier");
+    assert_eq!(submit(4), Some(vec![2, 1]), "a weight of 12 is split into two messages");
+    assert_eq!(submit(50), Some(vec![1]), "a single command may exceed the limit");
 }
 
 #[test]
 fn a_queue_that_weighs_too_much_is_full() {
-    let config = Config { window: 1, batch: 1, queue: 100, queue_bytes: 2, ..telling() };
+    let config = Config { window: 1, batch: 1, queue: 100, queue_bytes: 2, ..with_commits() };
     let mut cluster = Cluster::new(config);
     cluster.elect(0);
     let answers: Vec<_> = (0..4).map(|n| cluster.submit(0, n)).collect();
@@ -220,9 +220,9 @@ fn a_queue_that_weighs_too_much_is_full() {
     assert_eq!(cluster.submit(0, 4), queued(3));
 }
 
-/// Three that vote and one that does not.
+/// Three voting replicas and one observer.
 fn observed() -> Config {
-    Config { observers: 1, peer_window: 4, ..telling() }
+    Config { observers: 1, peer_window: 4, ..with_commits() }
 }
 
 #[test]
@@ -234,20 +234,20 @@ fn an_observer_learns_and_never_votes() {
     assert_eq!(cluster.history.learned[3], commands(0..8));
     cluster.timer(3, TimerKind::Election);
     cluster.deliver((NodeId(0), NodeId(3), Message::TimeoutNow { ballot: ballot(1, 0) }));
-    assert!(cluster.driver(3).armed().is_empty(), "it waits for nobody");
+    assert!(cluster.driver(3).armed().is_empty(), "an observer has no election timer");
     let says =
-        |(from, _, m): &Letter| from.0 != 3 || matches!(m, Message::CatchUp { .. } | Message::Learn { .. });
+        |(from, _, m): &Envelope| from.0 != 3 || matches!(m, Message::CatchUp { .. } | Message::Learn { .. });
     assert!(cluster.sent.iter().all(says));
     cluster.crash(1, 0);
     cluster.crash(2, 0);
     cluster.submit(0, 8);
     cluster.deliver_all();
-    assert_eq!(cluster.replica(0).chosen(), Slot(8), "it does not count in a quorum");
+    assert_eq!(cluster.replica(0).chosen(), Slot(8), "an observer does not count towards a quorum");
     assert_eq!(cluster.submit(3, 1), Response::NotLeader { leader: Some(NodeId(0)) });
 }
 
 #[test]
-fn an_observer_that_is_away_costs_a_window_and_catches_up_when_it_hears_of_the_leader() {
+fn an_absent_observer_is_sent_one_window_and_catches_up_after_a_heartbeat() {
     let mut cluster = Cluster::new(Config { heartbeats: true, ..observed() });
     cluster.elect(0);
     for n in 0..30 {
@@ -264,14 +264,14 @@ fn an_observer_that_is_away_costs_a_window_and_catches_up_when_it_hears_of_the_l
     let before = cluster.sent.len();
     cluster.submit(0, 30);
     cluster.deliver_all();
-    assert_eq!(cluster.history.learned[3], commands(0..31), "and it is pushed to again");
+    assert_eq!(cluster.history.learned[3], commands(0..31), "the leader pushes to the observer again");
     let asked =
         cluster.sent[before..].iter().filter(|(_, to, m)| to.0 == 3 && matches!(m, Message::Commit { .. }));
     assert_eq!(asked.count(), 0);
 }
 
 #[test]
-fn an_observer_installs_a_snapshot_and_teaches_another() {
+fn an_observer_installs_a_snapshot_and_serves_it_to_another() {
     let mut cluster = Hosts::of(Config { observers: 2, heartbeats: true, ..observed() });
     cluster.elect_among(0, &[0, 1, 2]);
     for n in 0..7 {
@@ -290,7 +290,7 @@ fn an_observer_installs_a_snapshot_and_teaches_another() {
 }
 
 #[test]
-fn observers_are_no_acceptors_to_anybody() {
+fn voting_messages_from_or_to_observers_are_ignored() {
     let mut cluster = Cluster::new(observed());
     cluster.elect_among(0, &[0, 1]);
     cluster.lose_all();
@@ -312,13 +312,13 @@ fn observers_are_no_acceptors_to_anybody() {
         (0, 3, Message::Probe { ballot: ballot(9, 0), round: 1 }),
     ] {
         cluster.deliver((NodeId(from), NodeId(to), message.clone()));
-        assert_eq!(*cluster.replica(to), before[usize::from(to)], "replica {to} believed {message:?}");
+        assert_eq!(*cluster.replica(to), before[usize::from(to)], "replica {to} did not ignore {message:?}");
     }
     assert!(cluster.network.is_empty());
 }
 
 #[test]
-fn without_windows_observers_are_told_everything() {
+fn without_peer_windows_observers_get_every_chosen_value() {
     let mut cluster = Cluster::new(Config { observers: 1, commit_messages: true, ..bare() });
     cluster.elect(0);
     cluster.submit_all(0, 0..8);

@@ -1,6 +1,6 @@
-//! Messages that decode and are nonsense: ignored, and never a panic, an overflow or a great deal of memory.
+//! Messages that decode but are invalid. They are ignored, and cause no panic, overflow or large allocation.
 
-use crate::cluster::{Cluster, Letter, ballot, command, commands, entry, telling};
+use crate::cluster::{Cluster, Envelope, ballot, command, commands, entry, with_commits};
 use quorate_core::batch::Batch;
 use quorate_core::paxos::quorum::Quorums;
 use quorate_core::paxos::{Ballot, Config, ConfigError, Message, Slot};
@@ -13,7 +13,7 @@ fn accept(ballot: Ballot, floor: u64, first: u64, chosen: u64) -> Message<u32> {
     Message::Accept { ballot, floor: Slot(floor), first: Slot(first), values, chosen: Slot(chosen) }
 }
 
-/// Promises that nobody makes.
+/// Promises that no correct replica sends.
 fn promises() -> Vec<Message<u32>> {
     let high = ballot(9, 1);
     let promise = |chosen, first, accepted| Message::Promise {
@@ -40,7 +40,7 @@ fn promises() -> Vec<Message<u32>> {
     ]
 }
 
-fn nonsense() -> Vec<Message<u32>> {
+fn invalid_messages() -> Vec<Message<u32>> {
     let high = ballot(9, 1);
     let beyond = Ballot { round: u64::MAX, ..high };
     let entries: Batch<_> = vec![entry(high, command(1))].into();
@@ -105,15 +105,16 @@ fn nonsense() -> Vec<Message<u32>> {
     all
 }
 
-/// All that production adds, in small windows.
+/// The optional mechanisms of production, with small windows.
 fn production() -> Config {
-    Config { window: 4, peer_window: 4, reads: 2, observers: 1, chunks: 2, pre_vote: true, ..telling() }
+    Config { window: 4, peer_window: 4, reads: 2, observers: 1, chunks: 2, pre_vote: true, ..with_commits() }
 }
 
-/// A replica in each part is told all of it by a peer, and by one that does not exist.
+/// A replica in each role gets every invalid message from a peer, and from ids that are not voters.
 #[test]
-fn nonsense_is_ignored_by_leader_candidate_and_follower() {
-    for (config, message) in nonsense().into_iter().flat_map(|m| [(telling(), m.clone()), (production(), m)])
+fn invalid_messages_are_ignored_by_leader_candidate_and_follower() {
+    for (config, message) in
+        invalid_messages().into_iter().flat_map(|m| [(with_commits(), m.clone()), (production(), m)])
     {
         let mut cluster = Cluster::new(config);
         cluster.elect_among(0, &[0, 1]);
@@ -121,21 +122,25 @@ fn nonsense_is_ignored_by_leader_candidate_and_follower() {
         cluster.lose_all();
         let before: Vec<_> = (0..3).map(|node| cluster.replica(node).clone()).collect();
         for to in 0..3 {
-            let letter = |from: u16| -> Letter { (NodeId(from), NodeId(to), message.clone()) };
-            cluster.deliver(letter(7));
-            cluster.deliver(letter(3));
-            cluster.deliver(letter(1));
-            assert_eq!(*cluster.replica(to), before[usize::from(to)], "replica {to} believed {message:?}");
+            let envelope = |from: u16| -> Envelope { (NodeId(from), NodeId(to), message.clone()) };
+            cluster.deliver(envelope(7));
+            cluster.deliver(envelope(3));
+            cluster.deliver(envelope(1));
+            assert_eq!(
+                *cluster.replica(to),
+                before[usize::from(to)],
+                "replica {to} did not ignore {message:?}"
+            );
         }
         assert!(cluster.network.is_empty(), "{message:?} was answered with {:?}", cluster.network);
     }
 }
 
 #[test]
-fn a_cluster_goes_on_after_nonsense() {
+fn a_cluster_makes_progress_after_invalid_messages() {
     let mut cluster = Cluster::new(production());
     cluster.elect(0);
-    for message in nonsense() {
+    for message in invalid_messages() {
         (0..3).for_each(|to| cluster.deliver((NodeId(1), NodeId(to), message.clone())));
     }
     cluster.submit(0, 1);
@@ -144,12 +149,12 @@ fn a_cluster_goes_on_after_nonsense() {
 }
 
 #[test]
-fn a_configuration_that_could_choose_twice_is_refused() {
+fn validation_rejects_disjoint_quorums_and_bad_limits() {
     assert_eq!(Config::new(3).validate(), Ok(()));
     assert_eq!(Config::bare(5, 1).validate(), Ok(()));
     assert_eq!(Config::new(0).validate(), Err(ConfigError::NoReplicas));
     let halves = Config { quorums: Quorums { prepare: 2, accept: 2 }, ..Config::new(4) };
-    let error = halves.validate().expect_err("two halves need not meet");
+    let error = halves.validate().expect_err("two halves need not intersect");
     assert_eq!(error.to_string(), "quorums of 2 and 2 among 4 replicas need not intersect");
     let crowd = Config { observers: u16::MAX, ..Config::new(3) };
     assert_eq!(crowd.validate(), Err(ConfigError::TooMany { replicas: 3, observers: u16::MAX }));

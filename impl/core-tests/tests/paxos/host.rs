@@ -1,5 +1,5 @@
-//! A layer above the log, as small as one can be: its state is what was chosen, and it captures a snapshot a chunk at
-//! a time whenever its capture timer fires.
+//! A minimal layer above the log. Its state is the list of chosen values, and it captures one snapshot chunk each
+//! time that its capture timer fires.
 
 use crate::cluster::{Cluster, Member};
 use quorate_core::batch::Batch;
@@ -105,7 +105,7 @@ impl Host {
             Effect::Barrier => effects.barrier(),
             Effect::Reply { id, response } => effects.reply(id, response),
             Effect::Publish(notice) => {
-                self.hear(&notice);
+                self.apply_notice(&notice);
                 effects.publish(notice);
             }
             Effect::SetTimer(kind) => effects.set_timer(kind),
@@ -113,14 +113,14 @@ impl Host {
         }
     }
 
-    fn hear(&mut self, notice: &Notice<u32>) {
+    fn apply_notice(&mut self, notice: &Notice<u32>) {
         match notice {
             Notice::Chosen { first, values } => {
-                assert_eq!(first.0, self.state.len() as u64, "in order");
+                assert_eq!(first.0, self.state.len() as u64, "slots are announced in order");
                 self.state.extend(values.iter().cloned());
             }
             Notice::Installed { upto } => {
-                let snapshot = self.replica.durable().snapshot.as_ref().expect("it was installed");
+                let snapshot = self.replica.durable().snapshot.as_ref().expect("a snapshot was installed");
                 assert_eq!(snapshot.upto, *upto);
                 self.state = Host::restored(&snapshot.chunks);
             }
@@ -131,7 +131,7 @@ impl Host {
 }
 
 impl Hosts {
-    /// Captures the state of `node` as it is, to the last chunk.
+    /// Captures a complete snapshot of the current state of `node`.
     pub(crate) fn compact(&mut self, node: u16) {
         let upto = self.replica(node).chosen();
         while self.replica(node).compacted() < upto {

@@ -1,9 +1,9 @@
-//! A state machine on which doing a thing twice shows: it remembers every command, and answers with the sum before it.
+//! A state machine that reveals duplicate execution: it records every command, and returns the sum of the earlier ones.
 
 use quorate_machine::Replicated;
 use serde::{Deserialize, Serialize};
 
-/// Adds, and remembers what was added.
+/// A list of added amounts.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Ledger {
     /// Every command, in the order of execution.
@@ -21,7 +21,7 @@ impl Ledger {
 
 impl Replicated for Ledger {
     type Command = u8;
-    /// The sum before.
+    /// The sum before the command.
     type Output = u64;
     type Query = ();
     /// The sum.
@@ -52,7 +52,7 @@ impl Replicated for Ledger {
         view.entries.chunks(CHUNK).nth(at as usize).unwrap_or_default().to_vec()
     }
 
-    /// No ledger has a chunk that begins with 255.
+    /// A chunk that begins with 255 is invalid, so that tests can make an unreadable snapshot.
     fn restore(chunks: &[Vec<u8>]) -> Option<Ledger> {
         let is_readable = chunks.iter().all(|chunk| chunk.first() != Some(&255));
         is_readable.then(|| Ledger { entries: chunks.concat() })

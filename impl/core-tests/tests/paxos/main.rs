@@ -1,15 +1,15 @@
-//! The production core, a few replicas at a time, under the driver.
+//! Scripted tests of the production Paxos core, in small clusters under the driver.
 //!
-//! # What is observed
+//! # Operational scenarios and their tests
 //!
 //! | behaviour | on the log | on servers (`server/`) |
 //! |---|---|---|
-//! | the queue is full | `a_full_window_and_queue_push_back`, `a_queue_that_weighs_too_much_is_full`, `batches_and_the_queue_are_bounded_by_weight` | `a_full_leader_says_so_and_executes_nothing_for_it`, `a_full_queue_is_told_to_the_client_who_asks_again` |
-//! | a snapshot during a change of leader | `another_leader_with_the_same_snapshot_sends_the_rest`, `a_new_leader_with_an_older_snapshot_is_not_refused_for_ever`, `who_is_installing_can_campaign_and_win_once_it_has_installed` | `a_capture_goes_on_while_the_leader_changes`, `an_install_goes_on_under_another_leader` |
-//! | a restart in the middle of a snapshot | `an_install_goes_on_where_it_was_after_a_restart`, `a_restart_before_any_chunk_is_synced_begins_anew`, `a_crash_between_any_two_writes_of_an_install_is_survived` | `a_capture_that_a_crash_interrupted_is_gone_on_with`, `a_crash_before_the_last_write_of_a_snapshot_leaves_the_older_state`, `an_install_that_a_crash_interrupted_is_gone_on_with` |
-//! | a node that was absent for a million entries | `a_replica_that_was_away_for_a_million_entries_costs_a_snapshot`, `a_replica_that_was_away_for_a_million_entries_of_log_is_taught_in_chunks` | `an_absent_server_installs_a_snapshot_and_answers_from_its_table` |
-//! | a disk that stalls | `a_leader_whose_disk_stalls_stops_taking_commands`, `a_follower_whose_disk_stalls_asks_for_no_more` | `clients_wait_while_a_quorum_of_disks_stalls`, `clients_are_answered_while_the_disk_of_the_leader_stalls`, `clients_at_the_handle_wait_while_the_disk_stalls` |
-//! | a peer that sends garbage that decodes | `nonsense_is_ignored_by_leader_candidate_and_follower`, `a_cluster_goes_on_after_nonsense` | `a_peer_that_sends_what_decodes_and_is_nonsense_holds_up_nobody`, `a_snapshot_that_is_none_of_this_machine_makes_a_server_blind_and_not_wrong` |
+//! | the queue is full | `a_full_window_and_queue_reject_commands`, `a_queue_that_weighs_too_much_is_full`, `batches_and_the_queue_are_bounded_by_weight` | `a_full_leader_rejects_a_command_without_executing_it`, `a_client_gets_full_from_a_busy_leader_and_its_retry_succeeds` |
+//! | a snapshot during a change of leader | `another_leader_with_the_same_snapshot_sends_the_rest`, `a_new_leaders_older_snapshot_replaces_a_partial_newer_one`, `a_replica_that_campaigns_during_an_install_wins_after_it` | `a_snapshot_capture_continues_across_leader_changes`, `a_snapshot_install_continues_under_another_leader` |
+//! | a restart in the middle of a snapshot | `snapshot_transfer_resumes_after_the_receiver_restarts`, `chunks_that_a_crash_lost_before_the_sync_are_requested_again`, `a_snapshot_install_survives_a_crash_between_any_two_writes` | `a_snapshot_capture_resumes_after_a_crash`, `a_crash_before_the_last_write_of_a_snapshot_leaves_the_older_state`, `a_snapshot_install_resumes_after_a_crash` |
+//! | a node that was absent for a million entries | `a_replica_a_million_entries_behind_catches_up_by_one_snapshot`, `a_replica_a_million_entries_behind_catches_up_by_log_in_batches` | `an_absent_server_installs_a_snapshot_and_answers_from_its_table` |
+//! | a disk that stalls | `a_leader_whose_disk_stalls_stops_taking_commands`, `a_follower_whose_disk_stalls_pauses_catch_up` | `clients_wait_while_a_quorum_of_disks_stalls`, `clients_are_answered_while_the_disk_of_the_leader_stalls`, `clients_at_the_handle_wait_while_the_disk_stalls` |
+//! | a peer that sends garbage that decodes | `invalid_messages_are_ignored_by_leader_candidate_and_follower`, `a_cluster_makes_progress_after_invalid_messages` | `invalid_messages_block_neither_clients_nor_snapshot_transfer`, `a_server_with_an_unreadable_snapshot_neither_serves_nor_leads` |
 
 mod admission;
 mod cluster;

@@ -1,11 +1,12 @@
-//! *Paxos Made Simple* (Lamport, 2001), sentence by sentence, on the production replica under the driver. Two other papers
-//! have the same treatment, each with a table of its own: *Paxos Made Live* (`paper/live.rs`) and *Paxos Made Moderately
-//! Complex* (`paper/moderate.rs`).
+//! *Paxos Made Simple* (Lamport, 2001), sentence by sentence, on the production replica under the driver. Two
+//! other papers have the same treatment, each with a table of its own: *Paxos Made Live* (`paper/live.rs`) and
+//! *Paxos Made Moderately Complex* (`paper/moderate.rs`).
 //!
-//! Each obligation of a paper has one test. A statement about every execution is checked on many random ones, with lost,
-//! duplicated and reordered messages and with crashes that lose unsynced writes (`history.rs`, and `runs.rs` with servers).
-//! For a statement about one situation, the test creates that situation. The table `ELSEWHERE` lists obligations that have
-//! no test here, with the reason. `quorate-ci tidy` compares the tables with the tests.
+//! Each obligation of a paper has one test. A statement about every execution is checked on many random ones,
+//! with lost, duplicated and reordered messages and with crashes that lose unsynced writes (`history.rs`, and
+//! `runs.rs` with servers). For a statement about one situation, the test creates that situation. The table
+//! `ELSEWHERE` lists obligations that have no test here, with the reason. `quorate-ci tidy` compares the tables
+//! with the tests.
 
 mod history;
 mod live;
@@ -107,7 +108,7 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "2.2",
         "An acceptor must remember this even if it fails and then restarts.",
-        "an_acceptor_remembers_over_a_restart",
+        "an_acceptors_promise_and_vote_survive_a_restart",
     ),
     (
         "2.2",

@@ -1,13 +1,13 @@
-//! A snapshot that is overtaken while it is sent.
+//! Snapshot transfers during which the sender takes newer snapshots.
 
-use crate::cluster::{commands, telling};
+use crate::cluster::{commands, with_commits};
 use crate::host::Hosts;
 use quorate_core::paxos::{Config, Message, ReplicaRole, Slot, TimerKind};
 use std::cell::Cell;
 
-/// One chunk an answer, and this much of the log for who receives it.
+/// One chunk per reply, and up to `pin_bytes` of log kept for a receiver.
 fn pinning(pin_bytes: u32) -> Config {
-    Config { chunks: 1, heartbeats: true, pin_bytes, ..telling() }
+    Config { chunks: 1, heartbeats: true, pin_bytes, ..with_commits() }
 }
 
 /// Replica 2 missed seven commands, of which the others have a snapshot of four chunks.
@@ -21,7 +21,7 @@ fn lagging(config: Config) -> Hosts {
     cluster
 }
 
-/// A heartbeat, one question of replica 2, and what it is answered. Then another command, and another snapshot.
+/// Advances replica 2's catch-up by one request and its reply. Then the leader chooses a command and takes a snapshot.
 fn overtaken(cluster: &mut Hosts, command: u32) {
     let asked = Cell::new(false);
     cluster.timer(0, TimerKind::Heartbeat);
@@ -41,22 +41,22 @@ fn first_chunks(cluster: &Hosts) -> usize {
 }
 
 #[test]
-fn it_is_finished_however_often_it_is_overtaken() {
+fn snapshot_transfer_finishes_despite_newer_snapshots() {
     let mut cluster = lagging(pinning(1 << 20));
     (7..20).for_each(|command| overtaken(&mut cluster, command));
-    assert_eq!(first_chunks(&cluster), 1, "it begins once");
+    assert_eq!(first_chunks(&cluster), 1, "the transfer starts only once");
     assert!(cluster.history.learned[2].len() >= 7, "{:?}", cluster.history.learned[2]);
-    assert!(cluster.history.anew.is_empty());
+    assert!(cluster.history.restarted_transfers.is_empty());
     cluster.timer(0, TimerKind::Heartbeat);
     cluster.deliver_all();
-    assert_eq!(cluster.history.learned[2], commands(0..20), "what came after it was kept in the log");
+    assert_eq!(cluster.history.learned[2], commands(0..20), "the log above the snapshot was kept");
 }
 
 #[test]
-fn a_pin_ends_once_its_member_has_everything() {
+fn a_pin_is_released_once_its_member_has_caught_up() {
     let mut cluster = lagging(pinning(1 << 20));
     (7..20).for_each(|command| overtaken(&mut cluster, command));
-    assert!(cluster.replica(0).durable().log.offset() < 20, "kept for replica 2");
+    assert!(cluster.replica(0).durable().log.offset() < 20, "the log is kept for replica 2");
     cluster.timer(0, TimerKind::Heartbeat);
     cluster.deliver_all();
     cluster.submit(0, 20);
@@ -66,31 +66,31 @@ fn a_pin_ends_once_its_member_has_everything() {
 }
 
 #[test]
-fn a_pin_that_keeps_too_much_ends_and_the_receiver_begins_anew_and_says_so() {
+fn a_pin_over_the_limit_is_released_and_the_transfer_restarts() {
     let slots = 2;
     let mut cluster = lagging(pinning(slots * (Config::SLOT as u32 + 4)));
     overtaken(&mut cluster, 7);
     overtaken(&mut cluster, 8);
     assert_eq!((first_chunks(&cluster), cluster.replica(0).durable().log.offset()), (1, 7));
     overtaken(&mut cluster, 9);
-    assert_eq!(cluster.replica(0).durable().log.offset(), 10, "three slots are more than is kept");
+    assert_eq!(cluster.replica(0).durable().log.offset(), 10, "three slots exceed `pin_bytes`");
     overtaken(&mut cluster, 10);
     assert_eq!(first_chunks(&cluster), 2);
-    assert_eq!(cluster.history.anew, [(2, Slot(10))]);
+    assert_eq!(cluster.history.restarted_transfers, [(2, Slot(10))]);
     cluster.timer(0, TimerKind::Heartbeat);
     cluster.deliver_all();
     assert_eq!(cluster.history.learned[2], commands(0..11));
 }
 
 #[test]
-fn without_pins_each_newer_one_begins_at_its_first_chunk() {
+fn without_pins_each_newer_snapshot_restarts_the_transfer() {
     let mut cluster = lagging(pinning(0));
     (7..20).for_each(|command| overtaken(&mut cluster, command));
     assert!(cluster.history.learned[2].is_empty() && first_chunks(&cluster) > 10);
 }
 
 #[test]
-fn who_receives_one_and_campaigns_goes_on_with_it() {
+fn snapshot_transfer_survives_the_receivers_election() {
     let mut cluster = lagging(pinning(1 << 20));
     (7..9).for_each(|command| overtaken(&mut cluster, command));
     cluster.timer(2, TimerKind::Election);
@@ -98,13 +98,13 @@ fn who_receives_one_and_campaigns_goes_on_with_it() {
     cluster.timer(2, TimerKind::Election);
     cluster.deliver_all();
     assert_eq!(cluster.replica(2).standing(), ReplicaRole::Leader);
-    assert_eq!(first_chunks(&cluster), 3, "both others offer it again");
-    assert!(cluster.history.anew.is_empty(), "and it is not begun again");
+    assert_eq!(first_chunks(&cluster), 3, "both peers offer the snapshot again");
+    assert!(cluster.history.restarted_transfers.is_empty(), "the transfer does not restart");
     assert_eq!(cluster.history.learned[2], commands(0..9));
 }
 
 #[test]
-fn a_pin_is_forgotten_by_a_restart_and_the_receiver_begins_anew() {
+fn a_sender_restart_drops_the_pin_and_restarts_the_transfer() {
     let mut cluster = lagging(pinning(1 << 20));
     (7..9).for_each(|command| overtaken(&mut cluster, command));
     cluster.crash(0, 0);
@@ -113,6 +113,6 @@ fn a_pin_is_forgotten_by_a_restart_and_the_receiver_begins_anew() {
     cluster.lose_all();
     cluster.timer(0, TimerKind::Heartbeat);
     cluster.deliver_all();
-    assert_eq!(cluster.history.anew, [(2, Slot(9))]);
+    assert_eq!(cluster.history.restarted_transfers, [(2, Slot(9))]);
     assert_eq!(cluster.history.learned[2], commands(0..9));
 }

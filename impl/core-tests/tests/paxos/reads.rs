@@ -1,11 +1,11 @@
-//! Linearizable reads: what they wait for, and what becomes of those that wait in vain.
+//! Linearizable reads: what they wait for, and how they fail when leadership is lost.
 
-use crate::cluster::{Cluster, ballot, bare, telling};
+use crate::cluster::{Cluster, ballot, bare, with_commits};
 use quorate_core::paxos::{Config, Message, ReplicaRole, Request, Response, Slot, TimerKind};
 use quorate_machine::{NodeId, RequestId};
 
 fn reading() -> Config {
-    Config { reads: 3, ..telling() }
+    Config { reads: 3, ..with_commits() }
 }
 
 fn confirmed(index: u64) -> Option<Response> {
@@ -22,19 +22,19 @@ fn probes(cluster: &Cluster) -> Vec<(u16, u64)> {
 }
 
 #[test]
-fn a_read_is_confirmed_by_a_quorum_with_the_index_that_it_must_have_seen() {
+fn a_read_gets_its_index_once_a_quorum_confirms_the_leader() {
     let mut cluster = Cluster::new(reading());
     cluster.elect(0);
     cluster.submit_all(0, 0..3);
     cluster.deliver_all();
     let read = cluster.ask(0, Request::Confirm);
-    assert_eq!(answer(&cluster, read), None, "nobody has answered");
+    assert_eq!(answer(&cluster, read), None, "no peer has replied to the probe yet");
     cluster.deliver_among(&[0, 2]);
     assert_eq!(answer(&cluster, read), confirmed(3));
 }
 
 #[test]
-fn one_replica_alone_confirms_at_once() {
+fn a_single_replica_confirms_a_read_immediately() {
     let mut cluster = Cluster::new(Config { reads: 3, ..Config::bare(1, 4) });
     cluster.elect(0);
     cluster.submit(0, 0);
@@ -42,9 +42,9 @@ fn one_replica_alone_confirms_at_once() {
     assert_eq!(answer(&cluster, read), confirmed(1));
 }
 
-/// P23: a leader that was cut off knows nothing of what its successor chose.
+/// Defect P23 (stale reads): a partitioned leader does not know what its successor has chosen.
 #[test]
-fn a_leader_that_was_cut_off_confirms_nothing() {
+fn a_partitioned_leader_confirms_no_read() {
     let mut cluster = Cluster::new(reading());
     cluster.elect(0);
     cluster.elect_among(1, &[1, 2]);
@@ -52,9 +52,13 @@ fn a_leader_that_was_cut_off_confirms_nothing() {
     cluster.deliver_among(&[1, 2]);
     assert_eq!(cluster.replica(1).chosen(), Slot(1));
     let read = cluster.ask(0, Request::Confirm);
-    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Leader, "it believes so");
+    assert_eq!(
+        cluster.replica(0).standing(),
+        ReplicaRole::Leader,
+        "replica 0 does not know that it was deposed"
+    );
     cluster.deliver_where(|(.., m)| matches!(m, Message::Probe { .. } | Message::Alive { .. }));
-    assert_eq!(answer(&cluster, read), None, "who has promised more does not answer");
+    assert_eq!(answer(&cluster, read), None, "replicas with a higher promise do not confirm");
     cluster.deliver_all();
     assert_eq!(answer(&cluster, read), Some(Response::NotLeader { leader: Some(NodeId(1)) }));
     let read = cluster.ask(1, Request::Confirm);
@@ -63,27 +67,27 @@ fn a_leader_that_was_cut_off_confirms_nothing() {
 }
 
 #[test]
-fn an_answer_from_before_the_read_confirms_nothing() {
+fn a_probe_reply_from_before_a_read_does_not_confirm_it() {
     let mut cluster = Cluster::new(reading());
     cluster.elect(0);
     let first = cluster.ask(0, Request::Confirm);
     cluster.deliver_where(|(_, to, m)| matches!(m, Message::Probe { .. }) && to.0 == 2);
-    // Replica 2 answered, and then promised more to replica 1, which chooses.
+    // Replica 2 has replied. It then promises a higher ballot to replica 1, which gets a value chosen.
     cluster.elect_among(1, &[1, 2]);
     cluster.submit(1, 7);
     cluster.deliver_among(&[1, 2]);
     let second = cluster.ask(0, Request::Confirm);
     cluster.deliver_where(|(.., m)| matches!(m, Message::Alive { .. }));
-    assert_eq!(answer(&cluster, first), confirmed(0), "nothing was chosen when it was asked for");
-    assert_eq!(answer(&cluster, second), None, "its round has only begun");
+    assert_eq!(answer(&cluster, first), confirmed(0), "nothing was chosen when the first read arrived");
+    assert_eq!(answer(&cluster, second), None, "the second round has only just begun");
     cluster.deliver((NodeId(2), NodeId(0), Message::Alive { ballot: ballot(1, 0), round: 1 }));
-    assert_eq!(answer(&cluster, second), None, "an answer that came twice is of the first round");
+    assert_eq!(answer(&cluster, second), None, "a duplicate reply from the first round does not count");
     cluster.deliver_all();
     assert_eq!(answer(&cluster, second), Some(Response::NotLeader { leader: Some(NodeId(1)) }));
 }
 
 #[test]
-fn reads_share_a_round_and_wait_for_the_next_one_together() {
+fn reads_that_arrive_during_a_probe_round_share_the_next_one() {
     let mut cluster = Cluster::new(reading());
     cluster.elect(0);
     let reads: Vec<_> = (0..3).map(|_| cluster.ask(0, Request::Confirm)).collect();
@@ -101,7 +105,7 @@ fn reads_share_a_round_and_wait_for_the_next_one_together() {
 
 /// A value that the new leader proposed again may have been acknowledged by the old one.
 #[test]
-fn a_new_leader_confirms_only_when_what_it_proposed_again_is_chosen() {
+fn a_new_leader_confirms_reads_only_after_recovered_values_are_chosen() {
     let mut cluster = Cluster::new(Config { reads: 3, ..bare() });
     cluster.elect(0);
     cluster.submit(0, 7);
@@ -122,7 +126,7 @@ fn a_new_leader_confirms_only_when_what_it_proposed_again_is_chosen() {
 }
 
 #[test]
-fn a_lost_probe_is_repeated_to_who_has_not_answered() {
+fn a_probe_is_resent_to_peers_that_have_not_replied() {
     let config = Config { heartbeats: true, ..reading() };
     let mut cluster =
         Cluster::new(Config { replicas: 5, ..Config { quorums: Config::new(5).quorums, ..config } });
@@ -137,7 +141,7 @@ fn a_lost_probe_is_repeated_to_who_has_not_answered() {
 }
 
 #[test]
-fn what_was_promised_and_is_not_on_disk_yet_stands_behind_the_answer() {
+fn an_unsynced_higher_promise_prevents_confirming_a_read() {
     let mut cluster = Cluster::new(reading());
     cluster.elect(0);
     cluster.sync_at_once = false;
@@ -150,7 +154,7 @@ fn what_was_promised_and_is_not_on_disk_yet_stands_behind_the_answer() {
 }
 
 #[test]
-fn a_probe_keeps_followers_from_campaigning_and_others_are_told_who_leads() {
+fn a_probe_suppresses_elections_and_followers_redirect_reads() {
     let config = Config { pre_vote: true, rejects: true, ..reading() };
     let mut cluster = Cluster::new(config);
     cluster.elect(0);
@@ -160,13 +164,13 @@ fn a_probe_keeps_followers_from_campaigning_and_others_are_told_who_leads() {
     cluster.deliver_all();
     cluster.timer(2, TimerKind::Election);
     cluster.deliver_all();
-    assert_eq!(cluster.replica(0).promised(), ballot(1, 0), "replica 1 misses nobody");
+    assert_eq!(cluster.replica(0).promised(), ballot(1, 0), "after the probe, replica 1 grants no pre-vote");
     let read = cluster.ask(2, Request::Confirm);
     assert_eq!(answer(&cluster, read), Some(Response::NotLeader { leader: Some(NodeId(0)) }));
 }
 
 #[test]
-fn without_reads_there_is_no_room_for_one() {
+fn a_read_is_rejected_as_full_when_reads_are_disabled() {
     let mut cluster = Cluster::new(bare());
     cluster.elect(0);
     let read = cluster.ask(0, Request::Confirm);

@@ -1,6 +1,6 @@
-//! The main paths, one scenario a test.
+//! The main paths of the protocol, with one scenario per test.
 
-use crate::cluster::{Cluster, ballot, bare, command, commands, entry, telling};
+use crate::cluster::{Cluster, ballot, bare, command, commands, entry, with_commits};
 use quorate_core::paxos::{Config, Message, ReplicaRole, Response, Slot, TimerKind, Value};
 use quorate_machine::NodeId;
 
@@ -16,7 +16,7 @@ fn a_campaign_wins_with_a_quorum_and_only_one_leads() {
 
 #[test]
 fn a_submitted_command_is_learned_everywhere() {
-    let mut cluster = Cluster::new(telling());
+    let mut cluster = Cluster::new(with_commits());
     cluster.elect(0);
     assert_eq!(cluster.submit(0, 7), Response::Queued { slot: Slot(0) });
     cluster.deliver_all();
@@ -24,7 +24,7 @@ fn a_submitted_command_is_learned_everywhere() {
 }
 
 #[test]
-fn a_pipeline_is_chosen_in_order_and_the_next_accept_tells_the_others() {
+fn a_pipeline_is_chosen_in_order_and_the_next_accept_carries_the_commit() {
     let mut cluster = Cluster::new(bare());
     cluster.elect(0);
     cluster.submit_all(0, 0..5);
@@ -44,10 +44,13 @@ fn accepts_out_of_order_are_acknowledged_only_up_to_the_gap() {
     cluster
         .deliver_where(|(_, to, m)| matches!(m, Message::Accept { first, .. } if first.0 != 0 && to.0 == 1));
     assert!(!cluster.network.iter().any(|(from, ..)| from.0 == 1), "nothing contiguous to acknowledge");
-    assert_eq!(cluster.replica(1).durable().end(), Slot(3), "but it is stored");
+    assert_eq!(cluster.replica(1).durable().end(), Slot(3), "the out-of-order proposals are stored");
     cluster.deliver_where(|(_, to, m)| matches!(m, Message::Accept { .. } if to.0 == 1));
     let upto = |m: &Message<u32>| matches!(m, Message::Accepted { upto: Slot(3), .. });
-    assert!(cluster.network.iter().any(|(from, _, m)| from.0 == 1 && upto(m)), "one answer for all three");
+    assert!(
+        cluster.network.iter().any(|(from, _, m)| from.0 == 1 && upto(m)),
+        "one vote covers all three slots"
+    );
 }
 
 #[test]
@@ -66,12 +69,12 @@ fn a_new_leader_adopts_the_value_of_the_highest_ballot() {
     cluster.timer(0, TimerKind::Election);
     cluster.timer(0, TimerKind::Election);
     cluster.deliver_among(&[0, 1]);
-    assert_eq!(cluster.history.learned[0], commands([20]), "not its own value, which has the lower ballot");
+    assert_eq!(cluster.history.learned[0], commands([20]), "the leader's own value has the lower ballot");
 }
 
 #[test]
 fn a_new_leader_fills_holes_with_noops() {
-    let mut cluster = Cluster::new(telling());
+    let mut cluster = Cluster::new(with_commits());
     cluster.elect(0);
     cluster.submit_all(0, 0..3);
     cluster
@@ -86,7 +89,7 @@ fn a_new_leader_fills_holes_with_noops() {
 
 #[test]
 fn a_replica_that_was_away_catches_up_by_log() {
-    let config = Config { chunk: 2, ..telling() };
+    let config = Config { chunk: 2, ..with_commits() };
     let mut cluster = Cluster::new(config);
     cluster.elect(0);
     for n in 0..5 {
@@ -112,7 +115,7 @@ fn a_candidate_that_was_away_learns_from_promises() {
 }
 
 #[test]
-fn a_candidate_that_lags_too_far_is_taught_before_it_is_promised() {
+fn a_candidate_that_lags_too_far_catches_up_before_it_gets_a_promise() {
     let mut cluster = Cluster::new(Config { chunk: 2, ..bare() });
     cluster.elect_among(0, &[0, 1]);
     cluster.submit_all(0, 0..5);
@@ -128,8 +131,8 @@ fn a_candidate_that_lags_too_far_is_taught_before_it_is_promised() {
 }
 
 #[test]
-fn a_restarted_replica_remembers_and_announces_again() {
-    let config = Config { chosen_every: 1, ..telling() };
+fn a_restarted_replica_announces_its_chosen_values_again() {
+    let config = Config { chosen_every: 1, ..with_commits() };
     let mut cluster = Cluster::new(config);
     cluster.elect(0);
     cluster.submit_all(0, 0..3);
@@ -144,7 +147,7 @@ fn a_restarted_replica_remembers_and_announces_again() {
 }
 
 #[test]
-fn a_lost_accept_is_repeated_and_a_chosen_one_is_asked_for() {
+fn lost_accepts_are_resent_and_missed_chosen_values_are_requested() {
     let config = Config { resend: true, heartbeats: true, batch: 2, queue: 8, ..bare() };
     let mut cluster = Cluster::new(config);
     cluster.elect(0);
@@ -160,14 +163,14 @@ fn a_lost_accept_is_repeated_and_a_chosen_one_is_asked_for() {
 }
 
 #[test]
-fn commands_that_wait_travel_together() {
-    let config = Config { batch: 4, queue: 8, ..telling() };
+fn queued_commands_are_batched() {
+    let config = Config { batch: 4, queue: 8, ..with_commits() };
     let mut cluster = Cluster::new(config);
     cluster.elect(0);
     cluster.submit_all(0, 0..6);
     let sizes: Vec<_> =
         cluster.network.iter().filter(|(_, to, _)| to.0 == 1).map(|(.., m)| size(m)).collect();
-    assert_eq!(sizes, [1, 4], "the first alone, a full batch, and one that waits");
+    assert_eq!(sizes, [1, 4], "the first command is sent alone, then a full batch; the last one waits");
     cluster.deliver_all();
     assert_eq!(cluster.history.learned, vec![commands(0..6); 3]);
 }
@@ -177,8 +180,8 @@ fn size(message: &Message<u32>) -> usize {
 }
 
 #[test]
-fn a_full_window_and_queue_push_back() {
-    let config = Config { window: 2, queue: 1, ..telling() };
+fn a_full_window_and_queue_reject_commands() {
+    let config = Config { window: 2, queue: 1, ..with_commits() };
     let mut cluster = Cluster::new(config);
     cluster.elect(0);
     let answers: Vec<_> = (0..4).map(|n| cluster.submit(0, n)).collect();
@@ -190,7 +193,7 @@ fn a_full_window_and_queue_push_back() {
 }
 
 #[test]
-fn a_rejected_leader_steps_down_and_overtakes() {
+fn a_rejected_leader_steps_down_and_later_wins_with_a_higher_ballot() {
     let config = Config { rejects: true, ..bare() };
     let mut cluster = Cluster::new(config);
     cluster.elect(0);
@@ -227,7 +230,7 @@ fn nothing_is_promised_or_acknowledged_before_it_is_on_disk() {
 }
 
 #[test]
-fn a_ballot_of_an_earlier_life_is_never_used_again() {
+fn a_ballot_of_an_earlier_incarnation_is_never_reused() {
     let mut cluster = Cluster::new(bare());
     cluster.sync_at_once = false;
     cluster.timer(0, TimerKind::Election);
@@ -238,7 +241,7 @@ fn a_ballot_of_an_earlier_life_is_never_used_again() {
 }
 
 #[test]
-fn one_replica_alone_chooses() {
+fn a_single_replica_cluster_chooses_commands() {
     let mut cluster = Cluster::new(Config::new(1));
     cluster.elect(0);
     cluster.submit_all(0, 0..3);
@@ -246,7 +249,7 @@ fn one_replica_alone_chooses() {
 }
 
 #[test]
-fn five_replicas_go_on_without_two() {
+fn five_replicas_tolerate_two_failures() {
     let mut cluster = Cluster::new(Config::new(5));
     cluster.crash(3, 0);
     cluster.crash(4, 0);
@@ -257,15 +260,15 @@ fn five_replicas_go_on_without_two() {
     assert_eq!(cluster.history.learned[2], commands(0..9));
 }
 
-/// Replica 1 has promised the first leader's ballot, hears of nobody else's, and learns what the second one had chosen.
+/// Replica 1 has promised only the first leader's ballot, and learns the value that the second leader got chosen.
 #[test]
-fn a_late_proposal_does_not_take_the_place_of_a_learned_value() {
-    let mut cluster = Cluster::new(telling());
+fn a_late_proposal_does_not_overwrite_a_learned_value() {
+    let mut cluster = Cluster::new(with_commits());
     cluster.elect_among(0, &[0, 1]);
     cluster.lose_all();
     cluster.sync_at_once = false;
     cluster.submit(0, 7);
-    let late = cluster.network.iter().find(|(_, to, _)| to.0 == 1).cloned().expect("an Accept is on the way");
+    let late = cluster.network.iter().find(|(_, to, _)| to.0 == 1).cloned().expect("an Accept is in flight");
     cluster.crash(0, 0);
     cluster.lose_all();
     cluster.sync_at_once = true;
@@ -279,5 +282,5 @@ fn a_late_proposal_does_not_take_the_place_of_a_learned_value() {
     cluster.deliver(late);
     cluster.crash(1, 0);
     cluster.restart(1);
-    assert_eq!(cluster.history.learned[1], commands([9]), "it still has what it learned");
+    assert_eq!(cluster.history.learned[1], commands([9]), "replica 1 keeps the learned value");
 }

@@ -1,4 +1,4 @@
-//! A scripted cluster of servers. Any two that have executed the same slots are equal.
+//! A scripted cluster of servers. It asserts that servers that have executed the same slots have equal states.
 
 use crate::ledger::Ledger;
 use quorate_core::paxos::server::clients::{ClientId, CommandId, Limits, Sequence, Table};
@@ -10,10 +10,10 @@ use std::ops::{Deref, DerefMut};
 
 pub(crate) type Command = server::Command<u8>;
 pub(crate) type Chunk = ServerChunk<u64, Vec<u8>>;
-pub(crate) type Ask = Request<u8, ()>;
+pub(crate) type LedgerRequest = Request<u8, ()>;
 pub(crate) type Answer = Response<u64, u64>;
 
-/// By slot, the state before it.
+/// The first state that was observed at each applied index.
 #[derive(Default)]
 pub(crate) struct States(BTreeMap<u64, (Ledger, Table<u64>)>);
 
@@ -26,7 +26,7 @@ impl History<Server<Ledger>> for States {
     }
 }
 
-/// A scripted cluster, and the verbs of Paxos.
+/// A scripted cluster of servers that run a [`Ledger`], with methods to elect a leader and capture snapshots.
 pub(crate) struct Ledgers(pub(crate) Cluster<Server<Ledger>, States>);
 
 impl Deref for Ledgers {
@@ -47,7 +47,7 @@ impl Ledgers {
         Ledgers(Cluster::new(config, config.log.replicas + config.log.observers))
     }
 
-    /// Fires the capture timer until nothing is being captured, and says how often.
+    /// Fires the capture timer until the capture is complete, and returns how often it fired.
     pub(crate) fn capture_all(&mut self, node: u16) -> usize {
         let mut fired = 0;
         while self.driver(node).armed().contains(&TimerKind::Capture) {
@@ -57,12 +57,12 @@ impl Ledgers {
         fired
     }
 
-    /// Campaigns with the whole network at work.
+    /// Elects `node`, with all messages delivered.
     pub(crate) fn elect(&mut self, node: u16) {
         self.elect_among(node, &self.nodes().collect::<Vec<_>>());
     }
 
-    /// Campaigns while only these hear each other.
+    /// Elects `node`, with only the messages between `nodes` delivered.
     pub(crate) fn elect_among(&mut self, node: u16, nodes: &[u16]) {
         self.timer(node, TimerKind::Election);
         self.deliver_among(nodes);
@@ -70,7 +70,7 @@ impl Ledgers {
         self.leads(node);
     }
 
-    /// Has `node` promised by `other`, and keeps what it proposes again on its way.
+    /// Elects `node` with the promise of `other`, and leaves the new leader's proposals in flight.
     pub(crate) fn promise(&mut self, node: u16, other: u16) {
         self.timer(node, TimerKind::Election);
         self.deliver_where(|(from, to, message)| {
@@ -82,7 +82,7 @@ impl Ledgers {
 
     fn leads(&self, node: u16) {
         let standing = self.machine(node).replica().standing();
-        assert_eq!(standing, ReplicaRole::Leader, "server {node} was elected");
+        assert_eq!(standing, ReplicaRole::Leader, "server {node} should have been elected");
     }
 }
 
@@ -90,12 +90,12 @@ pub(crate) fn stamp(client: u64, sequence: u64, acknowledged: u64) -> CommandId 
     CommandId { client: ClientId(client), sequence: Sequence(sequence), acknowledged: Sequence(acknowledged) }
 }
 
-/// The command `add` of a client that has every earlier answer.
-pub(crate) fn add(client: u64, sequence: u64, add: u8) -> Ask {
+/// A request to add an amount, which acknowledges all earlier replies to the client.
+pub(crate) fn add(client: u64, sequence: u64, add: u8) -> LedgerRequest {
     Request::Execute { stamp: stamp(client, sequence, sequence), command: add }
 }
 
-/// The protocol without what production adds to it, a window of 8 slots, and followers who are told at once.
+/// A small configuration: a window of 8 slots, immediate commits, reads, and no other optional mechanism.
 pub(crate) fn small() -> Config {
     let log = paxos::Config { commit_messages: true, reads: 8, retain: 0, ..paxos::Config::bare(3, 8) };
     let clients = Limits { residents: 2, sessions: 2, pipeline: 4 };

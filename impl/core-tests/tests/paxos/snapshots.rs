@@ -1,12 +1,12 @@
-//! Compaction, and snapshots that are sent, resumed, overtaken and installed.
+//! Compaction, and snapshots that are sent, resumed, superseded and installed.
 
-use crate::cluster::{ballot, command, commands, telling};
+use crate::cluster::{ballot, command, commands, with_commits};
 use crate::host::{Hosts, compacted};
 use quorate_core::batch::Batch;
 use quorate_core::paxos::{Config, Durable, Message, ReplicaRole, Slot, TimerKind, Write};
 use quorate_machine::NodeId;
 
-/// A leader that compacted, and replica 2 that missed everything.
+/// Replicas 0 and 1 have chosen and compacted `count` commands, and replica 2 has missed them all.
 fn lagging(config: Config, count: u32) -> Hosts {
     let mut cluster = Hosts::of(config);
     cluster.elect_among(0, &[0, 1]);
@@ -19,11 +19,11 @@ fn lagging(config: Config, count: u32) -> Hosts {
     cluster
 }
 
-fn telling_in_groups(chunks: u32) -> Config {
-    Config { chunks, heartbeats: true, ..telling() }
+fn with_chunk_groups(chunks: u32) -> Config {
+    Config { chunks, heartbeats: true, ..with_commits() }
 }
 
-fn beat(cluster: &mut Hosts) {
+fn heartbeat(cluster: &mut Hosts) {
     cluster.timer(0, TimerKind::Heartbeat);
     cluster.deliver_all();
 }
@@ -35,8 +35,8 @@ fn chunks_sent(cluster: &Hosts) -> Vec<u32> {
 }
 
 #[test]
-fn a_captured_snapshot_cuts_the_log_and_survives_a_crash() {
-    let config = Config { retain: 1, ..telling() };
+fn a_captured_snapshot_truncates_the_log_and_survives_a_crash() {
+    let config = Config { retain: 1, ..with_commits() };
     let mut cluster = lagging(config, 5);
     let durable = cluster.replica(0).durable();
     assert_eq!((durable.log.offset(), durable.snapshot_upto(), durable.partial.as_ref()), (4, Slot(5), None));
@@ -50,12 +50,12 @@ fn a_captured_snapshot_cuts_the_log_and_survives_a_crash() {
 }
 
 #[test]
-fn a_replica_that_missed_what_was_cut_off_installs_a_snapshot_and_goes_on() {
+fn a_replica_that_missed_compacted_slots_catches_up_by_snapshot() {
     for groups in [1, 2, 9] {
-        let mut cluster = lagging(telling_in_groups(groups), 7);
-        beat(&mut cluster);
+        let mut cluster = lagging(with_chunk_groups(groups), 7);
+        heartbeat(&mut cluster);
         assert_eq!(cluster.history.learned[2], commands(0..7), "{groups} at a time");
-        assert_eq!(chunks_sent(&cluster), [0, 1, 2, 3], "each once");
+        assert_eq!(chunks_sent(&cluster), [0, 1, 2, 3], "each chunk is sent once");
         cluster.submit(0, 7);
         cluster.deliver_all();
         assert_eq!(cluster.history.learned[2], commands(0..8));
@@ -63,33 +63,33 @@ fn a_replica_that_missed_what_was_cut_off_installs_a_snapshot_and_goes_on() {
 }
 
 #[test]
-fn a_lost_chunk_is_asked_for_again() {
-    let mut cluster = lagging(telling_in_groups(2), 7);
+fn a_lost_chunk_is_requested_again() {
+    let mut cluster = lagging(with_chunk_groups(2), 7);
     cluster.timer(0, TimerKind::Heartbeat);
     cluster.deliver_where(|(.., m)| !matches!(m, Message::Snapshot { at: 1 | 2, .. }));
     cluster.lose_all();
-    beat(&mut cluster);
+    heartbeat(&mut cluster);
     assert_eq!(cluster.history.learned[2], commands(0..7));
     assert_eq!(chunks_sent(&cluster), [0, 1, 1, 2, 3]);
 }
 
 #[test]
-fn an_install_goes_on_where_it_was_after_a_restart() {
-    let mut cluster = lagging(telling_in_groups(1), 9);
+fn snapshot_transfer_resumes_after_the_receiver_restarts() {
+    let mut cluster = lagging(with_chunk_groups(1), 9);
     cluster.timer(0, TimerKind::Heartbeat);
     cluster.deliver_where(|(.., m)| !matches!(m, Message::Fetch { at: 3, .. }));
     cluster.lose_all();
     cluster.crash(2, 0);
     cluster.restart(2);
-    assert_eq!(cluster.history.learned[2], [], "three chunks of five are no state");
-    beat(&mut cluster);
+    assert_eq!(cluster.history.learned[2], [], "three of five chunks cannot be installed");
+    heartbeat(&mut cluster);
     assert_eq!(cluster.history.learned[2], commands(0..9));
-    assert_eq!(chunks_sent(&cluster), [0, 1, 2, 3, 4], "none twice");
+    assert_eq!(chunks_sent(&cluster), [0, 1, 2, 3, 4], "no chunk is sent twice");
 }
 
 #[test]
-fn a_restart_before_any_chunk_is_synced_begins_anew() {
-    let mut cluster = lagging(telling_in_groups(2), 7);
+fn chunks_that_a_crash_lost_before_the_sync_are_requested_again() {
+    let mut cluster = lagging(with_chunk_groups(2), 7);
     cluster.sync_at_once = false;
     cluster.timer(0, TimerKind::Heartbeat);
     cluster.deliver_all();
@@ -98,14 +98,14 @@ fn a_restart_before_any_chunk_is_synced_begins_anew() {
     cluster.crash(2, 1);
     cluster.restart(2);
     cluster.sync_at_once = true;
-    beat(&mut cluster);
+    heartbeat(&mut cluster);
     assert_eq!(cluster.history.learned[2], commands(0..7));
     assert_eq!(chunks_sent(&cluster), [0, 1, 1, 2, 3]);
 }
 
 #[test]
 fn another_leader_with_the_same_snapshot_sends_the_rest() {
-    let mut cluster = lagging(telling_in_groups(1), 7);
+    let mut cluster = lagging(with_chunk_groups(1), 7);
     cluster.timer(0, TimerKind::Heartbeat);
     cluster.deliver_where(|(.., m)| !matches!(m, Message::Fetch { at: 2, .. }));
     cluster.crash(0, 0);
@@ -118,22 +118,22 @@ fn another_leader_with_the_same_snapshot_sends_the_rest() {
 }
 
 #[test]
-fn a_newer_snapshot_takes_the_place_of_one_that_is_being_received() {
-    let mut cluster = lagging(telling_in_groups(1), 7);
+fn a_newer_snapshot_replaces_one_that_is_being_received() {
+    let mut cluster = lagging(with_chunk_groups(1), 7);
     cluster.timer(0, TimerKind::Heartbeat);
     cluster.deliver_where(|(.., m)| !matches!(m, Message::Fetch { at: 2, .. }));
     cluster.submit_all(0, 7..9);
     cluster.deliver_among(&[0, 1]);
     cluster.compact(0);
     cluster.lose_all();
-    beat(&mut cluster);
+    heartbeat(&mut cluster);
     assert_eq!(cluster.history.learned[2], commands(0..9));
     assert_eq!(chunks_sent(&cluster), [0, 1, 0, 1, 2, 3, 4]);
 }
 
 #[test]
-fn a_new_leader_with_an_older_snapshot_is_not_refused_for_ever() {
-    let mut cluster = lagging(telling_in_groups(1), 5);
+fn a_new_leaders_older_snapshot_replaces_a_partial_newer_one() {
+    let mut cluster = lagging(with_chunk_groups(1), 5);
     cluster.submit_all(0, 5..9);
     cluster.deliver_among(&[0, 1]);
     cluster.compact(0);
@@ -150,8 +150,8 @@ fn a_new_leader_with_an_older_snapshot_is_not_refused_for_ever() {
 }
 
 #[test]
-fn an_install_lets_accepts_and_heartbeats_pass() {
-    let config = Config { resend: true, ..telling_in_groups(1) };
+fn a_replica_keeps_voting_during_a_snapshot_install() {
+    let config = Config { resend: true, ..with_chunk_groups(1) };
     let mut cluster = lagging(config, 7);
     cluster.timer(0, TimerKind::Heartbeat);
     cluster.deliver_where(|(.., m)| !matches!(m, Message::Fetch { at: 2, .. }));
@@ -160,10 +160,10 @@ fn an_install_lets_accepts_and_heartbeats_pass() {
     cluster.deliver_where(|(.., m)| !matches!(m, Message::Fetch { .. } | Message::Snapshot { .. }));
     assert_eq!(cluster.replica(2).durable().end(), Slot(9), "accepted in the middle of the install");
     cluster.deliver_all();
-    assert_eq!(cluster.history.learned[2], commands(0..7), "installed");
+    assert_eq!(cluster.history.learned[2], commands(0..7), "the snapshot is installed");
     cluster.timer(0, TimerKind::Resend);
     cluster.deliver_all();
-    assert_eq!(cluster.history.learned[0], commands(0..9), "its votes count");
+    assert_eq!(cluster.history.learned[0], commands(0..9), "the votes of replica 2 count");
     assert_eq!(
         cluster.history.learned[2],
         commands(0..9),
@@ -173,9 +173,9 @@ fn an_install_lets_accepts_and_heartbeats_pass() {
 }
 
 #[test]
-fn ones_own_capture_gives_way_to_a_snapshot_from_ahead() {
-    let mut cluster = lagging(telling_in_groups(1), 3);
-    beat(&mut cluster);
+fn a_local_capture_is_abandoned_for_a_newer_received_snapshot() {
+    let mut cluster = lagging(with_chunk_groups(1), 3);
+    heartbeat(&mut cluster);
     cluster.submit_all(0, 3..9);
     cluster.deliver_all();
     // Replica 2 has captured one chunk of its state after 9 slots when the others are ahead by a snapshot.
@@ -189,8 +189,8 @@ fn ones_own_capture_gives_way_to_a_snapshot_from_ahead() {
     cluster.timer(0, TimerKind::Heartbeat);
     cluster.deliver_where(|(.., m)| !matches!(m, Message::Fetch { at: 2, .. }));
     (0..3).for_each(|_| cluster.timer(2, TimerKind::Capture));
-    let partial = cluster.replica(2).durable().partial.as_ref().expect("one is being received");
-    assert_eq!((partial.upto, partial.chunks.len()), (Slot(14), 2), "the capture did not get between");
+    let partial = cluster.replica(2).durable().partial.as_ref().expect("a snapshot is being received");
+    assert_eq!((partial.upto, partial.chunks.len()), (Slot(14), 2), "the local capture does not interfere");
     cluster.deliver_all();
     assert_eq!(cluster.history.learned[2], commands(0..14));
     cluster.submit(0, 14);
@@ -200,8 +200,8 @@ fn ones_own_capture_gives_way_to_a_snapshot_from_ahead() {
 }
 
 #[test]
-fn what_was_learned_meanwhile_makes_an_install_needless() {
-    let mut cluster = lagging(telling_in_groups(1), 7);
+fn an_install_is_abandoned_once_its_slots_are_learned_from_the_log() {
+    let mut cluster = lagging(with_chunk_groups(1), 7);
     cluster.timer(0, TimerKind::Heartbeat);
     cluster.deliver_where(|(.., m)| !matches!(m, Message::Fetch { at: 3, .. }));
     let rest = cluster.network.clone();
@@ -215,31 +215,31 @@ fn what_was_learned_meanwhile_makes_an_install_needless() {
     cluster.submit_all(0, 7..9);
     cluster.deliver_all();
     cluster.compact(2);
-    assert_eq!(cluster.replica(2).compacted(), Slot(9), "what is left of it is in nobody's way");
+    assert_eq!(cluster.replica(2).compacted(), Slot(9), "the leftover chunks do not block a new snapshot");
 }
 
-/// An acceptor that compacted must not answer a candidate from below as if it had accepted nothing (P21).
+/// An acceptor must not report compacted slots to a lagging candidate as if they were empty (defect P21).
 #[test]
-fn a_compacted_acceptor_teaches_and_does_not_promise() {
-    let mut cluster = lagging(telling(), 4);
+fn a_compacted_acceptor_sends_a_lagging_candidate_a_snapshot_not_a_promise() {
+    let mut cluster = lagging(with_commits(), 4);
     cluster.crash(0, 0);
     cluster.timer(2, TimerKind::Election);
     cluster.deliver_where(|(.., m)| matches!(m, Message::Prepare { .. }));
     let promises = cluster.network.iter().filter(|(.., m)| matches!(m, Message::Promise { .. })).count();
-    assert_eq!(promises, 0, "what was cut off cannot be reported");
+    assert_eq!(promises, 0, "compacted slots cannot be reported in a promise");
     cluster.deliver_all();
     assert_eq!(cluster.replica(2).standing(), ReplicaRole::Candidate);
-    assert_eq!(cluster.history.learned[2], commands(0..4), "it was taught instead");
+    assert_eq!(cluster.history.learned[2], commands(0..4), "the candidate was sent the snapshot instead");
     cluster.elect(2);
     cluster.submit(2, 4);
     cluster.deliver_all();
     assert_eq!(cluster.history.learned[2], commands(0..5));
 }
 
-/// A leader change in the middle of an install, by the very replica that is installing.
+/// The replica that is installing a snapshot starts an election in the middle of the transfer.
 #[test]
-fn who_is_installing_can_campaign_and_win_once_it_has_installed() {
-    let mut cluster = lagging(telling_in_groups(1), 7);
+fn a_replica_that_campaigns_during_an_install_wins_after_it() {
+    let mut cluster = lagging(with_chunk_groups(1), 7);
     cluster.timer(0, TimerKind::Heartbeat);
     cluster.deliver_where(|(.., m)| !matches!(m, Message::Fetch { at: 2, .. }));
     cluster.crash(0, 0);
@@ -255,33 +255,33 @@ fn who_is_installing_can_campaign_and_win_once_it_has_installed() {
 }
 
 #[test]
-fn a_crash_between_any_two_writes_of_an_install_is_survived() {
+fn a_snapshot_install_survives_a_crash_between_any_two_writes() {
     for kept in 0..6 {
-        let mut cluster = lagging(telling_in_groups(9), 7);
+        let mut cluster = lagging(with_chunk_groups(9), 7);
         cluster.sync_at_once = false;
         cluster.timer(0, TimerKind::Heartbeat);
         cluster.deliver_all();
-        assert_eq!(cluster.unsynced(2), 5, "four chunks and the end");
+        assert_eq!(cluster.unsynced(2), 5, "four chunks, and the record that completes them");
         cluster.crash(2, kept);
         cluster.restart(2);
-        // With the last chunk it is whole; the record that says so can be written again.
+        // The snapshot is complete with its last chunk, because recovery can write the completion record again.
         let whole = kept >= 4;
         assert_eq!(cluster.history.learned[2].len(), if whole { 7 } else { 0 }, "{kept} writes kept");
         cluster.sync_at_once = true;
-        beat(&mut cluster);
+        heartbeat(&mut cluster);
         assert_eq!(cluster.history.learned[2], commands(0..7), "{kept} writes kept");
     }
 }
 
-/// A million entries are behind a snapshot of a few chunks: nothing is sent slot by slot.
+/// A snapshot of a few chunks covers a million entries, so nothing is sent slot by slot.
 #[test]
-fn a_replica_that_was_away_for_a_million_entries_costs_a_snapshot() {
+fn a_replica_a_million_entries_behind_catches_up_by_one_snapshot() {
     let entries = commands(0..1_000_000);
     let disk = compacted(&entries, 8);
-    let mut cluster = Hosts::on(telling_in_groups(2), vec![disk.clone(), disk]);
+    let mut cluster = Hosts::on(with_chunk_groups(2), vec![disk.clone(), disk]);
     cluster.elect_among(0, &[0, 1]);
     cluster.lose_all();
-    beat(&mut cluster);
+    heartbeat(&mut cluster);
     assert_eq!(chunks_sent(&cluster), [0, 1, 2, 3, 4, 5, 6, 7]);
     assert!(cluster.sent.len() < 40, "{} messages in all", cluster.sent.len());
     assert!(cluster.history.learned[2] == entries);
@@ -290,10 +290,10 @@ fn a_replica_that_was_away_for_a_million_entries_costs_a_snapshot() {
     assert_eq!(cluster.history.learned[2].last(), Some(&command(1_000_000)));
 }
 
-/// Here nothing was cut off: what is missing comes from the log, a chunk at a time, each asked for once the one before
-/// it is on disk. The chunks are large, because the invariants look at the whole log after each.
+/// Nothing is compacted, so the missing entries come from the log. Each batch is requested once the previous one is on
+/// disk. The batches are large, because the invariant check scans the whole log after each.
 #[test]
-fn a_replica_that_was_away_for_a_million_entries_of_log_is_taught_in_chunks() {
+fn a_replica_a_million_entries_behind_catches_up_by_log_in_batches() {
     const CHUNK: usize = 65_536;
     let entries = commands(0..1_000_000);
     let mut disk = Durable::default();
@@ -303,28 +303,28 @@ fn a_replica_that_was_away_for_a_million_entries_of_log_is_taught_in_chunks() {
         disk.apply(&Write::Accept { ballot: first_ballot, first, values: run.to_vec().into() });
     }
     disk.apply(&Write::Chosen(Slot(1_000_000)));
-    let config = Config { chunk: CHUNK as u32, peer_window: 8192, ..telling_in_groups(2) };
+    let config = Config { chunk: CHUNK as u32, peer_window: 8192, ..with_chunk_groups(2) };
     let mut cluster = Hosts::on(config, vec![disk.clone(), disk]);
     cluster.elect_among(0, &[0, 1]);
     cluster.lose_all();
     cluster.timer(0, TimerKind::Heartbeat);
-    let mut most = 0;
-    while let Some(letter) = cluster.network.pop_front() {
-        cluster.deliver(letter);
-        most = most.max(cluster.network.len());
+    let mut peak = 0;
+    while let Some(envelope) = cluster.network.pop_front() {
+        cluster.deliver(envelope);
+        peak = peak.max(cluster.network.len());
     }
     assert!(cluster.history.learned[2] == entries);
-    assert!(most < 8, "{most} messages on their way at a time");
-    let taught = |(_, to, message): &&crate::cluster::Letter<_>| {
+    assert!(peak < 8, "expected fewer than 8 messages in flight at a time, got {peak}");
+    let is_catch_up = |(_, to, message): &&crate::cluster::Envelope<_>| {
         to.0 == 2 && matches!(message, Message::Learn { entries, .. } if entries.len() <= CHUNK)
     };
-    assert_eq!(cluster.sent.iter().filter(taught).count(), 1_000_000_usize.div_ceil(CHUNK));
+    assert_eq!(cluster.sent.iter().filter(is_catch_up).count(), 1_000_000_usize.div_ceil(CHUNK));
 }
 
-/// With each command it hears that it lags, and asks.
+/// Every chosen command shows the lagging replica that it lags, and makes it request catch-up again.
 #[test]
-fn who_lags_behind_a_busy_leader_gets_each_chunk_once() {
-    let mut cluster = lagging(Config { peer_window: 8, ..telling_in_groups(4) }, 7);
+fn a_busy_leader_sends_each_chunk_to_a_lagging_replica_once() {
+    let mut cluster = lagging(Config { peer_window: 8, ..with_chunk_groups(4) }, 7);
     for n in 7..27 {
         cluster.submit(0, n);
         cluster.deliver_where(|(.., message)| !matches!(message, Message::Snapshot { .. }));

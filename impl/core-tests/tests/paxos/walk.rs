@@ -1,14 +1,14 @@
-//! The names in documents exist: the files and functions on the way of a command, in the documentation of `paxos`, and
-//! the tests of each behaviour, in that of these tests.
+//! Checks that documentation names only things that exist: the files and functions in the walkthrough in
+//! `paxos/mod.rs`, and the tests in the table in `main.rs`.
 
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// The folder of the core, from that of the package which builds this test.
+/// The directory of the package quorate-core.
 const CORE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../core");
 
-/// Where the walk leads, relative to this package: each folder alone.
+/// The directories with the walkthrough's files, relative to [`CORE`]. They are not searched recursively.
 const FOLDERS: [&str; 8] = [
     "src",
     "src/channel",
@@ -20,35 +20,37 @@ const FOLDERS: [&str; 8] = [
     "../machine/src",
 ];
 
-/// A file's name, and its text.
+/// The text of each file, by name. Files with the same name are concatenated.
 fn files() -> BTreeMap<String, String> {
     let root = Path::new(CORE);
     let mut files = BTreeMap::new();
     for folder in FOLDERS {
-        let entries = fs::read_dir(root.join(folder)).expect("the folder is there");
-        let paths: Vec<PathBuf> = entries.map(|entry| entry.expect("it can be read").path()).collect();
+        let entries = fs::read_dir(root.join(folder)).expect("the directory exists");
+        let paths: Vec<PathBuf> = entries.map(|entry| entry.expect("the path is readable").path()).collect();
         for path in paths.into_iter().filter(|path| path.extension().is_some_and(|end| end == "rs")) {
-            let name = path.file_name().and_then(|name| name.to_str()).expect("a plain name").to_string();
-            let text = fs::read_to_string(&path).expect("it can be read");
+            let name =
+                path.file_name().and_then(|name| name.to_str()).expect("the file name is UTF-8").to_string();
+            let text = fs::read_to_string(&path).expect("the path is readable");
             files.entry(name).or_insert_with(String::new).push_str(&text);
         }
     }
     files
 }
 
-/// The names in backquotes in the walk, in order.
+/// The names in backticks in the walkthrough, in order.
 fn names(documentation: &str) -> Vec<String> {
     let walk: Vec<&str> = documentation
         .lines()
-        .skip_while(|line| !line.starts_with("//! # The way of a command, step by step"))
+        .skip_while(|line| !line.starts_with("//! # The path of a command, step by step"))
         .take_while(|line| line.starts_with("//!"))
         .map(|line| line.trim_start_matches("//!"))
         .collect();
     walk.join("\n").split('`').skip(1).step_by(2).map(String::from).collect()
 }
 
-/// The wrong names in the walk. A name that ends in `.rs` is a file, and the next names are in that file: `Type::name` is
-/// a function of that type, a lone name a function, and a capitalised name a type or a variant, of any file.
+/// The wrong names in the walkthrough. A name that ends in `.rs` is a file, and later functions must be in that
+/// file. `Type::name` is a method, a lone lower-case name is a function, and a capitalised name is a type or
+/// variant in any file.
 fn errors(documentation: &str, files: &BTreeMap<String, String>) -> Vec<String> {
     let all: String = files.values().map(String::as_str).collect();
     let (mut errors, mut here) = (Vec::new(), "no file");
@@ -77,7 +79,7 @@ fn has_owner(text: &str, owner: &str) -> bool {
     heads.into_iter().any(|head| has_word(head, owner))
 }
 
-/// Whether the words occur, and not as part of longer ones.
+/// Whether `word` occurs in `text`, other than as part of a longer identifier.
 fn has_word(text: &str, word: &str) -> bool {
     let is_part = |c: char| c == '_' || c.is_alphanumeric();
     text.match_indices(word)
@@ -85,18 +87,18 @@ fn has_word(text: &str, word: &str) -> bool {
 }
 
 #[test]
-fn every_file_and_function_on_the_way_of_a_command_is_there() {
+fn every_file_and_function_in_the_walkthrough_exists() {
     let files = files();
     let documentation = fs::read_to_string(Path::new(CORE).join("src/paxos/mod.rs"));
-    let documentation = documentation.expect("it can be read");
+    let documentation = documentation.expect("the path is readable");
     assert_eq!(errors(&documentation, &files), Vec::<String>::new());
-    assert!(names(&documentation).len() > 80, "it was found at all");
+    assert!(names(&documentation).len() > 80, "the walkthrough's heading was not found, or it is too short");
 }
 
 #[test]
-fn what_is_not_there_is_named() {
+fn missing_files_and_functions_are_reported() {
     let files = files();
-    let walk = |way: &str| errors(&format!("//! # The way of a command, step by step\n//! {way}\n"), &files);
+    let walk = |way: &str| errors(&format!("//! # The path of a command, step by step\n//! {way}\n"), &files);
     assert_eq!(walk("`gone.rs`"), ["gone.rs has no gone.rs"]);
     assert_eq!(walk("`leader.rs`, `Replica::submit`, `Response::Full`"), Vec::<String>::new());
     assert_eq!(walk("`leader.rs`, `Replica::submi`"), ["leader.rs has no Replica::submi"]);
@@ -106,20 +108,22 @@ fn what_is_not_there_is_named() {
 }
 
 #[test]
-fn every_behaviour_that_is_listed_has_its_tests() {
+fn every_test_in_the_scenario_table_exists() {
     let tests = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests");
-    let list = fs::read_to_string(tests.join("paxos/main.rs")).expect("it can be read");
+    let list = fs::read_to_string(tests.join("paxos/main.rs")).expect("the path is readable");
     for (column, folder) in [(2, "paxos"), (3, "paxos/server")] {
-        let entries = fs::read_dir(tests.join(folder)).expect("the folder is there");
-        let paths = entries.map(|entry| entry.expect("it can be read").path()).filter(|path| path.is_file());
-        let text: String = paths.map(|path| fs::read_to_string(path).expect("it can be read")).collect();
+        let entries = fs::read_dir(tests.join(folder)).expect("the directory exists");
+        let paths =
+            entries.map(|entry| entry.expect("the path is readable").path()).filter(|path| path.is_file());
+        let text: String =
+            paths.map(|path| fs::read_to_string(path).expect("the path is readable")).collect();
         let rows: Vec<&str> = list
             .lines()
             .filter(|line| line.starts_with("//! | a") || line.starts_with("//! | the"))
             .collect();
         assert_eq!(rows.len(), 6, "{rows:#?}");
         for row in rows {
-            let cell = row.split('|').nth(column).expect("three columns");
+            let cell = row.split('|').nth(column).expect("the table has three columns");
             let named: Vec<&str> = cell.split('`').skip(1).step_by(2).collect();
             assert!(!named.is_empty(), "no test in {folder} for {row}");
             for name in named {

@@ -1,6 +1,6 @@
-//! The bound on the weight of a message, whatever it contains.
+//! `Config::message_bytes` bounds the weight of every kind of message.
 
-use crate::cluster::{Cluster, ballot, command, commands, telling};
+use crate::cluster::{Cluster, ballot, command, commands, with_commits};
 use crate::host::Hosts;
 use quorate_core::batch::Batch;
 use quorate_core::paxos::{Config, Durable, Entry, Message, Replica, ReplicaRole, Slot, TimerKind, Value};
@@ -17,7 +17,7 @@ fn light() -> Config {
         message_bytes: BYTES,
         heartbeats: true,
         observers: 1,
-        ..telling()
+        ..with_commits()
     }
 }
 
@@ -32,7 +32,7 @@ fn weight<S>(message: &Message<u32, S>) -> u64 {
     }
 }
 
-/// The heaviest message of each kind that was sent: proposals, lessons, promises.
+/// The weight of the heaviest `Accept`, `Learn` and `Promise` that were sent.
 fn heaviest(cluster: &Cluster) -> [u64; 3] {
     let kinds: [fn(&Message<u32>) -> bool; 3] = [
         |message| matches!(message, Message::Accept { .. }),
@@ -46,13 +46,13 @@ fn heaviest(cluster: &Cluster) -> [u64; 3] {
 }
 
 #[test]
-fn every_kind_of_message_is_sent_at_its_bound_and_none_above() {
+fn every_kind_of_message_reaches_the_weight_limit_and_never_exceeds_it() {
     let mut cluster = Cluster::new(light());
     cluster.elect_among(0, &[0, 1]);
     cluster.submit_all(0, 0..20);
     cluster.deliver_among(&[0, 1]);
     assert_eq!(cluster.history.learned[0], commands(0..20));
-    // Commands that two replicas voted for and that nobody knows to be chosen; replica 2 knows nothing at all.
+    // Two replicas vote for these commands, and none learns that they are chosen. Replica 2 has received nothing.
     cluster.submit_all(0, 20..31);
     cluster.deliver_where(|(from, to, _)| (from.0, to.0) == (0, 1));
     cluster.crash(0, 0);
@@ -63,11 +63,11 @@ fn every_kind_of_message_is_sent_at_its_bound_and_none_above() {
     cluster.deliver_all();
     assert_eq!(cluster.history.learned[2], commands(0..31));
     assert_eq!(cluster.history.learned[1], commands(0..31));
-    assert_eq!(cluster.history.learned[3], commands(0..31), "the observer was taught in parts too");
+    assert_eq!(cluster.history.learned[3], commands(0..31), "the observer catches up too");
 }
 
 #[test]
-fn a_command_that_weighs_more_than_a_message_may_is_sent_alone() {
+fn a_command_above_the_message_weight_limit_is_sent_alone() {
     let config = Config { message_bytes: 3, ..Config::bare(3, 8) };
     let mut out = Vec::new();
     let mut driver: Driver<Replica<Vec<u8>>> =
@@ -94,11 +94,11 @@ fn a_command_that_weighs_more_than_a_message_may_is_sent_alone() {
     let entries = (0..3).map(|n| Entry { ballot: ballot(2, 2), value: Value::Command(vec![n; 5]) }).collect();
     driver.message(NodeId(0), Message::Learn { first, entries, chosen }, &mut out);
     driver.message(NodeId(2), Message::CatchUp { from: first }, &mut out);
-    let lesson = out.iter().find_map(|output| match output {
+    let catch_up = out.iter().find_map(|output| match output {
         Output::Send { message: Message::Learn { entries, .. }, .. } => Some(entries.len()),
         _ => None,
     });
-    assert_eq!(lesson, Some(1));
+    assert_eq!(catch_up, Some(1));
 }
 
 /// Replica 1 voted in many slots, with a hole, and its promise comes in parts.
@@ -128,11 +128,15 @@ fn parts(cluster: &Cluster) -> Vec<(u64, usize, bool)> {
 }
 
 #[test]
-fn a_promise_in_parts_counts_when_the_last_has_come() {
+fn a_split_promise_counts_only_after_its_last_part() {
     let mut cluster = voted_in_parts();
     cluster.timer(2, TimerKind::Election);
     cluster.deliver_where(|(.., message)| !matches!(message, Message::Prepare { from: Slot(4..), .. }));
-    assert_eq!(cluster.replica(2).standing(), ReplicaRole::Candidate, "it has not heard of every vote");
+    assert_eq!(
+        cluster.replica(2).standing(),
+        ReplicaRole::Candidate,
+        "the last part of the promise is missing"
+    );
     cluster.deliver_all();
     assert_eq!(cluster.replica(2).standing(), ReplicaRole::Leader);
     assert_eq!(parts(&cluster), [(0, 2, true), (2, 3, true), (5, 1, false)]);
@@ -141,18 +145,18 @@ fn a_promise_in_parts_counts_when_the_last_has_come() {
 }
 
 #[test]
-fn a_part_that_arrives_twice_or_late_changes_nothing() {
+fn duplicate_or_late_parts_of_a_promise_change_nothing() {
     let mut cluster = voted_in_parts();
     cluster.timer(2, TimerKind::Election);
     let mut early = Vec::new();
-    while let Some(letter) = cluster.network.pop_front() {
-        if letter.1.0 == 0 {
+    while let Some(envelope) = cluster.network.pop_front() {
+        if envelope.1.0 == 0 {
             continue;
         }
-        if matches!(letter.2, Message::Promise { .. }) {
-            early.push(letter.clone());
+        if matches!(envelope.2, Message::Promise { .. }) {
+            early.push(envelope.clone());
         }
-        cluster.deliver(letter);
+        cluster.deliver(envelope);
         early.clone().into_iter().for_each(|part| cluster.deliver(part));
     }
     assert_eq!(cluster.replica(2).standing(), ReplicaRole::Leader);

@@ -1,7 +1,7 @@
-//! The acceptor: it promises, and it votes.
+//! The acceptor: promises (phase 1b) and votes (phase 2b).
 //!
-//! Its messages depend on its writes, so every promise, vote and `Reject` stands behind a barrier: a `Reject`, too,
-//! reveals a promise. Chosen values, which it may teach instead, need none.
+//! Every promise, vote and `Reject` is sent behind a barrier, because it reveals a write: even a `Reject` reveals a
+//! promise. Chosen values, which the acceptor may send instead of a promise, need no barrier.
 
 use super::message::{
     Ballot, Chunk, Entry, Message, Notice, Payload, ReplicaRole, Response, Slot, TimerKind, Value,
@@ -25,14 +25,14 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if ballot < self.promised() {
             return self.reject(ballot.node, effects);
         }
-        if self.must_teach(from) {
-            return self.teach(ballot.node, from, effects);
+        if self.needs_catch_up(from) {
+            return self.send_catch_up(ballot.node, from, effects);
         }
         if ballot > self.promised() {
             self.yield_to(ballot, effects);
             self.write(Write::Promise(ballot), effects);
         }
-        // A report may come in many parts, and the next leader is at work until the last.
+        // A report may take many messages. Restart the election timer, so that the candidate has time to finish.
         self.await_leader(effects);
         let (accepted, more) = self.report(from);
         let chosen = self.chosen().min(from.after(accepted.len()));
@@ -60,17 +60,17 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         (accepted, more)
     }
 
-    /// Whether somebody whose first unchosen slot is `from` must be told of chosen slots before it is promised anything:
-    /// what was cut off cannot be reported, and an answer that says nothing of it would read as if nothing had been
-    /// accepted there.
-    pub(super) fn must_teach(&self, from: Slot) -> bool {
+    /// Whether a candidate whose first unchosen slot is `from` must catch up before it gets a promise: it lags by
+    /// more than one `Learn`, or needs compacted slots. A promise cannot report compacted slots, and omitting them
+    /// would wrongly imply that nothing was accepted there.
+    pub(super) fn needs_catch_up(&self, from: Slot) -> bool {
         from.0 < self.durable.log.offset() || self.chosen().since(from) > u64::from(self.config.chunk)
     }
 
-    /// Phase 2b: vote for what is proposed, unless a higher ballot was promised.
+    /// Phase 2b: vote for the proposal, unless a higher ballot was promised.
     ///
-    /// A slot that is known to be chosen keeps its value: a vote for another one, at a ballot that came to nothing, would take
-    /// the place of what the log holds there. That slot needs no more votes.
+    /// A slot that is known to be chosen keeps its value and needs no more votes. Otherwise a late proposal from a
+    /// failed ballot could overwrite the chosen value.
     pub(super) fn accept(&mut self, proposal: Proposal<C>, effects: &mut Effects<Self>) {
         let Proposal { ballot, floor, first, values, chosen } = proposal;
         if ballot < self.promised() {
@@ -96,14 +96,14 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             self.write(Write::Promise(ballot), effects);
         }
         let upto = self.extend_acknowledged(ballot, floor, end);
-        self.settle(ballot, chosen, effects);
+        self.learn_from_votes(ballot, chosen, effects);
         if upto > floor {
             effects.barrier();
             effects.send(ballot.node, Message::Accepted { ballot, upto });
         }
     }
 
-    /// Says that a higher ballot was promised.
+    /// Tells `to` that a higher ballot was promised, if `Config::rejects` is set.
     pub(super) fn reject(&mut self, to: NodeId, effects: &mut Effects<Self>) {
         if self.config.rejects {
             effects.barrier();
@@ -111,8 +111,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// One past the slots, contiguous from the ballot's floor, that this replica can acknowledge, of those that its
-    /// leader is known to have proposed: voted for at the ballot, or chosen.
+    /// Advances and returns the end of the contiguous slots, from the ballot's floor, that this replica can
+    /// acknowledge. These are slots that the leader has proposed, and that are voted for at `ballot` or chosen.
     fn extend_acknowledged(&mut self, ballot: Ballot, floor: Slot, end: Slot) -> Slot {
         let from = self.acknowledged.unwrap_or(floor).max(self.chosen().min(end));
         let upto = self.durable.voted_upto(ballot, from);
@@ -120,13 +120,13 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         upto
     }
 
-    /// Makes way for a ballot above the promised one. Whoever calls writes the promise next.
+    /// Steps down for a ballot above the promised one. The caller must write the promise next.
     fn yield_to(&mut self, ballot: Ballot, effects: &mut Effects<Self>) {
         self.step_down(Some(ballot.node), effects);
         self.forget_ballot(ballot);
     }
 
-    /// Clears what was known about the promised ballot, because `ballot` takes its place.
+    /// Clears the state that belongs to the promised ballot, because `ballot` replaces it.
     pub(super) fn forget_ballot(&mut self, ballot: Ballot) {
         self.acknowledged = None;
         self.note_leader();
@@ -136,8 +136,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.is_outlived = false;
     }
 
-    /// Takes note of a ballot that somebody else uses. Promises nothing.
-    pub(super) fn hear(&mut self, ballot: Ballot, effects: &mut Effects<Self>) {
+    /// Records another replica's ballot, and steps down if it is above the promised one. Promises nothing.
+    pub(super) fn observe_ballot(&mut self, ballot: Ballot, effects: &mut Effects<Self>) {
         if ballot > self.promised() {
             self.is_outlived &= ballot <= self.heard;
             self.heard = self.heard.max(ballot);
@@ -145,7 +145,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Becomes a follower, if it is none. `successor` owns a higher ballot; `None` if no such ballot is the reason.
+    /// Becomes a follower, unless it is one. `successor` is the owner of the higher ballot that caused this, if any.
     pub(super) fn step_down(&mut self, successor: Option<NodeId>, effects: &mut Effects<Self>) {
         let role = std::mem::replace(&mut self.role, Role::Follower);
         if let Role::Follower = role {
@@ -169,8 +169,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Changes memory and disk alike.
-    // Inlined, so that the record is written where it stays.
+    /// Applies a write to the in-memory copy of the disk, and emits it.
+    // Inlined, so that the record is constructed in place.
     #[inline(always)]
     pub(super) fn write(&mut self, write: Write<C, S>, effects: &mut Effects<Self>) {
         self.durable.apply(&write);

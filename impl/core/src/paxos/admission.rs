@@ -1,28 +1,29 @@
-//! Admission: a replica votes only with the first disk that it ever had.
+//! Admission: a replica that has lost its disk must not vote again.
 //!
-//! Agreement rests on disks: a vote that was counted must still be there when the next leader asks. A replica that comes
-//! back with an empty disk under its old id has forgotten its votes, and a quorum with it in it need not know what an
-//! earlier quorum chose. So each disk has an *epoch*, a number that no other has, and its replica does not vote before enough
-//! of the *other* replicas have on disk that this is the first epoch that they heard of it. Any two such groups must
-//! share more members than may have lost their disks, too. A member of both that has its disk knows one first epoch: of all disks
-//! that a replica has in its life, one at most is admitted. With up to five replicas, a majority of the others is enough.
-//! It is not enough that somebody knows, nor that a majority does which counts the replica itself: the next quorum may
-//! consist of the newcomer and of one who never heard of the disk that is gone.
+//! A vote that was counted must still be on disk when the next leader runs phase 1. A replica that returns under
+//! its old id with an empty disk has forgotten its votes, so a quorum that includes it may miss a chosen value.
 //!
-//! Until then, everything that counts as a vote is held back: promises, votes, grants, answers to probes, campaigns.
-//! A replica that is not admitted learns and teaches what is chosen, and knows the disks of others: all may be new at
-//! once. Its messages of before may still arrive, and may count: whom they made part of a quorum votes no more, and any
-//! two quorums still meet in a replica that kept its disk.
+//! Each disk therefore has a unique *epoch*. A replica is *admitted*, and may vote, once enough of the *other*
+//! replicas have durably recorded this epoch as the first that they heard from it. Any two such groups of
+//! witnesses must share more members than may have lost their own disks. A shared member that kept its disk knows
+//! only one first epoch, so at most one disk of a replica is ever admitted. With up to five replicas, a majority
+//! of the others is enough. One witness is not, nor is a majority that counts the replica itself: the next quorum
+//! may consist of the new disk and a replica that never heard of the lost one.
 //!
-//! Source for the fault: Chandra, Griesemer & Redstone, *Paxos Made Live* (2007), section 5.1, where a replica that lost its
-//! disk waits until a full instance of Paxos has passed; that does not protect votes in slots that are still open.
+//! Until it is admitted, a replica sends no promises, votes, pre-vote grants or probe replies, and does not
+//! campaign. It still learns chosen values and serves catch-up requests. It also records the epochs of others,
+//! because all disks may be new at once. Messages from before the loss of a disk may still arrive and be counted.
+//! That is safe: their sender no longer votes, so any two quorums still meet in a replica that kept its disk.
+//!
+//! Source for the fault: Chandra, Griesemer & Redstone, *Paxos Made Live* (2007), section 5.1. There a replica that
+//! lost its disk waits for one full instance of Paxos, which does not protect votes in slots that are still open.
 
 use super::message::{Chunk, Message, Notice, Payload};
 use super::state::{Replica, Write};
 use quorate_machine::{Effects, NodeId};
 
 impl<C: Payload, S: Chunk> Replica<C, S> {
-    /// Tells the others which disk this is, and waits, anew, for their answers.
+    /// Sends this disk's epoch to the other replicas, and restarts the election timer, which triggers a retry.
     pub(super) fn introduce(&mut self, effects: &mut Effects<Self>) {
         if self.is_admitted() || self.is_observer() {
             return;
@@ -30,10 +31,10 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.await_leader(effects);
         let epoch = self.durable.epoch;
         self.peers().for_each(|peer| effects.send(peer, Message::Introduce { epoch }));
-        self.vote_if_known(effects);
+        self.admit_if_known(effects);
     }
 
-    /// Another replica tells which disk it has. It hears which one was the first, once that is on this disk.
+    /// Handles `Message::Introduce`: replies with the sender's first known epoch, once that is on this disk.
     pub(super) fn introduced(&mut self, from: NodeId, epoch: u64, effects: &mut Effects<Self>) {
         let first = self.durable.known.get(&from).copied();
         if first.is_none() {
@@ -43,22 +44,22 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         effects.send(from, Message::Known { epoch: first.unwrap_or(epoch) });
     }
 
-    /// Another replica knows this one by its first disk. Perhaps that is the one that it has.
+    /// Handles `Message::Known`: `from` knows `epoch` as this replica's first disk, which may be the current one.
     pub(super) fn known(&mut self, from: NodeId, epoch: u64, effects: &mut Effects<Self>) {
         if self.is_admitted() {
             return;
         }
         if epoch == self.durable.epoch {
             self.known_by.add(from);
-            self.vote_if_known(effects);
+            self.admit_if_known(effects);
         } else if !self.refused {
             self.refused = true;
             effects.publish(Notice::Refused { by: from, epoch });
         }
     }
 
-    /// Votes from now on, if enough of the others know this disk as the first one. Who is alone asks nobody.
-    fn vote_if_known(&mut self, effects: &mut Effects<Self>) {
+    /// Admits this replica if enough others know this disk as its first. A single-replica cluster needs no witness.
+    fn admit_if_known(&mut self, effects: &mut Effects<Self>) {
         if self.known_by.reached(self.config.witnesses()) {
             self.known_by.clear();
             self.write(Write::Admitted(self.durable.epoch), effects);
@@ -68,7 +69,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 }
 
 impl<C, S> Message<C, S> {
-    /// Whether the answer would be a vote, or stand for one, or whether the receiver should campaign.
+    /// Whether the message asks its receiver to act as a voter: to promise, vote, confirm, grant, or campaign.
     #[inline]
     pub(super) fn asks_for_a_vote(&self) -> bool {
         match self {

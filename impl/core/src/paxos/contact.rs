@@ -1,23 +1,23 @@
-//! Whether a leader still hears a quorum. One that does not can have nothing chosen, and while it says that it leads
-//! those whom it reaches elect nobody else: it steps down.
+//! The quorum check: a leader that no longer hears from a quorum steps down. Such a leader cannot get anything
+//! chosen, and its heartbeats would keep the replicas that it reaches from electing another.
 //!
-//! While it leads its election timer runs, and each time that it fires a quorum must have answered since it last did. So
-//! a leader that hears no quorum any more leads for less than two periods. A vote is an answer, and so is the answer to a
-//! probe: with each heartbeat a leader probes those whom it has not heard in this period, so under load nothing is said
-//! that would not be said without, and an idle leader says one word to each of the others in a period.
+//! A leader's election timer keeps running, and a quorum must respond in each period of it. So a leader that has
+//! lost its quorum leads for less than two periods. Votes and probe replies both count as responses. With each
+//! heartbeat the leader probes the replicas that have not responded in this period. A busy leader therefore sends
+//! no extra messages, and an idle one sends one probe to each peer per period.
 //!
-//! A leader whose disk hangs is heard by everybody, and takes no more commands once its windows are full. So it also steps down
-//! if it has not on its own disk, after a whole period, what it had proposed before.
+//! A leader with a stalled disk still reaches its peers, but accepts no more commands once its window is full. So
+//! a leader also steps down if its own votes from before a period are not durable by the end of that period.
 //!
-//! Source: Ongaro, *Consensus: Bridging Theory and Practice* (2014), section 6.2. That pre-votes need it is what Jensen,
-//! Howard and Mortier show in *Examining Raft's behaviour during partial network failures* (2021).
+//! Source: Ongaro, *Consensus: Bridging Theory and Practice* (2014), section 6.2. Jensen, Howard and Mortier show
+//! that pre-votes need this check, in *Examining Raft's behaviour during partial network failures* (2021).
 
 use super::message::{Ballot, Chunk, Message, Payload, TimerKind};
 use super::state::{Replica, Role};
 use quorate_machine::{Effects, NodeId};
 
 impl<C: Payload, S: Chunk> Replica<C, S> {
-    /// A leader starts to wait, anew, for the answers of a quorum. Its own it has.
+    /// Starts a new period of the quorum check. The leader counts as having responded.
     pub(super) fn await_answers(&mut self, effects: &mut Effects<Self>) {
         if let Role::Leader(leader) = &mut self.role
             && self.config.quorum_check
@@ -29,7 +29,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// A replica has answered something that was said at `ballot`.
+    /// Records that `from` has responded to a message of `ballot`.
     #[inline]
     pub(super) fn note_answer(&mut self, from: NodeId, ballot: Ballot) {
         let promised = self.durable.promised;
@@ -41,19 +41,18 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// With the heartbeat: a word to those of the others that have not answered in this period, unless a read probes
-    /// them anyway.
-    pub(super) fn probe_the_silent(&self, effects: &mut Effects<Self>) {
+    /// Probes the peers that have not responded in this period, unless a read is probing them already.
+    pub(super) fn probe_silent_peers(&self, effects: &mut Effects<Self>) {
         let Some(leader) = self.leading() else { return };
         let ballot = self.promised();
         let is_silent = |peer: &NodeId| leader.answered.get(usize::from(peer.0)) == Some(&false);
-        for peer in self.peers().filter(is_silent).filter(|peer| !leader.reads.asks(*peer)) {
+        for peer in self.peers().filter(is_silent).filter(|peer| !leader.reads.awaits(*peer)) {
             effects.send(peer, Message::Probe { ballot, round: 0 });
         }
     }
 
-    /// The election timer of a leader fired: its period is over, and so is its patience with its successor, if it is
-    /// about to hand over. Without a leader it misses one, and says so to whoever asks.
+    /// Handles a leader's election timeout: checks the quorum, and abandons any unfinished leadership transfer. A
+    /// leader that fails the check steps down, and then grants pre-votes.
     pub(super) fn end_period(&mut self, effects: &mut Effects<Self>) {
         let Some(leader) = self.leading() else { return };
         let count = leader.answered.iter().filter(|answered| **answered).count();

@@ -1,12 +1,12 @@
-//! Metrics for a server: counts of a replica's inputs and outputs. They are not part of the replica, whose
-//! state must not differ because of them: its shell feeds them.
+//! Metrics: counts of a replica's inputs and outputs. The shell updates them. They are kept outside the replica,
+//! so that they do not make otherwise equal states differ.
 
 use super::message::{Chunk, Message, Notice, Payload, ReplicaRole, Request, Response, TimerKind};
 use super::state::{Replica, Write};
 use quorate_machine::{Input, Output};
 use serde::{Deserialize, Serialize};
 
-/// Messages by kind.
+/// Message counts by kind.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Kinds {
     /// `Message::Prepare`.
@@ -67,7 +67,7 @@ impl Kinds {
     }
 
     fn count<C, S>(&mut self, message: &Message<C, S>) {
-        let place = match message {
+        let counter = match message {
             Message::Prepare { .. } => &mut self.prepare,
             Message::Promise { .. } => &mut self.promise,
             Message::Reject { .. } => &mut self.reject,
@@ -86,14 +86,14 @@ impl Kinds {
             Message::Known { .. } => &mut self.known,
             Message::TimeoutNow { .. } => &mut self.timeout_now,
         };
-        *place += 1;
+        *counter += 1;
     }
 }
 
-/// Counts since the counters were made. Durations are the shell's to measure.
+/// A replica's event counts since these counters were created. The shell measures durations itself.
 ///
-/// A layer above with its own requests and responses feeds the single methods; who drives a bare
-/// [`super::Replica`] has [`Counters::input`] and [`Counters::output`].
+/// For a bare [`super::Replica`], call [`Counters::input`] and [`Counters::output`]. A layer with its own request
+/// and response types calls the individual methods instead.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Counters {
     /// Messages from other replicas.
@@ -104,9 +104,9 @@ pub struct Counters {
     pub writes: u64,
     /// Writes that became durable.
     pub synced: u64,
-    /// Times that something was held until a write was durable.
+    /// Syncs that released at least one held output.
     pub waited: u64,
-    /// Values accepted, each time that they were written.
+    /// Values accepted. A value counts each time that it is written.
     pub accepted: u64,
     /// Slots announced as chosen.
     pub chosen: u64,
@@ -114,43 +114,43 @@ pub struct Counters {
     pub elections: u64,
     /// Campaigns won.
     pub won: u64,
-    /// Times that it stopped leading or campaigning: because of a higher ballot, because it was asked to, or because no
-    /// quorum answered it.
+    /// Times that the replica stopped leading or campaigning: after a higher ballot, on request, or because the
+    /// quorum check failed.
     pub step_downs: u64,
-    /// Election timers that ran out.
+    /// Election timeouts.
     pub timeouts: u64,
-    /// Times that what was not acknowledged was looked for.
+    /// Expiries of the resend timer.
     pub resends: u64,
     /// Snapshots completed, captured here or received.
     pub snapshots: u64,
-    /// Of these, those received from another replica.
+    /// Snapshots received from another replica; these are included in `snapshots`.
     pub installed: u64,
-    /// Times that a snapshot was given up, in the middle, for another one.
+    /// Times that a partly received snapshot was abandoned for another.
     pub started_anew: u64,
-    /// Lives in which it was told that it had another disk before, and may not vote.
+    /// Incarnations in which a peer reported an earlier disk of this replica ([`Notice::Refused`]).
     pub refused: u64,
     /// Chunks of snapshots written to disk.
     pub chunks: u64,
     /// Commands submitted by clients.
     pub submitted: u64,
-    /// Commands that got a place.
+    /// Commands that were assigned a slot.
     pub queued: u64,
-    /// Reads asked for.
+    /// Reads requested.
     pub reads: u64,
-    /// Reads that got their index.
+    /// Reads that got their read index.
     pub confirmed: u64,
-    /// Requests turned away because this replica does not lead.
+    /// Requests rejected because this replica is not the leader.
     pub not_leader: u64,
-    /// Requests turned away because there was no room.
+    /// Requests rejected because a queue was full.
     pub full: u64,
-    /// Transfers that succeeded.
+    /// Leadership transfers that succeeded.
     pub transferred: u64,
-    /// Transfers that did not.
+    /// Leadership transfers that failed.
     pub not_transferred: u64,
 }
 
 impl Counters {
-    /// A replica is about to be told this.
+    /// Counts an input of the replica.
     pub fn input<C: Payload, S: Chunk>(&mut self, input: &Input<Replica<C, S>>) {
         match input {
             Input::Start => {}
@@ -160,7 +160,7 @@ impl Counters {
         }
     }
 
-    /// A replica wants this done.
+    /// Counts an output of the replica.
     pub fn output<C: Payload, S: Chunk>(&mut self, output: &Output<Replica<C, S>>) {
         match output {
             Output::Send { message, .. } => self.message_out(message),
@@ -171,17 +171,17 @@ impl Counters {
         }
     }
 
-    /// A message arrived.
+    /// Counts a received message.
     pub fn message_in<C, S>(&mut self, message: &Message<C, S>) {
         self.received.count(message);
     }
 
-    /// A message was sent to another replica.
+    /// Counts a message sent to another replica.
     pub fn message_out<C, S>(&mut self, message: &Message<C, S>) {
         self.sent.count(message);
     }
 
-    /// A timer ran out.
+    /// Counts the expiry of a timer.
     pub fn timer(&mut self, kind: TimerKind) {
         match kind {
             TimerKind::Election => self.timeouts += 1,
@@ -190,7 +190,7 @@ impl Counters {
         }
     }
 
-    /// A record was handed out to be written.
+    /// Counts a record for the write-ahead log.
     pub fn write<C, S>(&mut self, write: &Write<C, S>) {
         self.writes += 1;
         match write {
@@ -208,7 +208,7 @@ impl Counters {
         self.waited += u64::from(released > 0);
     }
 
-    /// Something was announced.
+    /// Counts a published notice.
     pub fn notice<C>(&mut self, notice: &Notice<C>) {
         match notice {
             Notice::Chosen { values, .. } => self.chosen += values.len() as u64,
@@ -222,7 +222,7 @@ impl Counters {
         }
     }
 
-    /// A client asked for something.
+    /// Counts a client's request.
     pub fn request<C>(&mut self, request: &Request<C>) {
         match request {
             Request::Submit(_) => self.submitted += 1,
@@ -231,7 +231,7 @@ impl Counters {
         }
     }
 
-    /// A client was answered.
+    /// Counts a response to a client.
     pub fn response(&mut self, response: &Response) {
         match response {
             Response::NotLeader { .. } => self.not_leader += 1,

@@ -1,22 +1,22 @@
-//! The errors of a configuration.
+//! Configuration errors.
 
 use thiserror::Error;
 
-/// A configuration that no cluster may run with.
+/// Why a configuration is invalid.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 pub enum ConfigError {
-    /// Nobody to agree.
+    /// The number of replicas is 0.
     #[error("a cluster needs at least one replica")]
     NoReplicas,
-    /// There are not that many ids.
-    #[error("{replicas} replicas and {observers} observers are more than there are ids for")]
+    /// The members do not all fit into 16-bit node ids.
+    #[error("expected at most 65535 members, got {replicas} replicas and {observers} observers")]
     TooMany {
-        /// Those that vote.
+        /// The number of voting replicas.
         replicas: u16,
-        /// Those that only learn.
+        /// The number of observers.
         observers: u16,
     },
-    /// Two quorums could miss each other, and then two values could be chosen.
+    /// A phase 1 quorum and a phase 2 quorum could be disjoint, so two values could be chosen for one slot.
     #[error("quorums of {prepare} and {accept} among {replicas} replicas need not intersect")]
     DisjointQuorums {
         /// The cluster's size.
@@ -26,18 +26,18 @@ pub enum ConfigError {
         /// The quorum of phase 2.
         accept: u16,
     },
-    /// An acceptor would refuse a full `Accept`.
-    #[error("a reach of {reach} slots is shorter than a batch of {batch}")]
+    /// An acceptor would drop an `Accept` with a full batch.
+    #[error("`reach` must be at least `batch` ({batch}), got {reach}")]
     ShortReach {
         /// Slots past its log's end that an acceptor stores.
         reach: u32,
         /// Commands in one `Accept`.
         batch: u32,
     },
-    /// An idle leader would hear nobody, and step down.
+    /// `quorum_check` is on and `heartbeats` is off, so an idle leader would get no responses and step down.
     #[error("a quorum check needs heartbeats")]
     SilentLeader,
-    /// A limit of zero stops the replica.
+    /// A limit is 0, so the replica could make no progress.
     #[error("{limit} must be at least 1")]
     Zero {
         /// The limit's name.

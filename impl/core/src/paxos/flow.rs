@@ -1,7 +1,7 @@
-//! Flow control: how much a leader sends to a member of the cluster that has not said that it has it.
+//! Flow control: how much unacknowledged data a leader sends to each member.
 //!
-//! A member that is slow or away costs the leader two marks and, with each period of the resend timer, one proposal
-//! and one word about what is chosen. What it missed it asks for itself.
+//! A slow or absent member costs the leader one `Progress` record, plus one proposal and one `Commit` in each
+//! period of the resend timer. The member itself requests what it has missed.
 
 use super::acceptor::Proposal;
 use super::message::{Chunk, Entry, Message, Payload, Slot};
@@ -10,23 +10,23 @@ use crate::batch::Batch;
 use quorate_machine::{Effects, NodeId};
 
 impl<C: Payload, S: Chunk> Replica<C, S> {
-    /// The initial progress of each member under a new leader. Empty without windows per peer.
+    /// The initial progress of each member under a new leader. Empty if `Config::peer_window` is 0.
     pub(super) fn first_progress(&self, floor: Slot) -> Vec<Progress> {
         let members = self.config.replicas.saturating_add(self.config.observers);
         let count = if self.config.peer_window > 0 { usize::from(members) } else { 0 };
         vec![Progress { matched: floor, sent: floor, holds: floor, quiet: true, taught: None }; count]
     }
 
-    /// Whether a member was taught just this since the last heartbeat; notes it if not. While commands are chosen, a member that lags
-    /// asks with each of them, and would get everything many times over.
-    pub(super) fn was_taught(&mut self, member: NodeId, what: (Slot, u32)) -> bool {
+    /// Whether this catch-up message was the last one sent to `member` in this heartbeat period; records it if not.
+    /// A lagging member repeats its request with every chosen command, and would otherwise get many copies.
+    pub(super) fn is_repeated_catch_up(&mut self, member: NodeId, what: (Slot, u32)) -> bool {
         let Role::Leader(leader) = &mut self.role else { return false };
         let progress = leader.peers.get_mut(usize::from(member.0));
         progress.is_some_and(|progress| progress.taught.replace(what) == Some(what))
     }
 
-    /// Lessons may have been lost, and can be repeated.
-    pub(super) fn forget_lessons(&mut self) {
+    /// Allows catch-up messages to be sent again, because they may have been lost.
+    pub(super) fn forget_catch_ups(&mut self) {
         if let Role::Leader(leader) = &mut self.role {
             leader.peers.iter_mut().for_each(|progress| progress.taught = None);
         }
@@ -49,7 +49,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// A member says that it has every slot before `upto` on its disk, counted from this ballot's floor.
+    /// Records a member's report that it has every slot from this ballot's floor up to `upto` on its disk.
     pub(super) fn note_held(&mut self, member: NodeId, upto: Slot, effects: &mut Effects<Self>) {
         if let Role::Leader(leader) = &mut self.role
             && let Some(progress) = leader.peers.get_mut(usize::from(member.0))
@@ -60,8 +60,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.note_progress(member, upto, effects);
     }
 
-    /// A member has every slot before `upto`, counted from this ballot's floor: it said so, or was just taught them.
-    /// The later slots are sent to it, as far as its window allows. Does nothing unless this replica leads.
+    /// Records that a member has, or was just sent, every slot from this ballot's floor up to `upto`. Sends it the
+    /// later slots as far as its window allows. Does nothing unless this replica leads.
     pub(super) fn note_progress(&mut self, member: NodeId, upto: Slot, effects: &mut Effects<Self>) {
         let Role::Leader(leader) = &mut self.role else { return };
         let next = leader.next;
@@ -72,14 +72,14 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         progress.matched = progress.matched.max(upto);
         progress.sent = progress.sent.max(upto);
         if progress.sent < next && member != self.id && self.config.members().votes(member) {
-            self.feed(member, usize::MAX, effects);
+            self.send_backlog(member, usize::MAX, effects);
         }
         self.hand_over(effects);
     }
 
-    /// Sends what a replica has not been sent, a proposal at a time and at most `limit` of them, as far as its window
-    /// allows. What was cut off it gets as a snapshot.
-    fn feed(&mut self, peer: NodeId, limit: usize, effects: &mut Effects<Self>) {
+    /// Sends a peer up to `limit` proposals that it has not been sent, as far as its window allows. Sends nothing
+    /// if it needs compacted slots, which it gets as a snapshot.
+    fn send_backlog(&mut self, peer: NodeId, limit: usize, effects: &mut Effects<Self>) {
         let (ballot, chosen, window) = (self.promised(), self.chosen(), self.config.peer_window);
         let Role::Leader(Leader { floor, next, peers, .. }) = &mut self.role else { return };
         let progress = &mut peers[usize::from(peer.0)];
@@ -98,11 +98,11 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// The resend timer fired. To who has told nothing new since it last did, the first proposal that
-    /// it has not acknowledged is sent again, and what is chosen is told, so that it asks for what it missed.
+    /// Handles the resend timer. Each peer that has made no progress in the last period is sent its first
+    /// unacknowledged proposal again. It also gets a `Commit`, so that it requests the chosen slots that it lacks.
     pub(super) fn resend_within_windows(&mut self, effects: &mut Effects<Self>) {
         let (ballot, chosen) = (self.promised(), self.chosen());
-        self.forget_lessons();
+        self.forget_catch_ups();
         for peer in self.peers() {
             let Role::Leader(leader) = &mut self.role else { return };
             let next = leader.next;
@@ -111,30 +111,30 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             if was_quiet && progress.matched < next {
                 progress.sent = progress.matched;
                 effects.send(peer, Message::Commit { ballot, chosen });
-                self.feed(peer, 1, effects);
+                self.send_backlog(peer, 1, effects);
             }
         }
     }
 
-    /// Sends what was chosen from `first` on to the observers that have what came before.
+    /// Sends the chosen entries from `first` on to the observers that have all earlier ones.
     pub(super) fn push_to_observers(&mut self, first: Slot, effects: &mut Effects<Self>) {
         if self.config.observers == 0 {
             return;
         }
         let mut first = first;
         while first < self.chosen() {
-            let entries = self.lesson(first);
+            let entries = self.catch_up_entries(first);
             let upto = first.after(entries.len());
             if upto == first {
                 return;
             }
-            self.push_lesson(first, &entries, effects);
+            self.push_entries(first, &entries, effects);
             first = upto;
         }
     }
 
-    /// One lesson, of those that are pushed. It speaks of no slot past its end: what follows is on its way.
-    fn push_lesson(&mut self, first: Slot, entries: &Batch<Entry<C>>, effects: &mut Effects<Self>) {
+    /// Pushes one `Learn` to the observers. Its `chosen` ends with its entries, since later ones are pushed too.
+    fn push_entries(&mut self, first: Slot, entries: &Batch<Entry<C>>, effects: &mut Effects<Self>) {
         let (window, upto) = (self.config.peer_window, first.after(entries.len()));
         let Role::Leader(leader) = &mut self.role else { return };
         for observer in self.config.members().observers() {
@@ -150,7 +150,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 }
 
 impl Progress {
-    /// Whether slots up to `end` may be sent. One proposal may, however long it is, if nothing else is under way.
+    /// Whether slots up to `end` may be sent. A proposal of any length may be sent if nothing else is in flight.
     fn admits(&self, end: Slot, window: u32) -> bool {
         self.sent == self.matched || end.since(self.matched) <= u64::from(window)
     }

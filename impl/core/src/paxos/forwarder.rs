@@ -1,20 +1,20 @@
-//! A server that proposes for clients of its own, whoever leads.
+//! A server that accepts proposals whether or not it leads, and forwards them to the leader.
 //!
-//! [`Server`] answers at the leader alone, and tells everybody else to go there. A [`Forwarder`] goes there itself: it opens a session
-//! in the log's client table, sends each command to the leader, and sends it again, under the same stamp, until its own copy of
-//! the log has it. So a service on top of it proposes at any server, and a change of leader costs its clients some time and no
-//! answer.
+//! A [`Server`] that does not lead redirects its clients. A [`Forwarder`] is itself a client of the leader: it opens
+//! a session in the client table, sends each command to the leader, and retries with the same [`CommandId`] until
+//! the command appears in its own log. So a service on top of it can propose at any server, and a leader change
+//! delays responses but loses none.
 //!
 //! ```text
 //!   service ── Propose ──► forwarder ── Forward ──► the leader's server ──► the log
 //!   service ◄── Done ───── forwarder ◄── its own server applies the entry ◄────┘
 //! ```
 //!
-//! A command is answered when the server here has applied it, never before. Each life of a server opens a session of its own, so a
-//! command of an earlier life cannot be taken for one of this.
+//! A command gets its response only after the local server has applied it. Each incarnation of a server opens its
+//! own session, so commands of different incarnations cannot be confused.
 //!
-//! Sources: Ongaro, *Consensus: Bridging Theory and Practice* (2014), section 6.3; Hunt et al., *ZooKeeper* (ATC'10) §4.1, where
-//! followers forward writes.
+//! Sources: Ongaro, *Consensus: Bridging Theory and Practice* (2014), section 6.3; Hunt et al., *ZooKeeper*
+//! (ATC'10) §4.1, where followers forward writes.
 
 use super::{
     message::{self, Slot, TimerKind, Value},
@@ -29,109 +29,109 @@ use quorate_machine::{
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// A message between forwarders. `M` is one of the log, `C` a command.
+/// A message between forwarders. `M` is a message of the log, and `C` is a command.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum ForwarderMessage<M, C> {
-    /// Of the log.
+    /// A message of the replicated log.
     Log(M),
-    /// To the leader: open a session for the life of a server that has this name.
+    /// To the leader: open a session for the server incarnation with this id ([`Propose::name`]).
     Open(u64),
-    /// From the leader: this is the session.
+    /// From the leader: the session is open.
     Opened {
-        /// The name.
+        /// The incarnation's id, from [`ForwarderMessage::Open`].
         name: u64,
         /// The session.
         session: ClientId,
     },
-    /// To the leader: execute this once.
+    /// To the leader: execute this command once.
     Forward {
-        /// Its name.
+        /// The command's id.
         stamp: CommandId,
         /// The command.
         command: C,
     },
 }
 
-/// A request of the service above.
+/// A service's request to execute a command.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Propose<C> {
-    /// The name of this life of the server. Its lowest 16 bits are the server's id.
+    /// The id of this incarnation of the server. Its lowest 16 bits are the server's node id.
     pub name: u64,
-    /// The number of the command. They grow from 0 in each life.
+    /// The command's sequence number, counted from 0 in each incarnation.
     pub sequence: u64,
     /// The command.
     pub command: C,
 }
 
-/// The answer to it. `O` is the output.
+/// The response to a [`Propose`]. `O` is the command's output.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Execution<O> {
     /// The command took effect, and this server has applied it.
     Done {
-        /// An entry that the state here has, and that is not before the command's.
+        /// The index of an entry that this server has applied: the command's own, or a later one after a snapshot.
         index: u64,
         /// The output.
         output: O,
     },
-    /// The client table has forgotten this server. Nobody will ever know what became of the command.
+    /// This server's session was evicted from the client table, so the command's outcome will never be known.
     Refused,
 }
 
-/// A timer.
+/// A timer of a [`Forwarder`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Timer {
-    /// Of the log.
+    /// A timer of the replicated log.
     Log(TimerKind),
-    /// To ask the leader again: a few times the time that a message takes there and back.
+    /// Triggers a retry of requests to the leader. Its duration should be a few round-trip times.
     Retry,
 }
 
-/// A command that is not settled.
+/// A command that has no response yet.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Pending<C> {
     id: RequestId,
     command: C,
 }
 
-/// A server with a session of its own.
+/// A [`Server`] that forwards proposals to the leader, in a client session of its own.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct Forwarder<A: Replicated> {
     server: Server<A>,
-    /// The name of this life, once somebody has proposed something.
+    /// The id of this incarnation, known from the first proposal.
     name: Option<u64>,
-    /// Its session, once it has one.
+    /// This incarnation's session, once it is open.
     session: Option<ClientId>,
-    /// The commands that are not settled, by number.
+    /// The commands that have no response yet, by sequence number.
     pending: BTreeMap<u64, Pending<A::Command>>,
-    /// The requests that the leader has had. All of it is asked for again when another one leads, or when the timer fires.
+    /// What was sent to the leader. It is all sent again after a leader change, or on a retry.
     asked: Asked,
 }
 
-/// The requests that a leader has had.
+/// The requests that were sent to the current leader, and the state of the retry timer.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 struct Asked {
     leader: Option<NodeId>,
-    /// A session.
+    /// Whether a session was requested.
     session: bool,
-    /// Every command before this number.
+    /// Every command below this sequence number was sent.
     commands: u64,
-    /// The timer runs.
+    /// Whether the retry timer is armed.
     is_timed: bool,
-    /// The oldest command when it was started.
+    /// The oldest pending command when the timer was armed.
     oldest: Option<u64>,
-    /// How often in a row it ran out and nothing was settled.
+    /// How many times in a row the timer expired without progress.
     fruitless: u8,
 }
 
-type WordOf<A> = ForwarderMessage<<Server<A> as Machine>::Message, <A as Replicated>::Command>;
+type MessageOf<A> = ForwarderMessage<<Server<A> as Machine>::Message, <A as Replicated>::Command>;
 
-/// The name of requests whose answer is of no interest: this server learns from its log.
-const UNNAMED: RequestId = RequestId(u64::MAX);
+/// The id of requests whose response is ignored, because the outcome is read from the local log.
+const IGNORED: RequestId = RequestId(u64::MAX);
 
 impl<A: Replicated> Machine for Forwarder<A> {
     type Config = Config;
-    type Message = WordOf<A>;
+    type Message = MessageOf<A>;
     type Write = <Server<A> as Machine>::Write;
     type Durable = <Server<A> as Machine>::Durable;
     type Request = Propose<A::Command>;
@@ -151,12 +151,12 @@ impl<A: Replicated> Machine for Forwarder<A> {
             Input::Timer(Timer::Retry) => {
                 let oldest = self.pending.first_key_value().map(|(number, _)| *number);
                 let asked = std::mem::take(&mut self.asked);
-                // While the oldest command gets settled, the others are merely under way.
+                // If the oldest command has completed, the log is making progress and the others need no retry.
                 let is_stuck = self.session.is_none() || oldest == asked.oldest;
                 let fruitless = if is_stuck { asked.fruitless.checked_add(1).unwrap_or(8) } else { 0 };
-                // Copies of all that is under way would keep a slow log slow, so it asks less and less often.
-                let asks_again = is_stuck && (fruitless.is_power_of_two() || fruitless.is_multiple_of(8));
-                self.asked = match asks_again {
+                // Back off: resending everything in flight would keep a slow log slow.
+                let retries = is_stuck && (fruitless.is_power_of_two() || fruitless.is_multiple_of(8));
+                self.asked = match retries {
                     true => Asked { leader: asked.leader, fruitless, ..Asked::default() },
                     false => Asked { is_timed: false, fruitless, ..asked },
                 };
@@ -167,7 +167,7 @@ impl<A: Replicated> Machine for Forwarder<A> {
                 ForwarderMessage::Opened { name, session } if Some(name) == self.name => {
                     self.session.get_or_insert(session);
                 }
-                // Of an earlier life.
+                // A response to an earlier incarnation.
                 ForwarderMessage::Opened { .. } => {}
                 ForwarderMessage::Forward { stamp, command } => self.execute(stamp, command, effects),
             },
@@ -176,7 +176,7 @@ impl<A: Replicated> Machine for Forwarder<A> {
                 self.pending.insert(sequence, Pending { id, command });
             }
         }
-        while self.ask(effects) {}
+        while self.forward_next(effects) {}
     }
 
     fn persist(durable: &mut Self::Durable, write: &Self::Write) {
@@ -189,22 +189,22 @@ impl<A: Replicated> Machine for Forwarder<A> {
 }
 
 impl<A: Replicated> Forwarder<A> {
-    /// The server inside.
+    /// The embedded server.
     pub fn server(&self) -> &Server<A> {
         &self.server
     }
 
-    /// How many commands are not settled.
+    /// The number of commands that have no response yet.
     pub fn waiting(&self) -> usize {
         self.pending.len()
     }
 
-    /// Asks the leader for whatever it has not been asked for: a session, or the next commands for which the client table has room.
-    /// Returns whether this server itself was asked, for then there may be more to do.
-    fn ask(&mut self, effects: &mut Effects<Self>) -> bool {
+    /// Sends the leader the next unsent request: for a session, or a command within the pipeline limit. Returns
+    /// whether there may be more to send.
+    fn forward_next(&mut self, effects: &mut Effects<Self>) -> bool {
         let (own, leader) = (self.server.replica().id(), self.server.replica().leader());
         if leader != self.asked.leader {
-            // A new leader knows of nothing.
+            // A new leader has received none of the requests.
             let Asked { is_timed, oldest, .. } = self.asked;
             self.asked = Asked { leader, is_timed, oldest, ..Asked::default() };
         }
@@ -225,9 +225,9 @@ impl<A: Replicated> Forwarder<A> {
             }
             return leader == own;
         };
-        let (oldest, room) = (*oldest, self.server.clients().limits().pipeline);
+        let (oldest, pipeline) = (*oldest, self.server.clients().limits().pipeline);
         let first = self.asked.commands.max(oldest);
-        let next = self.pending.range(first..oldest + u64::from(room)).next();
+        let next = self.pending.range(first..oldest + u64::from(pipeline)).next();
         let Some((number, Pending { command, .. })) = next else { return false };
         let stamp = CommandId { client, sequence: Sequence(*number), acknowledged: Sequence(oldest) };
         let command = command.clone();
@@ -245,10 +245,10 @@ impl<A: Replicated> Forwarder<A> {
 
     fn execute(&mut self, stamp: CommandId, command: A::Command, effects: &mut Effects<Self>) {
         let request = Request::Execute { stamp, command };
-        self.drive(Input::Request { id: UNNAMED, request }, effects);
+        self.drive(Input::Request { id: IGNORED, request }, effects);
     }
 
-    /// Gives the server an input, and does what it wants done.
+    /// Passes an input to the embedded server, and translates its effects.
     fn drive(&mut self, input: Input<Server<A>>, effects: &mut Effects<Self>) {
         let mut wanted = Effects::default();
         self.server.handle(input, &mut wanted);
@@ -266,12 +266,12 @@ impl<A: Replicated> Forwarder<A> {
                         effects.send(NodeId(name as u16), ForwarderMessage::Opened { name, session });
                     }
                 }
-                // Whatever else the leader says, the log will tell.
+                // Other replies are not needed: the local log will show the outcome.
                 Effect::Reply { .. } => {}
                 Effect::Publish(notice) => {
                     let settled = self.settled(&notice);
                     effects.publish(notice);
-                    settled.into_iter().for_each(|(id, told)| effects.reply(id, told));
+                    settled.into_iter().for_each(|(id, response)| effects.reply(id, response));
                 }
             }
         }
@@ -281,9 +281,9 @@ impl<A: Replicated> Forwarder<A> {
         }
     }
 
-    /// The commands that this notice settles, with their answers.
+    /// Removes the pending commands that this notice completes, and returns their responses.
     fn settled(&mut self, notice: &<Self as Machine>::Notice) -> Vec<(RequestId, Execution<A::Output>)> {
-        // Its client table is an old one.
+        // A server without a readable snapshot has an outdated client table.
         if self.server.is_blind() {
             return Vec::new();
         }
@@ -298,11 +298,11 @@ impl<A: Replicated> Forwarder<A> {
                 let own: Vec<(u64, u64)> = (first.0..).zip(values.iter()).filter_map(own).collect();
                 let settled: Vec<_> =
                     own.iter().filter_map(|(number, at)| self.settle(*number, *at)).collect();
-                // A command that was chosen and not executed is one of a session that was evicted.
+                // A command that was chosen but not executed belongs to an evicted session.
                 let is_refused = own.iter().any(|(number, _)| self.pending.contains_key(number));
                 if is_refused && !self.is_known() { self.refuse() } else { settled }
             }
-            // The state has jumped over entries that may be its own.
+            // The snapshot may cover some of this server's pending commands.
             Notice::Log(message::Notice::Installed { upto }) => {
                 let index = upto.0.saturating_sub(1);
                 let numbers: Vec<u64> = self.pending.keys().copied().collect();
@@ -316,7 +316,7 @@ impl<A: Replicated> Forwarder<A> {
         }
     }
 
-    /// Does the client table know this server?
+    /// Whether this server's session is in the client table.
     fn is_known(&self) -> bool {
         self.server.clients().clients().any(|client| Some(client) == self.session)
     }
@@ -326,12 +326,12 @@ impl<A: Replicated> Forwarder<A> {
             CommandId { client: self.session?, sequence: Sequence(number), acknowledged: Sequence(0) };
         let id = self.pending.get(&number)?.id;
         let CommandStatus::Executed(output) = self.server.clients().known(&stamp) else { return None };
-        let told = Execution::Done { index, output: output.clone() };
+        let response = Execution::Done { index, output: output.clone() };
         self.pending.remove(&number);
-        Some((id, told))
+        Some((id, response))
     }
 
-    /// The client table has forgotten this server. The next command opens another session.
+    /// Fails all pending commands, because the session was evicted. The next command opens a new session.
     fn refuse(&mut self) -> Vec<(RequestId, Execution<A::Output>)> {
         (self.session, self.asked.session) = (None, false);
         let pending = std::mem::take(&mut self.pending);
@@ -346,8 +346,8 @@ impl<A: Replicated> Agreed for Forwarder<A> {
         Propose { name, sequence, command }
     }
 
-    fn outcome(told: Self::Response) -> Outcome<A::Output> {
-        match told {
+    fn outcome(response: Self::Response) -> Outcome<A::Output> {
+        match response {
             Execution::Done { index, output } => Outcome::Done { index, output },
             Execution::Refused => Outcome::Refused,
         }

@@ -9,7 +9,7 @@ use quorate_machine::{Effects, NodeId, RequestId, Weigh, push_in_place};
 use std::{iter, vec};
 
 impl<C: Payload, S: Chunk> Replica<C, S> {
-    /// A client wants a command chosen.
+    /// Handles a client's command: assigns it a slot, or rejects it.
     #[inline]
     pub(super) fn submit(&mut self, id: RequestId, command: C, effects: &mut Effects<Self>) {
         match self.admit(command.weight()) {
@@ -36,40 +36,40 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         let (config, waiting) = (&self.config, leader.queue.len());
         let is_heavy = config.queue_bytes > 0 && leader.weight + weight > u64::from(config.queue_bytes);
         let is_full = waiting >= config.queue as usize || is_heavy;
-        if is_full && (waiting > 0 || self.room() == 0) {
+        if is_full && (waiting > 0 || self.free_slots() == 0) {
             return Err(Response::Full);
         }
         Ok(leader.next.after(waiting))
     }
 
-    /// Proposes a command that was admitted, now or as soon as there is room and company.
+    /// Proposes an admitted command now, or queues it until the window has space and a batch has formed.
     #[inline(always)]
     pub(super) fn enqueue(&mut self, command: C, effects: &mut Effects<Self>) {
         let Replica { config, role: Role::Leader(leader), chosen, .. } = self else { return };
         let batch = config.batch.min(config.queue) as usize;
         let alone = leader.next == *chosen || batch <= 1;
-        if alone && leader.queue.is_empty() && self.room() > 0 {
+        if alone && leader.queue.is_empty() && self.free_slots() > 0 {
             return self.propose_one(Value::Command(command), effects);
         }
         let Replica { config, role: Role::Leader(leader), .. } = self else { return };
         leader.weight += command.weight();
         push_in_place(&mut leader.queue, || Value::Noop, Value::Command(command));
         let is_heavy = config.message_bytes > 0 && leader.weight >= u64::from(config.message_bytes);
-        if (leader.queue.len() >= batch || is_heavy) && self.room() > 0 {
+        if (leader.queue.len() >= batch || is_heavy) && self.free_slots() > 0 {
             self.flush(effects);
         }
     }
 
-    /// Slots that this replica may propose now: those in flight, and those that are not on its own disk, are limited.
-    fn room(&self) -> u64 {
+    /// How many slots may be proposed now. The window limits both unchosen slots and those not on the leader's disk.
+    fn free_slots(&self) -> u64 {
         let Some(leader) = self.leading() else { return 0 };
         let own = leader.peers.get(usize::from(self.id.0)).map_or(Slot::LIMIT, |own| own.matched);
         u64::from(self.config.window).saturating_sub(leader.next.since(self.chosen().min(own)))
     }
 
-    /// Proposes what waits, as far as the window allows.
+    /// Proposes queued commands, as far as the window allows.
     fn flush(&mut self, effects: &mut Effects<Self>) {
-        let room = self.room();
+        let room = self.free_slots();
         let Role::Leader(leader) = &mut self.role else { return };
         let count = leader.queue.len().min(usize::try_from(room).unwrap_or(usize::MAX));
         let mut queue = std::mem::take(&mut leader.queue);
@@ -88,17 +88,17 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Phase 2a for the next slots. This replica votes last, in the same step: its vote's barrier must not hold back
-    /// what is said to the others.
+    /// Phase 2a for the next slots. The leader votes last, in the same step, so that the barrier of its vote does
+    /// not delay the proposals to its peers.
     pub(super) fn propose(&mut self, mut values: vec::Drain<'_, Value<C>>, effects: &mut Effects<Self>) {
         let Some(first) = self.send_next(&mut values, effects) else { return };
-        // Mostly there are no more, and then there is no list of them.
+        // Usually one `Accept` takes all values, and this list allocates nothing.
         let more: Vec<_> = iter::from_fn(|| self.send_next(&mut values, effects)).collect();
         self.accept(first, effects);
         more.into_iter().for_each(|proposal| self.accept(proposal, effects));
     }
 
-    /// Sends the others as many of these values as one `Accept` takes. `None` if there are no more.
+    /// Sends the peers as many of these values as fit into one `Accept`. `None` if no values are left.
     fn send_next(
         &mut self,
         values: &mut vec::Drain<'_, Value<C>>,
@@ -113,7 +113,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         Some(proposal)
     }
 
-    /// How many of these values go into one `Accept`: at least one, if there is one.
+    /// How many of these values fit into one `Accept`: at least one, unless `values` is empty.
     fn fitting(&self, values: &[Value<C>]) -> usize {
         let (count, bytes) = (self.config.batch.max(1) as usize, u64::from(self.config.message_bytes));
         let values = &values[..count.min(values.len())];
@@ -125,7 +125,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         weighed.take_while(fits).count().max(usize::from(!values.is_empty()))
     }
 
-    /// Takes the next slots for these values, of which there is at least one. `None` if this replica does not lead.
+    /// Assigns the next slots to these values, which must not be empty. `None` if this replica does not lead.
     fn next_proposal(&mut self, values: impl Iterator<Item = Value<C>>) -> Option<Proposal<C>> {
         let (ballot, chosen) = (self.promised(), self.chosen());
         let Role::Leader(leader) = &mut self.role else { return None };
@@ -135,8 +135,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         Some(Proposal { ballot, floor, first, values, chosen })
     }
 
-    /// `from` has every slot before `upto` on its disk: voted for at this ballot, or known to be chosen. A quorum of votes at
-    /// this ballot chooses.
+    /// Handles `Message::Accepted`: `from` has every slot before `upto` on its disk, voted for at this ballot or
+    /// known to be chosen. A slot is chosen once a quorum has voted for it at this ballot.
     pub(super) fn accepted(&mut self, from: NodeId, ballot: Ballot, upto: Slot, effects: &mut Effects<Self>) {
         let (promised, chosen) = (self.promised(), self.chosen());
         let Some(leader) = self.leading() else { return };
@@ -148,10 +148,10 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             self.count_vote(from, upto, effects);
         }
         if self.config.peer_window > 0 {
-            let had_room = self.room() > 0;
+            let had_room = self.free_slots() > 0;
             self.note_held(from, upto, effects);
             // This replica's own disk has caught up.
-            if !had_room && self.room() > 0 {
+            if !had_room && self.free_slots() > 0 {
                 self.flush(effects);
             }
         }
@@ -169,13 +169,13 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// The chosen slots have made room. The others hear of them with the next proposal, if there is one.
+    /// Uses the window space that newly chosen slots have freed. The next proposal, or else a `Commit`, tells the peers.
     fn after_choosing(&mut self, first: Slot, effects: &mut Effects<Self>) {
         let waiting = self.leading().is_some_and(|leader| !leader.queue.is_empty());
         if waiting {
             self.flush(effects);
         } else if self.config.commit_messages {
-            self.tell_peers(effects);
+            self.commit_to_peers(effects);
         }
         if self.config.commit_messages {
             self.push_to_observers(first, effects);
@@ -187,21 +187,21 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     /// The heartbeat timer fired.
     pub(super) fn heartbeat(&mut self, effects: &mut Effects<Self>) {
         if self.leading().is_some() {
-            self.forget_lessons();
+            self.forget_catch_ups();
             effects.set_timer(TimerKind::Heartbeat);
-            self.tell_chosen(effects);
-            self.ask_who_lives(effects);
-            self.probe_the_silent(effects);
+            self.commit_to_members(effects);
+            self.send_probes(effects);
+            self.probe_silent_peers(effects);
         }
     }
 
-    /// The resend timer fired: repeat to each replica what it has not acknowledged and is not known to be chosen.
-    /// A replica asks for chosen slots by itself.
+    /// Handles the resend timer: sends each peer the proposals that it has not acknowledged and that are not known
+    /// to be chosen. Peers request chosen slots themselves.
     pub(super) fn resend(&mut self, effects: &mut Effects<Self>) {
         let (ballot, chosen) = (self.promised(), self.chosen());
         let Some(leader) = self.leading() else { return };
         effects.set_timer(TimerKind::Resend);
-        self.ask_who_lives(effects);
+        self.send_probes(effects);
         if self.config.peer_window > 0 {
             self.resend_within_windows(effects);
             return self.hand_over_again(effects);
@@ -216,22 +216,22 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Tells every member of the cluster how much is chosen.
-    fn tell_chosen(&self, effects: &mut Effects<Self>) {
+    /// Sends the end of the chosen prefix to every member, including observers.
+    fn commit_to_members(&self, effects: &mut Effects<Self>) {
         let (ballot, chosen) = (self.promised(), self.chosen());
-        self.tell_peers(effects);
+        self.commit_to_peers(effects);
         let observers = self.config.members().observers();
         observers.for_each(|observer| effects.send(observer, Message::Commit { ballot, chosen }));
     }
 
-    fn tell_peers(&self, effects: &mut Effects<Self>) {
+    fn commit_to_peers(&self, effects: &mut Effects<Self>) {
         let (ballot, chosen) = (self.promised(), self.chosen());
         self.peers().for_each(|peer| effects.send(peer, Message::Commit { ballot, chosen }));
     }
 }
 
 impl<C> Leader<C> {
-    /// Acknowledgements of chosen slots decide nothing any more.
+    /// Clears the acknowledgements of chosen slots, which are no longer needed.
     fn forget_acknowledged(&mut self, chosen: Slot) {
         for mark in self.acked.iter_mut().filter(|mark| **mark <= chosen) {
             *mark = Slot(0);

@@ -1,4 +1,4 @@
-//! The learner: it knows a contiguous prefix of the log to be chosen, and announces it in order.
+//! The learner: tracks the contiguous chosen prefix of the log, announces it in order, and catches up.
 
 use super::message::{Ballot, Chunk, Entry, Message, Notice, Payload, ReplicaRole, Slot};
 use super::state::{Replica, Write};
@@ -6,17 +6,17 @@ use crate::batch::Batch;
 use quorate_machine::{Effects, NodeId, Weigh};
 
 impl<C: Payload, S: Chunk> Replica<C, S> {
-    /// The leader of `ballot` lives and knows this much to be chosen.
+    /// Handles `Message::Commit`: the leader of `ballot` is alive, and every slot before `chosen` is chosen.
     pub(super) fn commit(&mut self, from: NodeId, ballot: Ballot, chosen: Slot, effects: &mut Effects<Self>) {
         if ballot < self.promised() {
             return self.reject(from, effects);
         }
-        self.hear(ballot, effects);
-        // The proposer of the higher ballot has not led with it, or will be heard of again.
+        self.observe_ballot(ballot, effects);
+        // Follow this leader. The owner of the higher ballot has not led with it, or will send another message.
         if ballot > self.promised() && ballot < self.heard {
             (self.heard, self.is_outlived) = (ballot, false);
         }
-        // A leader speaks. If it is that of the promised ballot, a higher one has come to nothing, or will be heard of again.
+        // If the promised ballot's leader is still active, any higher ballot has failed or will be heard again.
         if ballot == self.promised() || ballot == self.heard {
             self.is_outlived = ballot < self.heard;
         }
@@ -24,13 +24,13 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if self.standing() == ReplicaRole::Follower {
             self.await_leader(effects);
         }
-        self.settle(ballot, chosen, effects);
-        self.ask_for_more(from, chosen, effects);
+        self.learn_from_votes(ballot, chosen, effects);
+        self.request_missing(from, chosen, effects);
     }
 
-    /// Learns the slots before `chosen` as far as this replica voted for them at `ballot`: then it has the value that
-    /// was chosen, because a ballot proposes one value a slot. A vote at another ballot tells nothing.
-    pub(super) fn settle(&mut self, ballot: Ballot, chosen: Slot, effects: &mut Effects<Self>) {
+    /// Learns the slots before `chosen` that this replica voted for at `ballot`. Those votes hold the chosen values,
+    /// because a ballot proposes one value per slot. A vote at another ballot proves nothing.
+    pub(super) fn learn_from_votes(&mut self, ballot: Ballot, chosen: Slot, effects: &mut Effects<Self>) {
         if chosen <= self.chosen() {
             return;
         }
@@ -40,7 +40,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// The log's values before `upto` are chosen.
+    /// Marks the log's values before `upto` as chosen, and announces them.
     pub(super) fn choose(&mut self, upto: Slot, effects: &mut Effects<Self>) {
         let first = std::mem::replace(&mut self.chosen, upto);
         self.announce(first, effects);
@@ -50,22 +50,22 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Somebody misses chosen values. What was cut off is in the snapshot.
-    pub(super) fn teach(&mut self, to: NodeId, from: Slot, effects: &mut Effects<Self>) {
+    /// Sends a lagging member the chosen values from `from` on, or a snapshot if those slots are compacted.
+    pub(super) fn send_catch_up(&mut self, to: NodeId, from: Slot, effects: &mut Effects<Self>) {
         if from.0 < self.durable.log.offset() {
             return self.offer_snapshot(to, effects);
         }
-        if from >= self.chosen() || self.was_taught(to, (from, 0)) {
+        if from >= self.chosen() || self.is_repeated_catch_up(to, (from, 0)) {
             return;
         }
-        let entries = self.lesson(from);
+        let entries = self.catch_up_entries(from);
         let upto = from.after(entries.len());
         effects.send(to, Message::Learn { first: from, entries, chosen: self.chosen() });
         self.note_progress(to, upto, effects);
     }
 
-    /// The chosen entries from `from` on, as many as one message may hold; at least one, if there is one.
-    pub(super) fn lesson(&self, from: Slot) -> Batch<Entry<C>> {
+    /// The chosen entries from `from` on that fit into one message: at least one, if any exists.
+    pub(super) fn catch_up_entries(&self, from: Slot) -> Batch<Entry<C>> {
         let (count, bytes) = (self.config.chunk.max(1) as usize, u64::from(self.config.message_bytes));
         let slots = from.0..self.chosen().0.min(from.after(count).0);
         let mut weight = 0;
@@ -78,8 +78,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         entries.collect()
     }
 
-    /// Chosen values arrived. A leader leaves them alone: what it proposed it learns from votes, or it is no longer
-    /// the leader and will hear so.
+    /// Handles chosen values from another replica. A leader ignores them: it learns its own proposals from votes, or
+    /// it has been deposed and will find out.
     pub(super) fn learn(
         &mut self,
         from: NodeId,
@@ -97,7 +97,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.chosen = start.after(entries.len());
         self.write(Write::Learned { first: start, entries }, effects);
         self.announce(start, effects);
-        self.ask_for_more(from, chosen, effects);
+        self.request_missing(from, chosen, effects);
         let has_all = self.standing() == ReplicaRole::Follower && self.chosen() >= chosen;
         if has_all && (self.config.peer_window > 0 || self.config.pin_bytes > 0) {
             // A member casts no votes for learned slots, so it reports its progress by asking for the next one.
@@ -106,13 +106,13 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Asks `from`, who knows every slot before `chosen` to be chosen, for what is missing of that.
-    fn ask_for_more(&mut self, from: NodeId, chosen: Slot, effects: &mut Effects<Self>) {
+    /// Requests the missing slots before `chosen` from `from`, which knows them to be chosen.
+    fn request_missing(&mut self, from: NodeId, chosen: Slot, effects: &mut Effects<Self>) {
         if self.chosen() >= chosen {
             return;
         }
         if self.receiving().is_some() {
-            self.ask_for_chunks(from, effects);
+            self.request_chunks(from, effects);
         } else {
             if self.config.peer_window > 0 {
                 effects.barrier();
@@ -121,7 +121,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Tells this process what was chosen from `first` on.
+    /// Publishes the chosen values from `first` on to the local process.
     pub(super) fn announce(&mut self, mut first: Slot, effects: &mut Effects<Self>) {
         let chosen = self.chosen();
         while let Some(run) = self.durable.log.run_at(first.0).filter(|_| first < chosen) {

@@ -1,15 +1,14 @@
-//! A growing sequence of numbered slots, some of them empty, whose beginning can be cut off.
+//! A growing sequence of numbered slots, some of them empty, whose prefix can be truncated.
 //!
-//! Values arrive in batches, all of a batch with the same tag, and are kept as they arrive: filling the slots of a
-//! thousand values is one step, and so is reading them again. How they arrived is invisible: two logs with the same
-//! contents compare, hash and show alike.
+//! Values arrive in batches that share one tag, and are stored as those batches. So writing or reading a thousand
+//! slots is one step. The batching is not observable: logs with the same contents compare, hash and print alike.
 
 use crate::batch::Batch;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::{fmt, hash, iter, ops::Range};
 
-/// Slots `offset..end`, each empty, or full with a tag and a value. The last one is full.
+/// The slots `offset..end`. Each is empty or holds a tag and a value; the last one is never empty.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Log<K, T> {
     offset: u64,
@@ -17,12 +16,12 @@ pub struct Log<K, T> {
     runs: VecDeque<Run<K, T>>,
 }
 
-/// Neighbouring full slots with one tag.
+/// Consecutive filled slots with the same tag.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Run<K, T> {
     /// The first of the slots.
     pub first: u64,
-    /// The tag of them all.
+    /// The tag that the slots share.
     pub tag: K,
     /// Their values.
     pub values: Batch<T>,
@@ -53,7 +52,7 @@ impl<K, T> Default for Log<K, T> {
 }
 
 impl<K: Copy, T> Log<K, T> {
-    /// The first slot that is not cut off.
+    /// The first slot that has not been truncated.
     pub fn offset(&self) -> u64 {
         self.offset
     }
@@ -63,7 +62,7 @@ impl<K: Copy, T> Log<K, T> {
         self.runs.back().map_or(self.offset, Run::end)
     }
 
-    /// The tag and the value at `slot`; nothing if it is empty, cut off, or past the end.
+    /// The tag and the value at `slot`; `None` if it is empty, truncated, or past the end.
     pub fn get(&self, slot: u64) -> Option<(K, &T)> {
         let run = self.run_at(slot)?;
         Some((run.tag, &run.values[(slot - run.first) as usize]))
@@ -99,7 +98,7 @@ impl<K: Copy, T> Log<K, T> {
         upto
     }
 
-    /// Fills the slots from `first` on. Those that are cut off stay so, and those before `first` stay empty.
+    /// Fills the slots from `first` on. Truncated slots are skipped, and a gap before `first` stays empty.
     #[inline(always)]
     pub fn put(&mut self, first: u64, tag: K, values: Batch<T>) {
         if values.is_empty() {
@@ -132,7 +131,7 @@ impl<K: Copy, T> Log<K, T> {
         }
     }
 
-    /// Cuts off the slots before `offset`; nothing if they already are.
+    /// Truncates the slots before `offset`; a no-op if they are already truncated.
     pub fn cut(&mut self, offset: u64) {
         if offset <= self.offset {
             return;
@@ -144,7 +143,7 @@ impl<K: Copy, T> Log<K, T> {
         }
     }
 
-    /// The full slots among `slots`, by runs.
+    /// The filled slots within `slots`, grouped into runs.
     pub fn runs(&self, slots: Range<u64>) -> impl Iterator<Item = Run<K, T>> {
         let from = self.first_ending_after(slots.start);
         let wanted = slots.clone();
@@ -163,7 +162,7 @@ impl<K: Copy, T> Log<K, T> {
         })
     }
 
-    /// The index of the first run that ends after `slot`. Most questions are about the newest runs, so the search
+    /// The index of the first run that ends after `slot`. Most lookups are for the newest runs, so the search
     /// starts there and takes steps of doubling length.
     fn first_ending_after(&self, slot: u64) -> usize {
         if let Some(newest) = self.runs.back().filter(|run| run.first <= slot) {
@@ -236,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_cut_off_stays_so() {
+    fn truncated_slots_cannot_be_filled_again() {
         let mut log = Log::default();
         log.put(0, 1, (0..4).collect());
         log.cut(3);
@@ -249,16 +248,16 @@ mod tests {
     }
 
     #[test]
-    fn reading_far_away_finds_nothing() {
+    fn reading_outside_the_filled_slots_finds_nothing() {
         let mut log: Log<u8, u64> = Log::default();
         log.put(5, 0, Batch::one(5));
         assert_eq!((log.get(u64::MAX), log.get(0)), (None, None));
         assert_eq!(log.iter_from(u64::MAX).count() + log.runs(7..u64::MAX).count(), 0);
     }
 
-    /// Every way to put three short runs over one another, against a map.
+    /// Compares every way to overlap three short runs with a map.
     #[test]
-    fn it_holds_what_a_map_would_hold_however_it_arrived() {
+    fn overlapping_runs_behave_like_a_map() {
         let shapes: Vec<(u64, u64)> =
             (0..6).flat_map(|first| (1..4).map(move |length| (first, length))).collect();
         for a in &shapes {

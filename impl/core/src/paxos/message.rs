@@ -1,31 +1,31 @@
 //! The messages, responses and notices of replicas, and the types within them.
 
-mod above;
+mod api;
 mod plausible;
 
-pub use above::{Notice, ReplicaRole, Request, Response, TimerKind};
+pub use api::{Notice, ReplicaRole, Request, Response, TimerKind};
 
 use crate::batch::Batch;
 use quorate_machine::{NodeId, Plain, Weigh};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// A place in the log, from 0.
+/// An index in the log, from 0.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Slot(pub u64);
 
 impl Slot {
-    /// Beyond any slot that a cluster can reach. Messages that name a later one are not believed, so that sums of
-    /// slots and lengths cannot overflow.
+    /// An upper bound that no cluster reaches. Messages with a later slot are ignored, so that sums of slots and
+    /// lengths cannot overflow.
     pub const LIMIT: Slot = Slot(1 << 60);
 
-    /// The slot `count` places later.
+    /// The slot `count` positions later.
     pub fn after(self, count: usize) -> Slot {
         Slot(self.0.saturating_add(count as u64))
     }
 
-    /// How many slots lie from `earlier` up to this one; 0 if it is not earlier.
+    /// The number of slots from `earlier` up to this one; 0 if `earlier` is not before it.
     pub fn since(self, earlier: Slot) -> u64 {
         self.0.saturating_sub(earlier.0)
     }
@@ -45,15 +45,15 @@ pub struct Ballot {
     pub round: u64,
     /// The owner of the ballot.
     pub node: NodeId,
-    /// Which life of that replica made it.
+    /// The incarnation of that replica that created the ballot.
     pub incarnation: u32,
 }
 
 impl Ballot {
-    /// Nobody's ballot, lower than any other.
+    /// The ballot below all others. No replica owns it.
     pub const ZERO: Ballot = Ballot { round: 0, node: NodeId(0), incarnation: 0 };
 
-    /// Rounds beyond this are not believed: the next campaign could not exceed them.
+    /// Messages with a higher round are ignored, because the next campaign might be unable to exceed it.
     pub const LAST_ROUND: u64 = 1 << 60;
 }
 
@@ -67,14 +67,14 @@ impl fmt::Display for Ballot {
 pub trait Payload: Plain + Ord + Weigh {}
 impl<C: Plain + Ord + Weigh> Payload for C {}
 
-/// A type that can be a chunk of a snapshot: opaque here, and cheap to clone.
+/// A type that can be a chunk of a snapshot. The log treats it as opaque; it should be cheap to clone.
 pub trait Chunk: Plain + Ord {}
 impl<S: Plain + Ord> Chunk for S {}
 
 /// The contents of a slot.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Value<C> {
-    /// Nothing happens: a new leader fills holes with it.
+    /// A no-op, with which a new leader fills holes.
     Noop,
     /// A client's command.
     Command(C),
@@ -120,10 +120,10 @@ pub enum Message<C, S = ()> {
         first: Slot,
         /// The entries that the sender has accepted from `first` on. The last item is never `None`.
         accepted: Vec<Option<Entry<C>>>,
-        /// The sender has accepted more, past the last item, than fits into a message: the receiver asks from there.
+        /// Whether more entries follow that did not fit into this message. The receiver requests them by `Prepare`.
         more: bool,
     },
-    /// The answer to a message of a lower ballot than the sender has promised.
+    /// The reply to a message whose ballot is below the sender's promise.
     Reject {
         /// The ballot that the sender has promised.
         promised: Ballot,
@@ -141,15 +141,15 @@ pub enum Message<C, S = ()> {
         /// The leader knows every slot before this one to be chosen.
         chosen: Slot,
     },
-    /// Phase 2b, cumulative: the sender has on its disk, for every slot from the ballot's floor up to `upto`, the
-    /// value of this ballot, accepted at this ballot or known to be chosen (and then no ballot proposes another).
+    /// Phase 2b, cumulative. For every slot from the ballot's floor up to `upto`, the sender has this ballot's value
+    /// on disk: accepted at this ballot, or known to be chosen, in which case no ballot proposes another.
     Accepted {
         /// The ballot accepted.
         ballot: Ballot,
         /// One past the last slot acknowledged.
         upto: Slot,
     },
-    /// The leader lives, and this much is chosen.
+    /// The leader's heartbeat, which carries the end of the chosen prefix.
     Commit {
         /// The leader's ballot.
         ballot: Ballot,
@@ -170,64 +170,65 @@ pub enum Message<C, S = ()> {
         /// The sender knows every slot before this one to be chosen: perhaps more than it sends at once.
         chosen: Slot,
     },
-    /// One chunk of the sender's newest snapshot, for who misses chosen values that the sender has cut off.
+    /// One chunk of a snapshot, for a member that lacks chosen values which the sender has compacted.
     Snapshot {
-        /// The snapshot is the state after exactly the slots before this one, all of them chosen.
+        /// The snapshot is the state after exactly the slots before this one, which are all chosen.
         upto: Slot,
-        /// Which chunk this is, from 0.
+        /// The chunk's index, from 0.
         at: u32,
-        /// How many there are. At least one.
+        /// The total number of chunks. At least one.
         of: u32,
         /// The chunk.
         chunk: S,
     },
-    /// A request for the next chunks of a snapshot, by a receiver that has those before on its disk.
+    /// A request for the next chunks of a snapshot. The sender has all earlier chunks on its disk.
     Fetch {
         /// The sender's first unchosen slot.
         from: Slot,
-        /// Which snapshot.
+        /// The snapshot, identified by its end slot.
         upto: Slot,
         /// The first chunk that is missing.
         at: u32,
     },
-    /// A leader asks whether anybody has promised more than its ballot, because reads wait for that, or because it has
-    /// not heard the receiver for a while.
+    /// A leader asks the receiver to confirm that it has promised no higher ballot. Used for linearizable reads, and
+    /// for the quorum check when the receiver has been silent.
     Probe {
         /// The leader's ballot.
         ballot: Ballot,
-        /// Grows with every round of probes at this ballot. At least 1 if reads wait; else 0.
+        /// The round of probes at this ballot: at least 1 for reads, and 0 for the quorum check.
         round: u64,
     },
-    /// Nothing above `ballot` was promised when the probe of this round was received.
+    /// The reply to a probe: the sender had promised nothing above `ballot` when it received that probe.
     Alive {
         /// `Probe::ballot`.
         ballot: Ballot,
         /// `Probe::round`.
         round: u64,
     },
-    /// Would the receiver promise `ballot`? It is not asked to, and the ballot is not used unless a quorum would.
+    /// Asks whether the receiver would promise `ballot`. It promises nothing; the sender campaigns only if a
+    /// quorum would.
     PreVote {
-        /// The ballot that the sender would make.
+        /// The ballot that the sender would campaign with.
         ballot: Ballot,
         /// The sender's first unchosen slot.
         from: Slot,
     },
-    /// The sender would promise `ballot`, and misses a leader.
+    /// Grants a pre-vote: the sender would promise `ballot`, and has not heard from a leader recently.
     PreGrant {
         /// `PreVote::ballot`.
         ballot: Ballot,
     },
-    /// The sender has this disk, and may not vote before a majority of the others knows that it is its first one.
+    /// Announces the sender's disk. The sender may not vote until enough others know it as its first disk.
     Introduce {
-        /// Which disk.
+        /// The epoch of the sender's disk.
         epoch: u64,
     },
-    /// The first disk that the sender knows the receiver to have had.
+    /// The reply to `Introduce`: the first disk of the receiver that the sender has heard of.
     Known {
-        /// Which disk.
+        /// The epoch of that disk.
         epoch: u64,
     },
-    /// The leader of `ballot` wants the receiver to take over: it should campaign at once.
+    /// Transfers leadership: the leader of `ballot` tells the receiver to campaign immediately.
     TimeoutNow {
         /// The leader's ballot.
         ballot: Ballot,

@@ -1,5 +1,5 @@
-//! Pre-votes: a replica that misses a leader asks whether others do before it makes a ballot, so that one that was cut
-//! off and returns does not depose a leader who is well. Nothing is promised and nothing written.
+//! Pre-votes: before a replica campaigns, it checks that a quorum has also lost contact with the leader. So a
+//! replica that returns from a partition does not depose a healthy leader. Pre-votes promise and write nothing.
 //!
 //! Source: Ongaro, *Consensus: Bridging Theory and Practice* (2014), section 9.6; there a log must also be recent
 //! enough, which phase 1 does not need.
@@ -10,34 +10,34 @@ use super::state::{Poll, Replica};
 use quorate_machine::{Effects, NodeId};
 
 impl<C: Payload, S: Chunk> Replica<C, S> {
-    /// The election timer fired: nothing was heard of a leader for long. A leader arms it to wait for its successor, and
-    /// to see whether it is still heard.
+    /// Handles the election timer. On a leader it ends a period of the quorum check, or a transfer. On any other
+    /// replica it means that no leader was heard from.
     pub(super) fn election_timeout(&mut self, effects: &mut Effects<Self>) {
         if self.standing() == ReplicaRole::Leader {
             self.end_period(effects);
         } else if !self.is_admitted() {
             self.introduce(effects);
         } else if self.config.pre_vote {
-            self.ask_for_grants(effects);
+            self.request_pre_votes(effects);
         } else {
             self.campaign(effects);
         }
     }
 
-    /// Nothing was heard of a leader for long. This replica does not campaign, and lets others do so.
+    /// Handles an election timeout without campaigning. The replica grants others' pre-votes from now on.
     pub(super) fn abstain(&mut self, effects: &mut Effects<Self>) {
         self.lonely = self.config.pre_vote;
         self.await_leader(effects);
     }
 
-    /// Starts to wait, anew, for a sign of a leader. Who may not lead does not wait.
+    /// Restarts the election timer, unless this replica is stopped or an observer.
     pub(super) fn await_leader(&self, effects: &mut Effects<Self>) {
         if !self.stopped && !self.is_observer() {
             effects.set_timer(TimerKind::Election);
         }
     }
 
-    fn ask_for_grants(&mut self, effects: &mut Effects<Self>) {
+    fn request_pre_votes(&mut self, effects: &mut Effects<Self>) {
         let Some(ballot) = self.next_ballot() else { return };
         self.lonely = true;
         self.poll = Some(Poll { ballot, grants: Tally::default() });
@@ -47,25 +47,24 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.pre_grant(self.id, ballot, effects);
     }
 
-    /// Somebody asks whether this replica would promise `ballot`. Who lags so far behind that it would not be promised
-    /// anything is taught right away.
+    /// Handles `Message::PreVote`. A sender that lags too far behind to get a promise is sent catch-up data instead.
     pub(super) fn pre_vote(&mut self, ballot: Ballot, from: Slot, effects: &mut Effects<Self>) {
         if ballot <= self.promised() {
             return self.reject(ballot.node, effects);
         }
-        // A replica that has stopped waits for no leader, so it cannot know of one.
+        // A stopped replica has no election timer, so it cannot know whether the leader is alive.
         if !self.lonely && !self.stopped {
             return;
         }
-        if self.must_teach(from) {
-            self.teach(ballot.node, from, effects);
+        if self.needs_catch_up(from) {
+            self.send_catch_up(ballot.node, from, effects);
         } else {
             effects.send(ballot.node, Message::PreGrant { ballot });
         }
     }
 
-    /// Somebody would promise the ballot. A quorum of those, and it is made; unless a higher one was heard of since: a
-    /// ballot above that one is another question, and its leader may be well.
+    /// Handles `Message::PreGrant`, and campaigns once a quorum has granted. If a higher ballot was seen meanwhile,
+    /// the pre-vote is abandoned: the grants are not for a ballot above that one, whose leader may be healthy.
     pub(super) fn pre_grant(&mut self, from: NodeId, ballot: Ballot, effects: &mut Effects<Self>) {
         let Some(poll) = self.poll.as_mut().filter(|poll| poll.ballot == ballot) else { return };
         poll.grants.add(from);
@@ -79,7 +78,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Somebody leads: there is no reason to campaign.
+    /// Records that a leader is active, and abandons any pre-vote.
     pub(super) fn note_leader(&mut self) {
         self.lonely = false;
         self.poll = None;

@@ -6,7 +6,7 @@ use crate::batch::Batch;
 use quorate_machine::{Effects, NodeId};
 
 /// The contents of a `Message::Promise`.
-pub(super) struct Pledge<C> {
+pub(super) struct Report<C> {
     pub(super) ballot: Ballot,
     pub(super) chosen: Slot,
     pub(super) first: Slot,
@@ -15,7 +15,7 @@ pub(super) struct Pledge<C> {
 }
 
 impl<C: Payload, S: Chunk> Replica<C, S> {
-    /// Phase 1a: ask everybody, this replica included, for a promise. The ballot is on disk before it is used.
+    /// Phase 1a: asks all replicas, including this one, for a promise. The ballot is on disk before it is sent.
     pub(super) fn campaign(&mut self, effects: &mut Effects<Self>) {
         let Some(ballot) = self.next_ballot() else { return };
         if self.durable.incarnation != self.incarnation {
@@ -33,8 +33,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// The ballot that this replica would make now. `None` if it leads already, if it may not lead, or if there is no
-    /// higher round.
+    /// The ballot that this replica would campaign with. `None` if it leads already, if it may not lead, or if
+    /// there is no higher round.
     pub(super) fn next_ballot(&self) -> Option<Ballot> {
         let round = self.promised().max(self.heard).round + 1;
         let may_lead = self.standing() != ReplicaRole::Leader && !self.stopped && self.is_admitted();
@@ -43,25 +43,25 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         (may_lead && round <= Ballot::LAST_ROUND).then_some(ballot)
     }
 
-    /// A promise arrived, or a part of one. A quorum of whole ones makes this replica the leader.
-    pub(super) fn promise(&mut self, from: NodeId, pledge: Pledge<C>, effects: &mut Effects<Self>) {
+    /// Handles a promise, or one part of it. A quorum of complete promises makes this replica the leader.
+    pub(super) fn promise(&mut self, from: NodeId, report: Report<C>, effects: &mut Effects<Self>) {
         let ballot = self.promised();
         let Role::Candidate(candidate) = &self.role else { return };
         let reported = candidate.reported.get(&from).copied().unwrap_or(Slot(0)).max(self.chosen());
-        if pledge.ballot != ballot || pledge.first > reported {
+        if report.ballot != ballot || report.first > reported {
             return;
         }
-        self.learn_from_promise(from, &pledge, effects);
-        let (open, upto) = (self.chosen(), pledge.first.after(pledge.accepted.len()));
+        self.learn_from_promise(from, &report, effects);
+        let (open, upto) = (self.chosen(), report.first.after(report.accepted.len()));
         let Role::Candidate(candidate) = &mut self.role else { return };
         candidate.best = candidate.best.split_off(&open);
-        for (slot, entry) in (pledge.first.0..).map(Slot).zip(pledge.accepted) {
+        for (slot, entry) in (report.first.0..).map(Slot).zip(report.accepted) {
             if let Some(entry) = entry.filter(|_| slot >= open) {
                 candidate.consider(slot, entry);
             }
         }
-        if pledge.more && !candidate.promises.contains(from) {
-            // The rest of its report cannot change: it accepts nothing below this ballot any more.
+        if report.more && !candidate.promises.contains(from) {
+            // The rest of the sender's report cannot change, because it no longer accepts lower ballots.
             let upto = upto.max(reported).max(open);
             candidate.reported.insert(from, upto);
             self.await_leader(effects);
@@ -74,15 +74,15 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// The entries below the promise's chosen prefix are final: no ballot decides between them.
-    fn learn_from_promise(&mut self, from: NodeId, pledge: &Pledge<C>, effects: &mut Effects<Self>) {
-        let is_final = usize::try_from(pledge.chosen.since(pledge.first)).unwrap_or(usize::MAX);
-        if pledge.chosen <= self.chosen() {
+    /// Learns the entries that the promise reports as chosen. They are final, whatever their ballots.
+    fn learn_from_promise(&mut self, from: NodeId, report: &Report<C>, effects: &mut Effects<Self>) {
+        let is_final = usize::try_from(report.chosen.since(report.first)).unwrap_or(usize::MAX);
+        if report.chosen <= self.chosen() {
             return;
         }
-        let entries: Batch<_> = pledge.accepted.iter().take(is_final).flatten().cloned().collect();
-        let upto = pledge.first.after(entries.len());
-        self.learn(from, pledge.first, entries, upto, effects);
+        let entries: Batch<_> = report.accepted.iter().take(is_final).flatten().cloned().collect();
+        let upto = report.first.after(entries.len());
+        self.learn(from, report.first, entries, upto, effects);
     }
 
     /// Phase 1 is complete: propose again, for every open slot, the value of the highest ballot, and a no-op where

@@ -1,8 +1,8 @@
-//! How many is enough, as data.
+//! Quorum sizes, cluster membership, and vote counting.
 //!
-//! The sizes are configuration, so that a check can plant a wrong one, and so that a later change of membership has
-//! a value to change. Source: Lamport, *Paxos Made Simple*, section 2 (majorities); Howard et al., *Flexible
-//! Paxos* (only quorums of different phases must intersect).
+//! The sizes are configuration, so that a check can plant a wrong one, and so that a membership change could
+//! replace them. Source: Lamport, *Paxos Made Simple*, section 2 (majorities); Howard et al., *Flexible Paxos*
+//! (only quorums of different phases must intersect).
 
 use quorate_flat::Set;
 use quorate_machine::NodeId;
@@ -11,17 +11,17 @@ use serde::{Deserialize, Serialize};
 /// The sizes of the two kinds of quorum.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Quorums {
-    /// Promises that complete phase 1.
+    /// The number of promises that complete phase 1.
     pub prepare: u16,
-    /// Acceptances, at one ballot, that choose a value.
+    /// The number of votes at one ballot that choose a value.
     pub accept: u16,
 }
 
 impl Quorums {
     /// The smallest majorities of `replicas`.
     pub fn majority(replicas: u16) -> Self {
-        let most = replicas / 2 + 1;
-        Quorums { prepare: most, accept: most }
+        let majority = replicas / 2 + 1;
+        Quorums { prepare: majority, accept: majority }
     }
 
     /// Whether every quorum of phase 1 shares a replica with every quorum of phase 2.
@@ -38,7 +38,7 @@ impl Quorums {
 pub struct Members {
     /// How many replicas vote. Their ids are `0..replicas`.
     pub replicas: u16,
-    /// How many only learn. Their ids follow.
+    /// The number of observers, which learn but never vote. Their ids follow those of the replicas.
     pub observers: u16,
 }
 
@@ -53,12 +53,12 @@ impl Members {
         node.0 < self.replicas.saturating_add(self.observers)
     }
 
-    /// Those that vote, in order.
+    /// The voting replicas, in order.
     pub fn voters(self) -> impl Iterator<Item = NodeId> {
         (0..self.replicas).map(NodeId)
     }
 
-    /// Those that only learn, in order.
+    /// The observers, in order.
     pub fn observers(self) -> impl Iterator<Item = NodeId> {
         (self.replicas..self.replicas.saturating_add(self.observers)).map(NodeId)
     }
@@ -84,12 +84,12 @@ impl Tally {
         self.0.contains(&node)
     }
 
-    /// Forgets who has answered.
+    /// Forgets all answers.
     pub fn clear(&mut self) {
         self.0.clear();
     }
 
-    /// Whether nobody has answered.
+    /// Whether no replica has answered.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
@@ -100,8 +100,8 @@ impl Tally {
     }
 }
 
-/// The highest mark above `floor` that at least `quorum` of the replicas have reached, where `marks` has one place per
-/// replica. `None` if there is none.
+/// The highest value above `floor` that at least `quorum` replicas have reached, if any. `marks` holds each
+/// replica's progress.
 pub fn reached_by<T: Copy + Ord>(marks: &[T], quorum: u16, floor: T) -> Option<T> {
     let enough = |mark: &T| marks.iter().filter(|other| *other >= mark).count() >= usize::from(quorum);
     marks.iter().copied().filter(|mark| *mark > floor && enough(mark)).max()
@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn the_mark_reached_is_the_quorumth_highest() {
+    fn reached_by_returns_the_highest_value_that_a_quorum_has_reached() {
         assert_eq!(reached_by(&[5, 3, 9], 2, 0), Some(5));
         assert_eq!(reached_by(&[5, 3, 9], 3, 0), Some(3));
         assert_eq!(reached_by(&[5, 3, 9], 3, 3), None);

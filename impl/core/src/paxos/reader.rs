@@ -1,10 +1,10 @@
-//! Linearizable reads, without a clock: a leader says which slots a read must have seen, once it knows that it still
-//! led after the read was asked for.
+//! Linearizable reads without a clock (read index). The leader confirms that it still led after a read arrived,
+//! and then returns the slots that the read must see.
 //!
-//! It asks the others whether they have promised a higher ballot. A quorum that has not, and that shares a replica with
-//! every quorum of phase 1, shows that no later leader had been made when the first of them was asked: whatever was
-//! acknowledged before is below the leader's chosen prefix, or was proposed again by it at the end of phase 1. Reads
-//! that wait share a round, which must have begun after each of them was asked for.
+//! The leader probes its peers for higher promises. A quorum without one intersects every phase 1 quorum, so no
+//! later leader existed when the round of probes began. Every write acknowledged before then is in the leader's
+//! chosen prefix, or among the values that it proposed again at the end of phase 1. Waiting reads share a round,
+//! which must begin after each of them arrived.
 //!
 //! Source: Ongaro, *Consensus: Bridging Theory and Practice* (2014), section 6.4.
 
@@ -14,7 +14,7 @@ use super::state::{Leader, Reads, Replica, Role, Waiting};
 use quorate_machine::{Effects, NodeId, RequestId};
 
 impl<C: Payload, S: Chunk> Replica<C, S> {
-    /// A client wants to read.
+    /// Handles a client's request for a read index.
     pub(super) fn confirm(&mut self, id: RequestId, effects: &mut Effects<Self>) {
         let (chosen, limit, hint) = (self.chosen(), self.config.reads, self.leader());
         let Role::Leader(Leader { reads, .. }) = &mut self.role else {
@@ -25,37 +25,37 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
         let (round, index) = (reads.round + 1, chosen.max(reads.floor));
         reads.waiting.push(Waiting { id, round, index });
-        if !reads.is_asking() {
+        if !reads.is_probing() {
             self.begin_round(effects);
         }
     }
 
-    /// Asks everybody anew, on behalf of every read that waits. This replica answers at once: it leads, so it has
-    /// promised nothing higher.
+    /// Starts a round of probes for all waiting reads. The leader counts itself immediately, because it has
+    /// promised no higher ballot.
     fn begin_round(&mut self, effects: &mut Effects<Self>) {
         let Role::Leader(Leader { reads, .. }) = &mut self.role else { return };
         reads.round += 1;
         reads.alive.add(self.id);
-        self.ask_who_lives(effects);
+        self.send_probes(effects);
         self.count_alive(effects);
     }
 
-    /// Asks those who have not answered this round, if it is under way: the question or its answer may be lost.
-    pub(super) fn ask_who_lives(&self, effects: &mut Effects<Self>) {
+    /// Probes the peers that have not replied in the current round, if one is running. Also used to retransmit.
+    pub(super) fn send_probes(&self, effects: &mut Effects<Self>) {
         let Some(Leader { reads, .. }) = self.leading() else { return };
-        if reads.is_asking() {
+        if reads.is_probing() {
             let (ballot, round) = (self.promised(), reads.round);
             let silent = self.peers().filter(|peer| !reads.alive.contains(*peer));
             silent.for_each(|peer| effects.send(peer, Message::Probe { ballot, round }));
         }
     }
 
-    /// The leader of `ballot` asks whether anybody has promised more.
+    /// Handles `Message::Probe`: confirms `ballot`, unless a higher one was promised.
     pub(super) fn probe(&mut self, from: NodeId, ballot: Ballot, round: u64, effects: &mut Effects<Self>) {
         if ballot < self.promised() {
             return self.reject(from, effects);
         }
-        self.hear(ballot, effects);
+        self.observe_ballot(ballot, effects);
         self.note_leader();
         if self.standing() == ReplicaRole::Follower {
             self.await_leader(effects);
@@ -64,18 +64,18 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         effects.send(from, Message::Alive { ballot, round });
     }
 
-    /// Somebody had promised nothing above `ballot` after the round began.
+    /// Handles `Message::Alive`: `from` had promised nothing above `ballot` after the round began.
     pub(super) fn alive(&mut self, from: NodeId, ballot: Ballot, round: u64, effects: &mut Effects<Self>) {
         let promised = self.promised();
         self.note_answer(from, ballot);
         let Role::Leader(Leader { reads, .. }) = &mut self.role else { return };
-        if ballot == promised && round == reads.round && reads.is_asking() {
+        if ballot == promised && round == reads.round && reads.is_probing() {
             reads.alive.add(from);
             self.count_alive(effects);
         }
     }
 
-    /// A quorum ends the round. Reads that came too late for it get the next one.
+    /// Ends the round once a quorum has replied, and starts another for reads that arrived during it.
     fn count_alive(&mut self, effects: &mut Effects<Self>) {
         let quorum = self.config.quorums.accept;
         let Role::Leader(Leader { reads, .. }) = &mut self.role else { return };
@@ -90,14 +90,14 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Answers the reads that need no round any more and whose slots are chosen.
+    /// Responds to the reads whose round is complete and whose slots are chosen.
     pub(super) fn answer_reads(&mut self, effects: &mut Effects<Self>) {
         let chosen = self.chosen();
         let Role::Leader(Leader { reads, .. }) = &mut self.role else { return };
         if reads.floor <= chosen {
             reads.floor = Slot(0);
         }
-        // Their indices grow in the order in which they came.
+        // Read indices increase in arrival order, so the ready reads form a prefix.
         let ready = reads.waiting.iter().take_while(|read| read.round == 0 && read.index <= chosen).count();
         for Waiting { id, index, .. } in reads.waiting.drain(..ready) {
             effects.reply(id, Response::Confirmed { index });
@@ -106,17 +106,17 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 }
 
 impl Reads {
-    /// Whether the last round is under way: the leader itself answers at once.
-    fn is_asking(&self) -> bool {
+    /// Whether a round is running. `alive` is never empty then, because the leader counts itself immediately.
+    fn is_probing(&self) -> bool {
         !self.alive.is_empty()
     }
 
-    /// Whether the last round is under way and this replica has not answered it.
-    pub(super) fn asks(&self, peer: NodeId) -> bool {
-        self.is_asking() && !self.alive.contains(peer)
+    /// Whether a round is running and `peer` has not replied in it.
+    pub(super) fn awaits(&self, peer: NodeId) -> bool {
+        self.is_probing() && !self.alive.contains(peer)
     }
 
-    /// A quorum has answered the last round.
+    /// Ends the current round, after a quorum has replied.
     fn end_round(&mut self) {
         self.alive = Tally::default();
         let round = self.round;

@@ -1,34 +1,34 @@
-//! A replica whose log is executed: clients' commands take effect once, and reads are linearizable.
+//! A replicated state machine on the log: commands take effect once, and reads are linearizable.
 //!
 //! Sources: Chandra, Griesemer & Redstone, *Paxos Made Live* (2007), sections 5.4 and 5.5 (the replicated log and the
 //! state machine above it, and snapshots that do not stop it); van Renesse & Altinbuken, *Paxos Made Moderately Complex*
 //! (2015), section 2.1.
 //!
-//! A [`Server`] contains a [`Replica`] and is its only driver: every input goes in, what the replica wants done comes out
-//! again in the same order, and what it announces as chosen is executed on the way.
+//! A [`Server`] embeds a [`Replica`]. It passes inputs to the replica, forwards the replica's effects in order, and
+//! executes the values that the replica announces as chosen.
 //!
 //! | file | what it holds |
 //! |---|---|
-//! | `clients.rs` | the client table, by which a command takes effect once |
-//! | `command.rs` | what is put into the log, and what clients say and hear |
-//! | `executor.rs` | the replicated state, and a snapshot that is being captured of it |
+//! | `clients.rs` | the client table, which deduplicates commands |
+//! | `command.rs` | log entries, and the server's requests, responses and notices |
+//! | `executor.rs` | the replicated state, and the capture of a snapshot of it |
 //! | `snapshots.rs` | when a snapshot is taken |
-//! | `waiters.rs` | who is to be told what came of which slot |
+//! | `waiters.rs` | which request waits for which slot |
 //!
 //! # What a server guarantees
 //!
-//! * A command takes effect at most once, and every answer to it is that of the first time, across changes of leader,
-//!   restarts and snapshots: the client table is replicated state, and a part of each snapshot. This is claim PX-S14,
-//!   and [`clients::Table::execute`] decides it. Complete searches cover a retry across a change of leader (`agreed-retry`), and
-//!   after a snapshot or a restart (`agreed-late-retry`).
-//! * An answer is never wrong because leadership was lost: everybody who waits is then told [`Response::NotLeader`] and
-//!   asks again, with the same stamp.
-//! * A read has seen every command that was answered before the read was asked: the replica's log says by a round among
-//!   a quorum which slots that takes, and it is answered from a state that has executed them.
-//! * Nothing waits for a snapshot: its first step shares the state by reference, and each further step makes one chunk,
-//!   when [`TimerKind::Capture`] fires. It is taken after every `compact_every`-th slot, the same on all replicas. So a
-//!   replica can resume its capture after a crash, and can complete a snapshot that another replica began to send. Heavy
-//!   commands trigger a snapshot sooner, and then neither is guaranteed.
+//! * A command takes effect at most once, and every retry gets the first response. This holds across leader
+//!   changes, restarts and snapshots, because the client table is replicated state and part of each snapshot. This is
+//!   claim PX-S14, and [`clients::Table::execute`] enforces it. Exhaustive searches cover a retry across a leader
+//!   change (`agreed-retry`), and after a snapshot or a restart (`agreed-late-retry`).
+//! * Losing leadership never causes a wrong response. Every waiting client gets [`Response::NotLeader`], and retries
+//!   with the same [`CommandId`].
+//! * A read sees every command that completed before the read was requested. The replica confirms a read index
+//!   with a quorum, and the server answers from a state that has executed all slots before it.
+//! * Snapshots block nothing. The first step takes a copy-on-write view of the state, and each expiry of
+//!   [`TimerKind::Capture`] produces one chunk. All replicas take a snapshot after every `compact_every` slots. So a
+//!   replica can resume its capture after a crash, and can complete a snapshot that another replica began to send.
+//!   Large commands trigger a snapshot sooner, and then neither is guaranteed.
 
 pub mod clients;
 mod command;
@@ -41,14 +41,14 @@ pub use command::{Command, Config, Notice, Request, Response, ServerChunk};
 use super::message::{self, ReplicaRole, Slot, TimerKind, Value};
 use super::state::Replica;
 use clients::{CommandId, CommandStatus, Opened, Refusal, Table};
-use executor::{Audience, Capture, Executor, PartOf};
+use executor::{Capture, ChunkOf, Executor, Listener};
 use quorate_machine::{Effect, Effects, Input, Machine, NodeId, Replicated, RequestId, Weigh};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use waiters::Waiters;
 
-/// The log below a server of `A`.
-pub type LogOf<A> = Replica<Command<<A as Replicated>::Command>, PartOf<A>>;
+/// The type of the replica inside a `Server<A>`.
+pub type LogOf<A> = Replica<Command<<A as Replicated>::Command>, ChunkOf<A>>;
 type RequestOf<A> = Request<<A as Replicated>::Command, <A as Replicated>::Query>;
 type ResponseOf<A> = Response<<A as Replicated>::Output, <A as Replicated>::Answer>;
 type ValueOf<A> = Value<Command<<A as Replicated>::Command>>;
@@ -60,14 +60,14 @@ pub struct Server<A: Replicated> {
     config: Config,
     replica: LogOf<A>,
     executor: Executor<A>,
-    /// As leader: whose commands are under way.
+    /// On a leader: the requests whose commands are in flight.
     waiters: Waiters,
-    /// Reads that wait for their index.
+    /// Reads that wait for their read index.
     reads: BTreeMap<RequestId, A::Query>,
     capture: Option<Capture<A>>,
-    /// Of what was executed since the last snapshot, if the log has a greatest weight.
+    /// The weight of the commands executed since the last snapshot. Only tracked if `log_bytes` is set.
     weight: u64,
-    /// The replica's effects in one step. Empty between steps, and kept for its memory.
+    /// The replica's effects in one step. Empty between steps; a reused buffer.
     #[serde(skip)]
     effects: Effects<LogOf<A>>,
 }
@@ -103,7 +103,7 @@ impl<A: Replicated> Machine for Server<A> {
                 self.note_unreadable(effects);
                 self.replica.handle(Input::Start, &mut self.effects);
             }
-            // It could lead, and serve nobody.
+            // A server without a readable state must not become leader, because it could serve no client.
             Input::Message { message, .. } if self.is_blind() && message.makes_leader() => {}
             Input::Message { from, message } => {
                 self.replica.handle(Input::Message { from, message }, &mut self.effects);
@@ -130,17 +130,20 @@ impl<A: Replicated> Machine for Server<A> {
         assert!(applied <= chosen, "server {id} executed up to {applied}, chosen is {chosen}");
         let (waiting, first) = (self.waiters.len(), self.waiters.first());
         let is_idle = waiting == 0 || self.replica.standing() == ReplicaRole::Leader;
-        assert!(is_idle, "server {id} does not lead, and {waiting} wait for it");
-        assert!(first.is_none_or(|first| first >= applied), "server {id} owes an answer for slot {first:?}");
+        assert!(is_idle, "server {id} is not the leader, but {waiting} requests wait for it");
+        assert!(
+            first.is_none_or(|first| first >= applied),
+            "server {id} executed slot {first:?} without replying"
+        );
         let captured = self.capture.as_ref().map_or(Slot(0), |capture| capture.upto);
-        assert!(captured <= applied, "server {id} captures {captured}, executed up to {applied}");
-        assert!(self.effects.as_slice().is_empty(), "server {id} left effects undone");
+        assert!(captured <= applied, "server {id} captures up to {captured}, but executed up to {applied}");
+        assert!(self.effects.as_slice().is_empty(), "server {id} left effects of its replica unprocessed");
     }
 }
 
-// To look at.
+// Accessors.
 impl<A: Replicated> Server<A> {
-    /// The replica below.
+    /// The embedded replica.
     pub fn replica(&self) -> &LogOf<A> {
         &self.replica
     }
@@ -150,35 +153,35 @@ impl<A: Replicated> Server<A> {
         &self.executor.state
     }
 
-    /// The client table at the same slot.
+    /// The client table after every slot before [`Server::applied`].
     pub fn clients(&self) -> &Table<A::Output> {
         &self.executor.clients
     }
 
-    /// Every slot before this one is executed.
+    /// The first slot that is not yet executed.
     pub fn applied(&self) -> Slot {
         self.executor.applied
     }
 
-    /// The snapshot that is being captured: its slot, and how many chunks of how many are there.
+    /// The snapshot that is being captured: its end slot, the number of chunks done, and the total number.
     pub fn capturing(&self) -> Option<(Slot, u32, u32)> {
         self.capture.as_ref().map(|capture| (capture.upto, capture.at, capture.chunks()))
     }
 
-    /// Requests that wait for their command or their read.
+    /// The number of commands and reads that wait for a response.
     pub fn waiting(&self) -> usize {
         self.waiters.len() + self.reads.len()
     }
 
-    /// Whether it lacks the state that its log goes on from: it votes, and executes nothing.
+    /// Whether the server cannot execute its log, because its snapshot is unreadable. It still votes.
     pub fn is_blind(&self) -> bool {
         self.executor.applied < self.replica.chosen()
     }
 }
 
-// The inputs.
+// Input handling.
 impl<A: Replicated> Server<A> {
-    /// The snapshot on the disk may be none of this state machine.
+    /// Publishes [`Notice::Unreadable`] if the state machine could not be restored from the snapshot on disk.
     fn note_unreadable(&mut self, effects: &mut Effects<Self>) {
         let snapshot = self.replica.durable().snapshot_upto();
         if self.executor.applied < snapshot {
@@ -186,8 +189,8 @@ impl<A: Replicated> Server<A> {
         }
     }
 
-    /// Deals with a client's request. Returns the request to pass on to the replica; `None` if it was answered here, or its
-    /// command submitted.
+    /// Deals with a client's request. Returns the request to pass on to the replica; `None` if it was answered
+    /// here, or its command submitted.
     #[inline(always)]
     fn request(
         &mut self,
@@ -212,7 +215,7 @@ impl<A: Replicated> Server<A> {
         None
     }
 
-    /// Has a command proposed. Whoever asked waits for its slot from before anything comes of it.
+    /// Proposes a command. The request is registered as a waiter first, so that it cannot miss the outcome.
     #[inline(always)]
     fn submit(&mut self, id: RequestId, command: Command<A::Command>, effects: &mut Effects<Self>) {
         match self.replica.admit(command.weight()) {
@@ -224,8 +227,8 @@ impl<A: Replicated> Server<A> {
         }
     }
 
-    /// The immediate response of any replica to a command that is sent again. It is only a shortcut: a
-    /// command that passes here may have been chosen already, and is recognised when it is executed.
+    /// The immediate response to a retried command, from the client table of any replica. This is only a shortcut:
+    /// a duplicate that is chosen but not yet executed passes here, and is detected on execution.
     #[inline(always)]
     fn known(&self, stamp: &CommandId) -> Option<ResponseOf<A>> {
         match self.executor.known(stamp) {
@@ -235,7 +238,7 @@ impl<A: Replicated> Server<A> {
         }
     }
 
-    /// One chunk of the snapshot, and the timer for the next.
+    /// Writes the next chunk of the snapshot, and arms the timer for the one after it.
     fn capture(&mut self, effects: &mut Effects<Self>) {
         let Some(mut capture) = self.capture.take() else { return };
         let (upto, at, of) = (capture.upto, capture.at, capture.chunks());
@@ -248,9 +251,9 @@ impl<A: Replicated> Server<A> {
     }
 }
 
-// The effects.
+// Effect handling.
 impl<A: Replicated> Server<A> {
-    /// Does what the replica wants done, in its order.
+    /// Processes the replica's effects in order.
     #[inline]
     fn perform(&mut self, effects: &mut Effects<Self>) {
         if self.effects.as_slice().is_empty() {
@@ -307,7 +310,7 @@ impl<A: Replicated> Server<A> {
         effects.publish(Notice::Log(notice));
     }
 
-    /// Executes what is chosen, and tells whoever waits for it.
+    /// Executes chosen values, replies to waiting requests, and starts a snapshot when one is due.
     fn execute(&mut self, first: Slot, values: &[ValueOf<A>], effects: &mut Effects<Self>) {
         if first != self.executor.applied {
             return;
@@ -323,13 +326,13 @@ impl<A: Replicated> Server<A> {
         self.execute_all(after, effects);
     }
 
-    /// Executes values of the next slots, and tells whoever waits for them.
+    /// Executes the values of the next slots, and replies to the requests that wait for them.
     fn execute_all(&mut self, values: &[ValueOf<A>], effects: &mut Effects<Self>) {
         let Server { executor, waiters, .. } = self;
         executor.execute(values, &mut Answers { waiters, effects });
     }
 
-    /// A snapshot of another replica stands for every slot before `upto`.
+    /// Replaces the state with that of a received snapshot, which covers every slot before `upto`.
     fn install(&mut self, upto: Slot, effects: &mut Effects<Self>) {
         let snapshot = self.replica.durable().snapshot.as_ref();
         let restored = snapshot.and_then(|snapshot| Executor::restore(self.config.clients, snapshot));
@@ -346,13 +349,13 @@ impl<A: Replicated> Server<A> {
     }
 }
 
-/// The requests that wait for a slot, and the means to answer them.
+/// Turns the results of execution into replies to waiting requests, and into notices.
 struct Answers<'a, A: Replicated> {
     waiters: &'a mut Waiters,
     effects: &'a mut Effects<Server<A>>,
 }
 
-impl<A: Replicated> Audience<A::Output, A::Change> for Answers<'_, A> {
+impl<A: Replicated> Listener<A::Output, A::Change> for Answers<'_, A> {
     fn changed(&mut self, at: Slot, changes: Vec<A::Change>) {
         self.effects.publish(Notice::Changed { at, changes });
     }

@@ -1,7 +1,7 @@
-//! Snapshots: captured here a chunk at a time, sent to who misses what was cut off, and received a chunk at a time.
+//! Snapshots: captured, sent and received one chunk at a time. They go to members that need compacted slots.
 //!
-//! A receiver drives: it has each chunk on its disk before it asks for the next ones, and goes on where it was after
-//! a restart. Nothing else waits for a snapshot: votes and heartbeats go on beside it.
+//! The receiver drives a transfer. It requests more chunks only when the previous ones are on its disk, and resumes
+//! after a restart. Votes and heartbeats continue during a transfer.
 
 use super::message::{Chunk, Message, Notice, Payload, ReplicaRole, Slot};
 use super::state::{Config, Partial, Replica, Write};
@@ -16,15 +16,15 @@ pub(super) struct Piece<S> {
 }
 
 impl<C: Payload, S: Chunk> Replica<C, S> {
-    /// The layer above hands over chunk `at`, of `of` in all, of its state after exactly the slots before `upto`. With
-    /// the last chunk the snapshot takes the place of the one before it, and the log is cut off below it, except for
-    /// `Config::retain` slots.
+    /// Stores chunk `at` of `of` of a snapshot from the layer above, which is its state after exactly the slots before
+    /// `upto`. The last chunk completes the snapshot, which replaces the previous one. The log below it is then
+    /// truncated, except for `Config::retain` slots.
     ///
-    /// The chunks must be a function of the state alone: an equal state at another replica, whatever its history, has
-    /// equal chunks. A replica may receive some of them from one and the rest from another.
+    /// Chunks must be a function of the state alone: replicas with equal states must produce equal chunks, whatever
+    /// their histories. A receiver may get some chunks from one replica and the rest from another.
     ///
-    /// Returns whether the chunk is wanted. It is not, and this capture should be given up, if a newer snapshot is
-    /// there or is being received, if `upto` is not yet chosen, or if it does not follow the chunks before it.
+    /// Returns `false` if the caller should abandon this capture: a newer snapshot exists or is being received,
+    /// `upto` is not yet chosen, or the chunk is out of order.
     pub fn capture(&mut self, upto: Slot, at: u32, of: u32, chunk: S, effects: &mut Effects<Self>) -> bool {
         let is_new = upto > self.durable.snapshot_upto() && upto <= self.chosen();
         let partial = self.durable.partial.as_ref();
@@ -33,7 +33,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             return false;
         }
         let same = partial.filter(|partial| (partial.upto, partial.of) == (upto, of));
-        // A capture that a crash interrupted begins again, and finds chunks that are there already.
+        // A capture that restarts after a crash may repeat chunks that are already stored.
         let have = same.map_or(0, Partial::next);
         if at == have {
             self.write(Write::Chunk { upto, at, of, chunk }, effects);
@@ -42,14 +42,14 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         at <= have
     }
 
-    /// The first slot that the newest snapshot has not seen; 0 if there is none. A snapshot up to a later slot, not
-    /// later than [`Replica::chosen`], may be captured.
+    /// The end slot of the newest snapshot; 0 if there is none. The next snapshot must end after this slot, and not
+    /// after [`Replica::chosen`].
     pub fn compacted(&self) -> Slot {
         self.durable.snapshot_upto()
     }
 
-    /// With its last chunk a snapshot is whole: it takes the place of the one before it. One of another replica stands
-    /// for every slot before it, whatever the log holds there.
+    /// Completes the partial snapshot if all its chunks are stored. It replaces the previous one. A snapshot from
+    /// another replica supersedes every slot before its end, whatever the log holds there.
     pub(super) fn finish_snapshot(&mut self, effects: &mut Effects<Self>) {
         let Some(partial) = self.durable.partial.as_ref().filter(|partial| partial.next() >= partial.of)
         else {
@@ -58,7 +58,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         let upto = partial.upto;
         let is_ahead = upto > self.chosen();
         let cut = if is_ahead {
-            // The log entries before it are not known to be chosen, so no receiver needs them.
+            // The log entries before the snapshot are not known to be chosen, so no receiver needs them.
             self.pins.clear();
             upto
         } else {
@@ -71,11 +71,11 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// The first slot that is retained behind a snapshot, by number and by weight.
+    /// The first slot to retain below a snapshot, within the limits `retain` and `log_bytes`.
     fn retained_from(&self, upto: Slot) -> Slot {
         let first = upto.0.saturating_sub(self.config.retain.into());
-        let most = u64::from(self.config.log_bytes);
-        if most == 0 {
+        let limit = u64::from(self.config.log_bytes);
+        if limit == 0 {
             return Slot(first);
         }
         let slots = self.durable.log.iter_from(first).take_while(|(slot, _)| *slot < upto.0);
@@ -85,13 +85,13 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         let mut weight = 0;
         let fits = |(_, own): &&(u64, u64)| {
             weight += own;
-            weight <= most
+            weight <= limit
         };
         let kept = weights.iter().rev().take_while(fits).last();
         Slot(kept.map_or(upto.0, |(slot, _)| *slot))
     }
 
-    /// A chunk of another replica's snapshot arrived. A leader leaves it alone: what it proposed it learns from votes.
+    /// Handles a chunk of another replica's snapshot. A leader ignores it, because it learns its proposals from votes.
     pub(super) fn receive_chunk(&mut self, from: NodeId, piece: Piece<S>, effects: &mut Effects<Self>) {
         if self.standing() == ReplicaRole::Leader || piece.upto <= self.chosen() {
             return;
@@ -100,7 +100,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if next != Some(piece.at) {
             // A part of the offered snapshot is here already, perhaps from before a restart.
             if piece.at == 0 && next.is_some() {
-                self.ask_for_chunks(from, effects);
+                self.request_chunks(from, effects);
             }
             return;
         }
@@ -115,12 +115,12 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             effects.barrier();
             effects.send(from, Message::CatchUp { from: self.chosen() });
         } else if reached % self.config.chunks.max(1) == 0 {
-            self.ask_for_chunks(from, effects);
+            self.request_chunks(from, effects);
         }
     }
 
-    /// Which chunk of the offered snapshot is missing first. `None` if another one is being received that it should
-    /// not take the place of: a newer one, unless who leads now offers the older one.
+    /// The first missing chunk of the offered snapshot. `None` if the offer is to be ignored: a newer snapshot is
+    /// being received, and the offer is not from the current leader.
     fn next_chunk(&self, from: NodeId, piece: &Piece<S>) -> Option<u32> {
         let Some(partial) = &self.durable.partial else { return Some(0) };
         if (partial.upto, partial.of) == (piece.upto, piece.of) {
@@ -129,13 +129,13 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         (piece.upto >= partial.upto || self.leader() == Some(from)).then_some(0)
     }
 
-    /// The snapshot that is being received, if one is: what is captured here is never ahead of what is chosen.
+    /// The partial snapshot, if it is being received. A local capture is never ahead of the chosen prefix.
     pub(super) fn receiving(&self) -> Option<&Partial<S>> {
         self.durable.partial.as_ref().filter(|partial| partial.upto > self.chosen())
     }
 
-    /// Asks for the first chunk that is missing, once those before it are on disk: the disk sets the pace.
-    pub(super) fn ask_for_chunks(&self, to: NodeId, effects: &mut Effects<Self>) {
+    /// Requests the next missing chunks, once the earlier ones are on disk. So the disk paces the transfer.
+    pub(super) fn request_chunks(&self, to: NodeId, effects: &mut Effects<Self>) {
         if let Some(partial) = self.receiving() {
             let (upto, at) = (partial.upto, partial.next());
             effects.barrier();
@@ -143,13 +143,13 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Somebody receives a snapshot, and misses chunks from `at` on. If that snapshot is here no more, it is taught as
-    /// somebody who has received nothing.
+    /// Handles `Message::Fetch`: sends the chunks from `at` on. If that snapshot is gone, the member's catch-up
+    /// starts over.
     pub(super) fn fetch(&mut self, to: NodeId, from: Slot, upto: Slot, at: u32, effects: &mut Effects<Self>) {
         self.note_held(to, from.min(self.chosen()), effects);
         let is_here = from.0 < self.durable.log.offset() && self.snapshot_for(to, upto).is_some();
         if !is_here {
-            return self.teach(to, from, effects);
+            return self.send_catch_up(to, from, effects);
         }
         if self.pinned(to) != Some(upto) {
             self.pin(to);
@@ -157,8 +157,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.send_chunks(to, upto, at, effects);
     }
 
-    /// Sends the first chunks of a snapshot: of the one that the member is receiving from here, or else of the newest,
-    /// which is kept for it from now on.
+    /// Sends the first chunks of the snapshot that is pinned for this member. Pins the newest one if there is none.
     pub(super) fn offer_snapshot(&mut self, to: NodeId, effects: &mut Effects<Self>) {
         if self.pinned(to).is_none() {
             self.pin(to);
@@ -167,10 +166,10 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.send_chunks(to, upto, 0, effects);
     }
 
-    /// Sends chunks of a snapshot, from `at` to the end of its group: each group is asked for.
+    /// Sends the chunks from `at` to the end of its group of `Config::chunks`. The receiver requests each group.
     fn send_chunks(&mut self, to: NodeId, upto: Slot, at: u32, effects: &mut Effects<Self>) {
         let group = self.config.chunks.max(1);
-        if self.was_taught(to, (upto, (at / group).saturating_add(1))) {
+        if self.is_repeated_catch_up(to, (upto, (at / group).saturating_add(1))) {
             return;
         }
         let Some(snapshot) = self.snapshot_for(to, upto) else { return };

@@ -13,48 +13,48 @@ use quorate_flat::Map;
 use quorate_machine::{NodeId, Plain, RequestId};
 use serde::{Deserialize, Serialize};
 
-/// One replica. Everything that it knows is here, and everything that it will do follows from it.
+/// One Multi-Paxos replica: acceptor, proposer and learner. This value is its entire state.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Replica<C, S = ()> {
     pub(super) id: NodeId,
     pub(super) config: Config,
-    /// This life's number, for its ballots.
+    /// The number of this incarnation, which is part of its ballots.
     pub(super) incarnation: u32,
     /// The disk as it will be once every write so far is durable.
     pub(super) durable: Durable<C, S>,
-    /// Every slot before this one is known to be chosen. Ahead of the disk.
+    /// Every slot before this one is known to be chosen. May be ahead of `durable.chosen`.
     pub(super) chosen: Slot,
     /// The highest ballot heard of, if it is above the promised one; else [`Ballot::ZERO`].
     pub(super) heard: Ballot,
-    /// Whether the leader of the promised ballot has spoken since that one was heard of.
+    /// Whether the leader of the promised ballot has sent a `Commit` since `heard` was recorded.
     pub(super) is_outlived: bool,
     /// One past the slots that are acknowledged at the promised ballot; `None` before its first `Accept`.
     pub(super) acknowledged: Option<Slot>,
-    /// The replicas that know its disk as the first one. Empty once it is admitted.
+    /// The replicas that know this disk as this replica's first. Empty once it is admitted.
     pub(super) known_by: Tally,
-    /// Whether somebody knows an earlier disk.
+    /// Whether another replica knows an earlier disk of this one.
     pub(super) refused: bool,
-    /// Whether it was asked to stop: it campaigns no more.
+    /// Whether this replica was asked to stop, and so no longer campaigns.
     pub(super) stopped: bool,
-    /// With pre-votes: whether its election timer fired since it last heard of a leader.
+    /// With pre-votes: whether the election timer has fired since this replica last heard from a leader.
     pub(super) lonely: bool,
-    /// With pre-votes: the ballot that it would like to make, and who would promise it.
+    /// The pre-vote in progress, if any.
     pub(super) poll: Option<Poll>,
-    /// By member that receives an older snapshot from here, or caught up after one: what is kept for it.
+    /// The pin of each member that is receiving a snapshot from this replica, or is catching up after one.
     pub(super) pins: Map<NodeId, Pin<S>>,
     pub(super) role: Role<C>,
 }
 
-/// The data that is kept for a member that receives a snapshot from here.
+/// The snapshot and log suffix that are kept for a member that receives a snapshot from this replica.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Pin<S> {
-    /// The snapshot that it receives; none once it has that one.
+    /// The snapshot that the member is receiving; `None` once the member has it.
     pub(super) snapshot: Option<Snapshot<S>>,
-    /// It has, or will have by the snapshot, every slot before this one.
+    /// The first pinned slot. The member has all earlier ones, or gets them with the snapshot.
     pub(super) from: Slot,
 }
 
-/// A campaign that may come to be.
+/// A pre-vote in progress: the intended ballot, and the replicas that have granted it.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Poll {
     pub(super) ballot: Ballot,
@@ -98,70 +98,70 @@ pub(super) struct Leader<C> {
     pub(super) queue: Vec<Value<C>>,
     /// The weight of the queue.
     pub(super) weight: u64,
-    /// With windows per peer: what each member has and was sent, observers included. Empty without.
+    /// The progress of each member, including observers. Empty if `Config::peer_window` is 0.
     pub(super) peers: Vec<Progress>,
     pub(super) reads: Reads,
     pub(super) transfer: Option<Transfer>,
-    /// With a quorum check, by replica: whether it has answered in this period. Empty without.
+    /// For the quorum check: whether each replica has responded in this period. Empty if the check is off.
     pub(super) answered: Vec<bool>,
-    /// With windows per peer as well: what it must have on its own disk by the end of this period.
+    /// For the quorum check: the slots before this one must be on the leader's own disk when the period ends.
     pub(super) owed: Slot,
 }
 
-/// How far another member of the cluster is, as far as its leader knows.
+/// The leader's view of one member's progress.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Progress {
-    /// One past the slots, from the ballot's floor, that it acknowledged, said to have, or was taught.
+    /// One past the slots, from the ballot's floor, that the member acknowledged, reported, or was sent as catch-up.
     pub(super) matched: Slot,
-    /// One past the slots that it was sent. Not below `matched`.
+    /// One past the slots that were sent to the member. At least `matched`.
     pub(super) sent: Slot,
-    /// One past the slots, from the ballot's floor, that it said to have on its disk. Not above `matched`: what it was
-    /// taught may be lost on the way.
+    /// One past the slots, from the ballot's floor, that the member reported to be on its disk. At most `matched`,
+    /// because catch-up messages may be lost.
     pub(super) holds: Slot,
-    /// Whether it told nothing new since the resend timer last fired.
+    /// Whether the member has made no progress since the resend timer last fired.
     pub(super) quiet: bool,
-    /// Its last lesson: from this slot, or this part of a snapshot. It is not sent twice in a period.
+    /// The last catch-up sent, which is not repeated in a period: `(first slot, 0)` or `(snapshot end, group + 1)`.
     pub(super) taught: Option<(Slot, u32)>,
 }
 
-/// Reads that wait for their index.
+/// The reads that wait for their read index.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Reads {
-    /// One past what phase 1 proposed again, until it is chosen: a write that an earlier leader acknowledged may be
-    /// there. 0 if no reads are configured.
+    /// One past the slots that phase 1 proposed again, until they are chosen. They may hold writes that an earlier
+    /// leader acknowledged. 0 if reads are disabled.
     pub(super) floor: Slot,
     /// The last round of probes.
     pub(super) round: u64,
-    /// The replicas that have answered it. Empty when it is over.
+    /// The replicas that have replied in the current round. Empty between rounds.
     pub(super) alive: Tally,
-    /// In the order of their rounds: first those that need none any more, which wait for their slots to be chosen;
-    /// then those that the last round is for; then those that came too late for it.
+    /// Sorted by round: first the confirmed reads, which wait for their slots to be chosen; then those of the current
+    /// round; then those that arrived during it.
     pub(super) waiting: Vec<Waiting>,
 }
 
-/// One read.
+/// A waiting read.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Waiting {
     pub(super) id: RequestId,
-    /// The round that it needs; 0 if none any more.
+    /// The round of probes that the read needs; 0 once it is confirmed.
     pub(super) round: u64,
     /// The read index: the answer must reflect every slot before it.
     pub(super) index: Slot,
 }
 
-/// The leader wants another replica to lead.
+/// A leadership transfer in progress.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Transfer {
-    /// The successor. `None` until a leader that stops has finished what is under way.
+    /// The successor. `None` until a stopping leader has finished its commands in flight.
     pub(super) to: Option<NodeId>,
     /// The request for the transfer; `None` if the leader stops.
     pub(super) id: Option<RequestId>,
-    /// Whether the other one was told to take over.
+    /// Whether `TimeoutNow` was sent to the successor.
     pub(super) told: bool,
 }
 
 impl<C: Plain, S: Plain> Replica<C, S> {
-    /// This replica.
+    /// The id of this replica.
     pub fn id(&self) -> NodeId {
         self.id
     }
@@ -171,7 +171,7 @@ impl<C: Plain, S: Plain> Replica<C, S> {
         &self.config
     }
 
-    /// This life's number.
+    /// The number of this incarnation.
     pub fn incarnation(&self) -> u32 {
         self.incarnation
     }
@@ -196,7 +196,7 @@ impl<C: Plain, S: Plain> Replica<C, S> {
         self.chosen
     }
 
-    /// The part that it plays.
+    /// The replica's current role.
     pub fn standing(&self) -> ReplicaRole {
         match self.role {
             Role::Follower => ReplicaRole::Follower,
@@ -205,8 +205,8 @@ impl<C: Plain, S: Plain> Replica<C, S> {
         }
     }
 
-    /// The ballot of whoever leads, as far as this replica knows: the highest that it has heard of, unless the leader of the promised
-    /// one has spoken since.
+    /// The current leader's ballot, as far as this replica knows. That is the highest ballot seen, unless the leader of
+    /// the promised ballot has sent a `Commit` since.
     pub fn follows(&self) -> Ballot {
         if self.is_outlived { self.promised() } else { self.promised().max(self.heard) }
     }
@@ -218,12 +218,12 @@ impl<C: Plain, S: Plain> Replica<C, S> {
         knows.then_some(ballot.node)
     }
 
-    /// As leader: the first slot that its ballot proposes, and the slot of its next proposal.
+    /// On a leader: the first slot that its ballot proposes, and the slot of its next proposal.
     pub fn proposed(&self) -> Option<(Slot, Slot)> {
         self.leading().map(|leader| (leader.floor, leader.next))
     }
 
-    /// As leader with a quorum check: who has answered in this period, itself included.
+    /// On a leader with a quorum check: the replicas that have responded in this period, including itself.
     pub fn answered(&self) -> impl Iterator<Item = NodeId> {
         let answered = self.leading().map_or(&[][..], |leader| &leader.answered);
         (0..).map(NodeId).zip(answered).filter(|(_, answered)| **answered).map(|(node, _)| node)
@@ -233,22 +233,22 @@ impl<C: Plain, S: Plain> Replica<C, S> {
         if let Role::Leader(leader) = &self.role { Some(leader) } else { None }
     }
 
-    /// Whether it may vote: see [`Durable::may_vote`].
+    /// Whether this replica may vote: see [`Durable::may_vote`].
     pub fn is_admitted(&self) -> bool {
         self.durable.may_vote()
     }
 
-    /// Whether somebody knows an earlier disk of it.
+    /// Whether another replica knows an earlier disk of this one.
     pub fn is_refused(&self) -> bool {
         self.refused
     }
 
-    /// Whether it was asked to stop, and campaigns no more.
+    /// Whether this replica was asked to stop, and so no longer campaigns.
     pub fn is_stopped(&self) -> bool {
         self.stopped
     }
 
-    /// Whether it only learns.
+    /// Whether this member is an observer, which learns but never votes.
     pub fn is_observer(&self) -> bool {
         !self.config.members().votes(self.id)
     }

@@ -1,20 +1,20 @@
-//! The status that a replica shows to every thread of its process, through a [desk](crate::channel).
+//! The status that a replica publishes to other threads, through a [request channel](crate::channel).
 
 use super::message::{Ballot, ReplicaRole, Slot};
 use super::state::Replica;
 use crate::channel;
 use quorate_machine::{NodeId, Plain};
 
-/// The status of a replica, which everybody may read at any time.
+/// The status of a replica, which any thread may read at any time.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Status {
     /// Every slot before this one is chosen.
     pub chosen: Slot,
     /// The leader, as far as the replica knows.
     pub leader: Option<NodeId>,
-    /// The part that it plays.
+    /// The replica's role.
     pub standing: ReplicaRole,
-    /// The highest ballot that it promised.
+    /// The highest ballot that the replica has promised.
     pub promised: Ballot,
 }
 
@@ -46,7 +46,7 @@ impl channel::Status for Status {
             1 => ReplicaRole::Candidate,
             _ => ReplicaRole::Leader,
         };
-        // The casts cut off what `to_words` put into the same word.
+        // The casts drop the other values that `to_words` packed into the same word.
         let leader = (part >> 2).checked_sub(1).map(|node| NodeId(node as u16));
         let promised = Ballot { round, node: NodeId((owner >> 32) as u16), incarnation: owner as u32 };
         Status { chosen: Slot(chosen), leader, standing, promised }

@@ -1,8 +1,8 @@
-//! The table of contents: every input, and who deals with it.
+//! Recovery, and the dispatch of every input to its handler.
 
 use super::acceptor::Proposal;
 use super::message::{Ballot, Chunk, Message, Notice, Payload, Request, Response, TimerKind};
-use super::proposer::Pledge;
+use super::proposer::Report;
 use super::quorum::Tally;
 use super::snapshot::Piece;
 use super::state::{Config, Durable, Replica, Role, Write};
@@ -70,7 +70,7 @@ impl<C: Payload, S: Chunk> Machine for Replica<C, S> {
 }
 
 impl<C: Payload, S: Chunk> Replica<C, S> {
-    /// The first input of a life: what the disk says is chosen is announced again, from its snapshot on.
+    /// Handles the first input of an incarnation: announces again the chosen slots on disk, from the snapshot on.
     fn start(&mut self, effects: &mut Effects<Self>) {
         self.await_leader(effects);
         self.announce(self.durable.snapshot_upto(), effects);
@@ -78,16 +78,16 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.introduce(effects);
     }
 
-    // A message is large, and inlined it is read where it lies.
+    // Inlined, so that the large message is read in place and not copied.
     #[inline(always)]
     fn receive(&mut self, from: NodeId, message: Message<C, S>, effects: &mut Effects<Self>) {
         match message {
             _ if !self.is_admitted() && message.asks_for_a_vote() => {}
             Message::Prepare { ballot, from } => self.prepare(ballot, from, effects),
             Message::Promise { ballot, chosen, first, accepted, more } => {
-                self.promise(from, Pledge { ballot, chosen, first, accepted, more }, effects);
+                self.promise(from, Report { ballot, chosen, first, accepted, more }, effects);
             }
-            Message::Reject { promised } => self.hear(promised, effects),
+            Message::Reject { promised } => self.observe_ballot(promised, effects),
             Message::Accept { ballot, floor, first, values, chosen } => {
                 self.accept(Proposal { ballot, floor, first, values, chosen }, effects);
             }
@@ -97,7 +97,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
                 self.move_pin(from, first);
                 // It may have learned, from an earlier leader, more than this one knows to be chosen.
                 self.note_held(from, first.min(self.chosen()), effects);
-                self.teach(from, first, effects);
+                self.send_catch_up(from, first, effects);
             }
             Message::Learn { first, entries, chosen } => self.learn(from, first, entries, chosen, effects),
             Message::Snapshot { upto, at, of, chunk } => {

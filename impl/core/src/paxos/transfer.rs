@@ -1,14 +1,15 @@
-//! Handing over: a leader lets another replica lead, because it was asked to, or because it stops.
+//! Leadership transfer: a leader hands over to another replica, on request or because it stops.
 //!
-//! It takes no more commands, finishes what it took, waits until its successor has everything, and tells the successor
-//! to campaign at once. Nobody has to wait for a timer, and phase 1 finds nothing to repair.
+//! The leader rejects new commands, finishes those in flight, waits until its successor has caught up, and tells the
+//! successor to campaign immediately. No election timeout is needed, and phase 1 finds nothing to repair.
 //!
-//! The successor has *everything* when it has said, by an acknowledgement or by asking for what comes next, that its disk
-//! holds every slot from the *floor* of the leader's ballot on: the first slot that the ballot proposes. A slot that the
-//! leader taught it counts only once the successor has said so, because what was taught may be lost on the way. About the
-//! slots below the floor the leader knows nothing. They were chosen before its reign, and the successor may lack some of
-//! them. A successor that lacks them learns them from the promises of its own campaign; if it lacks more than one message
-//! can hold, or what was cut off, the others teach it before they promise, and the campaign may take longer.
+//! The successor has *caught up* when it has reported, by a vote or a catch-up request, that its disk holds every
+//! slot from the ballot's *floor* on. The floor is the first slot that the leader's ballot proposes. Slots sent as
+//! catch-up count only once the successor reports them, because those messages may be lost.
+//!
+//! The leader does not track the slots below the floor. They were chosen before its term, and the successor may lack
+//! some. It then learns them from the promises in its own campaign. If it lacks compacted slots, or more than fit into
+//! one message, the others send it catch-up data before they promise, and the campaign takes longer.
 //!
 //! Source: Ongaro, *Consensus: Bridging Theory and Practice* (2014), section 3.10.
 
@@ -18,7 +19,7 @@ use quorate_machine::{Effects, NodeId, RequestId};
 use std::cmp::Reverse;
 
 impl<C: Payload, S: Chunk> Replica<C, S> {
-    /// A client wants `to` to lead.
+    /// Handles a request to transfer leadership to `to`.
     pub(super) fn transfer(&mut self, id: RequestId, to: NodeId, effects: &mut Effects<Self>) {
         let (hint, is_other) = (self.leader(), self.config.members().votes(to) && to != self.id);
         let Role::Leader(leader) = &mut self.role else {
@@ -32,7 +33,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.hand_over(effects);
     }
 
-    /// This replica is to stop. Who leads finishes first; who does not has nothing to finish.
+    /// Handles a request to stop. A leader first finishes its commands and hands over; any other replica stops now.
     pub(super) fn stop(&mut self, id: RequestId, effects: &mut Effects<Self>) {
         effects.reply(id, Response::Stopping);
         if self.stopped {
@@ -51,7 +52,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Tells the successor to take over, once everything is finished and the successor has everything from the floor on.
+    /// Tells the successor to take over, once all commands are chosen and the successor has caught up.
     #[inline]
     pub(super) fn hand_over(&mut self, effects: &mut Effects<Self>) {
         if self.leading().is_some_and(|leader| leader.transfer.is_some()) {
@@ -77,7 +78,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// The resend timer fired: the word to the successor may be lost.
+    /// Sends `TimeoutNow` again when the resend timer fires, because it may have been lost.
     pub(super) fn hand_over_again(&mut self, effects: &mut Effects<Self>) {
         if let Role::Leader(Leader { transfer: Some(transfer), .. }) = &mut self.role {
             transfer.told = false;
@@ -85,14 +86,14 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Of the other replicas, the one that holds most. `None` if there is none, or if that is not known.
+    /// The peer with the most slots on disk. `None` if there is no peer, or if progress is not tracked.
     fn successor(&self) -> Option<NodeId> {
         let leader = self.leading().filter(|leader| !leader.peers.is_empty())?;
         self.peers().max_by_key(|peer| (leader.peers[usize::from(peer.0)].holds, Reverse(*peer)))
     }
 
-    /// The successor did not take over in time. A leader that stops has done what it can when everything that it took
-    /// is chosen, and goes on trying until then.
+    /// Abandons a transfer that has timed out. A stopping leader steps down if all its commands are chosen, and
+    /// otherwise keeps trying.
     pub(super) fn give_up_transfer(&mut self, effects: &mut Effects<Self>) {
         let (chosen, stopped) = (self.chosen(), self.stopped);
         let Role::Leader(leader) = &mut self.role else { return };
@@ -108,12 +109,12 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// The leader of `ballot` wants this replica to lead.
+    /// Handles `Message::TimeoutNow`: the leader of `ballot` wants this replica to campaign.
     pub(super) fn timeout_now(&mut self, ballot: Ballot, effects: &mut Effects<Self>) {
         if ballot < self.promised() {
             return self.reject(ballot.node, effects);
         }
-        self.hear(ballot, effects);
+        self.observe_ballot(ballot, effects);
         if self.standing() == ReplicaRole::Follower {
             self.campaign(effects);
         }

@@ -16,7 +16,7 @@ pub(crate) struct History {
     pub(crate) cluster: Cluster,
 }
 
-/// A generator of random numbers (xorshift), so that a run depends on nothing but its seed.
+/// A xorshift random number generator, so that a run depends only on its seed.
 pub(crate) struct Random(pub(crate) u64);
 
 impl Random {

@@ -10,7 +10,7 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "3",
         "A submitted value reaches the state machine of every replica, and its client receives the result.",
-        "a_submitted_value_reaches_every_state_machine_and_its_client_hears",
+        "a_submitted_value_reaches_every_state_machine_and_is_answered",
     ),
     (
         "4.1",
@@ -20,7 +20,7 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "4.1",
         "A coordinator that was replaced without noticing cannot have a value chosen, and gives way when it is rejected.",
-        "a_replaced_coordinator_chooses_nothing_and_gives_way",
+        "a_replaced_coordinator_chooses_nothing_and_steps_down",
     ),
     (
         "4.1",
@@ -31,7 +31,7 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "4.2",
         "While the coordinator stays the same it asks for no promises.",
-        "a_master_that_stays_asks_for_no_promises_again",
+        "a_stable_master_does_not_repeat_phase_one",
     ),
     (
         "4.2",
@@ -41,7 +41,7 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "4.2",
         "Values of several clients that wait at the same time travel together.",
-        "values_of_several_clients_travel_together",
+        "values_of_several_clients_are_batched",
     ),
     (
         "4.2",
@@ -76,13 +76,13 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     ),
     (
         "5.5",
-        "The log is cut off only behind a snapshot that is complete and on disk.",
-        "the_log_is_cut_off_only_behind_a_whole_snapshot",
+        "The log is truncated only below a snapshot that is complete and on disk.",
+        "the_log_is_truncated_only_below_a_complete_snapshot",
     ),
     (
         "5.5",
-        "A snapshot says of which place in the log it is, and is the state at exactly that place.",
-        "a_snapshot_names_its_place_in_the_log_and_is_the_state_there",
+        "A snapshot records its position in the log, and is the state at exactly that position.",
+        "a_snapshot_is_the_state_at_its_log_position",
     ),
     (
         "5.5",
@@ -90,16 +90,16 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
         "a_crash_between_any_two_writes_of_a_snapshot_loses_nothing",
     ),
     ("5.5", "The log goes on while a snapshot is taken.", "commands_are_executed_while_a_snapshot_is_taken"),
-    ("5.5", "A snapshot that fails cuts nothing off.", "a_snapshot_that_fails_cuts_nothing_off"),
+    ("5.5", "A snapshot that fails truncates nothing.", "a_failed_snapshot_truncates_nothing"),
     ("5.5", "Each replica takes snapshots on its own.", "a_replica_takes_a_snapshot_without_the_others"),
     (
         "5.5",
-        "A replica that misses what was cut off gets a snapshot from another, and the rest of the log.",
+        "A replica that lacks truncated slots gets a snapshot from another, and the rest of the log.",
         "a_lagging_replica_gets_a_snapshot_and_the_rest_of_the_log",
     ),
     (
         "5.5",
-        "The sender may take a newer snapshot, and cut the log off further, while it sends.",
+        "The sender may take a newer snapshot, and truncate the log further, while it sends.",
         "a_snapshot_is_finished_although_its_sender_takes_a_newer_one",
     ),
     (
@@ -109,8 +109,8 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     ),
     (
         "5.5",
-        "A snapshot holds whatever the answers to clients depend on.",
-        "a_snapshot_holds_what_clients_were_answered",
+        "A snapshot holds all state that responses to clients depend on.",
+        "a_snapshot_holds_the_cached_replies",
     ),
     (
         "6.2",
@@ -140,12 +140,12 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "7",
         "A request with an unknown outcome, because its master changed, can be sent again without being executed twice.",
-        "a_request_that_was_given_up_and_sent_again_is_done_once",
+        "a_request_retried_after_a_master_change_executes_once",
     ),
     (
         "7",
         "A large file that is written must not hold up the small writes of the log: it is written in small pieces.",
-        "a_snapshot_is_written_in_pieces_and_votes_in_between",
+        "snapshot_chunks_and_votes_are_interleaved_on_disk",
     ),
 ];
 
@@ -154,65 +154,64 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str)] = &[
     (
         "5.1",
         "A replica whose files were altered notices it by their checksums.",
-        "Later, with storage: the core is handed what the disk says and has no files.",
+        "Belongs to a storage layer: the core is given the disk's contents and has no files.",
     ),
     (
         "5.1",
         "A replica that finds its disk empty after it had promised something does not vote before it has seen a whole \
          instance that began after it did.",
-        "Later, with storage, which must leave a marker elsewhere. The core takes an empty disk for a new replica, and \
-         cannot tell. Until then a replica that lost its disk must not return under its own id.",
+        "Solved differently, and tested in admission.rs: the shell gives each empty disk a random epoch, and a \
+         replica votes only once enough others know that disk as its first.",
     ),
     (
         "5.2",
         "A master holds a lease, which it renews, and during which the others refuse other masters.",
-        "Not used: a lease rests on clocks that run alike, and a read costs one round among a quorum instead.",
+        "Not used: a lease assumes bounded clock drift. A read costs one round trip to a quorum instead.",
     ),
     (
         "5.2",
         "Other replicas serve reads under leases of their own.",
-        "Not used, for the same reason: a follower names the leader.",
+        "Not used, because a lease assumes bounded clock drift. A follower redirects to the leader.",
     ),
     (
         "5.4",
         "Replicas join and leave by values in the log.",
-        "Later: the members are fixed for the life of a cluster, and stand in its configuration as data.",
+        "Not implemented: the members are fixed for a cluster's lifetime, in its configuration.",
     ),
     (
         "5.5",
         "The handle of a snapshot holds the membership.",
-        "Later, with membership: today it would hold what never changes.",
+        "Not implemented, because membership never changes.",
     ),
     (
         "5.6",
         "Operations on the database, compare-and-swap and MultiOp among them, are values that are done as a whole.",
-        "Not ours: whatever a state machine calls one command is executed as a whole.",
+        "Belongs to the state machine: each of its commands is executed atomically.",
     ),
     (
         "6.1",
         "The algorithm is one state machine, apart from threads, files and network, and can be read as such.",
-        "Held by the build: the crate of the core has no clock, no thread, no socket and no file, and the gate refuses \
-         a core that gets one.",
+        "Enforced by the build: the core's crate has no clock, thread, socket or file, and CI rejects a change that \
+         adds one.",
     ),
     (
         "6.2",
         "The master submits a checksum of its state from time to time, and each replica compares it with its own.",
-        "Later, with the server around the core. Until then the tests compare the states of all servers, whole, after \
-         every input.",
+        "Not implemented in the core. The tests compare the complete states of all servers after every input.",
     ),
     (
         "6.3",
         "Random failures include damaged files.",
-        "Later, with storage. Damaged messages that still decode are in the core's own tests.",
+        "Belongs to a storage layer. Damaged messages that still decode are tested in garbage.rs.",
     ),
     (
         "6.4",
         "Concurrency is kept out of what must be repeatable.",
-        "Held by construction: a server is one value with one entry. The handle that threads share is checked by loom.",
+        "Holds by construction: a server is one value with one entry point. loom checks the handle that threads share.",
     ),
     (
         "7",
         "A release can be rolled out and rolled back with files of the other version.",
-        "Later, with storage: there are no files yet whose form could change.",
+        "Belongs to a storage layer: the core has no files.",
     ),
 ];

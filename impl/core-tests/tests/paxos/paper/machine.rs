@@ -1,6 +1,6 @@
 //! Sections 2.3 to 3: learning, progress, stable storage, and the sequence of instances.
 
-use crate::cluster::{Cluster, ballot, bare, command, commands, entry, telling};
+use crate::cluster::{Cluster, ballot, bare, command, commands, entry, with_commits};
 use quorate_core::paxos::{Config, Message, Response, Slot, TimerKind, Value};
 
 fn is_accept(message: &Message<u32>) -> bool {
@@ -13,7 +13,7 @@ fn a_leader_learns_from_a_majority_and_not_before() {
     cluster.elect(0);
     cluster.submit(0, 1);
     cluster.deliver_among(&[0, 1]);
-    assert_eq!(cluster.history.learned[0], [], "two votes of five are no majority");
+    assert_eq!(cluster.history.learned[0], [], "two votes of five are not a majority");
     // The same vote again does not count.
     let accepted = Message::Accepted { ballot: ballot(1, 0), upto: Slot(1) };
     cluster.deliver((quorate_machine::NodeId(1), quorate_machine::NodeId(0), accepted));
@@ -24,7 +24,7 @@ fn a_leader_learns_from_a_majority_and_not_before() {
 
 #[test]
 fn the_leader_informs_the_other_learners() {
-    let mut cluster = Cluster::new(telling());
+    let mut cluster = Cluster::new(with_commits());
     cluster.elect(0);
     cluster.submit(0, 1);
     cluster.deliver_where(|(_, to, message)| !(to.0 == 2 && is_accept(message)));
@@ -42,7 +42,7 @@ fn a_chosen_value_that_no_learner_knows_is_found_by_proposing() {
     cluster.crash(0, 0);
     assert!(
         cluster.history.learned.iter().all(Vec::is_empty),
-        "it is on three disks, and no replica has learned it"
+        "the value is on three disks, but no replica has learned it"
     );
     cluster.elect(2);
     assert_eq!(cluster.history.learned[2], commands([9]));
@@ -100,10 +100,10 @@ fn one_prepare_covers_every_open_slot() {
     let prepares =
         cluster.sent.iter().filter(|(.., message)| matches!(message, Message::Prepare { .. })).count();
     assert_eq!(prepares, 2, "one prepare to each of the others");
-    assert_eq!(cluster.history.learned[1], commands(0..5), "it covers five slots");
+    assert_eq!(cluster.history.learned[1], commands(0..5), "the prepare covers five slots");
     cluster.submit_all(1, 5..8);
     cluster.deliver_all();
-    assert_eq!(cluster.history.learned[1], commands(0..8), "it covers later slots too");
+    assert_eq!(cluster.history.learned[1], commands(0..8), "the prepare covers later slots too");
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! *Paxos Made Moderately Complex* (van Renesse & Altinbuken, 2015), invariant by invariant, on the production replica
-//! and on servers under the driver. The paper's replica, leader and acceptor are one process here; its `slot_out` is
-//! what a server has applied, its `decisions` what is chosen, its commander and scout the two phases of a leader.
+//! and on servers under the driver. The paper's replica, leader and acceptor are one process here. Its `slot_out` is a
+//! server's applied index, its `decisions` are the chosen values, and its scout and commander are phases 1 and 2.
 
 mod pragmatic;
 mod replicas;
@@ -33,18 +33,14 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "2.1 perform",
         "The other slots are skipped, and the slots after them are performed.",
-        "a_slot_of_a_command_performed_before_is_passed_over",
+        "a_slot_with_a_duplicate_command_is_skipped",
     ),
     (
         "2.1",
         "Commands are distinguished by client and number, not by their operation.",
         "equal_operations_of_different_commands_are_both_performed",
     ),
-    (
-        "2.1",
-        "A client that retries at any replica gets the same result.",
-        "a_client_that_asks_again_gets_the_same_result",
-    ),
+    ("2.1", "A client that retries at any replica gets the same result.", "a_retry_gets_the_same_result"),
     (
         "2.1",
         "A command whose slot was decided for another command is proposed again.",
@@ -73,7 +69,7 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "2.2 A5",
         "Once a majority accepted a command, an acceptor at a higher ballot accepts no other.",
-        "the_value_of_a_majority_is_the_only_one_accepted_above",
+        "higher_ballots_accept_only_the_chosen_value",
     ),
     (
         "2.2",
@@ -88,7 +84,7 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "2.3 C2",
         "Once a majority accepted a command, no other is proposed at a higher ballot.",
-        "the_value_of_a_majority_is_the_only_one_proposed_above",
+        "higher_ballots_propose_only_the_chosen_value",
     ),
     (
         "2.3",
@@ -108,7 +104,7 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "2.4 pmax",
         "For each slot, the command with the highest ballot in the gathered reports is proposed.",
-        "each_slot_has_its_own_highest_ballot",
+        "the_highest_ballot_is_selected_separately_for_each_slot",
     ),
     (
         "2.4",
@@ -184,32 +180,32 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str)] = &[
     (
         "2.1",
         "A command that changes the configuration takes effect WINDOW slots after it was decided.",
-        "Later: the members are fixed for the life of a cluster.",
+        "Not implemented: the members are fixed for a cluster's lifetime.",
     ),
     (
         "2.1",
         "Clients tell every replica of a request, and every replica answers.",
-        "Not ours: a client asks one server, which answers or names the leader.",
+        "Not used: a client sends to one server, which responds or redirects to the leader.",
     ),
     (
         "2.5",
         "The proof that the invariants imply agreement.",
-        "Held by the model: Voting's invariant is checked to be inductive, and the core to refine the log model.",
+        "Checked in the models: the invariant of Voting is inductive, and the core refines the log model.",
     ),
     (
         "3",
         "A leader watches the one that preempted it with pings, and adapts its time-outs to what it sees.",
-        "Not in the core, which has no clock: the program around it chooses how long each timer runs.",
+        "Belongs to the shell, which chooses the duration of each timer. The core has no clock.",
     ),
     (
         "4.2",
         "An acceptor drops slots that more than f replicas have performed, and f of the replicas may be lost.",
-        "Not ours: each process keeps a snapshot of its own on the disk that holds its votes, and loses both or neither.",
+        "Not used: each process keeps its own snapshot on the disk that holds its votes, and loses both or neither.",
     ),
     (
         "4.3",
         "An acceptor that lost its disk must not take part.",
-        "Later, with storage: the core takes an empty disk for a new replica, and cannot tell.",
+        "Tested in admission.rs: with disk epochs, a replica that lost its disk does not vote.",
     ),
-    ("4.5", "With leases a read needs no round.", "Not used: a lease rests on clocks that run alike."),
+    ("4.5", "With leases a read needs no round.", "Not used: a lease assumes bounded clock drift."),
 ];

@@ -16,7 +16,7 @@ fn accept(ballot: Ballot, value: u32) -> Message<u32> {
 /// Delivers a request to replica 2, sent by the owner of its number, and returns the answer.
 fn answer(cluster: &mut Cluster, message: Message<u32>) -> Option<Message<u32>> {
     let (Message::Prepare { ballot, .. } | Message::Accept { ballot, .. }) = message else {
-        unreachable!("only proposers ask")
+        unreachable!("expected a Prepare or an Accept")
     };
     cluster.deliver((ballot.node, NodeId(2), message));
     cluster.network.pop_back().map(|(.., answer)| answer)
@@ -66,7 +66,7 @@ fn nothing_is_issued_before_a_majority_responds() {
     let mut cluster = Cluster::new(Config::bare(5, 8));
     cluster.timer(0, TimerKind::Election);
     cluster.deliver_among(&[0, 1]);
-    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Candidate, "two of five are no majority");
+    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Candidate, "two of five are not a majority");
     cluster.submit(0, 1);
     assert!(!cluster.sent.iter().any(|(.., message)| matches!(message, Message::Accept { .. })));
     cluster.deliver_among(&[0, 1, 2]);
@@ -86,7 +86,7 @@ fn adopt(at_one: Ballot, at_two: Ballot) -> Vec<Value<u32>> {
         Message::Accept { values, .. } => Some(values.to_vec()),
         _ => None,
     });
-    issued.expect("it proposes a reported value")
+    issued.expect("the leader proposes a reported value")
 }
 
 #[test]
@@ -127,7 +127,7 @@ fn a_proposal_of_the_promised_number_is_accepted_and_a_lower_one_is_not() {
     answer(&mut cluster, prepare(ballot(2, 0)));
     let accepted = Some(Message::Accepted { ballot: ballot(2, 0), upto: Slot(1) });
     assert_eq!(answer(&mut cluster, accept(ballot(2, 0), 5)), accepted, "equal to the promise");
-    assert_eq!(answer(&mut cluster, accept(ballot(1, 1), 6)), None, "lower");
+    assert_eq!(answer(&mut cluster, accept(ballot(1, 1), 6)), None, "lower than the promise");
     let accepted = Some(Message::Accepted { ballot: ballot(2, 1), upto: Slot(1) });
     assert_eq!(
         answer(&mut cluster, accept(ballot(2, 1), 7)),
@@ -154,7 +154,7 @@ fn a_higher_accept_replaces_the_lower_one() {
 }
 
 #[test]
-fn an_acceptor_remembers_over_a_restart() {
+fn an_acceptors_promise_and_vote_survive_a_restart() {
     let mut cluster = Cluster::new(bare());
     answer(&mut cluster, accept(ballot(1, 0), 5));
     answer(&mut cluster, prepare(ballot(4, 1)));
@@ -169,12 +169,12 @@ fn an_acceptor_remembers_over_a_restart() {
 fn an_abandoned_number_is_never_used_again() {
     let mut cluster = Cluster::new(bare());
     let mut numbers = Vec::new();
-    for life in 0..4 {
+    for attempt in 0..4 {
         cluster.timer(0, TimerKind::Election);
         numbers.push(cluster.replica(0).promised());
         cluster.timer(0, TimerKind::Election);
         numbers.push(cluster.replica(0).promised());
-        if life % 2 == 0 {
+        if attempt % 2 == 0 {
             cluster.crash(0, 0);
             cluster.restart(0);
         }

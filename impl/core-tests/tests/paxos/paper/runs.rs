@@ -2,14 +2,14 @@
 
 use super::history::Random;
 use crate::ledger::Ledger;
-use crate::servers::{Ask, Chunk, Command, Ledgers, add, small};
+use crate::servers::{Chunk, Command, LedgerRequest, Ledgers, add, small};
 use quorate_core::paxos::server::{Config, Response, Server};
 use quorate_core::paxos::{self, Durable, ReplicaRole, TimerKind};
 use quorate_machine::{RequestId, cluster};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A message between servers, and the disk of one.
-pub(crate) type Letter = cluster::Envelope<Server<Ledger>>;
+pub(crate) type Envelope = cluster::Envelope<Server<Ledger>>;
 pub(crate) type Disk = Durable<Command, Chunk>;
 
 /// Executions per claim, and steps in each.
@@ -17,13 +17,13 @@ const RUNS: u64 = 60;
 const STEPS: usize = 1200;
 const SERVERS: u16 = 3;
 
-/// The greatest number of commands of a client before the failures end. Their amounts must differ and fit into a byte.
-const ENOUGH: u64 = 90;
+/// The maximum number of commands of a client before the failures end. Their amounts must differ and fit into a byte.
+const MAX_COMMANDS: u64 = 90;
 
 /// The number of rounds in which the servers must recover after the failures end.
 const ROUNDS: usize = 30;
 
-/// One execution: three servers, and two clients with one command under way each.
+/// One execution: three servers, and two clients with one command in flight each.
 pub(crate) struct Run {
     /// The seed, from which the execution can be repeated.
     pub(crate) seed: u64,
@@ -37,8 +37,8 @@ pub(crate) struct Run {
     answers: BTreeMap<(u64, u64), u64>,
 }
 
-/// The production configuration with all mechanisms, and with limits so small that each of them acts.
-fn cramped(seed: u64) -> Config {
+/// The production configuration with all mechanisms, and with limits so small that each of them is reached.
+fn tight_limits(seed: u64) -> Config {
     let log = paxos::Config {
         window: 4,
         batch: 2,
@@ -86,7 +86,7 @@ pub(crate) fn in_every_step(mut watch: impl FnMut(&Run), claim: impl Fn(&mut Run
 impl Run {
     /// An execution before its first step.
     pub(crate) fn new(seed: u64) -> Self {
-        let mut cluster = Ledgers::new(cramped(seed));
+        let mut cluster = Ledgers::new(tight_limits(seed));
         cluster.sync_at_once = false;
         let random = Random(seed.wrapping_mul(0x9E37_79B9_7F4A_7C15));
         Run { seed, cluster, random, asked: BTreeMap::new(), open: [0; 2], answers: BTreeMap::new() }
@@ -146,7 +146,7 @@ impl Run {
     /// One of the clients sends its current command to `node`, perhaps again.
     fn ask(&mut self, node: u16) {
         let client = self.random.below(2) as u64;
-        if self.open[client as usize] >= ENOUGH {
+        if self.open[client as usize] >= MAX_COMMANDS {
             return;
         }
         let command = self.command(client);
@@ -154,7 +154,7 @@ impl Run {
         self.asked.insert(id, (client, self.open[client as usize]));
     }
 
-    fn command(&self, client: u64) -> Ask {
+    fn command(&self, client: u64) -> LedgerRequest {
         let number = self.open[client as usize];
         add(client, number, value(client, number))
     }
@@ -164,7 +164,7 @@ impl Run {
         let answered: Vec<_> =
             self.asked.keys().copied().filter(|id| self.cluster.reply(*id).is_some()).collect();
         for id in answered {
-            let (client, number) = self.asked.remove(&id).expect("it was asked");
+            let (client, number) = self.asked.remove(&id).expect("the request is pending");
             if let Some(Response::Done { output }) = self.cluster.reply(id) {
                 let first = *self.answers.entry((client, number)).or_insert(*output);
                 assert_eq!(first, *output, "seed {}: command {number} of client {client}", self.seed);
@@ -174,8 +174,8 @@ impl Run {
         }
     }
 
-    /// Ends all failures, and returns the number of rounds until each client has had two more commands answered and every
-    /// server has executed everything. `None` if that takes too long.
+    /// Ends all failures, and returns the number of rounds until each client has had two more commands answered
+    /// and every server has executed everything. `None` if that takes too long.
     pub(crate) fn heal(&mut self) -> Option<usize> {
         for node in 0..SERVERS {
             if !self.cluster.is_up(node) {
@@ -224,17 +224,22 @@ impl Run {
         (0..SERVERS).filter(leads).max_by_key(|node| self.cluster.machine(*node).replica().promised())
     }
 
-    /// Asserts that each command took effect at most once, and that each answer is the sum before its command, in the order
-    /// of execution. Call this after the servers have recovered.
+    /// Asserts that each command took effect at most once, and that each answer is the sum before its command,
+    /// in the order of execution. Call this after the servers have recovered.
     pub(crate) fn assert_each_once(&self) {
         let (seed, entries) = (self.seed, &self.cluster.machine(0).state().entries);
         let once: BTreeSet<u8> = entries.iter().copied().collect();
         assert_eq!(once.len(), entries.len(), "seed {seed}: executed twice in {entries:?}");
         for ((client, number), output) in &self.answers {
             let at = entries.iter().position(|entry| *entry == value(*client, *number));
-            let at = at.unwrap_or_else(|| panic!("seed {seed}: {number} of client {client} is lost"));
+            let at = at.unwrap_or_else(|| {
+                panic!("seed {seed}: command {number} of client {client} was answered but is lost")
+            });
             let before: u64 = entries[..at].iter().copied().map(u64::from).sum();
-            assert_eq!(before, *output, "seed {seed}: {number} of client {client} saw another state");
+            assert_eq!(
+                before, *output,
+                "seed {seed}: command {number} of client {client} got the wrong output"
+            );
         }
     }
 }

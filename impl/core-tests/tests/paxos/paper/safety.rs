@@ -1,7 +1,7 @@
 //! Sections 2.1 and 2.2: statements about every execution.
 
 use super::history::{History, in_every_execution};
-use crate::cluster::{Cluster, ballot, bare, command, commands, entry, telling};
+use crate::cluster::{Cluster, ballot, bare, command, commands, entry, with_commits};
 use quorate_core::paxos::{Ballot, Message, Slot, TimerKind, Value};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -116,7 +116,7 @@ fn an_issued_value_is_the_highest_that_a_majority_accepted() {
 
 #[test]
 fn requests_may_be_ignored() {
-    let mut cluster = Cluster::new(telling());
+    let mut cluster = Cluster::new(with_commits());
     cluster.elect_among(0, &[0, 1]);
     for n in 0..6 {
         cluster.submit(0, n);
@@ -172,7 +172,7 @@ fn one_proposer_with_a_majority_succeeds() {
 
 #[test]
 fn two_leaders_at_once_choose_one_value() {
-    let mut cluster = Cluster::new(telling());
+    let mut cluster = Cluster::new(with_commits());
     cluster.elect_among(0, &[0, 1]);
     cluster.elect_among(1, &[1, 2]);
     cluster.submit(0, 10);

@@ -1,4 +1,4 @@
-//! Commands, sessions and reads, one claim a test.
+//! Commands, sessions and reads, with one claim per test.
 
 use crate::servers::{Answer, Ledgers, add, done, small, stamp};
 use quorate_core::paxos::server::clients::{ClientId, Limits, Refusal};
@@ -15,7 +15,7 @@ fn not_leader(leader: u16) -> Answer {
 }
 
 #[test]
-fn a_command_is_executed_everywhere_and_answered_by_its_output() {
+fn a_command_is_executed_on_every_server_and_returns_its_output() {
     let mut cluster = Ledgers::new(small());
     cluster.elect(0);
     assert_eq!(cluster.answer(0, add(0, 0, 5)), done(0));
@@ -26,7 +26,7 @@ fn a_command_is_executed_everywhere_and_answered_by_its_output() {
 }
 
 #[test]
-fn a_command_sent_again_is_answered_from_the_table_without_the_log() {
+fn a_retry_is_answered_from_the_client_table_without_the_log() {
     let mut cluster = Ledgers::new(small());
     cluster.elect(0);
     cluster.answer(0, add(1, 0, 9));
@@ -35,14 +35,15 @@ fn a_command_sent_again_is_answered_from_the_table_without_the_log() {
     for node in 0..3 {
         assert_eq!(cluster.answer(node, add(0, 0, 5)), done(9), "any server has the table");
     }
-    assert_eq!(cluster.sent.len(), sent, "nothing is proposed for it");
+    assert_eq!(cluster.sent.len(), sent, "nothing is proposed for a retry");
     let past = Request::Execute { stamp: stamp(0, 1, 1), command: 6 };
     assert_eq!(cluster.answer(0, past), done(14));
     assert_eq!(cluster.answer(2, add(0, 0, 5)), Response::Refused(Refusal::Stale));
     assert_eq!(entries(&cluster, 0), [9, 5, 6]);
 }
 
-/// P19: the answer is lost with the leader, the client asks the next one, and the command is chosen twice.
+/// Defect P19 (duplicate execution): the leader fails before it responds, the client retries, and both attempts
+/// are chosen.
 #[test]
 fn a_command_chosen_in_two_slots_is_executed_in_the_first() {
     let mut cluster = Ledgers::new(small());
@@ -64,7 +65,7 @@ fn a_command_chosen_in_two_slots_is_executed_in_the_first() {
 }
 
 #[test]
-fn the_same_command_under_way_twice_at_one_leader_is_answered_twice_and_executed_once() {
+fn concurrent_duplicates_are_all_answered_and_executed_once() {
     let mut cluster = Ledgers::new(small());
     cluster.elect(0);
     let asked = [(); 3].map(|()| cluster.ask(0, add(0, 0, 5)));
@@ -74,7 +75,7 @@ fn the_same_command_under_way_twice_at_one_leader_is_answered_twice_and_executed
 }
 
 #[test]
-fn the_first_answer_is_given_after_every_server_was_restarted() {
+fn a_retry_gets_the_first_response_after_all_servers_restart() {
     let mut config = small();
     config.log.chosen_every = 1;
     let mut cluster = Ledgers::new(config);
@@ -90,7 +91,7 @@ fn the_first_answer_is_given_after_every_server_was_restarted() {
 }
 
 #[test]
-fn a_pipeline_of_one_client_is_executed_in_order_and_each_is_answered() {
+fn pipelined_commands_of_one_client_are_executed_in_order_and_answered() {
     let mut cluster = Ledgers::new(small());
     cluster.elect(0);
     let send = |sequence: u64| Request::Execute { stamp: stamp(0, sequence, 0), command: 1 << sequence };
@@ -114,14 +115,14 @@ fn a_session_is_opened_through_the_log_and_its_eviction_is_reported_everywhere()
     cluster.elect(0);
     let opened = |client| Response::Opened { client: ClientId(client) };
     assert_eq!(cluster.answer(0, add(2, 0, 1)), Response::Refused(Refusal::NoSession));
-    assert_eq!(cluster.answer(0, Request::Open), opened(3), "two residents, and slot 1");
+    assert_eq!(cluster.answer(0, Request::Open), opened(3), "the id is slot 1 plus two static clients");
     assert_eq!(cluster.answer(0, Request::Open), opened(4));
     assert_eq!(cluster.answer(0, add(3, 0, 1)), done(0));
     assert_eq!(cluster.answer(0, Request::Open), opened(6));
     let evicted = Notice::Evicted(ClientId(4));
-    let told: Vec<u16> =
+    let nodes: Vec<u16> =
         cluster.notices.iter().filter(|(_, notice)| *notice == evicted).map(|(node, _)| *node).collect();
-    assert_eq!(told, [0, 1, 2], "the least recently active one, on every server");
+    assert_eq!(nodes, [0, 1, 2], "every server evicts the same session");
     assert_eq!(cluster.answer(0, add(4, 0, 1)), Response::Refused(Refusal::NoSession));
     assert_eq!(cluster.answer(0, add(3, 1, 2)), done(1));
 }
@@ -140,7 +141,7 @@ fn a_configuration_without_sessions_opens_none() {
 }
 
 #[test]
-fn a_full_leader_says_so_and_executes_nothing_for_it() {
+fn a_full_leader_rejects_a_command_without_executing_it() {
     let mut config = small();
     config.log.window = 2;
     let mut cluster = Ledgers::new(config);
@@ -152,8 +153,8 @@ fn a_full_leader_says_so_and_executes_nothing_for_it() {
     assert_eq!(cluster.answer(0, send(2)), done(2));
 }
 
-/// The disks of a quorum stall: everybody waits and nobody is told anything. When they are well again everybody is
-/// answered, in the order in which they asked.
+/// While a quorum of disks stalls, no client gets a response. When the disks recover, all clients get theirs, in
+/// the order of their requests.
 #[test]
 fn clients_wait_while_a_quorum_of_disks_stalls() {
     let mut cluster = Ledgers::new(small());
@@ -170,14 +171,14 @@ fn clients_wait_while_a_quorum_of_disks_stalls() {
         (5, 5),
         "one disk of three is not enough"
     );
-    for (told, id) in asked.iter().enumerate() {
+    for (index, id) in asked.iter().enumerate() {
         assert_eq!(cluster.reply(*id), None);
         cluster.sync(1, 1);
         cluster.deliver_all();
         assert_eq!(
             cluster.reply(*id),
-            Some(&done(told as u64)),
-            "each as soon as its slot is on a second disk"
+            Some(&done(index as u64)),
+            "each command is answered as soon as its slot is on a second disk"
         );
     }
     let writes = cluster.driver(1).unsynced();
@@ -202,11 +203,11 @@ fn clients_are_answered_while_the_disk_of_the_leader_stalls() {
     cluster.sync_at_once = true;
     cluster.restart(0);
     cluster.elect_among(1, &[1, 2]);
-    assert_eq!(cluster.answer(1, add(1, 0, 1)), done(5), "what it answered outlives its memory and its disk");
+    assert_eq!(cluster.answer(1, add(1, 0, 1)), done(5), "an answered command survives the leader's crash");
 }
 
 #[test]
-fn a_leader_that_steps_down_answers_everybody_who_waits() {
+fn a_leader_that_steps_down_fails_all_waiting_requests() {
     let mut cluster = Ledgers::new(small());
     cluster.elect(0);
     let command = cluster.ask(0, add(0, 0, 5));
@@ -224,7 +225,7 @@ fn a_leader_that_steps_down_answers_everybody_who_waits() {
 }
 
 #[test]
-fn a_follower_knows_whom_to_ask() {
+fn a_follower_redirects_to_the_leader() {
     let mut cluster = Ledgers::new(small());
     cluster.elect(1);
     cluster.answer(1, add(0, 0, 1));
@@ -234,7 +235,7 @@ fn a_follower_knows_whom_to_ask() {
 }
 
 #[test]
-fn a_read_sees_what_was_answered_before_it_was_asked() {
+fn a_read_sees_every_completed_command() {
     let mut cluster = Ledgers::new(small());
     cluster.elect(0);
     cluster.answer(0, add(0, 0, 5));
@@ -242,9 +243,10 @@ fn a_read_sees_what_was_answered_before_it_was_asked() {
     assert_eq!(answer, Response::Answer { answer: 5, index: paxos::Slot(1) });
 }
 
-/// P23: the leader that was cut off must not answer from its own state once another one has answered a write.
+/// Defect P23 (stale reads): a partitioned leader must not answer from its state after a new leader has
+/// answered a write.
 #[test]
-fn a_leader_that_is_cut_off_answers_no_read() {
+fn a_partitioned_leader_answers_no_read() {
     let mut cluster = Ledgers::new(small());
     cluster.elect(0);
     cluster.answer(0, add(0, 0, 5));
@@ -254,7 +256,11 @@ fn a_leader_that_is_cut_off_answers_no_read() {
     cluster.deliver_among(&[1, 2]);
     cluster.lose_all();
     assert_eq!(cluster.reply(written), Some(&done(5)));
-    assert_eq!(cluster.machine(0).replica().standing(), ReplicaRole::Leader, "as far as it knows");
+    assert_eq!(
+        cluster.machine(0).replica().standing(),
+        ReplicaRole::Leader,
+        "server 0 does not know that it was deposed"
+    );
     let stale = cluster.ask(0, Request::Read { query: () });
     assert_eq!((cluster.reply(before), cluster.reply(stale)), (None, None));
     cluster.timer(0, TimerKind::Resend);
@@ -265,9 +271,10 @@ fn a_leader_that_is_cut_off_answers_no_read() {
     assert_eq!(fresh, Response::Answer { answer: 12, index: paxos::Slot(2) });
 }
 
-/// A new leader reads only when what phase 1 proposed again is chosen: an earlier leader may have answered it.
+/// A new leader serves reads only once the values from phase 1 are chosen, because an earlier leader may have
+/// answered them.
 #[test]
-fn a_new_leader_reads_after_what_the_old_one_may_have_answered() {
+fn a_new_leaders_read_waits_for_writes_that_the_old_one_may_have_answered() {
     let mut cluster = Ledgers::new(small());
     cluster.elect(0);
     let written = cluster.ask(0, add(0, 0, 5));
@@ -278,7 +285,7 @@ fn a_new_leader_reads_after_what_the_old_one_may_have_answered() {
     cluster.promise(1, 2);
     let read = cluster.ask(1, Request::Read { query: () });
     cluster.deliver_where(|(_, _, m)| matches!(m, Message::Probe { .. } | Message::Alive { .. }));
-    assert_eq!(cluster.reply(read), None, "slot 0 is not chosen at its ballot");
+    assert_eq!(cluster.reply(read), None, "slot 0 is not yet chosen at the new ballot");
     cluster.deliver_all();
     assert_eq!(cluster.reply(read), Some(&Response::Answer { answer: 5, index: paxos::Slot(1) }));
 }

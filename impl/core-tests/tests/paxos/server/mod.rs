@@ -1,5 +1,5 @@
-//! Servers on the log, a few at a time, under the driver. Random runs of them with every fault, and the defects that
-//! those must find, are in the package quorate-checks.
+//! Scripted tests of small clusters of servers under the driver. Random runs with every kind of fault, and the
+//! planted defects that those must find, are in `checks/paxos/src/server`.
 
 mod commands;
 mod handle;

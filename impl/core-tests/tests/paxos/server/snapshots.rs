@@ -1,4 +1,4 @@
-//! Snapshots: what they hold, that nobody waits for them, and that they are gone on with.
+//! Snapshots on servers: their contents, that they block nothing, and that they resume after an interruption.
 
 use crate::servers::{Chunk, Command, Ledgers, add, done, small};
 use quorate_core::paxos::server::clients::Refusal;
@@ -6,12 +6,12 @@ use quorate_core::paxos::server::{Config, Notice, Request, Response, ServerChunk
 use quorate_core::paxos::{self, Message, Slot, TimerKind, Write};
 use quorate_machine::NodeId;
 
-/// Like [`small`], and a snapshot after every 8 slots.
+/// Like [`small`], but with a snapshot after every 8 slots.
 fn compacting() -> Config {
     Config { compact_every: 8, ..small() }
 }
 
-/// Has client 0 add 1 at each of these sequences.
+/// Makes client 0 add 1 for each of these sequence numbers.
 fn fill(cluster: &mut Ledgers, leader: u16, sequences: std::ops::Range<u64>) {
     for sequence in sequences {
         cluster.ask(leader, add(0, sequence, 1));
@@ -28,7 +28,7 @@ fn chunks_written(cluster: &Ledgers, node: u16) -> Vec<(u64, u32)> {
 }
 
 #[test]
-fn a_snapshot_is_captured_one_chunk_a_timer_while_commands_go_on() {
+fn a_snapshot_is_captured_chunk_by_chunk_while_commands_continue() {
     let mut cluster = Ledgers::new(compacting());
     cluster.elect(0);
     fill(&mut cluster, 0, 0..8);
@@ -39,11 +39,11 @@ fn a_snapshot_is_captured_one_chunk_a_timer_while_commands_go_on() {
         let before = cluster.machine(0).applied();
         assert_eq!(cluster.answer(0, add(0, 8 + at, 1)), done(8 + at), "a command between two chunks");
         cluster.timer(0, TimerKind::Capture);
-        assert_eq!(chunks_written(&cluster, 0).len() as u64, at + 1, "one chunk a timer");
+        assert_eq!(chunks_written(&cluster, 0).len() as u64, at + 1, "each timer expiry writes one chunk");
         assert_eq!(cluster.machine(0).applied(), before.after(1));
     }
     assert_eq!(cluster.machine(0).capturing(), None);
-    let snapshot = cluster.disks[0].snapshot.as_ref().expect("it is complete");
+    let snapshot = cluster.disks[0].snapshot.as_ref().expect("the snapshot is complete");
     assert_eq!(snapshot.upto, Slot(8));
     let state: Vec<u8> = snapshot
         .chunks
@@ -54,11 +54,11 @@ fn a_snapshot_is_captured_one_chunk_a_timer_while_commands_go_on() {
         })
         .collect();
     assert_eq!(state, [1; 8], "PX-S15: the state after exactly 8 slots, whatever was executed meanwhile");
-    assert_eq!(cluster.disks[0].log.offset(), 8, "the log is cut off below");
+    assert_eq!(cluster.disks[0].log.offset(), 8, "the log is truncated below the snapshot");
 }
 
 #[test]
-fn commands_that_are_chosen_together_are_captured_up_to_the_boundary_among_them() {
+fn a_snapshot_boundary_inside_a_batch_is_exact() {
     let mut config = compacting();
     (config.log.queue, config.log.batch) = (8, 8);
     let mut cluster = Ledgers::new(config);
@@ -70,14 +70,14 @@ fn commands_that_are_chosen_together_are_captured_up_to_the_boundary_among_them(
     }
     cluster.deliver_all();
     assert_eq!((cluster.machine(0).applied(), cluster.machine(0).state().sum()), (Slot(9), 9));
-    assert_eq!(cluster.machine(0).capturing(), Some((Slot(8), 0, 3)), "before all of them were executed");
+    assert_eq!(cluster.machine(0).capturing(), Some((Slot(8), 0, 3)), "the view was taken within the batch");
     cluster.capture_all(0);
-    let snapshot = cluster.disks[0].snapshot.as_ref().expect("it is complete");
+    let snapshot = cluster.disks[0].snapshot.as_ref().expect("the snapshot is complete");
     assert_eq!(snapshot.upto, Slot(8));
 }
 
 #[test]
-fn a_restart_goes_on_from_the_snapshot_and_the_log_behind_it() {
+fn a_restart_recovers_from_the_snapshot_and_the_later_log() {
     let mut config = compacting();
     config.log.chosen_every = 1;
     let mut cluster = Ledgers::new(config);
@@ -94,7 +94,7 @@ fn a_restart_goes_on_from_the_snapshot_and_the_log_behind_it() {
 }
 
 #[test]
-fn a_capture_that_a_crash_interrupted_is_gone_on_with() {
+fn a_snapshot_capture_resumes_after_a_crash() {
     let mut cluster = Ledgers::new(compacting());
     cluster.elect(0);
     fill(&mut cluster, 0, 0..8);
@@ -102,7 +102,7 @@ fn a_capture_that_a_crash_interrupted_is_gone_on_with() {
     cluster.timer(0, TimerKind::Capture);
     cluster.crash(0, 0);
     cluster.restart(0);
-    assert_eq!(cluster.machine(0).capturing(), None, "it does not know yet what is chosen");
+    assert_eq!(cluster.machine(0).capturing(), None, "server 0 has not yet relearned the chosen slots");
     cluster.elect(1);
     fill(&mut cluster, 1, 8..9);
     assert_eq!(cluster.machine(0).capturing(), Some((Slot(8), 2, 3)), "two chunks are on the disk");
@@ -131,7 +131,7 @@ fn a_crash_before_the_last_write_of_a_snapshot_leaves_the_older_state() {
     assert_eq!(cluster.disks[0].snapshot.as_ref().map(|snapshot| snapshot.upto), Some(Slot(8)));
 }
 
-/// Server 2 is away for so long that the others have cut off what it misses.
+/// Server 2 is down for so long that the others have truncated the slots that it lacks.
 fn with_an_absent_server() -> Ledgers {
     let mut cluster = Ledgers::new(compacting());
     cluster.elect(0);
@@ -153,7 +153,7 @@ fn an_absent_server_installs_a_snapshot_and_answers_from_its_table() {
     let installed = |upto| Notice::Log(paxos::Notice::Installed { upto: Slot(upto) });
     assert!(cluster.notices.iter().any(|notice| *notice == (2, installed(8))), "{:?}", cluster.notices);
     assert_eq!((cluster.machine(2).applied(), cluster.machine(2).state().sum()), (Slot(19), 19));
-    assert_eq!(cluster.answer(2, add(0, 18, 1)), done(18), "PX-R8, at a server that never executed it");
+    assert_eq!(cluster.answer(2, add(0, 18, 1)), done(18), "PX-R8: a server that caught up answers a retry");
     cluster.crash(0, 0);
     cluster.timer(1, TimerKind::Election);
     cluster.timer(2, TimerKind::Election);
@@ -164,7 +164,7 @@ fn an_absent_server_installs_a_snapshot_and_answers_from_its_table() {
 }
 
 #[test]
-fn an_install_that_a_crash_interrupted_is_gone_on_with() {
+fn a_snapshot_install_resumes_after_a_crash() {
     let mut cluster = with_an_absent_server();
     cluster.restart(2);
     cluster.ask(0, add(0, 18, 1));
@@ -176,13 +176,13 @@ fn an_install_that_a_crash_interrupted_is_gone_on_with() {
     cluster.restart(2);
     assert_eq!(cluster.machine(2).applied(), Slot(0));
     fill(&mut cluster, 0, 19..20);
-    assert_eq!(chunks_written(&cluster, 2), [(8, 0), (8, 1), (8, 2)], "no chunk is sent twice to its disk");
+    assert_eq!(chunks_written(&cluster, 2), [(8, 0), (8, 1), (8, 2)], "no chunk is written twice");
     assert_eq!(cluster.machine(2).state().sum(), 20);
 }
 
 /// The view was taken under one leader, and is written under the next ones.
 #[test]
-fn a_capture_goes_on_while_the_leader_changes() {
+fn a_snapshot_capture_continues_across_leader_changes() {
     let mut cluster = Ledgers::new(compacting());
     cluster.elect(0);
     fill(&mut cluster, 0, 0..8);
@@ -199,10 +199,10 @@ fn a_capture_goes_on_while_the_leader_changes() {
     }
 }
 
-/// The leader that sends a snapshot is gone after the first chunk; another one leads and sends the rest, and clients are
-/// answered meanwhile.
+/// The leader that sends a snapshot is replaced after the first chunk. A later leader sends the rest, and clients
+/// get responses meanwhile.
 #[test]
-fn an_install_goes_on_under_another_leader() {
+fn a_snapshot_install_continues_under_another_leader() {
     let mut cluster = with_an_absent_server();
     cluster.restart(2);
     cluster.ask(0, add(0, 18, 1));
@@ -214,7 +214,7 @@ fn an_install_goes_on_under_another_leader() {
     for (leader, number) in leaders.into_iter().zip(19..) {
         cluster.elect_among(leader, &[0, 1]);
         let asked = cluster.ask(leader, add(0, number, 1));
-        // Of each group of chunks the first arrives before the leader changes again.
+        // Only the first chunk of the snapshot arrives before the leader changes again.
         cluster.deliver_where(|(from, to, m)| (to.0 != 2 || from.0 == leader) && !is_late(m));
         assert_eq!(cluster.reply(asked), Some(&done(number)), "under server {leader}");
         cluster.deliver_where(|(_, to, m)| to.0 == 2 && is_late(m) && leader == 0);
@@ -225,15 +225,15 @@ fn an_install_goes_on_under_another_leader() {
     assert_eq!(cluster.machine(2).state().sum(), 23);
 }
 
-/// Snapshots, slots and votes that decode and that no server sent. Clients are answered all the while, and what it
-/// pretends to send does not keep a server from the real snapshot.
+/// A peer sends invalid chunks, slots and votes that decode. Clients keep getting responses, and the fake chunks do not
+/// keep a server from installing the real snapshot.
 #[test]
-fn a_peer_that_sends_what_decodes_and_is_nonsense_holds_up_nobody() {
+fn invalid_messages_block_neither_clients_nor_snapshot_transfer() {
     let mut cluster = with_an_absent_server();
     cluster.restart(2);
     let piece = |upto, at, of, chunk| Message::Snapshot { upto: Slot(upto), at, of, chunk };
     let sessions = || ServerChunk::Sessions(vec![].into());
-    let nonsense = || {
+    let invalid_messages = || {
         [
             piece(1 << 40, 0, u32::MAX, ServerChunk::State(vec![9; 100])),
             piece(8, 2, 3, sessions()),
@@ -248,7 +248,7 @@ fn a_peer_that_sends_what_decodes_and_is_nonsense_holds_up_nobody() {
     };
     for number in 18..24 {
         for to in [0, 2] {
-            for message in nonsense() {
+            for message in invalid_messages() {
                 cluster.deliver((NodeId(1), NodeId(to), message));
             }
         }
@@ -256,7 +256,7 @@ fn a_peer_that_sends_what_decodes_and_is_nonsense_holds_up_nobody() {
         let read = cluster.answer(0, Request::Read { query: () });
         assert!(matches!(read, Response::Answer { answer, .. } if answer == number + 1), "{read:?}");
     }
-    assert_eq!(cluster.machine(2).state().sum(), 24, "the real snapshot, and what came after it");
+    assert_eq!(cluster.machine(2).state().sum(), 24, "server 2 has the real snapshot and the later commands");
 }
 
 /// The ballot of the first leader, server 0.
@@ -265,7 +265,7 @@ fn of_server_0() -> paxos::Ballot {
 }
 
 #[test]
-fn a_snapshot_that_is_none_of_this_machine_makes_a_server_blind_and_not_wrong() {
+fn a_server_with_an_unreadable_snapshot_neither_serves_nor_leads() {
     let mut cluster = with_an_absent_server();
     cluster.restart(2);
     let piece = |at, chunk| Message::Snapshot { upto: Slot(8), at, of: 2, chunk };
@@ -277,13 +277,13 @@ fn a_snapshot_that_is_none_of_this_machine_makes_a_server_blind_and_not_wrong() 
     assert_eq!(cluster.answer(2, add(0, 0, 1)), Response::NotLeader { leader: None });
     assert_eq!(cluster.answer(2, Request::Read { query: () }), Response::NotLeader { leader: None });
     cluster.timer(2, TimerKind::Election);
-    assert!(cluster.network.is_empty(), "it does not campaign");
+    assert!(cluster.network.is_empty(), "a server without a readable state does not campaign");
     assert!(cluster.driver(2).armed().contains(&TimerKind::Election), "{:?}", cluster.driver(2).armed());
     cluster.crash(2, 0);
     cluster.restart(2);
-    assert!(cluster.machine(2).is_blind(), "still, after a restart");
-    assert_eq!(cluster.answer(0, add(0, 18, 1)), done(18), "the others go on, with its votes");
-    // It has the whole log, so it may be chosen as the next leader.
+    assert!(cluster.machine(2).is_blind(), "the snapshot is still unreadable after a restart");
+    assert_eq!(cluster.answer(0, add(0, 18, 1)), done(18), "the other servers keep serving");
+    // Server 2 has the whole log, so it could be picked as the successor. It must not take over.
     cluster.ask(0, Request::Transfer { to: NodeId(2) });
     cluster.deliver_all();
     assert_ne!(cluster.machine(2).replica().leader(), Some(NodeId(2)));
@@ -299,13 +299,13 @@ fn an_observer_executes_and_is_never_asked_to_vote() {
     cluster.timer(0, TimerKind::Heartbeat);
     cluster.deliver_all();
     assert_eq!(cluster.machine(3).state().sum(), 5);
-    assert_eq!(cluster.answer(3, add(0, 4, 1)), done(4), "it has the table");
+    assert_eq!(cluster.answer(3, add(0, 4, 1)), done(4), "the observer has the client table");
     assert!(!cluster.sent.iter().any(|(from, _, m)| from.0 == 3 && matches!(m, Message::Accepted { .. })));
 }
 
-/// Its log and its vote are whole, so two servers are enough although one of them cannot read its snapshot.
+/// A server that cannot read its snapshot still has its log and votes, so it forms a quorum with one other server.
 #[test]
-fn a_blind_server_lets_others_lead() {
+fn a_server_with_an_unreadable_snapshot_helps_to_elect_another() {
     let mut cluster = with_an_absent_server();
     cluster.restart(2);
     let piece = |at, chunk| Message::Snapshot { upto: Slot(8), at, of: 2, chunk };

@@ -1,18 +1,18 @@
-//! Which messages a replica that follows the protocol could have sent.
+//! Validation of incoming messages.
 
 use super::{Ballot, Entry, Message, Slot};
 use crate::paxos::quorum::Members;
 use quorate_machine::NodeId;
 
 impl<C, S> Message<C, S> {
-    /// Can it make its receiver a candidate or a leader?
+    /// Whether this message can make its receiver a candidate or a leader.
     pub(crate) fn makes_leader(&self) -> bool {
         matches!(self, Message::TimeoutNow { .. } | Message::PreGrant { .. } | Message::Promise { .. })
     }
 
-    /// Whether a replica that follows the protocol could have sent this from `from` to `to`, as far as the message
-    /// alone can tell. What is not plausible is ignored: a message that decodes may still be nonsense, and no
-    /// arithmetic behind this door needs to think of it.
+    /// Whether a correct replica could have sent this message from `from` to `to`, judging by the message alone.
+    /// Replicas ignore messages that fail this check. A message that decodes may still be nonsense, and the slot
+    /// and ballot arithmetic relies on it being filtered out here.
     pub fn is_plausible(&self, from: NodeId, to: NodeId, members: Members) -> bool {
         let voters = members.votes(from) && members.votes(to);
         let slots = |first: Slot, count: usize| first.after(count) <= Slot::LIMIT;
@@ -22,7 +22,10 @@ impl<C, S> Message<C, S> {
             }
             Message::Promise { ballot, chosen, first, accepted, more } => {
                 let goes_on = !more || !accepted.is_empty();
-                voters && ballot.belongs_to(to) && goes_on && is_pledge(*ballot, *chosen, *first, accepted)
+                voters
+                    && ballot.belongs_to(to)
+                    && goes_on
+                    && is_valid_report(*ballot, *chosen, *first, accepted)
             }
             Message::Reject { promised } => {
                 voters && members.votes(promised.node) && promised.belongs_to(promised.node)
@@ -59,7 +62,7 @@ impl<C, S> Message<C, S> {
     }
 }
 
-fn is_pledge<C>(ballot: Ballot, chosen: Slot, first: Slot, accepted: &[Option<Entry<C>>]) -> bool {
+fn is_valid_report<C>(ballot: Ballot, chosen: Slot, first: Slot, accepted: &[Option<Entry<C>>]) -> bool {
     let last = first.after(accepted.len());
     let is_final = usize::try_from(chosen.since(first)).unwrap_or(usize::MAX);
     last <= Slot::LIMIT
@@ -69,7 +72,7 @@ fn is_pledge<C>(ballot: Ballot, chosen: Slot, first: Slot, accepted: &[Option<En
 }
 
 impl Ballot {
-    /// Whether `node` can have made this ballot.
+    /// Whether `node` could have created this ballot.
     fn belongs_to(self, node: NodeId) -> bool {
         self.node == node && (1..=Ballot::LAST_ROUND).contains(&self.round)
     }

@@ -1,25 +1,25 @@
-//! The client table: a client's command takes effect once, however often it is sent and chosen.
+//! The client table: a client's command takes effect once, however often it is sent or chosen.
 //!
 //! Sources: Liskov & Cowling, *Viewstamped Replication Revisited* (2012), section 4.1 (the client table); Ongaro,
 //! *Consensus: Bridging Theory and Practice* (2014), section 6.3 (sessions opened through the log, and their expiry);
 //! van Renesse & Altinbuken, *Paxos Made Moderately Complex* (2015), section 2.1 (a command chosen in two slots is
 //! performed in the first).
 //!
-//! The table is part of the replicated state: it changes only when a command is executed, as a function of the slot
-//! and the command, so it is the same on every replica at the same slot, and it travels with snapshots. A command is
-//! recognised when it is *executed*, not when it is proposed: two leaders can propose it, and then it is chosen twice.
+//! The table is part of the replicated state. It changes only when a command is executed, as a function of the slot
+//! and the command. So it is the same on every replica at the same slot, and it is included in snapshots. Duplicates
+//! are detected on *execution*, not on proposal, because two leaders can each get the same command chosen.
 //!
-//! A client is in the table while its *session* lasts: from the slot that opens it until the session is evicted. What a
-//! client may rely on:
+//! A client is in the table for the duration of its *session*: from the slot that opens it until it is evicted.
+//! A client can rely on the following:
 //!
-//! * A session is opened through the log. Its [`ClientId`] is unique. An answer to `Open` that is lost leaves a session
-//!   that nobody uses, and those go first when there are too many.
-//! * A client numbers its commands from 0 and says with each which of the earlier replies it does not need any more
-//!   ([`CommandId::acknowledged`]). It has at most [`Limits::pipeline`] numbers from there on under way.
-//! * Commands of one client that are under way together take effect once each, but in an order of the log's choice: the
-//!   order in which they were sent if one leader saw them all.
-//! * When a session is evicted, its client is told so ([`Refusal::NoSession`]) and can no longer find out what became
-//!   of its unanswered commands. [`Opened::evicted`] says on every replica whom it hit.
+//! * A session is opened through the log, and its [`ClientId`] is unique. A lost response to `Open` leaves an unused
+//!   session. [`Limits::sessions`] says when unused sessions are evicted first.
+//! * A client numbers its commands from 0. Each command says which earlier replies the client no longer needs
+//!   ([`CommandId::acknowledged`]). At most [`Limits::pipeline`] sequence numbers from there on may be in flight.
+//! * Concurrent commands of one client each take effect once, in log order. That is the order in which they were
+//!   sent if one leader received them all.
+//! * After its session is evicted, a client gets [`Refusal::NoSession`] and cannot learn the outcome of its
+//!   unanswered commands. [`Opened::evicted`] names the evicted client on every replica.
 
 mod replies;
 mod shard;
@@ -30,20 +30,21 @@ use quorate_machine::Plain;
 use serde::{Deserialize, Serialize};
 use shard::Shard;
 
-/// How many clients, and how much is remembered of each. The same on every replica.
+/// The size limits of the client table. The same on every replica.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Limits {
-    /// Clients `0..residents` exist from the start and are never evicted.
+    /// The number of static clients. Their ids are `0..residents`; they need no `Open` and are never evicted.
     pub residents: u32,
-    /// Sessions that are open at a time, residents apart. One more evicts the oldest of those that were never used, if these are
-    /// an eighth of all (with fewer than 16 sessions: if there is one), and otherwise the least recently active in use.
+    /// The maximum number of open sessions, not counting static clients. Opening one more evicts the oldest unused
+    /// session if at least an eighth of all are unused (one is enough with fewer than 16 sessions). Otherwise it
+    /// evicts the least recently active of the used sessions.
     pub sessions: u32,
-    /// Commands that one client may have under way, and replies that are kept for it.
+    /// The maximum number of commands that one client may have in flight, and of replies kept for it.
     pub pipeline: u32,
 }
 
 impl Default for Limits {
-    /// No residents, 4096 sessions, 64 commands of each under way.
+    /// No static clients, 4096 sessions, and 64 commands in flight for each.
     fn default() -> Self {
         Limits { residents: 0, sessions: 4096, pipeline: 64 }
     }
@@ -52,42 +53,42 @@ impl Default for Limits {
 /// A session that was opened.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Opened {
-    /// Its name.
+    /// The id of the new session's client.
     pub client: ClientId,
     /// The client whose session was evicted.
     pub evicted: Option<ClientId>,
 }
 
-/// Every client that has a session. Cheap to view: see [`Table::view`].
+/// The client table: every client that has a session. [`Table::view`] makes a cheap copy-on-write copy.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(bound = "O: Plain")]
 pub struct Table<O: Plain> {
     limits: Limits,
-    /// Sessions that are open, residents apart.
+    /// The number of open sessions, not counting static clients.
     open: u32,
-    /// First the residents', in order and without a gap, so that a resident's place is its name; then those of the
-    /// others: a power of two, a client's being chosen by its name.
+    /// First come the shards of static clients, in id order without gaps, so that an id is an index. The other
+    /// clients are hashed by id into the remaining shards, whose number is a power of two.
     shards: Vec<Shard<O>>,
 }
 
-/// Clients in one shard of residents; of others when the table is full, on average. The first change of a shard after a
-/// view copies that number of clients.
+/// The number of clients in a static shard, and the average in the other shards when the table is full. The first
+/// change of a shard after a view copies this many clients.
 const CLIENTS_PER_SHARD: u64 = 64;
 /// Shards in one chunk of a snapshot.
 const SHARDS_PER_CHUNK: usize = 16;
 
 impl<O: Plain> Table<O> {
-    /// The residents, and no other client.
+    /// Creates a table that holds only the static clients.
     pub fn new(limits: Limits) -> Self {
         Self::restore(limits, [])
     }
 
-    /// The limits that it was made with.
+    /// The limits of this table.
     pub fn limits(&self) -> Limits {
         self.limits
     }
 
-    /// How many clients there are, residents included.
+    /// The number of clients, including static ones.
     pub fn len(&self) -> usize {
         self.limits.residents as usize + self.open as usize
     }
@@ -97,15 +98,15 @@ impl<O: Plain> Table<O> {
         self.len() == 0
     }
 
-    /// Every client's name, by shards.
+    /// The id of every client, in shard order.
     pub fn clients(&self) -> impl Iterator<Item = ClientId> {
         self.shards.iter().flat_map(|shard| shard.iter().map(|client| client.id))
     }
 
-    /// Opens a session because of what is chosen at `index`.
+    /// Opens a session for the `Open` command chosen at `index`, and evicts one if the table is full.
     ///
     /// # Errors
-    /// [`Refusal::NoSession`] if the limits allow none.
+    /// [`Refusal::NoSession`] if [`Limits::sessions`] is 0.
     pub fn open(&mut self, index: u64) -> Result<Opened, Refusal> {
         if self.limits.sessions == 0 {
             return Err(Refusal::NoSession);
@@ -116,12 +117,12 @@ impl<O: Plain> Table<O> {
         Ok(Opened { client, evicted })
     }
 
-    /// The status of a command, without executing it. This is enough to answer a command that is sent again.
+    /// Looks up a command without executing it. This is enough to answer a retry.
     #[inline(always)]
     pub fn known(&self, stamp: &CommandId) -> CommandStatus<'_, O> {
         let shard = &self.shards[self.shard_of(stamp.client)];
-        let client = if self.is_resident(stamp.client) {
-            shard.get_at(place(stamp.client), stamp.client)
+        let client = if self.is_static(stamp.client) {
+            shard.get_at(static_index(stamp.client), stamp.client)
         } else {
             shard.get(stamp.client)
         };
@@ -129,16 +130,16 @@ impl<O: Plain> Table<O> {
         client.known(stamp.sequence)
     }
 
-    /// Executes the command chosen at `index`, unless it was executed before, and gives the reply of the first time.
+    /// Executes the command chosen at `index` unless it is a duplicate, and returns the reply of its first execution.
     ///
     /// # Errors
-    /// Why it was not executed.
+    /// The [`Refusal`] that says why the command was not executed.
     #[inline(always)]
     pub fn execute(&mut self, index: u64, stamp: &CommandId, run: impl FnOnce() -> O) -> Result<&O, Refusal> {
-        let (shard, is_resident) = (self.shard_of(stamp.client), self.is_resident(stamp.client));
+        let (shard, is_static) = (self.shard_of(stamp.client), self.is_static(stamp.client));
         let shard = &mut self.shards[shard];
-        let client = if is_resident {
-            shard.get_at_mut(place(stamp.client), stamp.client)
+        let client = if is_static {
+            shard.get_at_mut(static_index(stamp.client), stamp.client)
         } else {
             shard.get_mut(stamp.client)
         };
@@ -149,8 +150,8 @@ impl<O: Plain> Table<O> {
         Ok(reply.get_or_insert_with(run))
     }
 
-    /// The table as it is now, in time proportional to the number of shards. What changes afterwards is copied first,
-    /// a shard at a time.
+    /// A copy-on-write copy of the table, made in time proportional to the number of shards. A later change copies
+    /// only the affected shard.
     pub fn view(&mut self) -> Self {
         let shards = self.shards.iter_mut().map(Shard::share).collect();
         Table { shards, ..*self }
@@ -161,21 +162,21 @@ impl<O: Plain> Table<O> {
         self.shards.len().div_ceil(SHARDS_PER_CHUNK) as u32
     }
 
-    /// The clients of one chunk; none past the last.
+    /// The clients in the chunk at index `at`; empty past the last chunk.
     pub fn chunk(&self, at: u32) -> impl Iterator<Item = &Client<O>> {
         let shards = self.shards.chunks(SHARDS_PER_CHUNK).nth(at as usize).unwrap_or_default();
         shards.iter().flat_map(|shard| shard.iter())
     }
 
-    /// The table of these clients, and of each resident that is not among them. What does not belong into a table of these
-    /// limits is left out: the clients come from a disk or a peer.
+    /// Builds a table from these clients, and adds any missing static client. Clients that exceed `limits` are left
+    /// out, because the input comes from a disk or a peer.
     pub fn restore<'a>(limits: Limits, clients: impl IntoIterator<Item = &'a Client<O>>) -> Self {
         let residents = u64::from(limits.residents).div_ceil(CLIENTS_PER_SHARD);
         let others = u64::from(limits.sessions).div_ceil(CLIENTS_PER_SHARD).max(1).next_power_of_two();
         let shards = (0..residents + others).map(|_| Shard::default()).collect();
         let mut table = Table { limits, open: 0, shards };
         for client in clients {
-            let is_full = table.open == limits.sessions && !table.is_resident(client.id);
+            let is_full = table.open == limits.sessions && !table.is_static(client.id);
             if !is_full && client.fits(limits.pipeline) {
                 table.insert(client.clone());
             }
@@ -185,20 +186,20 @@ impl<O: Plain> Table<O> {
     }
 
     #[inline]
-    fn is_resident(&self, client: ClientId) -> bool {
+    fn is_static(&self, client: ClientId) -> bool {
         client.0 < u64::from(self.limits.residents)
     }
 
-    /// Whether a client that is no resident gave a command since its session was opened. Its name says when that was.
+    /// Whether a non-static client has sent a command since its session was opened. Its id encodes the opening slot.
     fn is_used(&self, client: &Client<O>) -> bool {
         client.active > client.id.0.saturating_sub(self.limits.residents.into())
     }
 
-    /// The others' names are slots, which come in no pattern that is known here, so they are mixed (Knuth, *The Art of
-    /// Computer Programming*, section 6.4: multiplicative hashing).
+    /// The index of a client's shard. Non-static ids are slot numbers with an unknown pattern, so they are hashed
+    /// (Knuth, *The Art of Computer Programming*, section 6.4: multiplicative hashing).
     #[inline]
     fn shard_of(&self, client: ClientId) -> usize {
-        if self.is_resident(client) {
+        if self.is_static(client) {
             return (client.0 / CLIENTS_PER_SHARD) as usize;
         }
         let residents = u64::from(self.limits.residents).div_ceil(CLIENTS_PER_SHARD) as usize;
@@ -206,21 +207,21 @@ impl<O: Plain> Table<O> {
         residents + ((client.0.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32) as usize & (others - 1))
     }
 
-    /// Adds a client; nothing if it is there.
+    /// Adds a client, unless it is already present.
     fn insert(&mut self, client: Client<O>) {
-        let (shard, is_resident) = (self.shard_of(client.id), self.is_resident(client.id));
+        let (shard, is_static) = (self.shard_of(client.id), self.is_static(client.id));
         if self.shards[shard].insert(client) {
-            self.open += u32::from(!is_resident);
+            self.open += u32::from(!is_static);
         }
     }
 
-    /// Ends a session that is not a resident's. If an eighth of them was never used (with fewer than 16: at least one), that is the
-    /// oldest of those: so a client that opens again and again, because the answers are lost, makes others lose no more than that part. If
-    /// fewer are unused, it is the least recently active of the others: clients that arrive together must not end each
-    /// other's sessions before the first command. Looks at all of them.
+    /// Evicts one non-static session, by a scan of all of them. If at least an eighth are unused (or one, with fewer
+    /// than 16), it evicts the oldest unused one. So a client that keeps reopening, because its responses are lost,
+    /// displaces at most that share. Otherwise it evicts the least recently active used session, so that clients
+    /// that arrive together do not evict each other before their first command.
     fn evict(&mut self) -> Option<ClientId> {
         let all = self.shards.iter().flat_map(|shard| shard.iter());
-        let others: Vec<&Client<O>> = all.filter(|client| !self.is_resident(client.id)).collect();
+        let others: Vec<&Client<O>> = all.filter(|client| !self.is_static(client.id)).collect();
         let unused = others.iter().filter(|client| !self.is_used(client)).count() as u32;
         let is_crowded = unused >= (self.limits.sessions / 8).max(1);
         let order = |client: &&Client<O>| (self.is_used(client) == is_crowded, client.active, client.id);
@@ -233,9 +234,9 @@ impl<O: Plain> Table<O> {
     }
 }
 
-/// Where a resident is in its shard.
+/// The index of a static client in its shard.
 #[inline]
-fn place(resident: ClientId) -> usize {
+fn static_index(resident: ClientId) -> usize {
     (resident.0 % CLIENTS_PER_SHARD) as usize
 }
 
@@ -259,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn a_command_is_executed_once_and_its_first_reply_is_given_again() {
+    fn a_duplicate_command_is_not_executed_and_gets_the_first_reply() {
         let mut table = table(1, 0, 4);
         let command = stamp(0, 0, 0);
         assert_eq!(table.known(&command), CommandStatus::New);
@@ -269,7 +270,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_under_way_together_are_executed_in_any_order_and_answered_alone() {
+    fn pipelined_commands_execute_in_any_order_and_keep_separate_replies() {
         let mut table = table(1, 0, 3);
         for (index, sequence) in (0..).zip([2, 0, 1]) {
             assert_eq!(table.execute(index, &stamp(0, sequence, 0), || sequence * 10), Ok(&(sequence * 10)));
@@ -282,9 +283,13 @@ mod tests {
     }
 
     #[test]
-    fn a_nonsensical_acknowledgement_hurts_nobody() {
+    fn out_of_range_acknowledgements_and_ids_are_harmless() {
         let mut table = table(1, 0, 2);
-        assert_eq!(table.execute(0, &stamp(0, 0, u64::MAX), || 1), Ok(&1), "not above the number itself");
+        assert_eq!(
+            table.execute(0, &stamp(0, 0, u64::MAX), || 1),
+            Ok(&1),
+            "`acknowledged` is capped at `sequence`"
+        );
         assert_eq!(table.execute(1, &stamp(0, u64::MAX, 0), || 2), Err(Refusal::TooFar));
         assert_eq!(table.execute(2, &stamp(0, u64::MAX, u64::MAX), || 3), Ok(&3));
         assert_eq!(table.execute(3, &stamp(7, 0, 0), || 4), Err(Refusal::NoSession));
@@ -301,14 +306,14 @@ mod tests {
         let (first, second) = (open(&mut table, 200), open(&mut table, 201));
         assert_eq!(table.execute(202, &stamp(first.0, 0, 0), || 2), Ok(&2));
         assert_eq!(table.execute(203, &stamp(second.0, 0, 0), || 3), Ok(&3));
-        // Somebody who opens again and again ends no more than an eighth.
-        let kept = (0..40).map(|again| open(&mut table, 300 + again)).last().expect("one at least");
+        // A client that keeps reopening displaces at most an eighth of the sessions.
+        let kept = (0..40).map(|again| open(&mut table, 300 + again)).last().expect("40 were opened");
         assert_eq!(table.execute(400, &stamp(first.0, 0, 0), || 0), Ok(&2));
         assert_eq!(table.execute(401, &stamp(kept.0, 0, 0), || 4), Ok(&4));
     }
 
     #[test]
-    fn the_least_recently_active_session_makes_room_and_residents_stay() {
+    fn the_least_recently_active_session_is_evicted_and_static_clients_stay() {
         let mut table = table(2, 2, 1);
         let opened = |client, evicted: Option<u64>| {
             Ok(Opened { client: ClientId(client), evicted: evicted.map(ClientId) })
@@ -318,7 +323,7 @@ mod tests {
         assert_eq!(table.execute(2, &stamp(2, 0, 0), || 5), Ok(&5));
         assert_eq!(table.open(3), opened(5, Some(3)));
         assert_eq!(table.execute(4, &stamp(3, 0, 0), || 6), Err(Refusal::NoSession));
-        assert_eq!(table.execute(5, &stamp(2, 0, 0), || 7), Ok(&5), "a command sent again is activity");
+        assert_eq!(table.execute(5, &stamp(2, 0, 0), || 7), Ok(&5), "a retry counts as activity");
         assert_eq!(table.open(6), opened(8, Some(5)));
         assert_eq!((table.len(), table.is_empty()), (4, false));
         let mut clients: Vec<_> = table.clients().map(|client| client.0).collect();
@@ -327,7 +332,7 @@ mod tests {
     }
 
     #[test]
-    fn who_opens_again_and_again_evicts_nobody_who_uses_a_session() {
+    fn repeated_opens_evict_no_session_in_use() {
         let mut table = table(1, 3, 1);
         let living: Vec<_> = (0..2).map(|index| table.open(index).expect("there is room").client).collect();
         let used = |table: &mut Table<u64>, index, sequence| {
@@ -339,13 +344,16 @@ mod tests {
         used(&mut table, 2, 0);
         for index in 3..20 {
             let evicted = table.open(index).expect("sessions are allowed").evicted;
-            assert!(evicted.is_none_or(|client| !living.contains(&client)), "{evicted:?} is in use");
+            assert!(
+                evicted.is_none_or(|client| !living.contains(&client)),
+                "{evicted:?} was evicted while in use"
+            );
         }
         used(&mut table, 20, 1);
     }
 
     #[test]
-    fn a_snapshot_of_the_table_is_the_table() {
+    fn a_table_is_restored_from_its_chunks() {
         let mut table = table(3, 2000, 2);
         for index in 0..3000 {
             let client = table.open(index).expect("sessions are allowed").client;
@@ -362,7 +370,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_table_is_restored_without_what_does_not_belong() {
+    fn restore_drops_duplicates_and_clients_beyond_the_limits() {
         let mut donor = table(0, 3, 2);
         (0..3).for_each(|index| assert!(donor.open(index).is_ok()));
         assert!(donor.execute(3, &stamp(1, 1, 0), || 1).is_ok());

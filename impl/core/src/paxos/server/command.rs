@@ -8,27 +8,27 @@ use crate::paxos::state;
 use quorate_machine::{NodeId, Weigh};
 use serde::{Deserialize, Serialize};
 
-/// The settings that are fixed for the life of a cluster. The same for every replica.
+/// The settings that are fixed for a cluster's lifetime. The same for every replica.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Config {
-    /// The log's.
+    /// The settings of the replicated log.
     pub log: state::Config,
-    /// How many clients, and how much is remembered of each.
+    /// The size limits of the client table.
     pub clients: Limits,
-    /// The number of slots between two snapshots; 0 for no snapshots. The log is cut off behind each.
+    /// The number of slots between two snapshots; 0 for no snapshots. The log is truncated after each snapshot.
     pub compact_every: u32,
 }
 
 impl Config {
-    /// Everything that production wants.
+    /// The production defaults for a cluster of this size.
     pub fn new(replicas: u16) -> Self {
         Config { log: state::Config::new(replicas), clients: Limits::default(), compact_every: 65_536 }
     }
 
-    /// Whether a cluster may run with this.
+    /// Checks that a cluster can run with this configuration.
     ///
     /// # Errors
-    /// The first thing that is wrong.
+    /// The first problem found.
     pub fn validate(&self) -> Result<(), ConfigError> {
         if self.clients.pipeline == 0 {
             return Err(ConfigError::Zero { limit: "pipeline" });
@@ -40,11 +40,11 @@ impl Config {
 /// An entry of the log.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Command<C> {
-    /// Open a session, named by the slot at which this is chosen, counted on from the residents' names.
+    /// Open a session. Its client id is this entry's slot plus the number of static clients.
     Open,
     /// Execute a client's command, unless it was executed before.
     Execute {
-        /// The client, and the number of its command.
+        /// The command's id: its client and sequence number.
         stamp: CommandId,
         /// The command to execute.
         command: C,
@@ -61,10 +61,10 @@ impl<C: Weigh> Weigh for Command<C> {
     }
 }
 
-/// One chunk of a snapshot. Those of the client table come first.
+/// One chunk of a snapshot. The chunks of the client table come first.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum ServerChunk<O, K> {
-    /// Some of the sessions.
+    /// A chunk of the client table.
     Sessions(Batch<Client<O>>),
     /// A chunk of the state machine.
     State(K),
@@ -75,25 +75,25 @@ pub enum ServerChunk<O, K> {
 pub enum Request<C, Q> {
     /// Open a session.
     Open,
-    /// Execute a command once. To be sent again, with the same stamp and to any replica, until it is answered by
-    /// anything but [`Response::NotLeader`] and [`Response::Full`].
+    /// Execute a command once. Retry with the same `stamp`, at any replica, until the response is neither
+    /// [`Response::NotLeader`] nor [`Response::Full`].
     Execute {
-        /// The client, and the number of its command.
+        /// The command's id: its client and sequence number.
         stamp: CommandId,
         /// The command to execute.
         command: C,
     },
-    /// Answer from a state that has seen every command that was answered before this was asked.
+    /// A linearizable read: it sees every command that completed before this request.
     Read {
         /// The query to answer.
         query: Q,
     },
-    /// Let another replica lead instead of the one that is asked.
+    /// Transfer leadership from this replica to another.
     Transfer {
         /// The replica that is to lead.
         to: NodeId,
     },
-    /// Finish what is under way, hand over, and never campaign again in this life.
+    /// Finish the commands in flight, transfer leadership, and do not campaign again until a restart.
     Stop,
 }
 
@@ -102,7 +102,7 @@ pub enum Request<C, Q> {
 pub enum Response<O, R> {
     /// The session is open.
     Opened {
-        /// Its name.
+        /// The client id to use in this session.
         client: ClientId,
     },
     /// The command was executed, now or earlier.
@@ -114,47 +114,47 @@ pub enum Response<O, R> {
     Answer {
         /// The answer.
         answer: R,
-        /// The state had seen every slot before this one.
+        /// The answer reflects every slot before this one.
         index: Slot,
     },
-    /// This replica does not lead, or no longer. A command may still come to be executed.
+    /// This replica is not the leader, or has lost leadership. The command may still be executed.
     NotLeader {
         /// The replica to ask instead, as far as this one knows.
         leader: Option<NodeId>,
     },
-    /// There is no room. The command is not executed because of this request.
+    /// A queue is full. This request does not cause the command to be executed.
     Full,
-    /// The command, or the session, was refused; the same on every replica.
+    /// The command or session was refused. Every replica gives the same refusal.
     Refused(Refusal),
     /// The transfer is over: this replica no longer leads.
     Transferred {
         /// The new leader, as far as this replica knows.
         leader: Option<NodeId>,
     },
-    /// There was no transfer; this replica still leads.
+    /// The transfer failed; this replica still leads.
     NotTransferred,
     /// The replica will stop.
     Stopping,
 }
 
-/// The announcements of a server to its own process. `D` is a change of the state machine.
+/// A notification from a server to its own process. `D` is a change of the state machine.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Notice<C, D = ()> {
-    /// A notice of its log. Chosen values are executed by then, and an installed snapshot is restored.
+    /// A notice of the log. Chosen values are already executed, and an installed snapshot is already restored.
     Log(message::Notice<Command<C>>),
-    /// The entry at this slot changed something that others may watch. It is announced before whoever asked is answered, and
-    /// before the log's own notice.
+    /// The entry at this slot made changes that watchers may need. Published before the reply to the entry's
+    /// client, and before the log's own notice.
     Changed {
         /// The slot.
         at: Slot,
         /// The changes, in order.
         changes: Vec<D>,
     },
-    /// A session had to make room for another. Announced by every replica that executes the slot.
+    /// This client's session was evicted for a new one. Published by every replica that executes the slot.
     Evicted(ClientId),
-    /// A snapshot of the state after exactly the slots before this one is being captured from now on.
+    /// The server has started to capture a snapshot of the state after exactly the slots before this one.
     Capturing(Slot),
-    /// The snapshot of the state before this slot is no snapshot of this state machine. The replica votes and keeps
-    /// the log, and executes nothing until it has another.
+    /// The state machine could not be restored from the snapshot that ends at this slot. The replica still votes and
+    /// keeps the log, but executes nothing until it gets another snapshot.
     Unreadable(Slot),
 }

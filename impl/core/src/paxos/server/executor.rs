@@ -7,10 +7,10 @@ use crate::paxos::state::Snapshot;
 use quorate_machine::Replicated;
 use serde::{Deserialize, Serialize};
 
-/// A part of a snapshot of `A` and of its clients.
-pub(super) type PartOf<A> = ServerChunk<<A as Replicated>::Output, <A as Replicated>::Chunk>;
+/// A chunk of a snapshot of `A` and its client table.
+pub(super) type ChunkOf<A> = ServerChunk<<A as Replicated>::Output, <A as Replicated>::Chunk>;
 
-/// The executed state and its replies.
+/// The state machine and the client table, after the same slots.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub(super) struct Executor<A: Replicated> {
@@ -20,9 +20,9 @@ pub(super) struct Executor<A: Replicated> {
     pub(super) applied: Slot,
 }
 
-/// Hears what came of each command of the log. `O` is its output, and `D` a change.
-pub(super) trait Audience<O, D> {
-    /// The command at this slot changed this. It is told before its output.
+/// Receives the result of each executed log entry. `O` is a command's output, and `D` is a change.
+pub(super) trait Listener<O, D> {
+    /// The command at this slot made these changes. Called before `done`.
     fn changed(&mut self, slot: Slot, changes: Vec<D>);
     /// The command at this slot was executed, now or earlier.
     fn done(&mut self, slot: Slot, output: &O);
@@ -38,8 +38,8 @@ impl<A: Replicated> Executor<A> {
         Executor { state: A::default(), clients: Table::new(limits), applied: Slot(0) }
     }
 
-    /// The state of a snapshot; `None` if it is none of this state machine.
-    pub(super) fn restore(limits: Limits, snapshot: &Snapshot<PartOf<A>>) -> Option<Self> {
+    /// Restores the state from a snapshot; `None` if the state machine cannot read it.
+    pub(super) fn restore(limits: Limits, snapshot: &Snapshot<ChunkOf<A>>) -> Option<Self> {
         let sessions = snapshot.chunks.iter().flat_map(|part| match part {
             ServerChunk::Sessions(sessions) => &**sessions,
             ServerChunk::State(_) => &[],
@@ -53,12 +53,12 @@ impl<A: Replicated> Executor<A> {
         Some(Executor { state, clients, applied: snapshot.upto })
     }
 
-    /// Executes what is chosen at the next slots, and tells the audience what came of it.
+    /// Executes the values chosen at the next slots, and reports each result to the listener.
     #[inline]
     pub(super) fn execute(
         &mut self,
         values: &[Value<Command<A::Command>>],
-        audience: &mut impl Audience<A::Output, A::Change>,
+        listener: &mut impl Listener<A::Output, A::Change>,
     ) {
         let Executor { state, clients, applied } = self;
         let mut changes = Vec::new();
@@ -71,16 +71,16 @@ impl<A: Replicated> Executor<A> {
                     match clients.execute(slot.0, stamp, run) {
                         Ok(output) => {
                             if !changes.is_empty() {
-                                audience.changed(slot, std::mem::take(&mut changes));
+                                listener.changed(slot, std::mem::take(&mut changes));
                             }
-                            audience.done(slot, output);
+                            listener.done(slot, output);
                         }
-                        Err(refusal) => audience.refused(slot, refusal),
+                        Err(refusal) => listener.refused(slot, refusal),
                     }
                 }
                 Value::Command(Command::Open) => match clients.open(slot.0) {
-                    Ok(opened) => audience.opened(slot, opened),
-                    Err(refusal) => audience.refused(slot, refusal),
+                    Ok(opened) => listener.opened(slot, opened),
+                    Err(refusal) => listener.refused(slot, refusal),
                 },
                 Value::Noop => {}
             }
@@ -100,26 +100,26 @@ impl<A: Replicated> Executor<A> {
 pub(super) struct Capture<A: Replicated> {
     /// Every slot before this one was executed.
     pub(super) upto: Slot,
-    /// The next chunk.
+    /// The index of the next chunk.
     pub(super) at: u32,
     clients: Table<A::Output>,
     state: A::View,
 }
 
 impl<A: Replicated> Capture<A> {
-    /// Of the state as it is now.
+    /// Starts a capture of the current state.
     pub(super) fn new(executor: &mut Executor<A>) -> Self {
         let (clients, state) = (executor.clients.view(), executor.state.view());
         Capture { upto: executor.applied, at: 0, clients, state }
     }
 
-    /// How many chunks there are.
+    /// The total number of chunks.
     pub(super) fn chunks(&self) -> u32 {
         self.clients.chunks().saturating_add(A::chunks(&self.state))
     }
 
     /// The next chunk.
-    pub(super) fn part(&self) -> PartOf<A> {
+    pub(super) fn part(&self) -> ChunkOf<A> {
         match self.at.checked_sub(self.clients.chunks()) {
             None => {
                 ServerChunk::Sessions(self.clients.chunk(self.at).cloned().collect::<Vec<Client<_>>>().into())

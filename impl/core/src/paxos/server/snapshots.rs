@@ -1,19 +1,19 @@
-//! The schedule of snapshots: at a fixed interval of slots, and sooner if their commands are heavy.
+//! When snapshots are taken: at a fixed interval of slots, and sooner if the commands are large.
 
 use super::{Capture, Notice, Server, TimerKind, ValueOf};
 use crate::paxos::{self, Slot};
 use quorate_machine::{Effects, Replicated, Weigh};
 
 impl<A: Replicated> Server<A> {
-    /// The next slot before which the state is to be captured; none while a capture is under way.
+    /// The end slot of the next scheduled snapshot; `None` during a capture, or if snapshots are off.
     pub(super) fn boundary(&self) -> Option<Slot> {
         let every = u64::from(self.config.compact_every);
         let passed = self.executor.applied.0.checked_div(every)?;
         self.capture.is_none().then(|| Slot((passed + 1).saturating_mul(every)))
     }
 
-    /// Shares the state, and goes on where the disk says that an earlier life of this replica, or another replica that
-    /// sent the same snapshot, left off.
+    /// Takes a view of the state and starts the capture. If the disk has the first chunks of the same snapshot, from
+    /// before a restart or from another replica, the capture resumes after them.
     pub(super) fn begin_capture(&mut self, effects: &mut Effects<Self>) {
         self.weight = 0;
         let mut capture = Capture::new(&mut self.executor);
@@ -30,13 +30,13 @@ impl<A: Replicated> Server<A> {
         self.capture = Some(capture);
     }
 
-    /// Has so much been executed since the last snapshot that the log takes too much memory?
+    /// Adds these values to the weight since the last snapshot, and returns whether `log_bytes` requires a new one.
     pub(super) fn is_heavy(&mut self, values: &[ValueOf<A>]) -> bool {
-        let most = u64::from(self.config.log.log_bytes);
-        if most == 0 || self.config.compact_every == 0 {
+        let limit = u64::from(self.config.log.log_bytes);
+        if limit == 0 || self.config.compact_every == 0 {
             return false;
         }
         self.weight += values.iter().map(|value| paxos::Config::SLOT + value.weight()).sum::<u64>();
-        self.weight > most && self.capture.is_none()
+        self.weight > limit && self.capture.is_none()
     }
 }

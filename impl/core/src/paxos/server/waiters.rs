@@ -1,19 +1,22 @@
-//! Requests whose commands are under way at this leader.
+//! The requests whose commands are in flight at this leader.
 
 use crate::paxos::message::Slot;
 use quorate_machine::RequestId;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
-/// By slot, who is to be told what came of it. A leader gives out slots in ascending order, so nothing is searched.
+/// The request that waits for each slot. A leader assigns slots in ascending order, so a queue is enough.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Waiters(VecDeque<(Slot, RequestId)>);
 
 impl Waiters {
-    /// `id` waits for what is chosen at `slot`, which is above every slot that is waited for.
+    /// Registers `id` as waiting for `slot`, which must be above every registered slot.
     #[inline(always)]
     pub(super) fn add(&mut self, slot: Slot, id: RequestId) {
-        debug_assert!(self.0.back().is_none_or(|(last, _)| *last < slot), "slots are given out in order");
+        debug_assert!(
+            self.0.back().is_none_or(|(last, _)| *last < slot),
+            "slots must be added in ascending order"
+        );
         self.0.push_back((slot, id));
     }
 
@@ -29,17 +32,17 @@ impl Waiters {
         self.0.drain(..count).map(|(_, id)| id)
     }
 
-    /// Everybody.
+    /// Takes all waiting requests.
     pub(super) fn take_all(&mut self) -> impl Iterator<Item = RequestId> {
         self.0.drain(..).map(|(_, id)| id)
     }
 
-    /// How many wait.
+    /// The number of waiting requests.
     pub(super) fn len(&self) -> usize {
         self.0.len()
     }
 
-    /// The first slot that is waited for.
+    /// The lowest slot that a request waits for.
     pub(super) fn first(&self) -> Option<Slot> {
         self.0.front().map(|(slot, _)| *slot)
     }

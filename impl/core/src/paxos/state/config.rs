@@ -1,77 +1,77 @@
-//! The settings that are fixed for the life of a cluster.
+//! The configuration of the replicated log.
 
 use crate::paxos::error::ConfigError;
 use crate::paxos::quorum::{Members, Quorums};
 use serde::{Deserialize, Serialize};
 
-/// The settings that are fixed for the life of a cluster. The same for every replica.
+/// The settings that are fixed for a cluster's lifetime. The same for every replica.
 ///
-/// Each optional mechanism is a value here, so that a search can leave it out without running other code.
+/// Each optional mechanism is a setting, so that a search can switch it off and still run the same code.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Config {
-    /// How many replicas there are. Their ids are `0..replicas`.
+    /// The number of voting replicas. Their ids are `0..replicas`.
     pub replicas: u16,
-    /// How many are enough.
+    /// The quorum sizes of the two phases.
     pub quorums: Quorums,
-    /// Slots that a leader may have proposed and not yet know to be chosen.
+    /// The maximum number of slots in flight: proposed by the leader, and not yet known to be chosen.
     pub window: u32,
-    /// Commands in one `Accept`, at most. With more than 1, a command that arrives while others are in flight waits
-    /// for company: until a batch is full, until something more is chosen, or until the leader's own disk has caught up.
+    /// The maximum number of commands in one `Accept`. If above 1, a command that arrives while others are in flight
+    /// is queued until a batch is full, another slot is chosen, or the leader's own disk has caught up.
     pub batch: u32,
-    /// Commands that may wait at the leader for their `Accept`. Beyond it a client is told that the replica is full.
+    /// The maximum number of commands queued at the leader. Further commands get `Response::Full`.
     pub queue: u32,
-    /// Chosen entries in one `Learn`, at most. A candidate that lags further behind is told these and not promised.
+    /// The maximum number of entries in one `Learn`. A candidate that lags by more must catch up to get a promise.
     pub chunk: u32,
-    /// Slots past the end of its log up to which an acceptor stores what arrives out of order.
+    /// How many slots past the end of its log an acceptor stores proposals that arrive out of order.
     pub reach: u32,
-    /// Whether a leader says that it lives when its heartbeat timer fires.
+    /// Whether a leader sends heartbeats.
     pub heartbeats: bool,
-    /// Whether a leader says at once that slots were chosen when it has nothing to propose in which to say it.
+    /// Whether a leader sends a `Commit` as soon as slots are chosen, if it has no proposal to piggyback that on.
     pub commit_messages: bool,
     /// Whether a leader repeats proposals when its resend timer fires.
     pub resend: bool,
     /// Whether a message of a lower ballot is answered by `Reject`.
     pub rejects: bool,
-    /// Newly chosen slots after which the growth of the chosen prefix is written to disk; 0 if never. It need not be:
-    /// a restarted replica learns it again. It is written without a barrier, for the sake of a fast restart.
+    /// The end of the chosen prefix is written to disk after this many newly chosen slots; 0 for never. The write has
+    /// no barrier and only speeds up restarts, because a restarted replica can learn the prefix again.
     pub chosen_every: u32,
-    /// How many more learn the log and never vote. Their ids follow those of the replicas.
+    /// The number of observers, which learn the log but never vote. Their ids follow those of the replicas.
     pub observers: u16,
-    /// Slots below its newest snapshot that a replica keeps, so that one that lags a little needs no snapshot.
+    /// The number of slots kept below the newest snapshot, so that a slightly lagging member needs no snapshot.
     pub retain: u32,
-    /// Chunks of a snapshot that are sent in answer to one request. The same for every replica, as all of this is.
+    /// The number of snapshot chunks that are sent in reply to one request.
     pub chunks: u32,
-    /// Slots beyond what another replica has acknowledged that a leader sends to it; 0 for no limit. A leader whose
-    /// own disk lags by a window proposes nothing. Unless 0, a leader knows how far each of the others is, and a
-    /// replica asks for more only once it has on its disk what it was told.
+    /// The maximum number of unacknowledged slots that a leader sends to one member; 0 for no limit. If not 0, the
+    /// leader tracks each member's progress, and stops proposing when its own disk lags by `window` slots. A member
+    /// then requests more entries only once the previous ones are on its disk.
     pub peer_window: u32,
-    /// The weight of the commands in one message, at most, unless one alone weighs more; 0 for no limit. See
-    /// [`quorate_machine::Weigh`]. A promise or a lesson that would weigh more comes in several messages.
+    /// The maximum [weight](quorate_machine::Weigh) of the commands in one message; 0 for no limit. A single heavier
+    /// command is sent alone. Larger promises and catch-ups are split into several messages.
     pub message_bytes: u32,
-    /// The weight of the commands that may wait at the leader, at most, unless one alone weighs more; 0 for no limit.
+    /// The maximum weight of the commands queued at the leader, unless a single one weighs more; 0 for no limit.
     pub queue_bytes: u32,
-    /// Reads that may wait at the leader for their index. Beyond it a client is told that the replica is full.
+    /// The maximum number of reads that wait at the leader. Further reads get `Response::Full`.
     pub reads: u32,
-    /// Whether a replica that misses a leader asks whether others do before it campaigns.
+    /// Whether a replica holds a pre-vote before it campaigns, to check that a quorum has lost the leader too.
     pub pre_vote: bool,
-    /// Whether a leader steps down when its election timer fires and no quorum has answered it since that timer last
-    /// did. With it a leader says with its heartbeats whom it has not heard. Without it a leader that nobody can reach
-    /// any more leads for ever, and keeps others from leading whom it reaches: with `pre_vote` it belongs together.
+    /// Whether a leader steps down if no quorum responds within one period of its election timer. The leader probes
+    /// silent peers with its heartbeats. Use this together with `pre_vote`: otherwise a leader that can send but not
+    /// receive leads for ever, and keeps the replicas that it reaches from electing another.
     pub quorum_check: bool,
-    /// The weight of the log that is kept for members that receive an older snapshot than the newest, beyond what is
-    /// retained for everybody; 0 to keep nothing for them. Each slot weighs at least [`Config::SLOT`] here.
+    /// The maximum weight of the extra log, beyond `retain`, that is kept for members that are receiving an older
+    /// snapshot; 0 to keep nothing for them. Each slot adds [`Config::SLOT`] to the weight.
     pub pin_bytes: u32,
-    /// The weight of the log in memory: after so much another snapshot is taken, and no more is retained behind it. 0 for no
-    /// limit but the number of slots, which may hold a megabyte each.
+    /// A snapshot is taken once the log since the last one exceeds this weight, and at most this weight is retained
+    /// below it. 0 limits the log only by its number of slots, each of which may hold a megabyte.
     pub log_bytes: u32,
 }
 
 impl Config {
-    /// The weight that each slot adds to that of its command, where the weight of the log is limited.
+    /// The overhead of each slot, which is added to its command's weight for `pin_bytes` and `log_bytes`.
     pub const SLOT: u64 = 64;
 
-    /// How many of the others must know the disk of a replica as its first one before it votes. Two groups of this size have more
-    /// members in common than the other disks that may be lost at a time.
+    /// How many other replicas must know a disk as a replica's first before that replica votes. Two groups of this
+    /// size share more members than the number of other disks that may be lost at once.
     pub(in crate::paxos) fn witnesses(&self) -> u16 {
         let others = self.replicas.saturating_sub(1);
         let lost = self.replicas.saturating_sub(self.quorums.prepare.min(self.quorums.accept));
@@ -82,7 +82,7 @@ impl Config {
         }
     }
 
-    /// Everything that production wants.
+    /// The production defaults for a cluster of this size.
     pub fn new(replicas: u16) -> Self {
         Config {
             replicas,
@@ -111,8 +111,8 @@ impl Config {
         }
     }
 
-    /// The bare protocol, for small state spaces: one command an `Accept`, at most `window` in flight, none waiting,
-    /// and nothing optional.
+    /// The bare protocol, for small state spaces: one command per `Accept`, at most `window` in flight, no queue, and
+    /// no optional mechanism.
     pub fn bare(replicas: u16, window: u32) -> Self {
         Config {
             window,
@@ -142,10 +142,11 @@ impl Config {
         Members { replicas: self.replicas, observers: self.observers }
     }
 
-    /// Whether a cluster may run with this. A replica does not ask: a check may want to show what happens.
+    /// Checks that a cluster can run with this configuration. A replica does not call this, so that checks can run
+    /// invalid configurations.
     ///
     /// # Errors
-    /// The first thing that is wrong.
+    /// The first problem found.
     pub fn validate(&self) -> Result<(), ConfigError> {
         if self.replicas == 0 {
             return Err(ConfigError::NoReplicas);

@@ -10,10 +10,10 @@ use serde::{Deserialize, Serialize};
 /// One record of the write-ahead log.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Write<C, S = ()> {
-    /// This life of the replica is about to make its first ballot.
+    /// The number of this incarnation, written before its first ballot.
     Incarnation(u32),
-    /// Which disk this is: the first record of a disk that keeps track of it, written by the shell before the first life
-    /// begins. The number is drawn at random, and not 0, so that no other disk of this replica ever has it.
+    /// The disk's epoch. To detect lost disks, the shell writes this as the first record of an empty disk, before it
+    /// starts the replica. The number is random and not 0, so that no other disk of this replica has it.
     Epoch(u64),
     /// The first epoch that this replica heard of from another one.
     Known {
@@ -22,7 +22,7 @@ pub enum Write<C, S = ()> {
         /// The epoch.
         epoch: u64,
     },
-    /// A majority of the other replicas knows the disk of this epoch as the first one: the replica may vote.
+    /// Enough other replicas know the disk of this epoch as the first one, so the replica may vote.
     Admitted(u64),
     /// Nothing will be accepted at a lower ballot.
     Promise(Ballot),
@@ -35,33 +35,32 @@ pub enum Write<C, S = ()> {
         /// The values.
         values: Batch<Value<C>>,
     },
-    /// Every slot before this one is chosen, as what the log holds.
+    /// The log's values before this slot are chosen.
     Chosen(Slot),
-    /// Values learned as chosen from another replica, for the slots from `first` on. With them every slot before
-    /// the last of them is chosen.
+    /// Chosen values learned from another replica, for the slots from `first` on. They extend the chosen prefix to
+    /// their end.
     Learned {
         /// The slot of the first entry.
         first: Slot,
-        /// The entries, of which only the values count: learning is not voting.
+        /// The entries. Their ballots are ignored, because learning is not voting.
         entries: Batch<Entry<C>>,
     },
-    /// One chunk of a snapshot, after those before it. The first one puts aside what was there of another.
+    /// The next chunk of a snapshot. Chunk 0 discards any other partial snapshot.
     Chunk {
         /// The snapshot is the state after exactly the slots before this one.
         upto: Slot,
-        /// Which chunk this is, from 0.
+        /// The chunk's index, from 0.
         at: u32,
-        /// How many there are.
+        /// The total number of chunks.
         of: u32,
         /// The chunk.
         chunk: S,
     },
-    /// The last chunk of the snapshot is there: it takes the place of the one before it. Every slot before `upto` is
-    /// chosen.
+    /// The partial snapshot is complete, and replaces the previous snapshot. Every slot before `upto` is chosen.
     Snapshot {
-        /// One past the last slot that the snapshot has seen.
+        /// One past the last slot that the snapshot covers.
         upto: Slot,
-        /// The log is cut off below this slot, which is not above `upto`.
+        /// The log is truncated below this slot, which is at most `upto`.
         cut: Slot,
     },
 }
@@ -69,44 +68,44 @@ pub enum Write<C, S = ()> {
 /// The state of the layer above after exactly the slots before `upto`.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Snapshot<S> {
-    /// One past the last slot that it has seen.
+    /// One past the last slot that the snapshot covers.
     pub upto: Slot,
-    /// The chunks, all of them.
+    /// All chunks, in order.
     pub chunks: Vec<S>,
 }
 
-/// A snapshot of which not every chunk is there: it is being captured here, or received.
+/// An incomplete snapshot, which is being captured locally or received.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Partial<S> {
-    /// One past the last slot that it has seen.
+    /// One past the last slot that the snapshot covers.
     pub upto: Slot,
-    /// How many chunks it has.
+    /// The total number of chunks.
     pub of: u32,
     /// The first chunks. Fewer than `of`, except where a crash came between the last one and [`Write::Snapshot`].
     pub chunks: Vec<S>,
 }
 
-/// All that a crash leaves behind.
+/// A replica's durable state: everything that survives a crash.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Durable<C, S = ()> {
-    /// Which disk this is; 0 if it does not keep track of it. Then the replica votes from the start, and must never be
-    /// given another disk.
+    /// The disk's epoch; 0 if lost disks are not detected. With 0 the replica votes from the start, and its disk must
+    /// never be replaced.
     pub epoch: u64,
-    /// Whether a majority of the other replicas knows it as the first one of this replica.
+    /// Whether enough other replicas know this disk as the replica's first one.
     pub admitted: bool,
-    /// By replica, the first epoch that was heard of.
+    /// The first epoch that was heard of from each other replica.
     pub known: Map<NodeId, u64>,
-    /// The last life of the replica that made a ballot; 0 if none did.
+    /// The last incarnation that created a ballot; 0 if none did.
     pub incarnation: u32,
     /// The highest ballot promised.
     pub promised: Ballot,
     /// The accepted or learned values, by slot.
     pub log: Log<Ballot, Value<C>>,
-    /// Every slot before this one is known to be chosen, as what the log holds.
+    /// The log's values before this slot are known to be chosen.
     pub chosen: Slot,
-    /// The newest snapshot. It has seen every slot that the log has cut off.
+    /// The newest snapshot. It covers every slot that was truncated from the log.
     pub snapshot: Option<Snapshot<S>>,
-    /// The next snapshot, as far as it is there.
+    /// The chunks stored so far of the next snapshot.
     pub partial: Option<Partial<S>>,
 }
 
@@ -127,9 +126,8 @@ impl<C, S> Default for Durable<C, S> {
 }
 
 impl<C: Plain, S: Plain> Durable<C, S> {
-    /// A new disk after [`Write::Epoch`]. The shell writes that record to each disk that it finds empty, with a
-    /// number drawn at random, and starts the replica then. The admission of an empty disk is explained in
-    /// `admission.rs`.
+    /// The state of a new disk after [`Write::Epoch`]. The shell writes that record, with a random number, to each
+    /// empty disk before it starts the replica. `admission.rs` explains how such a disk is admitted.
     ///
     /// ```
     /// use quorate_core::paxos::{Durable, Write};
@@ -138,17 +136,17 @@ impl<C: Plain, S: Plain> Durable<C, S> {
     /// let mut disk: Durable<u64> = Durable::default();
     /// disk.apply(&Write::Epoch(drawn));
     /// assert_eq!(disk, Durable::blank(drawn));
-    /// assert!(!disk.may_vote(), "a majority of the others does not know it yet");
+    /// assert!(!disk.may_vote(), "the other replicas do not know this disk yet");
     /// ```
     ///
     /// # Panics
-    /// If `epoch` is 0, which stands for a disk that does not keep track.
+    /// If `epoch` is 0, which is reserved for disks without an epoch.
     pub fn blank(epoch: u64) -> Self {
-        assert!(epoch != 0, "epoch 0 stands for a disk that does not keep track of its epoch");
+        assert!(epoch != 0, "expected a non-zero epoch: 0 is reserved for disks without one");
         Durable { epoch, ..Durable::default() }
     }
 
-    /// Whether a replica with this disk may vote: it does not keep track of which disk it has, or was admitted.
+    /// Whether a replica with this disk may vote: the disk has no epoch, or was admitted.
     pub fn may_vote(&self) -> bool {
         self.epoch == 0 || self.admitted
     }
@@ -158,7 +156,7 @@ impl<C: Plain, S: Plain> Durable<C, S> {
         self.log.get(slot.0).map(|(ballot, value)| Entry { ballot, value: value.clone() })
     }
 
-    /// The ballot of what is held at `slot`.
+    /// The ballot of the entry at `slot`.
     pub fn vote(&self, slot: Slot) -> Option<Ballot> {
         self.log.run_at(slot.0).map(|run| run.tag)
     }
@@ -168,17 +166,17 @@ impl<C: Plain, S: Plain> Durable<C, S> {
         Slot(self.log.tagged_upto(from.0, ballot))
     }
 
-    /// One past the last slot that holds something.
+    /// One past the last filled slot.
     pub fn end(&self) -> Slot {
         Slot(self.log.end())
     }
 
-    /// One past the last slot that the newest snapshot has seen; 0 if there is none.
+    /// One past the last slot that the newest snapshot covers; 0 if there is none.
     pub fn snapshot_upto(&self) -> Slot {
         self.snapshot.as_ref().map_or(Slot(0), |snapshot| snapshot.upto)
     }
 
-    /// Applies one write. Memory and recovery both go through here, so that they cannot differ.
+    /// Applies one write. A running replica and recovery both use this, so that their states cannot differ.
     #[inline(always)]
     pub fn apply(&mut self, write: &Write<C, S>) {
         match write {
@@ -203,7 +201,7 @@ impl<C: Plain, S: Plain> Durable<C, S> {
         self.log.put(first.0, ballot, values.clone());
     }
 
-    /// Keeps the vote where the value voted for is the one chosen.
+    /// Stores learned values. A slot that already holds the chosen value keeps its vote.
     fn learn(&mut self, first: Slot, entries: &[Entry<C>]) {
         let known =
             |at: usize| self.log.get(first.after(at).0).is_some_and(|(_, held)| *held == entries[at].value);
@@ -220,7 +218,7 @@ impl<C: Plain, S: Plain> Durable<C, S> {
         self.chosen = self.chosen.max(first.after(entries.len()));
     }
 
-    /// A chunk that does not follow those that are there changes nothing: no replica writes one.
+    /// Stores a chunk. An out-of-order chunk, which no replica writes, is ignored.
     fn add(&mut self, upto: Slot, at: u32, of: u32, chunk: &S) {
         if at == 0 {
             self.partial = Some(Partial { upto, of, chunks: Vec::new() });

@@ -9,7 +9,7 @@ impl<C: Plain, S: Plain> Replica<C, S> {
         let id = self.id;
         assert!(
             self.heard == Ballot::ZERO || self.heard > self.promised(),
-            "replica {id} heard {}",
+            "replica {id}: the ballot heard, {}, must be zero or above the promised one",
             self.heard
         );
         self.assert_log();
@@ -24,21 +24,40 @@ impl<C: Plain, S: Plain> Replica<C, S> {
         let (id, chosen, promised) = (self.id, self.chosen(), self.promised());
         let (on_disk, end) = (self.durable.chosen, self.durable.end());
         let (offset, compacted) = (self.durable.log.offset(), self.durable.snapshot_upto());
-        assert!(offset <= compacted.0, "replica {id}: cut off below {offset}, snapshot up to {compacted}");
-        assert!(compacted <= on_disk, "replica {id}: snapshot up to {compacted}, chosen {on_disk}");
+        assert!(
+            offset <= compacted.0,
+            "replica {id}: log truncated at {offset}, past its snapshot at {compacted}"
+        );
+        assert!(
+            compacted <= on_disk,
+            "replica {id}: snapshot ends at {compacted}, past the chosen prefix {on_disk}"
+        );
         for (member, pin) in &self.pins {
-            assert!(offset <= pin.from.0, "replica {id}: cut off below {offset}, {} for {member}", pin.from);
+            assert!(
+                offset <= pin.from.0,
+                "replica {id}: log truncated at {offset}, past the pin at {} for {member}",
+                pin.from
+            );
         }
         if let Some(partial) = &self.durable.partial {
             let (upto, of, have) = (partial.upto, partial.of, partial.chunks.len());
-            assert!(partial.next() < of, "replica {id}: {have} of {of} chunks of a snapshot up to {upto}");
+            assert!(
+                partial.next() < of,
+                "replica {id}: snapshot at {upto} has {have} of {of} chunks, but is still partial"
+            );
         }
-        assert!(on_disk <= chosen && chosen <= end, "replica {id}: {on_disk} and {chosen} chosen of {end}");
+        assert!(
+            on_disk <= chosen && chosen <= end,
+            "replica {id}: expected chosen on disk {on_disk} <= chosen {chosen} <= log end {end}"
+        );
         for (slot, held) in self.durable.log.iter_from(0) {
             let ballot = held.map(|(ballot, _)| ballot);
             assert!(ballot <= Some(promised), "replica {id}: slot {slot} at {ballot:?}, promised {promised}");
             let is_open = slot >= chosen.0;
-            assert!(is_open || ballot.is_some(), "replica {id}: slot {slot} of {chosen} chosen is empty");
+            assert!(
+                is_open || ballot.is_some(),
+                "replica {id}: slot {slot} is empty, but chosen is {chosen}"
+            );
             assert!(
                 !is_open || ballot != Some(Ballot::ZERO),
                 "replica {id}: slot {slot} learned but not chosen"
@@ -48,7 +67,7 @@ impl<C: Plain, S: Plain> Replica<C, S> {
 
     fn assert_candidate(&self, candidate: &Candidate<C>) {
         let (id, quorum) = (self.id, self.config.quorums.prepare);
-        assert_eq!(self.promised().node, id, "replica {id} is a candidate of another's ballot");
+        assert_eq!(self.promised().node, id, "replica {id} campaigns with another replica's ballot");
         assert!(
             !candidate.promises.reached(quorum),
             "replica {id} has a quorum of {quorum} and does not lead"
@@ -61,33 +80,36 @@ impl<C: Plain, S: Plain> Replica<C, S> {
         assert_eq!(
             (ballot.node, ballot.incarnation),
             (id, self.incarnation),
-            "replica {id} leads as another"
+            "replica {id} leads with the ballot of another replica or incarnation"
         );
         assert!(
             floor <= chosen && chosen <= next,
-            "replica {id}: floor {floor}, chosen {chosen}, next {next}"
+            "replica {id}: expected floor {floor} <= chosen {chosen} <= next {next}"
         );
         let voted = self.durable.voted_upto(ballot, floor.max(Slot(self.durable.log.offset())));
-        assert!(voted >= next, "replica {id} voted for its own proposals up to {voted} of {next}");
+        assert!(voted >= next, "replica {id} proposed up to {next}, but voted only up to {voted}");
         for mark in &leader.acked {
             assert!(
                 *mark == Slot(0) || (chosen < *mark && *mark <= next),
-                "replica {id}: {mark} acknowledged"
+                "replica {id}: expected chosen {chosen} < acknowledged {mark} <= next {next}"
             );
         }
         let rounds: Vec<_> = leader.reads.waiting.iter().map(|read| read.round).collect();
         let last = leader.reads.round;
         assert!(
             rounds.is_sorted() && rounds.last() <= Some(&(last + 1)),
-            "replica {id}: {rounds:?} of {last}"
+            "replica {id}: expected sorted read rounds up to {last} + 1, got {rounds:?}"
         );
         for Progress { matched, sent, holds, .. } in &leader.peers {
             assert!(
                 holds <= matched && matched <= sent && *sent <= next,
-                "replica {id}: {holds} of {matched} of {sent} of {next}"
+                "replica {id}: expected holds {holds} <= matched {matched} <= sent {sent} <= next {next}"
             );
         }
         let waiting = leader.queue.len();
-        assert!(waiting <= self.config.queue as usize, "replica {id}: {waiting} commands wait");
+        assert!(
+            waiting <= self.config.queue as usize,
+            "replica {id}: {waiting} queued commands exceed the limit"
+        );
     }
 }

@@ -1,6 +1,6 @@
 //! Sections 3 to 5.3 and 7: values, masters, epochs.
 
-use super::super::runs::Letter;
+use super::super::runs::Envelope;
 use crate::servers::{Command, Ledgers, add, done, small, stamp};
 use quorate_core::paxos::server::{Config, Request, Response};
 use quorate_core::paxos::{self, Message, ReplicaRole, Slot, TimerKind, Value, Write};
@@ -10,16 +10,16 @@ fn not_leader(leader: u16) -> crate::servers::Answer {
     Response::NotLeader { leader: Some(NodeId(leader)) }
 }
 
-fn read() -> crate::servers::Ask {
+fn read() -> crate::servers::LedgerRequest {
     Request::Read { query: () }
 }
 
-fn is_accept((.., message): &Letter) -> bool {
+fn is_accept((.., message): &Envelope) -> bool {
     matches!(message, Message::Accept { .. })
 }
 
 #[test]
-fn a_submitted_value_reaches_every_state_machine_and_its_client_hears() {
+fn a_submitted_value_reaches_every_state_machine_and_is_answered() {
     let mut cluster = Ledgers::new(small());
     cluster.elect(0);
     let asked = cluster.ask(0, add(0, 0, 5));
@@ -58,7 +58,7 @@ fn nothing_is_promised_or_acknowledged_before_it_is_on_disk() {
 }
 
 #[test]
-fn a_replaced_coordinator_chooses_nothing_and_gives_way() {
+fn a_replaced_coordinator_chooses_nothing_and_steps_down() {
     let mut config = small();
     config.log.rejects = true;
     let mut cluster = Ledgers::new(config);
@@ -94,7 +94,7 @@ fn any_replica_may_become_the_master() {
 }
 
 #[test]
-fn a_master_that_stays_asks_for_no_promises_again() {
+fn a_stable_master_does_not_repeat_phase_one() {
     let mut cluster = Ledgers::new(small());
     cluster.elect(0);
     (0..20).for_each(|number| assert_eq!(cluster.answer(0, add(0, number, 1)), done(number)));
@@ -124,7 +124,7 @@ fn a_value_costs_each_replica_one_write_and_all_write_at_once() {
 }
 
 #[test]
-fn values_of_several_clients_travel_together() {
+fn values_of_several_clients_are_batched() {
     let mut config = small();
     (config.log.batch, config.log.queue) = (4, 4);
     let mut cluster = Ledgers::new(config);
@@ -183,10 +183,10 @@ fn a_master_that_was_replaced_answers_no_read() {
     assert_eq!(
         cluster.machine(0).replica().standing(),
         ReplicaRole::Leader,
-        "it does not know that it was replaced"
+        "server 0 does not know that it was replaced"
     );
     let stale = cluster.ask(0, read());
-    assert_eq!(cluster.reply(stale), None, "it does not answer from its own state");
+    assert_eq!(cluster.reply(stale), None, "server 0 must not answer from its own state");
     cluster.deliver_all();
     assert_eq!(cluster.reply(stale), None, "the others have promised a higher ballot and do not confirm");
     assert_eq!(cluster.answer(1, read()), Response::Answer { answer: 5, index: Slot(1) });
@@ -231,7 +231,7 @@ fn a_request_does_not_outlive_the_epoch_in_which_it_was_received() {
     cluster.deliver_where(|envelope| is_accept(envelope) && envelope.1.0 == 1);
     cluster.lose_all();
     cluster.elect(1);
-    assert_eq!(cluster.reply(asked), Some(&not_leader(1)), "although the value is chosen now");
+    assert_eq!(cluster.reply(asked), Some(&not_leader(1)), "the request fails although its value is chosen");
     assert_eq!(cluster.machine(1).state().entries, [5]);
     cluster.elect(0);
     assert!(cluster.machine(0).replica().promised() > first_epoch);
@@ -270,7 +270,7 @@ fn an_overloaded_master_refuses_requests_and_stays_master() {
 }
 
 #[test]
-fn a_request_that_was_given_up_and_sent_again_is_done_once() {
+fn a_request_retried_after_a_master_change_executes_once() {
     let mut cluster = Ledgers::new(small());
     cluster.elect(0);
     let given_up = cluster.ask(0, add(0, 0, 5));

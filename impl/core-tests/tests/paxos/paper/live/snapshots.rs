@@ -1,6 +1,6 @@
 //! Sections 5.5 and 7: snapshots, and replicas that catch up with them.
 
-use super::super::runs::{Disk, Letter, Run, in_every_step};
+use super::super::runs::{Disk, Envelope, Run, in_every_step};
 use crate::ledger::Ledger;
 use crate::servers::{Chunk, Command, Ledgers, add, done, small, stamp};
 use quorate_core::paxos::server::clients::CommandStatus;
@@ -30,7 +30,7 @@ fn capturing() -> Ledgers {
     cluster
 }
 
-/// Server 2 lacks slots that the others have cut off, and has received the first chunk of their snapshot.
+/// Server 2 lacks slots that the others have truncated, and has received the first chunk of their snapshot.
 fn installing() -> Ledgers {
     let mut config = compacting();
     config.log.heartbeats = true;
@@ -60,13 +60,13 @@ fn state_of(disk: &Disk) -> (Slot, Ledger) {
 }
 
 #[test]
-fn the_log_is_cut_off_only_behind_a_whole_snapshot() {
+fn the_log_is_truncated_only_below_a_complete_snapshot() {
     let watch = |run: &Run| {
         for (node, disk) in run.cluster.disks.iter().enumerate() {
             let (cut, upto) = (disk.log.offset(), disk.snapshot_upto());
             assert!(
                 cut <= upto.0,
-                "seed {}, server {node}: cut off below {cut}, snapshot up to {upto}",
+                "seed {}, server {node}: log truncated at {cut}, past its snapshot at {upto}",
                 run.seed
             );
         }
@@ -74,11 +74,11 @@ fn the_log_is_cut_off_only_behind_a_whole_snapshot() {
     let cut = std::cell::Cell::new(0);
     let is_cut = |disk: &&Disk| disk.log.offset() > 0;
     in_every_step(watch, |run| cut.set(cut.get() + run.cluster.disks.iter().filter(is_cut).count()));
-    assert!(cut.get() > 20, "only {} logs were ever cut off", cut.get());
+    assert!(cut.get() > 20, "expected more than 20 truncated logs, got {}", cut.get());
 }
 
 #[test]
-fn a_snapshot_names_its_place_in_the_log_and_is_the_state_there() {
+fn a_snapshot_is_the_state_at_its_log_position() {
     let mut cluster = capturing();
     let boundary = Slot(8);
     assert!(cluster.notices.contains(&(0, Notice::Capturing(boundary))));
@@ -119,7 +119,7 @@ fn commands_are_executed_while_a_snapshot_is_taken() {
 }
 
 #[test]
-fn a_snapshot_that_fails_cuts_nothing_off() {
+fn a_failed_snapshot_truncates_nothing() {
     let mut cluster = capturing();
     cluster.timer(0, TimerKind::Capture);
     cluster.timer(0, TimerKind::Capture);
@@ -158,7 +158,7 @@ fn a_snapshot_is_finished_although_its_sender_takes_a_newer_one() {
     cluster.crash(2, 0);
     fill(&mut cluster, 0, 9..17);
     cluster.capture_all(0);
-    assert_eq!(cluster.disks[0].log.offset(), 16, "its sender has cut off the log up to a newer snapshot");
+    assert_eq!(cluster.disks[0].log.offset(), 16, "the sender has truncated its log at a newer snapshot");
     cluster.restart(2);
     cluster.timer(0, TimerKind::Heartbeat);
     cluster.deliver_all();
@@ -172,7 +172,7 @@ fn another_replica_sends_the_rest_of_a_snapshot() {
     cluster.timer(1, TimerKind::Election);
     cluster.deliver_all();
     assert_eq!(cluster.disks[2].snapshot_upto(), Slot(8));
-    let is_later = |(from, to, message): &Letter| {
+    let is_later = |(from, to, message): &Envelope| {
         (from.0, to.0) == (1, 2) && matches!(message, Message::Snapshot { at: 1.., .. })
     };
     assert!(cluster.sent.iter().any(is_later), "the rest came from server 1");
@@ -183,7 +183,7 @@ fn another_replica_sends_the_rest_of_a_snapshot() {
 }
 
 #[test]
-fn a_snapshot_holds_what_clients_were_answered() {
+fn a_snapshot_holds_the_cached_replies() {
     let mut cluster = installing();
     cluster.timer(0, TimerKind::Heartbeat);
     cluster.deliver_all();
@@ -194,7 +194,7 @@ fn a_snapshot_holds_what_clients_were_answered() {
 }
 
 #[test]
-fn a_snapshot_is_written_in_pieces_and_votes_in_between() {
+fn snapshot_chunks_and_votes_are_interleaved_on_disk() {
     let mut cluster = capturing();
     let before = cluster.written.len();
     for number in 9..12 {

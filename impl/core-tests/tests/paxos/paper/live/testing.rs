@@ -38,7 +38,7 @@ fn when_the_failures_end_every_client_is_answered() {
             rounds.unwrap_or_else(|| panic!("seed {}: no progress after the failures ended", run.seed));
         slowest.set(slowest.get().max(rounds));
     });
-    assert!(slowest.get() <= 8, "{} rounds", slowest.get());
+    assert!(slowest.get() <= 8, "expected recovery within 8 rounds, took {}", slowest.get());
 }
 
 #[test]
@@ -49,6 +49,6 @@ fn the_same_seed_makes_the_same_execution() {
         (run.cluster.0.sent, run.cluster.0.written, run.cluster.0.notices)
     };
     let (once, again, other) = (execution(7), execution(7), execution(8));
-    assert!(once == again, "one seed, and different messages, writes or notices");
-    assert!(once != other, "two seeds, and the same execution");
+    assert!(once == again, "the same seed gave different messages, writes or notices");
+    assert!(once != other, "different seeds gave the same execution");
 }

@@ -39,7 +39,7 @@ fn an_acceptor_keeps_one_vote_for_each_slot() {
 
 #[test]
 fn a_scout_asks_for_undecided_slots_only() {
-    let mut cluster = Cluster::new(crate::cluster::telling());
+    let mut cluster = Cluster::new(crate::cluster::with_commits());
     cluster.elect(0);
     cluster.submit_all(0, 0..6);
     cluster.deliver_all();
@@ -63,8 +63,16 @@ fn only_performed_slots_that_are_on_disk_are_collected() {
             let (disk, server) = (&run.cluster.disks[usize::from(node)], run.cluster.machine(node));
             let (collected, kept) = (disk.log.offset(), disk.snapshot_upto());
             let performed = server.applied();
-            assert!(collected <= kept.0, "seed {}: server {node} collected {collected} of {kept}", run.seed);
-            assert!(kept <= performed, "seed {}: server {node} performed {performed} of {kept}", run.seed);
+            assert!(
+                collected <= kept.0,
+                "seed {}: server {node} collected up to {collected}, past its snapshot at {kept}",
+                run.seed
+            );
+            assert!(
+                kept <= performed,
+                "seed {}: server {node} has a snapshot at {kept}, past its applied index {performed}",
+                run.seed
+            );
         }
     };
     in_every_step(watch, |_| {});

@@ -3,7 +3,7 @@
 use super::super::history::in_every_execution;
 use super::super::runs::{in_every_run, in_every_step};
 use crate::cluster::{Cluster, bare};
-use crate::servers::{Answer, Ask, Command, Ledgers, add, done, small, stamp};
+use crate::servers::{Answer, Command, LedgerRequest, Ledgers, add, done, small, stamp};
 use quorate_core::paxos::server::clients::Refusal;
 use quorate_core::paxos::server::{Request, Response};
 use quorate_core::paxos::{Config, Message, Slot, Value};
@@ -34,7 +34,7 @@ fn everything_before_slot_out_is_decided() {
     });
 }
 
-/// Collects the decisions from the disks after every step, before they are cut off, and applies them at the end.
+/// Collects the decisions from the disks after every step, before they are truncated, and applies them at the end.
 #[test]
 fn the_state_results_from_the_decisions_in_order() {
     let decisions = RefCell::new((0, BTreeMap::new()));
@@ -47,7 +47,10 @@ fn the_state_results_from_the_decisions_in_order() {
             let replica = run.cluster.machine(node).replica();
             let offset = replica.durable().log.offset();
             decisions.extend((offset..replica.chosen().0).map(|slot| {
-                (slot, replica.durable().entry(Slot(slot)).expect("it is chosen, and not cut off").value)
+                (
+                    slot,
+                    replica.durable().entry(Slot(slot)).expect("the slot is chosen and not truncated").value,
+                )
             }));
         }
     };
@@ -109,7 +112,8 @@ fn nothing_is_proposed_beyond_the_window() {
     assert_eq!(last(&cluster), Some(slot_out.after(window as usize)));
 }
 
-/// A command of client 0 is chosen twice: in slot 0 by servers 0 and 1, and in slot 1 because the client retried at server 1.
+/// A command of client 0 is chosen twice: in slot 0 by servers 0 and 1, and in slot 1 because the client
+/// retried at server 1.
 fn decided_twice() -> Ledgers {
     let mut cluster = Ledgers::new(small());
     cluster.elect(0);
@@ -120,7 +124,7 @@ fn decided_twice() -> Ledgers {
     cluster.ask(1, add(0, 0, 5));
     cluster.deliver_all();
     let is_it = |slot| {
-        let entry = cluster.disks[1].entry(Slot(slot)).expect("it is chosen");
+        let entry = cluster.disks[1].entry(Slot(slot)).expect("the slot is chosen");
         entry.value == Value::Command(Command::Execute { stamp: stamp(0, 0, 0), command: 5 })
     };
     assert!(is_it(0) && is_it(1), "both slots hold the same command with the same number");
@@ -136,7 +140,7 @@ fn a_command_decided_in_two_slots_is_performed_in_the_first() {
 }
 
 #[test]
-fn a_slot_of_a_command_performed_before_is_passed_over() {
+fn a_slot_with_a_duplicate_command_is_skipped() {
     let mut cluster = decided_twice();
     assert_eq!(cluster.machine(1).applied(), Slot(2));
     assert_eq!(cluster.answer(1, add(1, 0, 7)), done(5));
@@ -153,7 +157,7 @@ fn equal_operations_of_different_commands_are_both_performed() {
 }
 
 #[test]
-fn a_client_that_asks_again_gets_the_same_result() {
+fn a_retry_gets_the_same_result() {
     in_every_run(|run| {
         run.heal();
         run.assert_each_once();
@@ -173,7 +177,7 @@ fn a_client_that_asks_again_gets_the_same_result() {
 fn a_command_that_lost_its_slot_is_proposed_for_another_slot() {
     let mut cluster = Ledgers::new(small());
     cluster.elect(0);
-    let ask: Ask = add(0, 0, 5);
+    let ask: LedgerRequest = add(0, 0, 5);
     let lost = cluster.ask(0, ask.clone());
     cluster.lose_all();
     cluster.elect_among(1, &[1, 2]);

@@ -1,7 +1,7 @@
 //! Sections 2.2 to 2.4: acceptors, commanders, scouts and leaders.
 
 use super::super::history::{History, in_every_execution};
-use crate::cluster::{Cluster, ballot, bare, command, commands, telling};
+use crate::cluster::{Cluster, ballot, bare, command, commands, with_commits};
 use quorate_core::batch::Batch;
 use quorate_core::paxos::{
     Ballot, Config, Durable, Message, ReplicaRole, Response, Slot, TimerKind, Value, Write,
@@ -81,7 +81,7 @@ fn one_ballot_and_slot_have_one_command_on_all_acceptors() {
 }
 
 #[test]
-fn the_value_of_a_majority_is_the_only_one_accepted_above() {
+fn higher_ballots_accept_only_the_chosen_value() {
     in_every_execution(|history| follows_the_majority(history, &accepted(history)));
 }
 
@@ -91,7 +91,7 @@ fn one_command_at_most_is_proposed_for_a_ballot_and_slot() {
 }
 
 #[test]
-fn the_value_of_a_majority_is_the_only_one_proposed_above() {
+fn higher_ballots_propose_only_the_chosen_value() {
     in_every_execution(|history| follows_the_majority(history, &history.issued()));
 }
 
@@ -119,7 +119,7 @@ fn a_commander_waits_for_a_majority_and_informs_every_replica() {
     cluster.elect(0);
     cluster.submit(0, 1);
     cluster.deliver_where(|(from, to, _)| [from.0, to.0].iter().all(|node| [0, 1].contains(node)));
-    assert!(cluster.history.learned.iter().all(Vec::is_empty), "two of five are no majority");
+    assert!(cluster.history.learned.iter().all(Vec::is_empty), "two of five are not a majority");
     cluster.deliver_all();
     assert_eq!(cluster.history.learned, vec![commands([1]); 5]);
 }
@@ -136,8 +136,8 @@ fn a_commander_that_hears_of_a_higher_ballot_turns_its_leader_passive() {
     assert_eq!(cluster.submit(0, 2), Response::NotLeader { leader: Some(NodeId(1)) });
 }
 
-/// The values that replica 2 proposes after it has asked replicas 3 and 4 of five, which accepted these values in slots 0 and
-/// 1.
+/// The values that replica 2 proposes after it has asked replicas 3 and 4 of five, which accepted these values
+/// in slots 0 and 1.
 fn gathered(at_three: [(Ballot, u32); 2], at_four: [(Ballot, u32); 2]) -> Vec<Value<u32>> {
     let mut cluster = Cluster::new(Config::bare(5, 8));
     for (node, proposals) in [(3, at_three), (4, at_four)] {
@@ -162,7 +162,7 @@ fn a_scout_gathers_what_a_majority_accepted() {
 }
 
 #[test]
-fn each_slot_has_its_own_highest_ballot() {
+fn the_highest_ballot_is_selected_separately_for_each_slot() {
     let (low, middle, high) = (ballot(1, 0), ballot(2, 1), ballot(3, 0));
     assert_eq!(gathered([(low, 10), (high, 11)], [(middle, 20), (middle, 21)]), commands([20, 11]));
     assert_eq!(gathered([(low, 10), (low, 11)], [(middle, 20), (high, 21)]), commands([20, 21]));
@@ -182,7 +182,7 @@ fn a_scout_that_hears_of_a_higher_ballot_gives_up() {
 #[test]
 fn a_passive_leader_proposes_nothing() {
     let mut cluster = Cluster::new(bare());
-    let is_proposal = |(.., message): &crate::cluster::Letter| matches!(message, Message::Accept { .. });
+    let is_proposal = |(.., message): &crate::cluster::Envelope| matches!(message, Message::Accept { .. });
     cluster.submit(0, 1);
     cluster.timer(0, TimerKind::Election);
     assert_eq!(cluster.submit(0, 2), Response::NotLeader { leader: None });
@@ -212,7 +212,7 @@ fn a_preempted_leader_exceeds_the_ballot_that_preempted_it() {
 
 #[test]
 fn a_leader_gives_each_request_a_slot_of_its_own() {
-    let mut cluster = Cluster::new(telling());
+    let mut cluster = Cluster::new(with_commits());
     cluster.elect(0);
     let slots: Vec<_> = (0..8).map(|_| cluster.submit(0, 5)).collect();
     assert_eq!(slots, (0..8).map(|slot| Response::Queued { slot: Slot(slot) }).collect::<Vec<_>>());
@@ -227,7 +227,7 @@ fn a_preempted_leader_waits_before_it_competes() {
     cluster.elect_among(1, &[1, 2]);
     cluster.lose_all();
     let asked = |cluster: &Cluster| {
-        let is_prepare = |(from, _, message): &&crate::cluster::Letter| {
+        let is_prepare = |(from, _, message): &&crate::cluster::Envelope| {
             from.0 == 0 && matches!(message, Message::Prepare { .. })
         };
         cluster.sent.iter().filter(is_prepare).count()
@@ -236,7 +236,7 @@ fn a_preempted_leader_waits_before_it_competes() {
     cluster.timer(0, TimerKind::Heartbeat);
     cluster.deliver_all();
     assert_eq!(cluster.replica(0).standing(), ReplicaRole::Follower);
-    assert_eq!(asked(&cluster), before, "it waits for its election timer");
+    assert_eq!(asked(&cluster), before, "the preempted leader waits for its election timer");
     assert!(cluster.driver(0).armed().contains(&TimerKind::Election));
     for _ in 0..3 {
         cluster.timer(1, TimerKind::Heartbeat);

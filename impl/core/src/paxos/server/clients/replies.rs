@@ -1,15 +1,15 @@
-//! One client: how its commands are named, and the replies that are kept for it.
+//! Client and command ids, and the cached replies of one client.
 
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::fmt;
 
-/// Names a client, and no other ever.
+/// Identifies a client. An id is never reused.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct ClientId(pub u64);
 
-/// Numbers a client's commands, from 0.
+/// The sequence number of a client's command, from 0.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Sequence(pub u64);
@@ -20,50 +20,50 @@ impl fmt::Display for ClientId {
     }
 }
 
-/// Names one command of one client.
+/// Identifies one command of one client.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct CommandId {
     /// The client that sent the command.
     pub client: ClientId,
-    /// Its number. The same in every attempt.
+    /// The command's sequence number. The same in every retry.
     pub sequence: Sequence,
-    /// The lowest number whose reply the client still wants; it has those of all before. Not above `sequence`.
+    /// The lowest sequence number whose reply the client still needs. At most `sequence`.
     pub acknowledged: Sequence,
 }
 
 /// Why a command was not executed.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Refusal {
-    /// The client said that it needs the reply no more, and so it is gone. Whether the command took effect is unknown.
+    /// The client has acknowledged the reply, so it was discarded. Whether the command took effect is unknown.
     Stale,
-    /// The client has no session, or no longer: it was evicted.
+    /// The client has no session: it never opened one, or the session was evicted.
     NoSession,
-    /// The number is [`Limits::pipeline`](super::Limits::pipeline) or more above the lowest that the client still wants.
+    /// The sequence number is [`Limits::pipeline`](super::Limits::pipeline) or more above the lowest unacknowledged one.
     TooFar,
 }
 
-/// The table's knowledge of a command that arrives, perhaps again.
+/// What the client table knows about an incoming command, which may be a retry.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum CommandStatus<'a, O> {
-    /// Nothing.
+    /// The table has no record of the command.
     New,
-    /// It was executed, and this was the reply.
+    /// The command was executed, with this reply.
     Executed(&'a O),
-    /// Its reply was acknowledged and is gone.
+    /// The command's reply was acknowledged and discarded.
     Stale,
 }
 
-/// The table's memory of one client while its session lasts.
+/// One client's entry in the client table.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Client<O> {
     pub(super) id: ClientId,
-    /// The index of its newest command.
+    /// The log index of the client's latest activity.
     pub(super) active: u64,
     acknowledged: Sequence,
-    /// The reply to the number `acknowledged`, if it was executed. A client that has one command under way needs no
-    /// other place, and no other memory.
+    /// The reply to sequence number `acknowledged`, if that was executed. Stored inline, so that a client with one
+    /// command in flight needs no allocation.
     first: Option<O>,
-    /// The replies to the numbers after it, likewise. With `first`, never longer than the pipeline.
+    /// The replies to the following sequence numbers. Together with `first`, never longer than the pipeline.
     rest: VecDeque<Option<O>>,
 }
 
@@ -96,14 +96,14 @@ impl<O> Client<O> {
         }
     }
 
-    /// Slides the window: the reply `between + 1` places on becomes `first`.
+    /// Slides the window: skips `between` replies in `rest`, and moves the next one to `first`.
     fn advance(&mut self, between: u64) {
         let gone = usize::try_from(between).unwrap_or(usize::MAX).min(self.rest.len());
         self.rest.drain(..gone);
         self.first = self.rest.pop_front().flatten();
     }
 
-    /// The place of the reply to `sequence`, which may not be there yet.
+    /// The cache entry for the reply to `sequence`; it is `None` if the command has not been executed.
     #[inline(always)]
     pub(super) fn reply_of(&mut self, sequence: Sequence, pipeline: u32) -> Result<&mut Option<O>, Refusal> {
         let nth = sequence.0.checked_sub(self.acknowledged.0).ok_or(Refusal::Stale)?;
@@ -114,7 +114,7 @@ impl<O> Client<O> {
         Ok(self.later(nth))
     }
 
-    /// A place that is not the first.
+    /// The entry at index `nth` of `rest`, which grows as needed.
     fn later(&mut self, nth: usize) -> &mut Option<O> {
         while self.rest.len() <= nth {
             self.rest.push_back(None);
@@ -122,7 +122,7 @@ impl<O> Client<O> {
         &mut self.rest[nth]
     }
 
-    /// Whether it remembers no more than a pipeline's replies.
+    /// Whether the cached replies fit within the pipeline limit.
     pub(super) fn fits(&self, pipeline: u32) -> bool {
         self.rest.len() < (pipeline as usize).max(1)
     }

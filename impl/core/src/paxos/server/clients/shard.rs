@@ -1,10 +1,10 @@
-//! A few clients that are shared until they change.
+//! A copy-on-write shard of the client table.
 
 use super::replies::{Client, ClientId};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::{hash, mem, ops::Deref, sync::Arc};
 
-/// Clients in the order of their names. A view shares them. The first change after it copies them; later changes are
+/// Clients sorted by id. A view shares them. The first change after a view copies them; later changes are
 /// made in place.
 #[derive(Clone, Debug)]
 pub(super) enum Shard<O> {
@@ -21,48 +21,48 @@ impl<O> Default for Shard<O> {
 impl<O: Clone> Shard<O> {
     #[inline]
     pub(super) fn get(&self, id: ClientId) -> Option<&Client<O>> {
-        let at = place(self, id).ok()?;
+        let at = search(self, id).ok()?;
         self.deref().get(at)
     }
 
     #[inline]
     pub(super) fn get_mut(&mut self, id: ClientId) -> Option<&mut Client<O>> {
         let clients = self.own();
-        let at = place(clients, id).ok()?;
+        let at = search(clients, id).ok()?;
         clients.get_mut(at)
     }
 
-    /// The client at a place, if it is this one.
+    /// The client at index `at`, if it has this id.
     #[inline(always)]
     pub(super) fn get_at(&self, at: usize, id: ClientId) -> Option<&Client<O>> {
         self.deref().get(at).filter(|client| client.id == id)
     }
 
-    /// The client at a place, if it is this one.
+    /// The client at index `at`, if it has this id.
     #[inline(always)]
     pub(super) fn get_at_mut(&mut self, at: usize, id: ClientId) -> Option<&mut Client<O>> {
         self.own().get_mut(at).filter(|client| client.id == id)
     }
 
-    /// Adds a client. Says whether it did: nothing changes if the client is there.
+    /// Adds a client unless it is already present. Returns whether it was added.
     pub(super) fn insert(&mut self, client: Client<O>) -> bool {
-        let place = place(self, client.id);
-        if let Err(at) = place {
+        let found = search(self, client.id);
+        if let Err(at) = found {
             self.own().insert(at, client);
         }
-        place.is_err()
+        found.is_err()
     }
 
-    /// Removes a client. Says whether it was there.
+    /// Removes a client. Returns whether it was present.
     pub(super) fn remove(&mut self, id: ClientId) -> bool {
-        let place = place(self, id);
-        if let Ok(at) = place {
+        let found = search(self, id);
+        if let Ok(at) = found {
             self.own().remove(at);
         }
-        place.is_ok()
+        found.is_ok()
     }
 
-    /// The same clients, shared.
+    /// A copy that shares the clients with this shard.
     pub(super) fn share(&mut self) -> Self {
         if let Shard::Own(clients) = self {
             *self = Shard::Shared(Arc::new(mem::take(clients)));
@@ -75,11 +75,11 @@ impl<O: Clone> Shard<O> {
         if let Shard::Shared(_) = self {
             self.copy();
         }
-        let Shard::Own(clients) = self else { unreachable!("it was made its own") };
+        let Shard::Own(clients) = self else { unreachable!("`copy` makes a shard owned") };
         clients
     }
 
-    /// The first change after a view.
+    /// Unshares the clients, on the first change after a view.
     #[cold]
     fn copy(&mut self) {
         if let Shard::Shared(clients) = self {
@@ -88,9 +88,9 @@ impl<O: Clone> Shard<O> {
     }
 }
 
-/// Where a client is, or would be.
+/// The index of a client, or the index at which to insert it.
 #[inline]
-fn place<O>(clients: &[Client<O>], id: ClientId) -> Result<usize, usize> {
+fn search<O>(clients: &[Client<O>], id: ClientId) -> Result<usize, usize> {
     clients.binary_search_by_key(&id, |client| client.id)
 }
 
