@@ -63,7 +63,7 @@ fn a_checkpoint_of_another_model_or_configuration_is_refused() {
     let configured =
         search_resumable(&TwoPhaseCommit::planted(6), &cut_at(1_000, 1), &checkpoint_in(&folder, "planted"));
     let Err(error) = configured else { panic!("a checkpoint of another configuration was accepted") };
-    assert!(error.to_string().contains("it is of: 6 managers"), "{error}");
+    assert!(error.to_string().contains("found:    6 managers"), "{error}");
     assert!(checkpoint.path.exists(), "a refused checkpoint must not be deleted");
 }
 
@@ -84,5 +84,5 @@ fn a_damaged_checkpoint_is_refused_wherever_the_damage_is() {
     let Err(error) = search_resumable(&model, &Options::single(), &checkpoint) else {
         panic!("a truncated checkpoint was accepted")
     };
-    assert!(error.to_string().contains("it ends too soon"), "{error}");
+    assert!(error.to_string().contains("the file is truncated"), "{error}");
 }

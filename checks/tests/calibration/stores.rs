@@ -150,7 +150,7 @@ fn a_claim_that_tells_symmetric_states_apart_is_caught() {
         images: |model, state| swaps(&model.0, state),
     };
     let report = search_symmetric(&Favourite(TwoPhaseCommit::new(3)), &symmetry, &Options::single());
-    let told_apart = "last: symmetric states are told apart".to_owned();
+    let told_apart = "last: symmetric states give different results".to_owned();
     assert!(report.asymmetries.contains(&told_apart), "{:?}", report.asymmetries);
     assert!(!report.is_green());
 }

@@ -22,7 +22,7 @@ fn an_at_end_claim_is_vacuous_without_final_states() {
     assert!(matches!(verdict(&report, "ends full"), Verdict::Vacuous));
     assert_eq!(
         report.failures(),
-        ["ends full: vacuous (it speaks of no state, step or end that the search met)"]
+        ["ends full: vacuous (it applies to no state, step or end that the search reached)"]
     );
 }
 

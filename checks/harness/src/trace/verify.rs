@@ -34,7 +34,7 @@ impl Divergence {
     /// under `harness.` or `#meta.` therefore means that all of them agree.
     pub(crate) fn is_in_wording(&self, trace: &Trace) -> bool {
         let wording = trace.harness.as_ref().and_then(|harness| harness.extra.get(WORDING.0)?.as_u64());
-        wording != Some(WORDING.1) && (self.at.starts_with("harness.") || self.at.starts_with("#meta."))
+        wording != Some(WORDING.1) && (self.at.starts_with("harness.") || self.at == "#meta.description")
     }
 }
 
@@ -184,6 +184,7 @@ where
     let fresh = Recorder::new(model, *form).trace(&run.init, &run.steps, about);
     let last = run.len();
     compare_truth(recorded, harness_of(&fresh)?)?;
+    same("#meta.status", &trace.status, &fresh.status, last)?;
     compare_harness(recorded, harness_of(&fresh)?, last).map_err(|mut divergence| {
         let hint = "; every step replays, so if the file is older than this program, rerun its check";
         divergence.what.push_str(hint);
@@ -194,7 +195,6 @@ where
         notices.push("the model has changed since the trace was written, but the run is the same".to_owned());
     }
     same("vars", &trace.vars, &fresh.vars, last)?;
-    same("#meta.status", &trace.status, &fresh.status, last)?;
     same("#meta.description", &trace.description, &fresh.description, last)?;
     Ok(Verified { steps: last, description: fresh.description, notices })
 }
