@@ -7,14 +7,14 @@ import { fileURLToPath } from "node:url";
 
 const here = dirname(fileURLToPath(import.meta.url));
 const target = join(here, "../harness/assets/board.html");
-/** More than this, and the page has lost its way. */
+/** The size limit of the page, in bytes. */
 const BUDGET = 200_000;
 
 const common = { absWorkingDir: here, bundle: true, minify: true, write: false, legalComments: "eof", logLevel: "warning", charset: "utf8" };
 const script = (await build({ ...common, entryPoints: ["src/view/main.tsx"], format: "iife", target: "es2022", jsx: "transform", jsxFactory: "h", jsxFragment: "Fragment", inject: ["src/view/jsx.ts"], tsconfigRaw: {} })).outputFiles[0].text.trim();
 const style = (await build({ ...common, entryPoints: ["src/style.css"] })).outputFiles[0].text.trim();
-if (/<\/script|<!--/i.test(script)) throw new Error("the script would end its own element");
-// Neither the bundle nor its packages say whose they are in a comment that survives, so the notices stand here.
+if (/<\/script|<!--/i.test(script)) throw new Error("the script contains </script or <!--, so it cannot be inlined");
+// Minification leaves no copyright comments from the bundled packages, so their notices are added here.
 const notices = ["preact", "@preact/signals", "@preact/signals-core"].map((name) => {
   const root = join(here, "node_modules", name);
   const { version, license } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));

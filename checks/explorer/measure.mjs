@@ -1,5 +1,6 @@
-// Measures the board over the traces of a running explorer: `node measure.mjs http://127.0.0.1:7777/`.
-// It opens every violation in a browser and counts what would mislead its reader. `--json` prints the counts for machines.
+// Measures the page's readability on the traces of a running explorer: `node measure.mjs
+// http://127.0.0.1:7777/`. It opens every violation in a browser and counts misleading output, such as
+// truncated labels. `--json` prints the counts as JSON.
 import { launch, open } from "./test/browser/lib.mjs";
 
 const base = process.argv.slice(2).find((word) => word.startsWith("http"))?.replace(/#.*$/, "");
@@ -7,11 +8,11 @@ if (base === undefined) throw new Error("give the address of a running explorer:
 const { runs } = await (await fetch(`${base}api/runs`)).json();
 const wrong = runs.filter((r) => r.verdict === "violated");
 
-/** Traces of these models are about clients where the property is one of these. */
+/** A trace must show client operations if its model and its property match these patterns. */
 const ofClients = /^(server|log|agreed|core)$/;
 const aboutClients = /^PX-S(14|17|25)$/;
 
-/** What the open page shows, as its reader sees it who scrolls through the picture. */
+/** Scrolls through the open diagram, and counts its message lines, labels and operations. */
 const seen = async (whole) => {
   const stage = document.querySelector(".stage");
   const [dots, ways, labels, ops] = [new Map(), new Map(), new Map(), new Set()];

@@ -1,5 +1,5 @@
-// Takes the pictures of the documentation: `node shots.mjs [ADDRESS OF A RUNNING EXPLORER]`.
-// What the server has is taken from it; the rest from the fixtures.
+// Takes the screenshots for the documentation: `node shots.mjs [URL OF A RUNNING EXPLORER]`. It uses the
+// server's traces where available, and fixtures otherwise.
 import { mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -37,14 +37,14 @@ mkdirSync(out, { recursive: true });
 const browser = await launch();
 for (const [name, url, options] of shots) {
   if (url === undefined) {
-    console.log(`${name}: skipped, the server has none`);
+    console.log(`${name}: skipped, the server has no matching trace`);
     continue;
   }
   const { page, seen, close } = await open(browser, url === "live" ? ofTrace(agreement) : url, { width: 1280, height: 800, ...options });
   await page.waitForSelector("[role=slider], .run, .graph, .defects");
   await page.waitForTimeout(900);
   if (url === "live") {
-    await page.getByRole("button", { name: /go on live/ }).click();
+    await page.getByRole("button", { name: /continue live/ }).click();
     await page.waitForSelector(".ghost");
     await page.waitForTimeout(500);
   }

@@ -1,14 +1,16 @@
-// A trace of another tool has no actors. Where a variable is a map from names to values, its keys can be lanes, if the reader says so.
+// Derives lanes for another tool's trace, which has no actors. The user picks a variable that maps names to
+// values, and each key becomes a lane.
 
 import type { Span, Trace } from "./itf.ts";
 import { canonical, shape, show, type Value } from "./value.ts";
 
-/** More keys than this are data, not actors. */
-const MOST_LANES = 24;
+/** A map with more keys than this is treated as data, not as actors. */
+const MAX_LANES = 24;
 
 function entries(v: Value): Map<string, Value> | null {
   const s = shape(v);
-  // TLC writes a function from names as a record; its values are of one kind.
+  // TLC writes a function over names as a record, so a record counts as a map if all its values have the same
+  // shape.
   if (s.is === "record") return new Set(s.fields.map(([, value]) => shape(value).is)).size === 1 ? new Map(s.fields) : null;
   if (s.is !== "map") return null;
   const out = new Map<string, Value>();
@@ -19,18 +21,21 @@ function entries(v: Value): Map<string, Value> | null {
   return out;
 }
 
-/** The variables that can be lanes: maps from at least two names, or records of things alike, the same in every state. */
+/** The variables usable as lanes: maps or uniform records with at least two keys, and the same keys in every state. */
 export function laneVars(trace: Trace): string[] {
   return trace.vars.filter((name) => {
     const first = entries(trace.states.get(0)[name]);
-    if (first === null || first.size < 2 || first.size > MOST_LANES) return false;
+    if (first === null || first.size < 2 || first.size > MAX_LANES) return false;
     const keys = [...first.keys()].sort().join();
     for (let i = 1; i < trace.length; i++) if ([...(entries(trace.states.get(i)[name])?.keys() ?? [])].sort().join() !== keys) return false;
     return true;
   });
 }
 
-/** The trace with a lane for each key of a variable: a step is on the lane whose value it alone changes, or that its action names; values are spans. */
+/**
+ * Adds a lane for each key of a variable, and shows its values as spans. A step goes on the one lane that its
+ * action names, or else on the one lane whose value it changes.
+ */
 export function adopt(trace: Trace, name: string): Trace {
   const at = (i: number): Map<string, Value> => entries(trace.states.get(i)[name]) ?? new Map<string, Value>();
   const ids = [...at(0).keys()];
@@ -55,7 +60,7 @@ export function adopt(trace: Trace, name: string): Trace {
   return { ...trace, actors: ids.map((id) => ({ id, name: id, role: name })), steps, spans };
 }
 
-/** What the step's action picked, as text. */
+/** The nondeterministic picks of the step's action, as text. */
 function picked(trace: Trace, i: number): string[] {
   const picks = trace.states.get(i)["mbt::nondetPicks"];
   return typeof picks === "object" && picks !== null ? Object.values(picks).map((v) => show(v).replace(/^Some\((.*)\)$/, "$1").replace(/^"|"$/g, "")) : [];

@@ -1,4 +1,4 @@
-// Two runs side by side: what they share, what one did in another order, what only one of them did.
+// Aligns two runs into common steps, reordered steps, and steps that only one run takes.
 
 import type { Trace } from "./itf.ts";
 import { stepWords } from "./words.ts";
@@ -6,7 +6,7 @@ import { stepWords } from "./words.ts";
 export type Pair =
   | { is: "same"; a: number; b: number }
   | { is: "reordered"; a: number; b: number }
-  /** At this place each did something else. */
+  /** The runs take different steps at this position. */
   | { is: "differs"; a: number; b: number }
   | { is: "onlyA"; a: number }
   | { is: "onlyB"; b: number };
@@ -17,7 +17,7 @@ export interface Alignment {
   pairs: Pair[];
 }
 
-/** What makes two steps the same step: who, what kind, and in which words. Never their position. */
+/** The identity of a step: its actor, kind and text, but not its position. */
 export const stepKey = (trace: Trace, i: number): string => {
   const s = trace.steps[i];
   return s === undefined ? "" : `${s.actor ?? ""}|${s.kind}|${stepWords(trace, i)}`;

@@ -1,4 +1,4 @@
-// Intervals below the lanes: what an actor is for a while, and the operations of clients from question to answer.
+// The bars below the lanes: an actor's spans (such as "leader"), and client operations from call to return.
 
 import type { Trace } from "./itf.ts";
 
@@ -8,12 +8,12 @@ export interface Bar {
   /** Bars that overlap are on different tracks, one below the other. */
   track: number;
   from: number;
-  /** Missing while it lasts. */
+  /** Absent if the bar lasts to the end of the run. */
   to?: number;
   label: string;
   /** Step in which an operation took effect. */
   point?: number;
-  /** Step in which the next bar of the track begins: so far its label may reach. */
+  /** The step at which the next bar on this track starts. The label may extend up to it. */
   next?: number;
 }
 
@@ -23,8 +23,8 @@ export interface Bars {
   tracks: ReadonlyMap<string, number>;
 }
 
-/** Most operations drawn one below the other; more share the last track. */
-const MOST = 3;
+/** The index of the last track. Further overlapping operations share it. */
+const LAST_TRACK = 3;
 
 const known = new WeakMap<Trace, Bars>();
 
@@ -42,7 +42,7 @@ function make(trace: Trace): Bars {
     const busy = ends.get(op.actor) ?? [];
     ends.set(op.actor, busy);
     const free = busy.findIndex((end) => end <= op.call);
-    const track = free >= 0 ? free : Math.min(busy.length, MOST);
+    const track = free >= 0 ? free : Math.min(busy.length, LAST_TRACK);
     busy[track] = op.ret ?? Infinity;
     all.push({
       kind: op.refused === true ? "op refused" : "op",

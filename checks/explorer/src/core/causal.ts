@@ -1,8 +1,9 @@
-// Which step is a cause of which: an actor's own order, messages from sending to receiving, and causes the trace names itself.
+// The happens-before relation of steps: each actor's program order, message send to receive, and causes that
+// the trace lists.
 
 import type { Trace } from "./itf.ts";
 
-/** Direct causes of every step, in increasing order; step 0 is a cause of whoever has no other. */
+/** The direct causes of every step, in increasing order. Step 0 is the cause of any step that has no other. */
 export type Causes = readonly (readonly number[])[];
 
 /** Computes the direct causes. A step that belongs to no actor is ordered with everything: nothing is known to be independent of it. */
@@ -35,7 +36,7 @@ export function directCauses(trace: Trace): Causes {
   return out;
 }
 
-/** All causes of a step, the step itself included; step 0 is left out unless it is asked for. */
+/** The causal past of a step, including the step itself. Step 0 is included only if it is the target. */
 export function cone(causes: Causes, target: number): Set<number> {
   const seen = new Set<number>([target]);
   const todo = [target];
@@ -51,7 +52,7 @@ export function cone(causes: Causes, target: number): Set<number> {
   return seen;
 }
 
-/** A shortest chain of direct causes from `a` to `b`, both ends included, or `null` when `a` is no cause of `b`. */
+/** A shortest chain of direct causes from `a` to `b`, inclusive, or `null` if `a` is not a cause of `b`. */
 export function chain(causes: Causes, a: number, b: number): number[] | null {
   const next = new Map<number, number>([[b, -1]]);
   const queue = [b];
@@ -72,12 +73,12 @@ export function chain(causes: Causes, a: number, b: number): number[] | null {
   return null;
 }
 
-/** The answer to "is one of these two steps a cause of the other?" in words. */
+/** Describes the causal relation between two steps in a sentence. */
 export function relation(causes: Causes, one: number, other: number): string {
   if (one === other) return "The same step.";
   const [a, b] = one < other ? [one, other] : [other, one];
   const path = chain(causes, a, b);
-  if (path === null) return `Steps ${a} and ${b} are concurrent: neither could know of the other.`;
+  if (path === null) return `Steps ${a} and ${b} are concurrent: neither is a cause of the other.`;
   if (path.length === 2) return `Step ${a} is a direct cause of step ${b}.`;
   return `Step ${a} is a cause of step ${b}, via ${path.slice(1, -1).join(" → ")}.`;
 }

@@ -1,4 +1,5 @@
-// Where the eye has to go: the steps and the actors on which a violation rests. The last step alone is seldom to blame.
+// Finds the steps and actors responsible for a violation, so that they can be highlighted. The last step
+// alone is seldom the cause.
 
 import type { Trace } from "./itf.ts";
 import { ownerOf } from "./places.ts";
@@ -6,17 +7,20 @@ import { splitPath } from "./value.ts";
 import { because, firstSign, verdictStep } from "./words.ts";
 
 export interface Culprits {
-  /** The steps before that of the verdict which wrote what the violation rests on, or which broke another property first. */
+  /** The steps before the verdict step that wrote the offending values, or that violated another property first. */
   steps: ReadonlySet<number>;
-  /** The ids of the actors that did it, or whose values clash. */
+  /** The ids of the actors that took those steps, or that own the conflicting values. */
   actors: ReadonlySet<string>;
-  /** Whether the run has ended and these actors still wait: nobody did anything wrong in the last step. */
+  /**
+   * True if the run is stuck in a terminal state and these actors are still waiting. The last step is then
+   * not at fault.
+   */
   waiting: boolean;
 }
 
 const known = new WeakMap<Trace, Culprits>();
 
-/** The culprits of a violated run; nobody for any other. */
+/** The culprits of a violation; empty for any other run. */
 export function culprits(trace: Trace): Culprits {
   let found = known.get(trace);
   if (!found) known.set(trace, (found = find(trace)));
@@ -24,22 +28,26 @@ export function culprits(trace: Trace): Culprits {
 }
 
 function find(trace: Trace): Culprits {
-  const nobody = { steps: new Set<number>(), actors: new Set<string>(), waiting: false };
-  if (!["violated", "panicked"].includes(trace.check.verdict) || trace.loop !== undefined || trace.foreign) return nobody;
+  const none = { steps: new Set<number>(), actors: new Set<string>(), waiting: false };
+  if (!["violated", "panicked"].includes(trace.check.verdict) || trace.loop !== undefined || trace.foreign) return none;
   const end = verdictStep(trace);
   const actorOf = (i: number): string[] => [trace.steps[i]?.actor ?? []].flat();
   const owners = trace.evidence.flatMap((e) => ownerOf(trace, splitPath(e.path))?.actor.id ?? []);
-  // At an end the values say who waits. Where the claim does not name them itself, they are found by comparison and may be anyone's.
-  if (isEnd(trace)) return { ...nobody, actors: new Set(because(trace) === "" ? [] : owners), waiting: true };
+  // In a terminal state, the evidence shows which actors are waiting. If the claim gives no explanation, the
+  // evidence was found by comparison and may belong to any actor, so none is marked.
+  if (isEnd(trace)) return { ...none, actors: new Set(because(trace) === "" ? [] : owners), waiting: true };
   const sign = firstSign(trace);
   const signs = sign === undefined ? [] : [sign.at, ...sign.again];
   const written = trace.evidence.map((e) => e.since).filter((i) => i > 0 && i < end);
   const actors = [...owners, ...trace.evidence.flatMap((e) => (ownerOf(trace, splitPath(e.path)) ? [] : actorOf(e.since))), ...signs.flatMap(actorOf)];
-  // Who receives something wrong is its victim as often as not: then the step alone is marked. A step that its specification forbids
-  // is the fault of whoever took it.
+  // The receiver of a bad message is often the victim, so for a receive only the step is marked. A step that
+  // the specification forbids is always blamed on its actor.
   const last = trace.steps[end]?.recv === undefined || trace.check.property === "refines" ? actorOf(end) : [];
   return { steps: new Set([...written, ...signs]), actors: new Set(actors.length > 0 ? actors : last), waiting: false };
 }
 
-/** Whether the property is about ends: it fails because nothing can happen any more, not because of the last step. */
+/**
+ * Whether the checked property is about terminal states. Such a property fails because no step is possible,
+ * not because of the last step.
+ */
 export const isEnd = (trace: Trace): boolean => trace.properties.some((p) => p.name === trace.check.property && p.kind === "at end");

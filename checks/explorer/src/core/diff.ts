@@ -2,14 +2,17 @@
 
 import { canonical, joinPath, same, shape, show, type Value } from "./value.ts";
 
-/** One place where two values differ. `inside` means: the place itself is there in both, something under it differs. */
+/**
+ * One location at which two values differ. `inside` means that both values have the location, and something
+ * below it differs.
+ */
 export interface Change {
-  /** Name of the place within its parent: a field, a key, an index, or an element of a set. */
+  /** The name of the location within its parent: a field, a key, an index, or a set element. */
   name: string;
   kind: "added" | "removed" | "changed" | "inside";
   before?: Value;
   after?: Value;
-  /** Differences under this place, for `inside`. */
+  /** The differences below this location, for `inside`. */
   under: Change[];
   /** For an entry of a map: its key as a value. For lists: positions before and after, -1 where absent. */
   key?: Value;
@@ -77,11 +80,12 @@ function elements(a: Value[], b: Value[]): Change[] {
   ];
 }
 
-// Above this many pairs of elements, lists are compared by position between their equal ends.
+// Above this many pairs of elements, lists are compared by position, after removing their common prefix and
+// suffix.
 const CELLS = 40_000;
 
-// Lists keep most of their elements in order (a log grows, a queue is taken from, a bag gains some and loses others): equal elements are
-// matched first. Between two matches, elements are compared in place as far as they go.
+// Most list elements keep their order (a log grows, a queue is popped, a bag gains and loses elements), so
+// equal elements are matched first. Between two matches, the remaining elements are compared by position.
 function items(a: Value[], b: Value[]): Change[] {
   let start = 0;
   while (start < a.length && start < b.length && same(a[start], b[start])) start++;
@@ -90,7 +94,7 @@ function items(a: Value[], b: Value[]): Change[] {
   const [m, n] = [a.length - end, b.length - end];
   const out: Change[] = [];
   let [i, j] = [start, start];
-  // As many plain values as before: an array, whose places have a meaning.
+  // A list of non-record values with unchanged length is treated as an array, whose indices are meaningful.
   const places = m === n && !a.slice(start, m).some((v) => shape(v).is === "record");
   for (const [k, l] of [...(places ? [] : matches(a, b, start, m, n)), [m, n] as const]) {
     const level = k - i === l - j;
@@ -115,7 +119,7 @@ function items(a: Value[], b: Value[]): Change[] {
   return out;
 }
 
-/** A longest list of pairs of equal elements, in order in both, between `start` and `m` of one and `n` of the other. */
+/** A longest common subsequence of `a[start..m]` and `b[start..n]`, as pairs of indices. */
 function matches(a: Value[], b: Value[], start: number, m: number, n: number): (readonly [number, number])[] {
   const width = n - start + 1;
   if ((m - start) * width > CELLS || m === start || n === start) return [];
@@ -131,7 +135,7 @@ function matches(a: Value[], b: Value[], start: number, m: number, n: number): (
   return out;
 }
 
-// Whether one element can be read as the other, changed: at least half of its fields stay.
+// Whether `b` looks like a modified `a`: both are records, and more than half of the fields are unchanged.
 function alike(a: Value, b: Value): boolean {
   const [x, y] = [shape(a), shape(b)];
   if (x.is !== "record" || y.is !== "record") return false;
@@ -139,7 +143,7 @@ function alike(a: Value, b: Value): boolean {
   return x.fields.filter(([k, v]) => later.has(k) && same(v, later.get(k))).length * 2 > x.fields.length;
 }
 
-/** How many places differ, counting the innermost ones. */
+/** The number of innermost differences. */
 export function size(change: Change | null): number {
   if (change === null) return 0;
   return change.kind === "inside" ? change.under.reduce((n, c) => n + size(c), 0) : 1;
@@ -153,7 +157,7 @@ export function flat(change: Change | null, names: string[] = []): { path: strin
   return change.under.flatMap((c) => flat(c, here));
 }
 
-/** Applies a difference to the value it was taken from; gives the other value. */
+/** Applies `diff(a, b)` to `a`, and returns `b`. */
 export function apply(a: Value, change: Change | null): Value {
   if (change === null) return a;
   if (change.kind !== "inside") return change.after;

@@ -28,7 +28,7 @@ export function markdown(trace: Trace, link?: string): string {
   if (last < trace.length) out.push("", `${count(trace.length - last, "further step")} left out here.`);
   out.push("", ...mermaidBlock(trace));
   if (c.replay.length > 0) out.push("", "```sh", shell(c.replay), "```");
-  if (link !== undefined) out.push("", `Board: ${link}`);
+  if (link !== undefined) out.push("", `Explorer: ${link}`);
   return `${out.join("\n")}\n`;
 }
 
@@ -63,7 +63,7 @@ export function mermaid(trace: Trace): string[] {
   return out;
 }
 
-/** A Rust test that replays the run, where the file carries one; only whoever has the model can write it. */
+/** The Rust test embedded in the file, if any. The page cannot generate one, because that needs the model. */
 export function rustTest(trace: Trace): string | undefined {
   const given = (trace.raw["harness"] as Record<string, unknown> | undefined)?.["rust_test"];
   return typeof given === "string" ? given : undefined;

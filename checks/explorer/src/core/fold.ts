@@ -6,10 +6,13 @@ export interface Column {
   to: number;
 }
 
-/** A run shorter than this is not worth folding. */
+/** Fewer consecutive steps than this are not folded. */
 export const SHORTEST_FOLD = 3;
 
-/** Columns for `length` states, where every run of at least `SHORTEST_FOLD` steps that `keep` does not ask for folds into one. */
+/**
+ * The columns for `length` states. Every sequence of at least `SHORTEST_FOLD` steps that `keep` rejects is
+ * folded into one column.
+ */
 export function fold(length: number, keep: (i: number) => boolean): Column[] {
   const out: Column[] = [];
   for (let i = 0; i < length; ) {

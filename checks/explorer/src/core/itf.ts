@@ -1,4 +1,5 @@
-// Reading a trace file: plain ITF, and ITF with the extra `harness` key that says who acted, who said what and what held.
+// Reads a trace file: plain ITF, or ITF with the extra `harness` key, which records actors, messages and
+// property values.
 
 import { parseJson } from "./json.ts";
 import { buildStates, type StateStore } from "./states.ts";
@@ -42,28 +43,28 @@ export interface Step {
   src?: string;
   fault?: string;
   necessary?: boolean;
-  /** The event as the checker's own value: what replays. */
+  /** The serialised event, which the checker uses for replay. */
   event?: Value;
-  /** For refinement: the specification's actions that this step is, `stutter`, or why it is none. */
+  /** For refinement: the specification's actions that this step maps to, `stutter`, or the reason why none matches. */
   refines?: string;
 }
 
 export interface Property {
-  /** Short id, `PX-S1`; the name where there is none. */
+  /** A short id such as `PX-S1`, or the property's name if it has no id. */
   name: string;
   /** The property in one sentence; may be empty. */
   text: string;
   kind: string;
-  /** One character a state: T holds, F fails, ? not evaluated, . does not apply here. */
+  /** One character per state: T holds, F fails, ? not evaluated, . does not apply. */
   values: string;
-  /** Why it fails, by state, where the claim says it. */
+  /** The claim's explanation of each failure, by state, where it gives one. */
   why: Record<number, string>;
 }
 
-/** A value on which a violation rests, and the step that wrote it. */
+/** A value that contributes to a violation, and the step that wrote it. */
 export interface Evidence {
   path: string;
-  /** Missing where there is no value. */
+  /** Absent if the path has no value. */
   value?: string;
   /** Whether the value is an element of the set at the path. */
   element: boolean;
@@ -80,7 +81,7 @@ export interface Alternative {
   effect: boolean;
   /** True when it leads out of the bounds of the search. */
   outside: boolean;
-  /** Names of the properties that fail in the state behind it. */
+  /** The names of the properties that fail in the successor state. */
   breaks: string[];
 }
 
@@ -106,7 +107,7 @@ export interface Span {
 export interface Expected {
   /** The specification's state, reached by its own steps. */
   state?: Value;
-  /** The specification's state that the state of the code stands for, if it is another one. */
+  /** The specification's state that the code's state maps to, if it differs from `state`. */
   found?: Value;
   mismatch: string[];
   action?: string;
@@ -156,12 +157,12 @@ export interface Trace {
   messages: Message[];
   steps: Step[];
   properties: Property[];
-  /** What could happen in each state; the one taken led to the next. */
+  /** The enabled actions of each state. The one marked `taken` led to the next state. */
   alternatives: Alternative[][];
   ops: Operation[];
   spans: Span[];
   expected: (Expected | null)[];
-  /** What the violation rests on, in the order in which it was written. */
+  /** The values that cause the violation, in the order in which they were written. */
   evidence: Evidence[];
   annotations: { at: number; actor?: string; text: string }[];
   risk: number[];
@@ -186,10 +187,10 @@ const optStr = <K extends string>(key: K, v: unknown): Partial<Record<K, string>
 /** The newest format of the `harness` key that this page knows. */
 export const SCHEMA = "protocol-trace/1";
 
-/** What is wrong with a file that cannot be shown at all. */
+/** The error for a file that cannot be shown at all. */
 export class NotATrace extends Error {}
 
-/** Reads the text of a trace file. Throws `NotATrace` with a sentence when it is none. */
+/** Reads the text of a trace file. Throws `NotATrace` with a message for the user if it is not a trace. */
 export function readTrace(text: string, id = ""): Trace {
   let json: unknown;
   try {
@@ -241,7 +242,10 @@ export function fromJson(json: unknown, id = ""): Trace {
   return trace;
 }
 
-/** The variables as the file lists them. Another tool may have constants beside them, or variables that come later: they follow. */
+/**
+ * The variables that the file declares, followed by any undeclared ones: other tools may add constants, or
+ * variables that appear in later states.
+ */
 function variables(top: Json, states: StateStore, isForeign: boolean): string[] {
   const all = new Set([...arr(top["vars"]), ...arr(top["params"])].map((v) => str(v)));
   if (isForeign || all.size === 0) for (let i = 0; i < states.length; i++) for (const name in states.get(i)) all.add(name);
@@ -253,7 +257,7 @@ function schemaKnown(harness: unknown): { ok: boolean; notices: string[] } {
   if (harness === undefined) return { ok: false, notices: [] };
   const schema = str(obj(harness)["schema"]);
   if (schema.split("/")[0] === "protocol-trace" && schema.split("/")[1]?.split(".")[0] === "1") return { ok: true, notices: [] };
-  return { ok: false, notices: [`This trace says "${schema}", this page knows "${SCHEMA}": only its states are shown.`] };
+  return { ok: false, notices: [`This trace has schema "${schema}", but this page supports "${SCHEMA}". Only its states are shown.`] };
 }
 
 function readCheck(c: Json, meta: Json): Check {
@@ -319,7 +323,7 @@ function readEvidence(v: unknown): Evidence {
   return { path: str(e["path"]), ...optStr("value", e["value"]), element: e["is_element"] === true, since: num(e["since"]) ?? 0 };
 }
 
-// A model that names its steps by their Debug text is shown without the braces: what is in them is in the state.
+// Strips the braces from a label that is a Debug text. Their content is visible in the state.
 const plain = (label: string): string => label.replace(/ ?\{ .*$/s, "").replace(/\(([^()]*)$/, " $1").trim() || label;
 
 function readAlternative(v: unknown): Alternative {
@@ -371,7 +375,7 @@ function readSteps(trace: Trace, steps: unknown[]): Step[] {
       ...optStr("fault", s["fault"]),
       ...opt("necessary", typeof s["necessary"] === "boolean" ? s["necessary"] : undefined),
       ...(s["event"] === undefined ? {} : { event: s["event"] }),
-      ...optStr("refines", s["refines"]),
+      ...optStr("refines", s["refines"] ?? s["abstract"]), // Some stored traces call this key `abstract`.
     });
   }
   return out;
@@ -388,7 +392,7 @@ function describePicks(trace: Trace, i: number, action: string): string {
   return given.length === 0 ? action : `${action} ${given.map(([k, v]) => `${k} ${show(v, 24)}`).join(", ")}`;
 }
 
-/** Whether a step of code under refinement is no step of the specification. */
+/** Whether step `i` of a refinement check matches no step of the specification. */
 export function unexplained(t: Trace, i: number): boolean {
   if (t.steps[i]?.refines === undefined) return false;
   return (t.expected[i]?.mismatch.length ?? 0) > 0 || t.properties.some((p) => p.name === "refines" && p.values[i] === "F");

@@ -1,21 +1,26 @@
-// JSON as other tools write it: integers of any size keep their digits, and what is nested too deep is refused in a sentence.
+// Parses JSON from other tools. Integers of any size keep their digits, and excessive nesting is rejected
+// with a clear error.
 
-/** The deepest nesting that is read, as on the command line. */
+/** The maximum nesting depth, the same as on the command line. */
 export const LEVELS = 1000;
 
-/** Reads a JSON text. Integers that a number would round become `{"#bigint": "…"}`. Throws an `Error` with a sentence. */
+/**
+ * Parses a JSON text. Integers that a `number` would round become `{"#bigint": "…"}`. Throws an `Error` with
+ * a message for the user.
+ */
 export function parseJson(text: string): unknown {
   const own = text.replace(/^\ufeff/, "");
   if (depth(own) > LEVELS) throw new Error(`This file nests values deeper than ${LEVELS} levels.`);
   try {
     return JSON.parse(/\d{16}/.test(own) ? own.replace(LONG, keepDigits) : own);
   } catch (e) {
-    if (/^\s*\{[^]*\}\s*\{/.test(own) && parts(own).length > 1) throw new Error(`This file holds ${parts(own).length} traces; a file is one trace.`);
+    if (/^\s*\{[^]*\}\s*\{/.test(own) && parts(own).length > 1) throw new Error(`This file holds ${parts(own).length} traces; expected one.`);
     throw new Error(`This file is not JSON: ${(e as Error).message}`);
   }
 }
 
-// A text is skipped as a whole; digits behind a point, an exponent or other digits are no integer.
+// Matches strings (so that they are skipped) and long integers. Digits after a point, an exponent or other
+// digits do not start an integer.
 const LONG = /"(?:[^"\\]|\\.)*"|(?<![\d.eE+-])-?\d{16,}(?![\d.eE])/g;
 const keepDigits = (found: string): string => (found.startsWith('"') || Number.isSafeInteger(Number(found)) ? found : `{"#bigint":"${found}"}`);
 
@@ -30,7 +35,7 @@ function depth(text: string): number {
   return most;
 }
 
-// The closing quote of the text that begins at `i`.
+// The index of the closing quote of the string that starts at `i`.
 function end(text: string, i: number): number {
   for (let k = i + 1; k < text.length; k++) {
     const c = text.charCodeAt(k);
@@ -40,7 +45,7 @@ function end(text: string, i: number): number {
   return text.length;
 }
 
-/** The values of a text with several of them, one after the other. */
+/** Splits concatenated JSON objects or arrays into their texts. */
 export function parts(text: string): string[] {
   const out: string[] = [];
   let [now, from] = [0, -1];
@@ -54,7 +59,7 @@ export function parts(text: string): string[] {
   return out;
 }
 
-/** The text of a file in UTF-8 or UTF-16, as its first bytes say. */
+/** Decodes a file as UTF-8, or as UTF-16 if it starts with a UTF-16 byte order mark. */
 export function decode(bytes: ArrayBuffer): string {
   const [a, b] = new Uint8Array(bytes, 0, Math.min(2, bytes.byteLength));
   return new TextDecoder(a === 0xff && b === 0xfe ? "utf-16le" : a === 0xfe && b === 0xff ? "utf-16be" : "utf-8").decode(bytes);

@@ -1,18 +1,18 @@
-// The labels of steps on the picture: what they say, on how many lines, and how wide a column has to be for them.
+// The step labels in the diagram: their text, their line breaks, and the column width that they need.
 
 import type { Step, Trace } from "./itf.ts";
 import { actorName, message } from "./words.ts";
 
-/** The width of a letter of a label, on average and with some room to spare, in pixels. */
+/** The average width of a label character in pixels, with some margin. */
 export const GLYPH = 6.1;
 
 /** The gap between two labels, in pixels. */
 const GAP = 7;
 
-/** The most lines of a label. */
+/** The maximum number of lines in a label. */
 export const LINES = 3;
 
-/** A step in a few words: the actor is known from the lane, and that it receives something from the arrow. */
+/** A short label for a step. It omits the actor, which the lane shows, and "receives", which the arrow shows. */
 export function stepShort(trace: Trace, step: Step): string {
   const own = withoutActor(step.label, actorName(trace, step.actor));
   const got = message(trace, step.recv);
@@ -22,7 +22,8 @@ export function stepShort(trace: Trace, step: Step): string {
   return said.startsWith(`${got.label} and `) ? `${got.label}, ${said.slice(got.label.length + 5)}` : said;
 }
 
-// An actor may share its lane with another that has its number: `replica 1` with `acceptor 1`.
+// Strips the actor's name from a label. A role with the same number counts too, because `replica 1` and
+// `acceptor 1` may share a lane.
 function withoutActor(label: string, name: string): string {
   const number = /\d+$/.exec(name)?.[0];
   const start = label.toLowerCase().startsWith(name.toLowerCase()) ? name.length : number === undefined ? 0 : (new RegExp(`^[a-z]+ ${number}(?=:? )`, "i").exec(label)?.[0].length ?? 0);
@@ -30,20 +31,20 @@ function withoutActor(label: string, name: string): string {
   return start > 0 && /^:? \S/.test(rest) ? rest.replace(/^:? /, "") : label;
 }
 
-/** How many columns a step's label may take: as many as its lane is free on both sides of it. */
+/** The number of columns that a step's label may span, limited by the nearest events on the same lane. */
 export function free(trace: Trace, i: number): number {
   const actor = trace.steps[i]?.actor;
   for (const k of [1, 2]) for (const j of [i - k, i + k]) if (j > 0 && trace.steps[j]?.actor === actor) return k;
   return 2.4;
 }
 
-/** Words longer than this may break behind a parenthesis or an underscore. */
+/** Words longer than this may break after a parenthesis or an underscore. */
 const LONG = 16;
 
-// What stays on one line, each piece with the space behind it.
+// Splits a text into unbreakable pieces, each with its trailing space.
 const pieces = (text: string): string[] => text.split(/(?<= )/).flatMap((word) => (word.trimEnd().length > LONG ? word.split(/(?<=[_(])/) : [word]));
 
-// The lines of at most `room` letters that take the pieces one after the other; a longer piece has a line of its own.
+// Greedily fills lines of at most `room` characters. A longer piece gets a line of its own.
 function greedy(all: readonly string[], room: number): string[] {
   const out: string[] = [];
   for (const piece of all) {
@@ -54,7 +55,7 @@ function greedy(all: readonly string[], room: number): string[] {
   return out.map((line) => line.trimEnd());
 }
 
-/** The fewest letters a line has to hold so that `text` fits on so many lines. */
+/** The smallest line width, in characters, at which `text` fits on `lines` lines. */
 export function lineFor(text: string, lines: number): number {
   const all = pieces(text);
   let room = Math.max(...all.map((piece) => piece.trimEnd().length), Math.ceil(text.length / lines) - 1);
@@ -62,7 +63,10 @@ export function lineFor(text: string, lines: number): number {
   return room;
 }
 
-/** A label on as few lines of at most `room` letters as it needs, all about as long; cut only if `LINES` of them do not hold it. */
+/**
+ * Wraps a label into as few balanced lines of at most `room` characters as possible. It is truncated only if
+ * `LINES` lines are not enough.
+ */
 export function wrap(text: string, room: number): string[] {
   for (let lines = 1; lines <= LINES; lines++) {
     const width = lineFor(text, lines);
@@ -83,13 +87,13 @@ export function labelOf(trace: Trace, i: number, width: number): string[] {
 
 const letters = (text: string): string => text.replaceAll(" ", "");
 
-/** Whether a step's label is cut in columns of this width. */
+/** Whether a step's label is truncated in columns of this width. */
 export const isCut = (trace: Trace, i: number, width: number): boolean => {
   const step = trace.steps[i];
   return step?.actor === undefined || letters(labelOf(trace, i, width).join("")) !== letters(stepShort(trace, step));
 };
 
-/** The width of a column in which every label of the run fits on so many lines, in pixels. */
+/** The column width, in pixels, at which every label of the run fits on `lines` lines. */
 export function widthForLabels(trace: Trace, lines = LINES): number {
   const widths = trace.steps.map((step, i) => (i === 0 || step.actor === undefined ? 0 : Math.ceil((lineFor(stepShort(trace, step), lines) * GLYPH + GAP) / free(trace, i))));
   return Math.max(...widths);

@@ -1,4 +1,4 @@
-// Runs that never end: the loop of a lasso, and who is left out of it.
+// Infinite runs: the loop of a lasso, and the actors that are starved in it.
 
 import type { Trace } from "./itf.ts";
 

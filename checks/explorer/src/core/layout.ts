@@ -1,4 +1,5 @@
-// Where things stand: `along` runs with the steps, `across` with the lanes. The view turns both into x and y.
+// The layout of the diagram. `along` is the step axis and `across` is the lane axis; the view maps them to x
+// and y.
 
 import { columnOf, type Column } from "./fold.ts";
 import type { Message, Trace } from "./itf.ts";
@@ -7,13 +8,13 @@ export interface Lane {
   id: string;
   name: string;
   role: string;
-  /** Its line, and where its room begins and ends. */
+  /** The position of the lane's line. `top` and `size` give the lane's extent. */
   across: number;
   top: number;
   size: number;
 }
 
-/** The room of a lane: above its line for labels, below it for bars. */
+/** The space that a lane needs: above its line for labels, below it for bars. */
 export interface Room {
   above: number;
   below: number;
@@ -26,9 +27,9 @@ export interface Drawn {
   c1: number;
   a2: number;
   c2: number;
-  /** Places between its ends that the line goes through, so that it touches no event of another lane. */
+  /** Waypoints that route the line around events on other lanes. */
   via: [number, number][];
-  /** Which ends stand in the same folded column, so that nothing is seen of the way between them. */
+  /** True for a message to self with both ends in the same column, so that no line is visible. */
   hidden: boolean;
 }
 
@@ -47,11 +48,11 @@ export interface Layout {
   stepAt(along: number): number;
 }
 
-/** Room before the first column and behind the last, so that their labels are not cut. */
+/** The margins before the first column and after the last, so that their labels are not clipped. */
 export const LEAD = 18;
 export const TRAIL = 64;
-/** Most messages drawn at once; more would be a grey cloud. */
-export const MOST_MESSAGES = 400;
+/** The maximum number of messages drawn at once; more would be unreadable. */
+export const MAX_MESSAGES = 400;
 
 /** Lays out the visible actors of a trace on columns of the given width. `times` places the columns by time instead. */
 export function layout(trace: Trace, columns: readonly Column[], width: number, visible: (actor: string) => boolean, times: boolean, room: (actor: string) => Room = () => ({ above: 23, below: 23 })): Layout {
@@ -88,7 +89,7 @@ export function layout(trace: Trace, columns: readonly Column[], width: number, 
         const straight = line(m, across, place, width, columns);
         const drawn = straight === null ? null : { ...straight, via: detours(straight, lanes, busy, place, columns, width, (x) => columnAt(columns, stops, width, x)) };
         if (drawn && drawn.a2 >= from && drawn.a1 <= to) out.push(drawn);
-        if (out.length >= MOST_MESSAGES) break;
+        if (out.length >= MAX_MESSAGES) break;
       }
       return out;
     },
@@ -96,7 +97,8 @@ export function layout(trace: Trace, columns: readonly Column[], width: number, 
 }
 
 const BITS = 5;
-// A message that is under way for longer than this is found at its two ends only; its middle would be a long flat line over everything.
+// A message that spans more buckets than this is indexed at its two ends only. Its middle would be a long
+// flat line over everything.
 const LONGEST = 24;
 
 function bucket(trace: Trace, columns: readonly Column[]): Map<number, Message[]> {
@@ -118,7 +120,7 @@ function bucket(trace: Trace, columns: readonly Column[]): Map<number, Message[]
   return out;
 }
 
-/** For each lane, by its place across: the columns that hold one event of its own. */
+/** For each lane, keyed by its `across` position: the unfolded columns that hold one of its events. */
 function eventsByLane(trace: Trace, lanes: Lane[], columns: readonly Column[]): Map<number, Set<number>> {
   const across = new Map(lanes.map((l) => [l.id, l.across]));
   const out = new Map<number, Set<number>>(lanes.map((l) => [l.across, new Set()]));
@@ -132,10 +134,11 @@ function eventsByLane(trace: Trace, lanes: Lane[], columns: readonly Column[]): 
 /** How close to an event a line may pass, in pixels. */
 const CLEAR = 9;
 
-// A line through the dot of an event would read as if its actor had forwarded the message.
+// Routes a message around events: a line through an event's dot would look as if that actor had forwarded the
+// message.
 function detours(d: Omit<Drawn, "via">, lanes: Lane[], busy: Map<number, Set<number>>, place: (i: number) => number, columns: readonly Column[], width: number, columnOfPlace: (along: number) => number): [number, number][] {
   if (d.c1 === d.c2) {
-    // To oneself: around the events that lie between.
+    // A message to self bends around the events between its ends.
     const between = d.a2 - d.a1 > width * 1.5;
     return between ? [[d.a1 + 11, d.c1 + 22], [d.a2 - 11, d.c1 + 22]] : [];
   }
@@ -153,7 +156,7 @@ function detours(d: Omit<Drawn, "via">, lanes: Lane[], busy: Map<number, Set<num
     const hit = near.find((p) => Math.abs(p - x) < CLEAR * flat);
     if (hit === undefined) continue;
     const room = Math.min(Math.max(14, CLEAR * flat), width / 2);
-    // On the side to which the line leans, unless it would have to run backwards for that.
+    // Pass on the side where the line already is, unless that would make it run backwards.
     const after = (x >= hit && hit + room < d.a2) || hit - room <= a;
     out.push([after ? hit + room : hit - room, lane.across]);
     [a, c] = out[out.length - 1] as [number, number];
@@ -170,13 +173,14 @@ function line(m: Message, across: Map<string, number>, place: (i: number) => num
   if (arrived !== undefined) {
     return { message: m, a1, c1, a2: place(arrived), c2, hidden: columnOf(columns, arrived) === columnOf(columns, m.sent) && m.src === m.dst };
   }
-  // What did not arrive is drawn as a stub towards its receiver: a line to the edge would cross everything that came later.
+  // An undelivered message is drawn as a stub towards its receiver. A line to the edge would cross all later
+  // events.
   const part = m.fate === "dropped" ? 0.8 : 0.45;
   const end = m.lost === undefined ? a1 + width * 0.8 : Math.max(place(m.lost), a1 + width * 0.5);
   return { message: m, a1, c1, a2: end, c2: c1 + aside(c1, (c2 - c1) * (m.src === m.dst ? 0 : part), [...across.values()]), hidden: false };
 }
 
-/** The height of a stub that ends beside the lanes of others: on one, it would look as if it had arrived there. */
+/** Adjusts a stub's height so that it does not end on another lane, where it would look delivered. */
 function aside(from: number, height: number, lanes: readonly number[]): number {
   const end = from + height;
   const met = lanes.find((lane) => lane !== from && Math.abs(lane - end) < RING);

@@ -1,10 +1,10 @@
-// Places in a state in the words of the lanes: `learners.1.learned` is what learner 1 has learned.
+// Describes state paths with actor names: `learners.1.learned` becomes `learner 1 › learned`.
 
 import type { Actor, Evidence, Trace } from "./itf.ts";
 import { at, show, splitPath } from "./value.ts";
 import { because } from "./words.ts";
 
-/** The actor whose part of the state a place lies in, and the names that lead on from there. */
+/** The actor whose part of the state contains a path, and the rest of the path below that part. */
 export function ownerOf(trace: Trace, names: readonly string[]): { actor: Actor; rest: string[] } | undefined {
   const [first = "", second = ""] = names;
   const declared = trace.actors.find((a) => a.state !== undefined && `${names.join(".")}.`.startsWith(`${a.state}.`));
@@ -15,7 +15,7 @@ export function ownerOf(trace: Trace, names: readonly string[]): { actor: Actor;
   return actor === undefined ? undefined : { actor, rest: names.slice(2) };
 }
 
-/** Why a run breaks its property, in one sentence: in the words of its claim, and by the values on which that rests. */
+/** Why a run violates its property: the claim's explanation, followed by the values that cause the violation. */
 export function reasons(trace: Trace): string {
   const values = trace.evidence.map((e) => `${reading(trace, e)} ${e.since === 0 ? "from the start" : `since step ${e.since}`}`);
   return [because(trace), values.join(", ")].filter((part) => part !== "").join(". ");
@@ -23,14 +23,14 @@ export function reasons(trace: Trace): string {
 
 const initials = (role: string): string => role.split(" ").map((word) => word[0]).join("");
 
-/** A place as people call it: `learner 1 › learned`. `under` names the place in which it is listed, which is not said again. */
+/** A path for display: `learner 1 › learned`. The prefix `under` is omitted. */
 export function placeWords(trace: Trace, names: readonly string[], under: readonly string[] = []): string {
   const owner = ownerOf(trace, names);
   const isNew = owner !== undefined && names.length - owner.rest.length > under.length;
   return (isNew ? [owner.actor.name, ...owner.rest] : names.slice(under.length)).join(" › ");
 }
 
-/** The value that was there until the one on which a violation rests was written; empty if there was none. */
+/** The value that the evidence `e` overwrote; empty if there was none. */
 export function earlier(trace: Trace, e: Evidence): string {
   if (e.element || e.value === undefined || e.since === 0) return "";
   const value = at(trace.states.get(e.since - 1), e.path);
@@ -38,5 +38,5 @@ export function earlier(trace: Trace, e: Evidence): string {
   return text === e.value || text === "none" ? "" : text;
 }
 
-/** A value on which a violation rests: `learner 1 › learned is 2`. */
+/** One piece of evidence in words: `learner 1 › learned is 2`. */
 export const reading = (trace: Trace, e: Evidence): string => `${placeWords(trace, splitPath(e.path))} ${e.element ? "has" : "is"} ${e.value ?? "absent"}`;

@@ -1,4 +1,4 @@
-// The search box: a small, forgiving language over steps, with order in time.
+// The query language of the search box. It selects steps, has temporal operators, and accepts any input.
 //
 //   words            in the step's label, kind, actor, sender, receiver, or a changed value
 //   actor:s1  kind:Accept  changed:owner  fault:crash  fails:agreement
@@ -32,7 +32,7 @@ function tokens(text: string): Token[] {
   return out;
 }
 
-/** Reads a query; never fails: what makes no sense is searched as words. `null` for an empty box. */
+/** Parses a query. It never fails: malformed parts are searched as plain words. Returns `null` for an empty query. */
 export function parse(text: string): Query | null {
   const reader = new Reader(tokens(text));
   let query = reader.temporal();
@@ -210,7 +210,7 @@ export function changed(trace: Trace, i: number): ReturnType<typeof flat> {
   return flat(diff(modelPart(trace, i - 1), modelPart(trace, i)));
 }
 
-/** The model's variables of a state, without the bookkeeping of the format. */
+/** The model's variables in a state, without ITF metadata. */
 export function modelPart(trace: Trace, i: number): Record<string, unknown> {
   const state = trace.states.get(i);
   return Object.fromEntries(trace.vars.filter((v) => v in state).map((v) => [v, state[v]]));
@@ -225,5 +225,5 @@ function compare(value: unknown, op: string, wanted: string): boolean {
   return op === "=" ? order === 0 : op === "!=" ? order !== 0 : op === "<" ? order < 0 : op === ">" ? order > 0 : op === "<=" ? order <= 0 : order >= 0;
 }
 
-/** Writes a condition that `search` reads back, for "find steps where this value is". */
+/** Builds a query for the steps at which the given path has the given value. */
 export const condition = (names: readonly string[], value: unknown): string => `${joinPath(names)} = ${JSON.stringify(show(value, 200))}`;

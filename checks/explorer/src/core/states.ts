@@ -1,10 +1,10 @@
-// Where the states of a trace come from: all of them in the file, or keyframes with the differences between them.
+// Storage of a trace's states: either all of them in full, or keyframes with deltas between them.
 
 import type { Value } from "./value.ts";
 
 export type State = Record<string, Value>;
 
-/** The states of a trace by number; long traces rebuild them when asked. */
+/** The states of a trace by index. Long traces rebuild a state on demand. */
 export interface StateStore {
   readonly length: number;
   get(i: number): State;
@@ -12,7 +12,10 @@ export interface StateStore {
 
 type Json = Record<string, unknown>;
 
-/** One edit: where in the JSON; the value that stands there afterwards, none for "goes"; for an array of another length, first position and how many go. */
+/**
+ * One edit at a JSON `path`. `value` is the new value; without it, the key is deleted. For an array whose
+ * length changes, `splice` holds the start index and the number of elements removed.
+ */
 interface Edit {
   path: (string | number)[];
   splice?: [number, number];

@@ -1,13 +1,13 @@
-// Counterexamples of TLC, as `-dumpTrace json` writes them, in the form of ITF.
+// Converts TLC counterexamples, as written by `-dumpTrace json`, to ITF.
 
 type Json = Record<string, unknown>;
 const isRecord = (v: unknown): v is Json => typeof v === "object" && v !== null && !Array.isArray(v);
-/** A state with its number, from 1; a set of them is in no order. */
+/** A state with its 1-based number. TLC writes the states in any order. */
 type Numbered = [number, Json];
 
-/** The trace in the form of ITF, if it is one of TLC; otherwise what was given. */
+/** Converts a TLC trace to ITF. Any other value is returned unchanged. */
 export function fromTlc(json: unknown): unknown {
-  // Written by hand with `JsonSerialize(file, Trace)`: the states alone.
+  // A bare list of states, as written by `JsonSerialize(file, Trace)`.
   if (Array.isArray(json) && json.length > 0 && json.every(isRecord)) return { "#meta": { source: "TLC", status: "violation" }, states: json };
   if (!isRecord(json)) return json;
   const run = isRecord(json["counterexample"]) ? json["counterexample"] : json;
@@ -24,7 +24,7 @@ export function fromTlc(json: unknown): unknown {
     const taken = { "#meta": { source: `${source}:${at["beginLine"]}` }, "mbt::actionTaken": action["name"], "mbt::nondetPicks": action["context"] ?? {} };
     if (to[0] > from[0]) Object.assign(state, taken);
     else loop = to[0] - 1;
-    // The step back is one of those that repeat. One that stays where it is changes nothing.
+    // The back edge is part of the loop, so it gets a state of its own. A self-loop adds no state.
     if (to[0] < from[0]) states.set(last + 1, { ...state, ...taken });
   }
   const ordered = [...states].sort(([a], [b]) => a - b).map(([, state]) => state);

@@ -1,16 +1,16 @@
-// The address of a view: everything that decides what is on the screen, in the part after `#`.
+// The URL of a view. The fragment after `#` holds everything that determines what is on screen.
 
 export type Page = "runs" | "trace" | "compare" | "model" | "space" | "defects";
 
 /** One view of the page. Absent fields mean the default. */
 export interface View {
   page: Page;
-  /** Trace id, or model name; empty for the trace that the page carries in itself. */
+  /** The trace id or model name; empty for the trace embedded in the page. */
   id: string;
   other?: string;
-  /** The check that wrote the trace, as its file is called: it finds the next run of this check when this one is gone. */
+  /** The file stem of the check that wrote the trace. It finds the check's latest run once this trace is gone. */
   check?: string;
-  /** For a trace that the server made from another: the id of that one, and what was done to it, one after the other. */
+  /** For a derived trace: the id of the original, followed by the analyses applied to it, in order. */
   made?: string[];
   /** Tokens of a live path. */
   path?: string[];
@@ -25,7 +25,7 @@ export interface View {
   zoom?: number;
   orientation?: "h" | "v";
   axis?: "time";
-  /** First and last step that keep a column of their own. */
+  /** The first and last step of the range that is not folded. */
   range?: [number, number];
   /** For a trace of another tool: the variable whose keys are the lanes; empty for a table. */
   lanes?: string;
@@ -35,7 +35,7 @@ export interface View {
 
 export const emptyView = (page: Page = "runs", id = ""): View => ({ page, id, pins: [], highlights: [] });
 
-// Everything that would end a part of the address is escaped; the rest stays readable.
+// Escapes the URL's delimiters, and leaves other characters readable.
 const write = (s: string): string => encodeURIComponent(s).replace(/%(3A|2F|20|5B|5D|3D|3E|3C|40)/gi, (m) => (m === "%20" ? "+" : m === "%3D" ? "%3D" : decodeURIComponent(m)));
 const part = (s: string): string => encodeURIComponent(s).replace(/%20/g, "+");
 const read = (s: string): string => {
@@ -89,7 +89,10 @@ function pathOf(v: View): string {
   }
 }
 
-/** Reads the text after `#`; never fails, unknown parts are dropped. `embedded` says that the page carries a trace itself. */
+/**
+ * Parses the URL fragment. It never fails: unknown parts are dropped. `embedded` is true if the page has an
+ * embedded trace.
+ */
 export function parseView(hash: string, embedded = false): View {
   const text = hash.replace(/^#/, "");
   const bare = text !== "" && !text.startsWith("/");
@@ -137,7 +140,7 @@ function page(path: string, embedded: boolean): View {
   if (kind === "x") return { ...emptyView("compare", read(id)), other: read(rest) };
   if (kind === "m") return { ...emptyView("model", read(id)), path: rest === "" ? [] : rest.split(".").map(read) };
   if (kind === "space") return emptyView("space", read(id));
-  // The page was called `report` once; links to it still lead there.
+  // `report` is an alias of `defects`, so that existing links keep working.
   if (kind === "defects" || kind === "report") return emptyView("defects");
   return path === "" && embedded ? emptyView("trace") : emptyView("runs");
 }

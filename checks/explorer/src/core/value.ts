@@ -1,9 +1,12 @@
-// Values of the Informal Trace Format (ITF), told apart, shown to people, compared and walked by path.
+// Values of the Informal Trace Format (ITF): classification, display, comparison and lookup by path.
 
-/** Any ITF value as it stands in the JSON text. */
+/** Any ITF value, as parsed from JSON. */
 export type Value = unknown;
 
-/** What a value is; a variant is a record of exactly `tag` and `value`, as Quint and serde enums are written. */
+/**
+ * The shape of a value. A variant is a record with exactly the fields `tag` and `value`, which is how Quint
+ * and serde enums are written.
+ */
 export type Shape =
   | { is: "atom"; text: string }
   | { is: "variant"; tag: string; value: Value }
@@ -15,7 +18,7 @@ export type Shape =
 
 const isObject = (v: Value): v is Record<string, Value> => typeof v === "object" && v !== null && !Array.isArray(v);
 
-/** Tells the shape of a value; unknown `#` markers are shown as atoms, never refused. */
+/** Classifies a value. An unknown `#` marker is never an error. */
 export function shape(v: Value): Shape {
   if (Array.isArray(v)) return { is: "list", items: v };
   if (!isObject(v)) return { is: "atom", text: v === undefined ? "absent" : String(v) };
@@ -38,7 +41,7 @@ export function isUnit(v: Value): boolean {
 
 const canonicalCache = new WeakMap<object, string>();
 
-/** A text that is equal exactly when two values are equal: sets and maps are sorted, integers lose their wrapping. */
+/** A string that is equal exactly when two values are equal. Sets and maps are sorted, and `#bigint` is unwrapped. */
 export function canonical(v: Value): string {
   if (typeof v !== "object" || v === null) return typeof v === "number" ? `#${v}` : JSON.stringify(v) ?? "undefined";
   const known = canonicalCache.get(v);
@@ -72,7 +75,7 @@ function canonicalOf(s: Shape, v: Value): string {
 /** Whether two values are the same value. */
 export const same = (a: Value, b: Value): boolean => a === b || canonical(a) === canonical(b);
 
-/** A value in the words of a person: `none`, `2`, `Some` left out, sets in braces; cut at `limit` characters. */
+/** Formats a value for display (`none`, `2`, sets in braces, `Some` omitted), truncated to `limit` characters. */
 export function show(v: Value, limit = 80): string {
   const text = showFull(v, limit + 1);
   return text.length > limit ? `${text.slice(0, Math.max(1, limit - 1))}…` : text;
@@ -151,7 +154,7 @@ export function splitPath(path: string): string[] {
   return out;
 }
 
-/** The value at a path, or `undefined` where there is none; variants are walked through unasked. */
+/** The value at a path, or `undefined` if there is none. Paths do not include variant tags. */
 export function at(v: Value, path: string): Value | undefined {
   let here: Value | undefined = v;
   for (const name of splitPath(path)) {

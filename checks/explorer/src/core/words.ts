@@ -1,4 +1,4 @@
-// Words that several parts of the page use: the verdict, a step, a moment. Screen, slider and Markdown agree by them.
+// Text for verdicts and steps. The page, the slider and the Markdown export share it, so that they agree.
 
 import type { Check, Message, Property, Step, Trace } from "./itf.ts";
 import { truth } from "./itf.ts";
@@ -48,26 +48,29 @@ export function groupOf(c: Check): Group {
   return c.verdict === "reached" ? "witness" : "foreign";
 }
 
-/** The verdict on a run of this group. What a check expects is no alarm: a planted defect is caught, a wrong claim refuted. */
+/**
+ * The verdict to display for a run of this group. An expected violation is shown as CAUGHT (a planted defect)
+ * or REFUTED (a false claim).
+ */
 export function outcome(word: string, group: string): Verdict {
   if (group === "refutation") return { word: "REFUTED", glyph: "cross", tone: "muted" };
   if (group === "planted") return { word: "CAUGHT", glyph: "tick", tone: "ok" };
   return verdict(word);
 }
 
-/** What the step of the verdict does to the property. */
-export const does = (c: Check): string => (c.verdict === "reached" ? "reaches it" : c.verdict === "panicked" ? "panics" : "breaks it");
+/** A verb phrase for what the verdict step does to the property. */
+export const does = (c: Check): string => (c.verdict === "reached" ? "reaches it" : c.verdict === "panicked" ? "panics" : "violates it");
 
-/** Why the property fails at the step of the verdict, as its claim says it; empty where it says nothing. */
+/** The claim's explanation of why the property fails at the verdict step; empty if it gives none. */
 export function because(trace: Trace): string {
   const own = trace.properties.find((p) => p.name === trace.check.property);
   return own?.why[verdictStep(trace)] ?? "";
 }
 
-/** What the check asked, in words. */
+/** The checked property, in words. */
 export const claimWords = (trace: Trace): string => trace.check.text || trace.check.property || trace.title;
 
-/** An actor's name for people, its id where the trace names none. */
+/** An actor's display name, or its id if the trace gives no name. */
 export function actorName(trace: Trace, id: string | undefined): string {
   if (id === undefined) return "the system";
   return trace.actors.find((a) => a.id === id)?.name ?? id;
@@ -83,7 +86,7 @@ export function message(trace: Trace, id: string | undefined): Message | undefin
   return known.get(id);
 }
 
-/** One step as a clause: who did what, and from whom it came. */
+/** One step as a clause: the actor, the action, and the sender of any received message. */
 export function stepWords(trace: Trace, i: number): string {
   const step = trace.steps[i];
   if (step === undefined) return "";
@@ -96,7 +99,8 @@ export function stepWords(trace: Trace, i: number): string {
   return words.toLowerCase().startsWith(name.toLowerCase()) ? words : `${name}: ${words}`;
 }
 
-// The model's own words, where they name the actor, say more than the message does; what they leave out is added.
+// Describes a receive step. If the model's label starts with the actor's name, it is used, and the sender is
+// added if missing.
 function received(trace: Trace, step: Step, got: Message): string {
   const me = actorName(trace, step.actor ?? got.dst);
   const from = actorName(trace, got.src);
@@ -105,17 +109,20 @@ function received(trace: Trace, step: Step, got: Message): string {
   return `${step.label} (from ${from})`;
 }
 
-/** The first step that breaks another property, if that is before the step of the verdict. Often the mistake was made there. */
+/** The first violation of another property before the verdict step, if any. It often marks the root cause. */
 export function firstSign(trace: Trace): { property: Property; at: number; again: number[] } | undefined {
   const signs = trace.properties.filter((p) => p.kind !== "sometimes" && p.name !== trace.check.property).map((property) => ({ property, at: property.values.indexOf("F"), again: again(property, verdictStep(trace)) }));
   const before = signs.filter((sign) => sign.at >= 0 && sign.at < verdictStep(trace)).sort((a, b) => a.at - b.at);
   return trace.check.verdict === "violated" ? before[0] : undefined;
 }
 
-/** The later steps before `end` that break a property of steps again. A property of states stays broken, and tells nothing new. */
+/**
+ * The further steps before `end` that violate a step property. Empty for a state invariant, where later
+ * failures add no information.
+ */
 const again = (p: Property, end: number): number[] => (p.kind === "always step" ? [...p.values.slice(0, end)].flatMap((value, i) => (value === "F" ? [i] : [])).slice(1) : []);
 
-/** A property as people call it: its sentence, else its id. */
+/** A property's display name: its sentence, or else its id. */
 export const propertyName = (p: { name: string; text: string }): string => p.text || p.name;
 
 /** Properties whose value at a state differs from the one before, as `name becomes value`. */
@@ -143,13 +150,16 @@ export function flips(trace: Trace): number[] {
   return [...out].sort((a, b) => a - b);
 }
 
-/** What the slider says: step, event, and what flipped. */
+/** The slider's accessible text: the step number, the event, and the properties that changed. */
 export function moment(trace: Trace, i: number): string {
   const changes = flipsAt(trace, i).map((f) => `${f.name} ${f.to}`);
   return [`step ${i} of ${trace.length - 1}`, stepWords(trace, i), ...changes].filter((x) => x !== "").join(", ");
 }
 
-/** The step at which the verdict falls: named by the file, else the first failing state, else the last. */
+/**
+ * The verdict step: the one that the file names, else the first state that fails (or reaches) the property,
+ * else the last state.
+ */
 export function verdictStep(trace: Trace): number {
   if (trace.check.at !== undefined) return Math.min(trace.check.at, trace.length - 1);
   const own = trace.properties.find((p) => p.name === trace.check.property);
@@ -157,7 +167,7 @@ export function verdictStep(trace: Trace): number {
   return first >= 0 ? first : trace.length - 1;
 }
 
-/** The kind of place where a check looked, as a newcomer would say it. */
+/** Identifies the check in one line: kind, protocol, model, scope, seed and planted defect. */
 export function checkWords(trace: Trace): string {
   const c = trace.check;
   const parts = [c.kind, c.protocol, c.model === c.protocol ? "" : c.model, c.scope === "" ? "" : `scope ${c.scope}`];
@@ -172,7 +182,7 @@ export const count = (n: number, one: string, many = `${one}s`): string => `${n.
 /** A command line as it can be pasted into a shell. */
 export const shell = (words: readonly string[]): string => words.map((w) => (/^[\w@%+=:,./-]+$/.test(w) ? w : `'${w.replace(/'/g, "'\\''")}'`)).join(" ");
 
-/** Nanoseconds as people say them. */
+/** Formats nanoseconds with a suitable unit. */
 export function duration(ns: number): string {
   if (ns < 1_000) return `${ns} ns`;
   if (ns < 1_000_000) return `${round(ns / 1e3)} µs`;

@@ -1,37 +1,43 @@
-// Search from here: deeper and deeper from the selected state of a live path, until something is found, everything was seen,
-// the time is over, or the reader has enough. The answer stays until the next search.
+// Iterative-deepening search from the selected state of a live path. It ends when it finds the goal, exhausts
+// the state space, times out or is stopped. The result stays visible until the next search.
 
 import { signal } from "@preact/signals";
 import type { Trace } from "../core/itf.ts";
 import * as api from "./api.ts";
 import { go, step, view } from "./store.ts";
 
-/** Depths that are searched one after the other: each costs so much more than those before that they hardly count. */
+/**
+ * The depth limits, tried in order. Cost grows so fast with depth that repeating the shallower searches is
+ * negligible.
+ */
 const DEPTHS = [2, 4, 6, 9, 12, 16, 24, 40, 80, 200];
 
-/** What is asked: a property to break or to reach (any to break if empty), how deep, and for how many seconds. */
-const wish = signal({ goal: "", depth: 12, seconds: 30 });
+/**
+ * The search parameters: a property to violate or reach (empty means any violation), the depth limit and the
+ * timeout.
+ */
+const request = signal({ goal: "", depth: 12, seconds: 30 });
 
 interface Search {
   model: string;
   from: number;
   sentence: string;
-  /** Set while it runs. */
+  /** Set while the search runs. */
   stop?: AbortController;
-  /** The path to what was found. */
+  /** The path to the state that was found. */
   tokens?: string[];
 }
 const search = signal<Search | null>(null);
 
 async function start(t: Trace): Promise<void> {
-  const { goal, depth, seconds } = wish.value;
+  const { goal, depth, seconds } = request.value;
   const path = view.value.path ?? [];
   const cut = path.slice(0, Math.max(1, path.length - (t.length - 1 - step.value)));
   const stop = new AbortController();
   const one: Search = { model: view.value.id, from: step.value, sentence: "searching …" };
   const say = (more: Partial<Search>): void => void (search.value = { ...one, ...more });
   say({ stop });
-  const timer = setTimeout(() => stop.abort("The time is over."), seconds * 1000);
+  const timer = setTimeout(() => stop.abort("Timed out."), seconds * 1000);
   let so_far = "nothing was searched yet.";
   try {
     for (const next of [...DEPTHS.filter((d) => d < depth), depth]) {
@@ -39,7 +45,7 @@ async function start(t: Trace): Promise<void> {
       if (answer.found) return say({ sentence: answer.sentence, tokens: answer.tokens });
       so_far = answer.sentence;
       if (!answer.complete || answer.ended) break;
-      say({ stop, sentence: `${so_far} Looking further …` });
+      say({ stop, sentence: `${so_far} Searching deeper …` });
     }
     say({ sentence: so_far });
   } catch (e) {
@@ -49,11 +55,11 @@ async function start(t: Trace): Promise<void> {
   }
 }
 
-/** The panel. `leave` is called before the view goes to what was found. */
+/** The search panel. `leave` is called before the view jumps to the search result. */
 export function Ahead({ t, leave }: { t: Trace; leave: () => void }) {
   const now = search.value?.model === view.value.id ? search.value : null;
-  const { goal, depth, seconds } = wish.value;
-  const set = (more: Partial<typeof wish.value>): void => void (wish.value = { ...wish.value, ...more });
+  const { goal, depth, seconds } = request.value;
+  const set = (more: Partial<typeof request.value>): void => void (request.value = { ...request.value, ...more });
   return (
     <form
       class="ahead"
@@ -69,14 +75,15 @@ export function Ahead({ t, leave }: { t: Trace; leave: () => void }) {
           <option value="">any violation</option>
           {t.properties.map((p) => (
             <option key={p.name} value={p.name}>
-              {p.kind === "sometimes" ? "a way to" : "breaking"} {p.name}
+              {p.kind === "sometimes" ? "a witness of" : "a violation of"} {p.name}
             </option>
           ))}
         </select>{" "}
         within <input aria-label="steps" type="number" min="1" max="200" value={depth} onInput={(e) => set({ depth: Math.max(1, Math.min(200, Number(e.currentTarget.value) || 1)) })} /> steps and{" "}
         <input aria-label="seconds" type="number" min="1" max="3600" value={seconds} onInput={(e) => set({ seconds: Math.max(1, Number(e.currentTarget.value) || 1) })} /> seconds{" "}
         {now?.stop ? (
-          // The keys keep these apart: as one element, it would submit the form when it has become the other.
+          // Distinct keys keep the two buttons apart. A reused element would become the submit button during
+          // the click, and submit the form.
           <button key="stop" type="button" onClick={() => now.stop?.abort("Stopped.")}>
             stop
           </button>

@@ -1,4 +1,4 @@
-// The page's requests to the server. An exported file has no server, and asks nothing.
+// The page's requests to the explorer's server. An exported page has no server and makes no requests.
 
 export interface ListedRun {
   id: string;
@@ -18,7 +18,7 @@ export interface ListedRun {
   /** `refutation`, `demonstration`, `planted`, `witness`, `failure` or `foreign`. */
   group: string;
   signature: string;
-  /** Sizes of the changes, for the sparkline. */
+  /** The size of each step's state change, for the sparkline. */
   spark: number[];
   /** When the file was written, in seconds since 1970. */
   written?: number;
@@ -40,7 +40,7 @@ export interface Runs {
   defects: boolean;
 }
 
-/** A result that is not as expected, of which there is no run to show. */
+/** An unexpected result that has no trace. */
 export interface Untraced {
   protocol: string;
   kind: string;
@@ -49,12 +49,12 @@ export interface Untraced {
   property: string;
   text: string;
   reason: string;
-  /** Whether the check was cut before it could tell; otherwise it failed. */
+  /** True if the check hit a limit before reaching a verdict; false if it failed. */
   cut: boolean;
 }
 
 export interface ListedModel {
-  /** The shortest name that finds it. */
+  /** The shortest name that identifies the model. */
   name: string;
   protocol: string;
   kind: string;
@@ -65,19 +65,19 @@ export interface ListedModel {
 
 export interface Verified {
   verified: boolean;
-  /** True when nothing here can replay it: neither verified nor refuted. */
+  /** True when the server cannot replay the trace, so it is neither verified nor refuted. */
   unknown?: boolean;
   sentence: string;
 }
 
-/** The first states of a model, level by level. */
+/** The first states of a model, in breadth-first order. */
 export interface Graph {
   model: string;
   says: string;
   nodes: { level: number; parent: number | null; token: string; breaks: string[]; end: boolean }[];
   edges: { from: number; to: number; kind: string }[];
   levels: number[];
-  /** More states exist than are given. */
+  /** True if the graph is truncated: more states exist. */
   cut: boolean;
   kinds: string[];
   claims: { id: string; text: string; kind: string }[];
@@ -91,7 +91,7 @@ export interface Defects {
   defects: { id: string; what: string; found: Record<string, Found[] | undefined> }[];
 }
 
-/** What one check found of one defect. */
+/** The result of one check for one defect. */
 export interface Found {
   verdict: "caught" | "escapes" | "missed";
   properties: string[];
@@ -100,7 +100,7 @@ export interface Found {
   file?: string;
 }
 
-/** True when the page was served, so that there is someone to ask. */
+/** True when the page was loaded from a server, rather than from a file. */
 export const served = location.protocol === "http:" || location.protocol === "https:";
 
 async function answer<T>(response: Promise<Response>): Promise<T> {
@@ -116,7 +116,10 @@ const part = encodeURIComponent;
 
 export const runs = (): Promise<Runs> => get("/api/runs");
 
-/** The last runs that were read; an id always stands for the same text. One that a check has written over can still be compared with the new one. */
+/**
+ * A cache of recently read traces; an id always maps to the same text. It lets an overwritten trace be
+ * compared with its replacement.
+ */
 const read = new Map<string, string>();
 const KEPT = 8;
 
@@ -132,22 +135,25 @@ export const traceText = async (id: string): Promise<string> => {
 };
 export const verify = (id: string): Promise<Verified> => get(`/api/verify/${part(id)}`);
 export const livePath = (model: string, tokens: readonly string[]): Promise<unknown> => post(`/api/m/${part(model)}/path`, { tokens });
-/** The answer to a search from a state. */
+/** The result of a search from a state. */
 export interface Ahead {
   found: boolean;
   sentence: string;
   tokens: string[];
-  /** Whether every state within the depth was examined, and whether there is none beyond it. */
+  /** `complete`: every state within the depth limit was examined. `ended`: no state lies beyond the limit. */
   complete: boolean;
   ended: boolean;
 }
 export const searchFrom = (model: string, tokens: readonly string[], depth: number, property: string, signal: AbortSignal): Promise<Ahead> =>
   post(`/api/m/${part(model)}/search`, { tokens, depth, ...(property === "" ? {} : { property }) }, signal);
-/** What the server makes of a run: marks the steps that it needs, drops the others, estimates how likely its end was, or finds the nearest passing one. */
+/**
+ * Analyses that derive a new trace: mark the necessary steps, drop the others, estimate the probability of
+ * the outcome, or find the nearest passing run.
+ */
 export type Remake = "necessary" | "minimise" | "risk" | "nearest";
 export const remake = (id: string, what: Remake): Promise<{ id: string; sentence: string }> => post(`/api/t/${part(id)}/${what}`, {});
 export const rustTest = async (id: string): Promise<string> => (await answer<{ text: string }>(fetch(`/api/t/${part(id)}/rust`))).text;
 export const graph = (model: string, cap: number): Promise<Graph> => get(`/api/m/${part(model)}/graph?cap=${cap}`);
 export const defects = (): Promise<Defects> => get("/api/defects");
-/** Answers once the folder is newer than `version`, or after half a minute. */
+/** Long poll: resolves once the folder is newer than `version`, or after 30 seconds. */
 export const events = (version: number, signal: AbortSignal): Promise<{ version: number }> => get(`/api/events?after=${version}`, signal);

@@ -1,4 +1,4 @@
-// Two runs on one axis: the shared beginning once, then each way on its own, and the states that differ.
+// Compares two runs: their common prefix, the steps after they diverge, and the differences in state.
 
 import { computed, signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
@@ -16,11 +16,11 @@ import { Difference } from "./tree.tsx";
 const both = computed(() => (trace.value === null || other.value === null ? null : align(trace.value, other.value)));
 const chosen = signal<number | null>(null);
 
-/** Looks for the passing run that shares most with this one, and compares. */
+/** Finds the passing run most similar to the open one, and shows the comparison. */
 export async function compareNearest(): Promise<void> {
   const t = trace.value;
   if (t === null || live.value) return;
-  if (!api.served || t.id === "") return say("Comparing needs the model: run the program with your checks, with `explore`.");
+  if (!api.served || t.id === "") return say("Comparing needs the model. Run the `explore` command of the program that has your checks.");
   say("looking for the nearest passing run …");
   try {
     const found = await api.remake(t.id, "nearest");
@@ -31,7 +31,7 @@ export async function compareNearest(): Promise<void> {
   }
 }
 
-/** The page. */
+/** The comparison page. */
 export function ComparePage() {
   const a = trace.value;
   const b = other.value;
@@ -55,7 +55,7 @@ export function ComparePage() {
       <Runs a={a} b={b} split={plan.prefix} />
       <p>
         {plan.prefix < 0 ? "They differ from the start." : first < 0 ? "They are the same." : `Shared: steps 0 to ${plan.prefix}. First difference: step ${plan.prefix + 1}.`}{" "}
-        {moved > 0 && <span class="muted">{count(moved, "step")} in both, in another order.</span>}
+        {moved > 0 && <span class="muted">{count(moved, "step")} in both runs, in a different order.</span>}
       </p>
       <div class="stills">
         <Still t={a} shared={plan.prefix} own={steps(plan.pairs, "a")} letter="A" />
@@ -66,16 +66,16 @@ export function ComparePage() {
           <thead>
             <tr>
               <th>A</th>
-              <th>what A does</th>
+              <th>step of A</th>
               <th>B</th>
-              <th>what B does</th>
+              <th>step of B</th>
             </tr>
           </thead>
           <tbody>
             {folded(plan.pairs).map((row) =>
               typeof row === "number" ? (
                 <tr key={`f${row}`} class="shared">
-                  <td colSpan={4}>{`⋯ the same ${row} steps`}</td>
+                  <td colSpan={4}>{`⋯ ${row} identical steps`}</td>
                 </tr>
               ) : (
                 <PairRow key={row.k} p={row.p} a={a} b={b} now={row.k === at} pick={() => (chosen.value = row.k)} />
@@ -89,7 +89,7 @@ export function ComparePage() {
   );
 }
 
-// The steps of one run that the other does not take, or takes at another place.
+// The steps of one run that the other run does not take, or takes at a different position.
 function steps(pairs: Pair[], of: "a" | "b"): number[] {
   return pairs.flatMap((p) => {
     const i = (p as { a?: number; b?: number })[of];
@@ -114,14 +114,15 @@ function Runs({ a, b, split }: { a: Trace; b: Trace; split: number }) {
   );
 }
 
-// What became, after the runs had parted, of the property that the other run was about. A run that never put it to the test does not pass it.
+// The verdict in `t`, after the runs diverge, on the property that `asked` checks. A run that never triggers
+// the property counts as not tested.
 function since(t: Trace, asked: Trace, split: number): Verdict {
   const values = t.properties.find((p) => p.name === asked.check.property)?.values.slice(split + 1) ?? "";
   if (asked.check.verdict === "reached") return values.includes("T") ? verdict("reached") : verdict("unreached");
   return values.includes("F") ? verdict("violated") : values.includes("T") ? verdict("holds") : { word: "NOT TESTED", glyph: "ring", tone: "muted" };
 }
 
-// A long shared beginning is one line; the last three of its steps stay.
+// Folds a long common prefix into one row, except for its last three steps.
 function folded(pairs: Pair[]): (number | { p: Pair; k: number })[] {
   const same = pairs.findIndex((p) => p.is !== "same");
   const shared = same < 0 ? pairs.length : same;
@@ -142,7 +143,7 @@ function PairRow({ p, a, b, now, pick }: { p: Pair; a: Trace; b: Trace; now: boo
       </td>
       <td>{i === undefined ? "" : stepWords(a, i)}</td>
       <td>{j ?? "·"}</td>
-      <td>{p.is === "reordered" ? "the same, at another place" : j === undefined ? "" : p.is === "same" ? "the same" : stepWords(b, j)}</td>
+      <td>{p.is === "reordered" ? "the same, reordered" : j === undefined ? "" : p.is === "same" ? "the same" : stepWords(b, j)}</td>
     </tr>
   );
 }
@@ -163,7 +164,7 @@ function StateDifference({ a, b, p, pairs, at }: { a: Trace; b: Trace; p: Pair |
       <h2>
         State A {i} against state B {j}
       </h2>
-      {change !== null && <p class="muted">Struck through: A alone. Bold: B alone.</p>}
+      {change !== null && <p class="muted">Struck through: only in A. Bold: only in B.</p>}
       {change === null ? <p class="muted">The same state.</p> : <Difference key={`${i}-${j}`} change={change} />}
     </section>
   );

@@ -10,7 +10,7 @@ import { go, problem } from "./store.ts";
 const data = signal<api.Defects | null>(null);
 const ids = signal(new Map<string, string>());
 
-/** The page. */
+/** The page of known defects. */
 export function DefectsPage() {
   useEffect(() => {
     document.title = "Quorate: known defects";
@@ -33,11 +33,11 @@ export function DefectsPage() {
         <h1>{r?.title ?? "Known defects"}</h1>
       </div>
       {r === null ? (
-        <p class="muted">Reading …</p>
+        <p class="muted">Loading …</p>
       ) : (
         <>
           <p class="muted about">{r.says}</p>
-          <p class={missed > 0 ? "tone-violated" : "tone-ok"}>{missed > 0 ? `✗ ${count(missed, "defect")} of ${r.defects.length} missed.` : `✓ All ${r.defects.length} are noticed where they should be.`}</p>
+          <p class={missed > 0 ? "tone-violated" : "tone-ok"}>{missed > 0 ? `✗ ${count(missed, "defect")} of ${r.defects.length} missed.` : `✓ All ${r.defects.length} defects are detected where expected.`}</p>
           <div class="scroll defects" tabIndex={0} role="group" aria-label="defects by layer">
             <table>
               <thead>

@@ -1,4 +1,4 @@
-// The board's picture: lanes, spans, messages and events, for the part of the axis that is on the screen.
+// Draws the space-time diagram (lanes, spans, messages and events) for the visible part of the axis.
 
 import { memo } from "./memo.ts";
 import type { Drawn } from "../core/layout.ts";
@@ -15,10 +15,10 @@ export interface Window {
   to: number;
 }
 
-/** Below this width of a column, steps are drawn as density, not one by one. */
+/** Below this column width, steps are drawn as density marks instead of individually. */
 export const DENSE = 12;
 
-/** Turns along and across into x and y. */
+/** Converts (along, across) coordinates to (x, y). */
 export const point = (s: Scene, along: number, across: number): [number, number] => (s.vertical ? [across, along] : [along, across]);
 
 const box = (s: Scene, along: number, across: number, la: number, lc: number): { x: number; y: number; width: number; height: number } =>
@@ -36,7 +36,7 @@ function line(s: Scene, a1: number, c1: number, a2: number, c2: number): { x1: n
   return { x1, y1, x2, y2 };
 }
 
-/** The pattern of an actor that is down. */
+/** The hatch pattern for an actor that is down. */
 export const Hatch = () => (
   <defs>
     <pattern id="hatch" width="6" height="6" patternUnits="userSpaceOnUse" patternTransform="rotate(45)">
@@ -80,18 +80,18 @@ export const Lanes = memo(function Lanes({ s, t, w }: { s: Scene; t: Trace; w: W
   );
 });
 
-/** Where a bar begins and ends, and its lane's line with the track; `null` if it is not on the screen. */
+/** A bar's start, end and cross-axis position (lane plus track); `null` if the bar is off screen. */
 function extent(s: Scene, t: Trace, w: Window, bar: Bar): { a: number; b: number; c: number } | null {
   const lane = laneAt(s, bar.actor);
   if (lane === undefined) return null;
   const a = s.plan.place(Math.min(bar.from, t.length - 1));
   const end = bar.to === undefined ? s.plan.along : s.plan.place(Math.min(bar.to, t.length - 1));
-  // What is answered in the step that asks is drawn as wide as that step.
+  // An operation that is called and returns in the same step is drawn about one column wide.
   const b = end === a ? a + s.plan.step * 0.8 : end;
   return b < w.from || a > w.to ? null : { a, b, c: lane + bar.track * (s.vertical ? 9 : TRACK) };
 }
 
-/** The labels of the bars, above the lines of messages. They begin where the bar does, or at the `left` edge of what is seen. */
+/** The bar labels, drawn over the message lines. Each starts at its bar, or at the `left` edge of the viewport. */
 export function BarLabels({ s, t, w, left }: { s: Scene; t: Trace; w: Window; left: number }) {
   if (s.vertical || s.plan.step < DENSE) return null;
   return (
@@ -121,10 +121,10 @@ const centre = (s: Scene, a: number, c: number): { cx: number; cy: number } => {
   return { cx, cy };
 };
 
-/** A text cut to about `n` characters. */
+/** Truncates a text to about `n` characters. */
 export const clip = (text: string, n: number): string => (text.length <= n ? text : n < 3 ? "" : `${text.slice(0, Math.floor(n) - 1)}…`);
 
-/** Messages: from sending to arrival; lost ones end in a cross, those under way in an open ring. */
+/** Draws messages from send to delivery. Lost ones end in a cross, in-flight ones in an open ring. */
 export const Messages = memo(function Messages({ s, t, w }: { s: Scene; t: Trace; w: Window }) {
   const drawn = s.plan.messagesIn(w.from, w.to);
   if (s.plan.step < DENSE) return <DenseMessages s={s} drawn={drawn} />;
@@ -153,7 +153,7 @@ function DenseMessages({ s, drawn }: { s: Scene; drawn: Drawn[] }) {
   );
 }
 
-/** The line of a message, around the events of others, up to the given end. */
+/** The SVG path of a message up to the given end point, routed around other actors' events. */
 function way(s: Scene, d: Drawn, along: number, across: number): string {
   const ends: [number, number][] = [[d.a1, d.c1], ...d.via, [along, across]];
   return ends.map(([a, c], k) => `${k === 0 ? "M" : "L"}${point(s, a, c + s.axis).map((x) => x.toFixed(1)).join(" ")}`).join("");
@@ -164,7 +164,7 @@ function Message({ s, d, dim }: { s: Scene; d: Drawn; dim: boolean }) {
   const [a, c] = d.via[d.via.length - 1] ?? [d.a1, d.c1];
   const pos = line(s, a, c + s.axis, d.a2, d.c2 + s.axis);
   const angle = Math.atan2(pos.y2 - pos.y1, pos.x2 - pos.x1);
-  // The head stops at the rim of the event's circle.
+  // The arrowhead stops at the edge of the event's circle.
   const gap = d.message.recv.length > 0 ? 6 : 0;
   const [tx, ty] = [pos.x2 - Math.cos(angle) * gap, pos.y2 - Math.sin(angle) * gap];
   const wing = (turn: number): string => `${(tx - Math.cos(angle + turn) * 8).toFixed(1)} ${(ty - Math.sin(angle + turn) * 8).toFixed(1)}`;
@@ -173,7 +173,7 @@ function Message({ s, d, dim }: { s: Scene; d: Drawn; dim: boolean }) {
   const path = way(s, d, ta, tc);
   return (
     <g class={`message fam${family(d.message.kind)} ${fate}${dim ? " dim" : ""}`} data-message={id} onPointerEnter={() => (hovered.value = id)} onPointerLeave={() => (hovered.value = null)}>
-      <title>{`${d.message.label}: ${fate === "in-flight" ? "still under way" : fate}`}</title>
+      <title>{`${d.message.label}: ${fate === "in-flight" ? "still in flight" : fate}`}</title>
       <path class="way" d={path} />
       {fate === "duplicated" && <path class="way twin" transform="translate(3 3)" d={path} />}
       {d.message.recv.length > 0 && <path class="head" d={`M${tx.toFixed(1)} ${ty.toFixed(1)}L${wing(0.42)}L${wing(-0.42)}Z`} />}
@@ -207,7 +207,7 @@ function LoopArrow({ s, t }: { s: Scene; t: Trace }) {
   );
 }
 
-/** Events on the lanes; faults of the whole system as a line across them all. */
+/** Draws events on their lanes. A system-wide event, such as a partition, is a line across all lanes. */
 export const Events = memo(function Events({ s, t, w, first, last, labels }: { s: Scene; t: Trace; w: Window; first: number; last: number; labels: boolean }) {
   if (s.plan.step < DENSE) return <DenseEvents s={s} t={t} first={first} last={last} />;
   const bad = ["violated", "panicked", "reached"].includes(t.check.verdict) ? verdictStep(t) : -1;

@@ -1,4 +1,5 @@
-// What else could have happened: the other actions on offer, what each would break, and, with a live model, taking one.
+// The alternatives panel: the other enabled actions, and the properties that each would violate. With a live
+// model, the user can take one.
 
 import { signal } from "@preact/signals";
 import type { Alternative, Trace } from "../core/itf.ts";
@@ -7,25 +8,25 @@ import { Ahead } from "./ahead.tsx";
 import * as api from "./api.ts";
 import { go, live, say, select, step, view } from "./store.ts";
 
-/** Offers in the selected state when it is the last of a live path, else in the state before the selected step. */
+/** The enabled actions: of state `i` for a live model or the initial state, otherwise of the state before step `i`. */
 export function offers(t: Trace, i: number): { at: number; list: Alternative[] } {
   const at = live.value || i === 0 ? i : i - 1;
   return { at, list: t.alternatives[at] ?? [] };
 }
 
-/** The full name of the model in which a trace replays: models of one name differ by kind and scope. */
+/** The full name of the model that replays a trace. It includes kind and scope, because models may share a name. */
 export function liveName(t: Trace): string {
   const c = t.check;
   return c.model === "" ? "" : [c.protocol, c.kind, c.model, c.scope].join("/");
 }
 
-/** Offers as they are numbered: what breaks something first, then the one taken, then what has an effect. */
+/** Sorts actions for numbering: violating ones first, then the one taken, then those that change the state. */
 export function ordered(list: Alternative[]): Alternative[] {
   const rank = (a: Alternative): number => (a.breaks.length > 0 ? 0 : a.taken ? 1 : a.effect ? 2 : 3);
   return list.map((a, k) => ({ a, k })).sort((x, y) => rank(x.a) - rank(y.a) || x.k - y.k).map(({ a }) => a);
 }
 
-/** The panel. */
+/** The alternatives panel. */
 export function Elsewhere({ t, i }: { t: Trace; i: number }) {
   const { at, list } = offers(t, i);
   const model = liveName(t);
@@ -33,7 +34,7 @@ export function Elsewhere({ t, i }: { t: Trace; i: number }) {
     const end = live.value && i === t.length - 1;
     return (
       <>
-        <p class="muted">{end ? "Nothing: no action is enabled in this state." : t.alternatives.length === 0 ? "This trace does not record it." : "Nothing was recorded for this state."}</p>
+        <p class="muted">{end ? "No action is enabled in this state." : t.alternatives.length === 0 ? "This trace does not record alternative actions." : "No alternatives were recorded for this state."}</p>
         <Continue t={t} model={model} />
       </>
     );
@@ -44,8 +45,8 @@ export function Elsewhere({ t, i }: { t: Trace; i: number }) {
   return (
     <>
       <p class="muted">
-        {count(sorted.length, "action")} possible in state {at}
-        {live.value ? "; a digit takes one" : i > 0 ? `, before step ${i}` : ""}.
+        {count(sorted.length, "action")} enabled in state {at}
+        {live.value ? "; press a digit to take one" : i > 0 ? `, before step ${i}` : ""}.
       </p>
       <ol class="offers">
         {families(t, sorted).map((family) =>
@@ -55,7 +56,7 @@ export function Elsewhere({ t, i }: { t: Trace; i: number }) {
             <li key={family.name} class="family">
               <details>
                 <summary>
-                  {family.name} <span class="muted">{family.of.length} ways</span>
+                  {family.name} <span class="muted">{family.of.length} variants</span>
                 </summary>
                 <ol class="offers">
                   {family.of.map(({ a, n }) => (
@@ -69,7 +70,7 @@ export function Elsewhere({ t, i }: { t: Trace; i: number }) {
       </ol>
       {idle.length > 0 && (
         <details>
-          <summary class="muted">{idle.length} that change nothing</summary>
+          <summary class="muted">{idle.length} with no effect</summary>
           <ol class="offers">
             {idle.slice(0, 60).map((a, n) => (
               <Offer key={`${a.token}${n}`} a={a} n={99} at={at} t={t} />
@@ -82,7 +83,7 @@ export function Elsewhere({ t, i }: { t: Trace; i: number }) {
   );
 }
 
-/** As many offers are listed one by one; more are sorted by who acts, and the variants of one thing are folded. */
+/** Up to this many actions are listed individually. Longer lists are sorted by actor, with variants grouped. */
 const FEW = 12;
 
 interface Family {
@@ -95,7 +96,7 @@ function families(t: Trace, sorted: Alternative[]): Family[] {
   if (sorted.length <= FEW) return all.map((one) => ({ name: one.a.token, of: [one] }));
   const out = new Map<string, Family>();
   for (const one of all) {
-    // What breaks something, and what was taken, is never folded away.
+    // Violating actions and the action taken are never grouped.
     const name = one.a.breaks.length > 0 || one.a.taken ? `${one.a.token}${one.n}` : variant(t, offerWords(t, one.a));
     const known = out.get(name);
     if (known) known.of.push(one);
@@ -105,13 +106,14 @@ function families(t: Trace, sorted: Alternative[]): Family[] {
   return [...out.values()].map((f, k) => ({ f, k })).sort((x, y) => who(x.f) - who(y.f) || x.k - y.k).map(({ f }) => f);
 }
 
-/** An offer with the actor that would act, which its own words may leave to the lane. */
+/** An action's label, prefixed with the actor's name if the label omits it. */
 export function offerWords(t: Trace, a: Alternative): string {
   const name = a.actor === undefined ? "" : actorName(t, a.actor);
   return name === "" || a.label.toLowerCase().startsWith(name.toLowerCase()) ? a.label : `${name}: ${a.label}`;
 }
 
-// `replica 1 crashes after 2 outputs` and `replica 1 crashes after 3 outputs` are one thing: the name of the actor, and the words before what varies.
+// The group name of an action: the actor's name and the words before the part that varies. For example,
+// `replica 1 crashes after 2 outputs` and `replica 1 crashes after 3 outputs` form one group.
 function variant(t: Trace, label: string): string {
   const actor = t.actors.find((a) => label.startsWith(`${a.name}:`) || label.startsWith(`${a.name} `));
   const rest = actor === undefined ? label : label.slice(actor.name.length);
@@ -138,13 +140,13 @@ function Offer({ a, n, at, t }: { a: Alternative; n: number; at: number; t: Trac
 }
 
 function Effect({ a }: { a: Alternative }) {
-  if (a.breaks.length > 0) return <span class="tone-violated">✗ breaks {a.breaks.join(", ")}{a.taken ? " (taken)" : ""}</span>;
+  if (a.breaks.length > 0) return <span class="tone-violated">✗ violates {a.breaks.join(", ")}{a.taken ? " (taken)" : ""}</span>;
   if (a.taken) return <b class="muted">taken</b>;
   if (a.outside) return <span class="muted">leaves the bounds</span>;
   return a.effect ? null : <span class="muted">no effect</span>;
 }
 
-/** Takes an alternative: the live path is the run up to there, and then this action. */
+/** Takes an alternative: the live path becomes the run up to state `at`, followed by this action. */
 export function take(t: Trace, at: number, a: Alternative): void {
   if (a.taken && live.value) {
     select(at + 1, "jump");
@@ -157,7 +159,7 @@ export function take(t: Trace, at: number, a: Alternative): void {
   go({ page: "model", id: live.value ? view.value.id : liveName(t), path: [...before, a.token], step: undefined as never });
 }
 
-/** Paths left behind by going another way, newest last: what `[` and `]` switch between. */
+/** The paths that the user branched away from, newest last. `[` and `]` switch between them. */
 const branches = signal<string[][]>([]);
 
 function rememberBranch(tokens: string[]): void {
@@ -178,7 +180,7 @@ export function switchBranch(by: number): void {
   if (to) go({ path: to, step: undefined as never });
 }
 
-/** Branches of this sitting, above the axis. */
+/** The branch tabs of this session, above the axis. */
 export function BranchStrip() {
   const known = branches.value;
   if (!live.value || known.length === 0) return null;
@@ -200,7 +202,7 @@ function Continue({ t, model }: { t: Trace; model: string }) {
   if (!live.value) {
     return (
       <button class="wide" onClick={() => go({ page: "model", id: model, path: t.steps.slice(0, step.value + 1).map((s) => s.token), step: undefined as never })}>
-        go on live from step {step.value}
+        continue live from step {step.value}
       </button>
     );
   }
@@ -208,7 +210,7 @@ function Continue({ t, model }: { t: Trace; model: string }) {
     <>
       {step.value > 0 && (
         <button class="tab" onClick={takeBack}>
-          take back a step
+          undo a step
         </button>
       )}
       <Ahead t={t} leave={() => rememberBranch(view.value.path ?? [])} />
@@ -216,7 +218,7 @@ function Continue({ t, model }: { t: Trace; model: string }) {
   );
 }
 
-// The path left behind stays as a branch, so that nothing is lost by looking around.
+// Undoes the last step. The abandoned path is kept as a branch, so that the user can return to it.
 function takeBack(): void {
   rememberBranch(view.value.path ?? []);
   go({ path: (view.value.path ?? []).slice(0, -1), step: undefined as never });

@@ -1,11 +1,11 @@
-// The trace that an exported page carries in itself, plain or compressed.
+// The trace embedded in an exported page, plain or compressed.
 
 const element = document.getElementById("trace");
 
 /** True when this page is an export. */
 export const embedded = (element?.textContent ?? "").trim() !== "";
 
-/** The text of the carried trace. */
+/** The text of the embedded trace. */
 export async function embeddedText(): Promise<string> {
   const text = (element?.textContent ?? "").trim();
   if (element?.getAttribute("data-encoding") !== "gzip+base64") return text;
@@ -14,5 +14,5 @@ export async function embeddedText(): Promise<string> {
   return new Response(stream).text();
 }
 
-/** A notice that the export wrote, about states that it left out. */
+/** The export's notice about states that it omitted, if any. */
 export const exportNotice = element?.getAttribute("data-notice") ?? "";

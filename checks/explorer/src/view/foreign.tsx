@@ -1,4 +1,5 @@
-// A trace of another tool: no actors, no messages, but every state, and what changed between them, element by element.
+// The table view for a trace from another tool. Such a trace has no actors or messages, so the view shows
+// every state and the changes between states.
 
 import type { Trace } from "../core/itf.ts";
 import { at, same, show } from "../core/value.ts";
@@ -6,7 +7,7 @@ import { laneVars } from "../core/adopt.ts";
 import { Changed, changedTitle, Modes } from "./state.tsx";
 import { asLanes, clear, go, hits, kept, loop, pins, select, step, view } from "./store.ts";
 
-/** Most rows around the selected one; a long trace is a window over its rows. */
+/** The maximum number of rows shown around the selected one. */
 const ROWS = 81;
 
 /** The states as a table, with a column for each variable and each pinned value. */
@@ -34,7 +35,7 @@ export function Foreign({ t }: { t: Trace }) {
           </button>
         ))}
         <button class="tab" aria-pressed={view.value.filter === "fold"} title="steps that change neither a property nor a pinned value (f)" onClick={() => (view.value.filter === "fold" ? clear("filter") : go({ filter: "fold" }, "scrub"))}>
-          fold quiet steps
+          fold uneventful steps
         </button>
       </div>
       <div class="scroll" tabIndex={0} role="group" aria-label="states">
@@ -68,7 +69,7 @@ function Row({ t, k, columns, named, found }: { t: Trace; k: number; columns: st
   const now = k === step.value;
   const state = t.states.get(k);
   const before = k === 0 ? state : t.states.get(k - 1);
-  // Where the loop begins and ends, and that it goes on, in the margin.
+  // CSS classes that mark the extent of the loop in the margin.
   const turn = t.loop === undefined || k < t.loop ? "" : k === t.length - 1 ? " repeats last" : " repeats";
   return (
     <tr class={`${now ? "now" : ""}${found ? " found" : ""}${turn}`} aria-current={now ? "step" : undefined}>

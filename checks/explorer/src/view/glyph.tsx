@@ -1,4 +1,4 @@
-// Small inline pictures. Shapes carry the meaning, colour repeats it.
+// Small inline icons. The shape carries the meaning; colour only repeats it.
 
 import type { Verdict } from "../core/words.ts";
 

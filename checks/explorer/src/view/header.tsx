@@ -1,4 +1,4 @@
-// The first look: the verdict, what it is about, at which step, and who did it.
+// The header of a run: the verdict, the property, the step, and the actors responsible.
 
 import type { Trace } from "../core/itf.ts";
 import { because, checkWords, claimWords, count, does, firstSign, groupOf, outcome, shell, stepWords, verdict, verdictStep, type Verdict } from "../core/words.ts";
@@ -13,7 +13,7 @@ import { asLanes, clear, copy, go, live, loop, notices, select, sheet, step, the
 import { embedded } from "./embedded.ts";
 import { served } from "./api.ts";
 
-/** Verdict, sentence and tools. */
+/** The verdict, its explanation and the toolbar. */
 export function Header() {
   const t = trace.value;
   if (t === null) return null;
@@ -36,7 +36,7 @@ export function Header() {
           )}
           <ShareMenu />
           <ThemeButton />
-          <button aria-label="keys" title="keys (?)" onClick={() => (sheet.value = !sheet.value)}>
+          <button aria-label="keyboard shortcuts" title="keyboard shortcuts (?)" onClick={() => (sheet.value = !sheet.value)}>
             ?
           </button>
         </div>
@@ -58,7 +58,8 @@ export function Header() {
 }
 
 function Title({ t }: { t: Trace }) {
-  // In the list a planted defect that was caught is good news. Here it is read as the verdict on the property, so no green tick.
+  // The list of runs shows a caught planted defect with a green tick. Here a tick would suggest that the
+  // property holds, so a cross is shown.
   const own = outcome(t.check.verdict, groupOf(t.check));
   const v: Verdict = groupOf(t.check) === "planted" ? { ...own, glyph: "cross", tone: "muted" } : own;
   const id = t.check.property;
@@ -71,7 +72,7 @@ function Title({ t }: { t: Trace }) {
   }
   return (
     <h1>
-      {t.check.verdict !== "" && <VerdictMark verdict={v} />} {groupOf(t.check) === "planted" && <span class="muted">a planted defect breaks </span>}
+      {t.check.verdict !== "" && <VerdictMark verdict={v} />} {groupOf(t.check) === "planted" && <span class="muted">a planted defect violates </span>}
       <span class="claim">{claimWords(t)}</span>
       {id !== "" && id !== claimWords(t) && <span class="id">{id}</span>}
     </h1>
@@ -83,7 +84,7 @@ function Broken({ t }: { t: Trace }) {
   if (broken.length === 0) return null;
   return (
     <p class="culprit tone-violated">
-      ✗ broken in state {step.value}:{" "}
+      ✗ violated in state {step.value}:{" "}
       {broken.map((p, k) => (
         <span key={p.name}>
           {k > 0 && "; "}
@@ -99,7 +100,7 @@ function Sentence({ t }: { t: Trace }) {
     return (
       <div class="sentence">
         <Broken t={t} />
-        <p class="muted">Every action on offer can be taken. The address is the run: copy it to come back, or to share it.</p>
+        <p class="muted">You can take any enabled action. The URL encodes the run: copy it to return here or to share it.</p>
       </div>
     );
   }
@@ -112,7 +113,7 @@ function Sentence({ t }: { t: Trace }) {
           <button class="steplink strong" onClick={() => select(at, "jump")}>
             step {at} of {t.length - 1}
           </button>{" "}
-          {isEnd(t) ? "is the last that can happen" : does(t.check)}: <b>{at === 0 ? "the initial state itself" : stepWords(t, at)}</b>
+          {isEnd(t) ? "is the last possible step" : does(t.check)}: <b>{at === 0 ? "the initial state itself" : stepWords(t, at)}</b>
           {point(t)}
         </p>
       )}
@@ -130,9 +131,9 @@ function Sentence({ t }: { t: Trace }) {
         </p>
       )}
       {open && t.description !== "" && <p>{t.description}</p>}
-      {t.check.unmet !== undefined && <p class="tone-violated">Not as the check expects: {t.check.unmet}.</p>}
+      {t.check.unmet !== undefined && <p class="tone-violated">Unexpected result: {t.check.unmet}.</p>}
       <p class="muted">
-        {[checkWords(t), count(t.length - 1, "step"), count(t.actors.length, "actor"), t.check.minimised ? `shortened from ${t.check.minimised.from}` : "", t.check.expect === "violated" && t.check.unmet === undefined ? "as expected: this variant is known to be wrong" : "", t.check.exhaustive === true ? "shortest: the space was searched to its end" : "", t.check.fidelity === "debug" ? "states read from their Debug text" : ""].filter((x) => x !== "").join(" · ")}
+        {[checkWords(t), count(t.length - 1, "step"), count(t.actors.length, "actor"), t.check.minimised ? `shortened from ${t.check.minimised.from}` : "", t.check.expect === "violated" && t.check.unmet === undefined ? "as expected: this variant is known to be wrong" : "", t.check.exhaustive === true ? "shortest: the search was exhaustive" : "", t.check.fidelity === "debug" ? "states read from their Debug text" : ""].filter((x) => x !== "").join(" · ")}
       </p>
       {t.check.panic !== undefined && <p class="tone-violated">{t.check.panic}</p>}
       {t.check.during !== undefined && <p class="tone-violated">The panic happens in {t.check.during}.</p>}
@@ -140,12 +141,16 @@ function Sentence({ t }: { t: Trace }) {
   );
 }
 
-/** Why the property fails: in the words of its claim, and by the values on which that rests. `trace/explain.rs` of the harness finds them. */
+/**
+ * Why the property fails: its claim's explanation, and the values that cause the violation. The harness finds
+ * those in `trace/explain.rs`.
+ */
 function Because({ t }: { t: Trace }) {
-  const said = because(t);
-  // What the checker found by comparison may be beside the point where a run ends: only values of actors are worth a word then.
-  const bare = said === "" && isEnd(t);
-  const why = bare ? "nothing more can happen" : said;
+  const explanation = because(t);
+  // In a terminal state, values that the checker found by comparison may be irrelevant, so only those that
+  // belong to an actor are shown.
+  const bare = explanation === "" && isEnd(t);
+  const why = bare ? "no further step is possible" : explanation;
   const evidence = bare ? t.evidence.filter((e) => e.value !== undefined && ownerOf(t, splitPath(e.path)) !== undefined) : t.evidence;
   if (why === "" && evidence.length === 0) return null;
   return (
@@ -179,11 +184,11 @@ function FirstSign({ t }: { t: Trace }) {
   const why = sign.property.why[sign.at];
   return (
     <p>
-      First sign:{" "}
+      Earlier violation:{" "}
       <button class="steplink" title={stepWords(t, sign.at)} onClick={() => select(sign.at, "jump")}>
         step {sign.at}
       </button>{" "}
-      breaks <b>{sign.property.name}</b> ({sign.property.text}){why === undefined ? "." : `: ${why}.`}
+      violates <b>{sign.property.name}</b> ({sign.property.text}){why === undefined ? "." : `: ${why}.`}
     </p>
   );
 }
@@ -191,15 +196,15 @@ function FirstSign({ t }: { t: Trace }) {
 function point(t: Trace) {
   const sure = t.risk.findIndex((r) => r >= 100);
   if (sure <= 0 || sure >= verdictStep(t)) return null;
-  return <span class="muted"> Point of no return: from step {sure} on, every continuation that was tried ends this way.</span>;
+  return <span class="muted"> Point of no return: from step {sure} on, every sampled continuation has this outcome.</span>;
 }
 
-/** Whether the run was replayed, and agreed. Nothing is claimed without it. */
+/** Shows whether the run was replayed and matched the trace. It says "replayed" only after a successful replay. */
 function Badge({ loud }: { loud: boolean }) {
   const v = verified.value;
-  const lies = served && !embedded && v !== null && !v.verified && v.unknown !== true;
-  if (live.value || loud !== lies) return null;
-  if (embedded || !served) return <span class="badge unknown" title="A page from a file cannot replay; the command can.">not replayed here</span>;
+  const diverges = served && !embedded && v !== null && !v.verified && v.unknown !== true;
+  if (live.value || loud !== diverges) return null;
+  if (embedded || !served) return <span class="badge unknown" title="An exported page cannot replay its trace. Use the replay command.">not replayed here</span>;
   if (v === null) return <span class="badge unknown">replaying …</span>;
   if (v.unknown === true) return <span class="badge unknown">not replayed: {v.sentence}</span>;
   return v.verified ? (
@@ -213,7 +218,7 @@ function Badge({ loud }: { loud: boolean }) {
   );
 }
 
-/** What the reader should know about the file that was opened, or could not be. */
+/** Notices about the file that was opened, or that failed to open. */
 export function Notices() {
   if (notices.value.length === 0) return null;
   return (

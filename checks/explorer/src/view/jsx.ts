@@ -1,2 +1,3 @@
-// What the bundler writes for an element: children as arguments, which is shorter than as a property of each.
+// The JSX factory for the bundler. `h` takes children as arguments, which gives a smaller bundle than passing
+// them as a prop.
 export { Fragment, h } from "preact";

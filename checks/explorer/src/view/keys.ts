@@ -1,4 +1,4 @@
-// Every key. The sheet that `?` opens is this table.
+// The keyboard shortcuts. The help dialog that `?` opens is generated from this table.
 
 import { message, shell } from "../core/words.ts";
 import { offers, ordered, switchBranch, take } from "./elsewhere.tsx";
@@ -32,7 +32,7 @@ function onActor(by: 1 | -1): void {
 function flip(by: 1 | -1): void {
   const list = flipSteps.value;
   const next = by === 1 ? list.find((i) => i > step.value) : list.filter((i) => i < step.value).pop();
-  if (next === undefined) say(by === 1 ? "No later verdict flip." : "No earlier verdict flip.");
+  if (next === undefined) say(by === 1 ? "No property changes later." : "No property changes earlier.");
   else select(next, "jump");
 }
 
@@ -45,7 +45,7 @@ function otherEnd(back: boolean): void {
   if (!back && sent?.recv[0] !== undefined) select(sent.recv[0], "jump");
   else if (got) select(got.sent, "jump");
   else if (sent?.recv[0] !== undefined) select(sent.recv[0], "jump");
-  else say("No message arrives at, or leaves from, this step.");
+  else say("This step neither receives a message nor sends one that is delivered.");
 }
 
 function toggleFilter(f: "cone" | "necessary" | "fold"): void {
@@ -72,7 +72,7 @@ function zoomBy(factor: number): void {
 }
 
 function timeAxis(): void {
-  if (trace.value?.steps.every((s) => s.time === undefined) !== false) say("This run has no times.");
+  if (trace.value?.steps.every((s) => s.time === undefined) !== false) say("This run has no timestamps.");
   else if (view.value.axis === "time") clear("axis");
   else go({ axis: "time" }, "scrub");
 }
@@ -88,13 +88,13 @@ function upOneLevel(): void {
 
 function takeDigit(e: KeyboardEvent): void {
   const t = trace.value;
-  if (t === null || !live.value) return say("Only a live model takes another way: open it from “go on live”.");
+  if (t === null || !live.value) return say("Taking an alternative needs a live model. Choose “continue live” first.");
   const { at, list } = offers(t, step.value);
   const wanted = ordered(list)[Number(e.key) - 1];
   if (wanted) take(t, at, wanted);
 }
 
-/** All keys, in the order of the sheet. */
+/** All shortcuts, in the order of the help dialog. */
 export const keys: Key[] = [
   { keys: ["ArrowRight", "l"], shown: "→ l", does: "next step", act: () => move(1) },
   { keys: ["ArrowLeft", "h"], shown: "← h", does: "previous step", act: () => move(-1) },
@@ -102,17 +102,17 @@ export const keys: Key[] = [
   { keys: ["ArrowUp", "k"], shown: "↑ k", does: "previous event on this actor", act: () => (vertical.value ? move(-1) : onActor(-1)) },
   { keys: ["Home", "g"], shown: "Home g", does: "first step", act: () => select(0, "jump") },
   { keys: ["End", "G"], shown: "End G", does: "last step", act: () => select(last(), "jump") },
-  { keys: ["e"], shown: "e", does: "next verdict flip", act: () => flip(1) },
-  { keys: ["E"], shown: "E", does: "previous verdict flip", act: () => flip(-1) },
-  { keys: ["m"], shown: "m", does: "to where its message arrives (or came from)", act: () => otherEnd(false) },
-  { keys: ["M"], shown: "M", does: "to where the received message was sent", act: () => otherEnd(true) },
+  { keys: ["e"], shown: "e", does: "next change of a property", act: () => flip(1) },
+  { keys: ["E"], shown: "E", does: "previous change of a property", act: () => flip(-1) },
+  { keys: ["m"], shown: "m", does: "follow this step's message to its other end", act: () => otherEnd(false) },
+  { keys: ["M"], shown: "M", does: "go to the step that sent the received message", act: () => otherEnd(true) },
   { keys: ["/"], shown: "/", does: "search; Enter next, Shift-Enter previous", act: () => document.getElementById("search")?.focus() },
-  { keys: ["Enter"], shown: "Enter", does: "next match (live: take the first offer)", act: (e) => ((view.value.query ?? "") === "" && live.value ? takeDigit(new KeyboardEvent("keydown", { key: "1" })) : nextHit(e.shiftKey ? -1 : 1)) },
-  { keys: ["c"], shown: "c", does: "only what happened before the verdict, causally", act: () => toggleFilter("cone") },
+  { keys: ["Enter"], shown: "Enter", does: "next match (live: take the first action)", act: (e) => ((view.value.query ?? "") === "" && live.value ? takeDigit(new KeyboardEvent("keydown", { key: "1" })) : nextHit(e.shiftKey ? -1 : 1)) },
+  { keys: ["c"], shown: "c", does: "only the causal past of the verdict", act: () => toggleFilter("cone") },
   { keys: ["n"], shown: "n", does: "only necessary steps", act: () => toggleFilter("necessary") },
-  { keys: ["f"], shown: "f", does: "fold quiet steps", act: () => toggleFilter("fold") },
-  { keys: [","], shown: ",", does: "fold what is before this step (or drag the axis)", act: () => rangeEnd(0) },
-  { keys: ["."], shown: ".", does: "fold what is after this step", act: () => rangeEnd(1) },
+  { keys: ["f"], shown: "f", does: "fold uneventful steps", act: () => toggleFilter("fold") },
+  { keys: [","], shown: ",", does: "fold earlier steps (or drag the axis)", act: () => rangeEnd(0) },
+  { keys: ["."], shown: ".", does: "fold later steps", act: () => rangeEnd(1) },
   { keys: ["d"], shown: "d", does: "changes: this step, since baseline, whole state", act: cycleDiff },
   { keys: ["b"], shown: "b", does: "set the baseline here", act: setBase },
   { keys: ["p"], shown: "p", does: "pin the value under the pointer as a row", act: () => (focused.value === "" ? say("Point at a value first.") : togglePin(focused.value)) },
@@ -123,18 +123,18 @@ export const keys: Key[] = [
   { keys: ["z", "+"], shown: "z", does: "zoom in (also Ctrl-wheel)", act: () => zoomBy(1.25) },
   { keys: ["Z", "-"], shown: "Z", does: "zoom out", act: () => zoomBy(0.8) },
   { keys: ["t"], shown: "t", does: "steps or time on the axis", act: timeAxis },
-  { keys: ["v"], shown: "v", does: "turn the picture", act: () => go({ orientation: vertical.value ? "h" : "v" }, "scrub") },
+  { keys: ["v"], shown: "v", does: "rotate the diagram", act: () => go({ orientation: vertical.value ? "h" : "v" }, "scrub") },
   { keys: [" "], shown: "Space", does: "play or pause", act: togglePlay },
   { keys: ["y"], shown: "y", does: "copy link", act: () => void copyLink() },
   { keys: ["Y"], shown: "Y", does: "copy as Markdown", act: () => void copyMarkdown() },
   { keys: ["r"], shown: "r", does: "copy replay command", act: () => trace.value?.check.replay.length && void copy(shell(trace.value.check.replay), "replay command") },
-  { keys: ["?"], shown: "?", does: "this sheet", act: () => (sheet.value = !sheet.value) },
+  { keys: ["?"], shown: "?", does: "this help", act: () => (sheet.value = !sheet.value) },
   { keys: ["Escape"], shown: "Esc", does: "up one level", act: upOneLevel },
 ];
 
 const table = new Map(keys.flatMap((k) => k.keys.map((name) => [name, k] as const)));
 
-/** Listens for keys; typing in a field is left alone, and so is what the browser owns. */
+/** Installs the key handler. It ignores typing in form fields and the browser's own shortcuts. */
 export function listen(): void {
   addEventListener("keydown", (e) => {
     if (e.ctrlKey || e.metaKey || e.altKey) return;

@@ -1,4 +1,5 @@
-// The list of stored runs as it changes, and what that means for the run on the screen: it stays, and a newer one is offered.
+// Keeps the list of stored runs up to date. If the open run is overwritten, it stays on screen and the newer
+// one is offered.
 
 import { signal } from "@preact/signals";
 import * as api from "./api.ts";
@@ -7,13 +8,13 @@ import { go, problem, trace, view } from "./store.ts";
 export const runs = signal<api.Runs | null>(null);
 /** Why the list cannot be read. */
 export const failed = signal("");
-/** What became of the open run: its check has written another one, or its file is gone. */
+/** Set when the open run is stale: its check has written a newer run, or its file was deleted. */
 export const renewed = signal<{ run?: api.ListedRun; of: string } | null>(null);
 
-/** Fetches the list and goes on fetching it whenever the folder changes. */
+/** Fetches the list, and fetches it again whenever the folder changes. */
 export async function follow(): Promise<void> {
   for (;;) {
-    // A browser has six connections to a server for all its tabs: one that nobody sees holds none.
+    // A browser allows six connections per server across all tabs, so a hidden tab releases its connection.
     if (document.hidden) await new Promise((done) => document.addEventListener("visibilitychange", done, { once: true }));
     const hidden = new AbortController();
     const leave = (): void => hidden.abort();
@@ -35,10 +36,10 @@ export async function follow(): Promise<void> {
 
 const stem = (file: string): string => file.replace(/\.itf\.json$/, "");
 
-/** The run that a check has written last. */
+/** The latest run written by a check. */
 export const runOf = (list: api.Runs, check: string): api.ListedRun | undefined => list.runs.find((run) => stem(run.file) === check);
 
-/** Compares the list with the view: names the check in the address, or says that it has written another run. */
+/** Syncs the view with the list: adds the check's name to the URL, or reports that the open run is stale. */
 export function compareWithList(): void {
   const list = runs.value;
   const { page, id, check, made } = view.value;

@@ -1,4 +1,4 @@
-// The page: picks what the address asks for, follows the colour scheme, takes dropped files.
+// The entry point: routes by URL, applies the colour scheme and accepts dropped files.
 
 import { effect } from "@preact/signals";
 import { render } from "preact";
@@ -48,7 +48,7 @@ function RunPage() {
 function Page() {
   const page = view.value.page;
   if (problem.value !== "") return <Problem text={problem.value} />;
-  if (page === "trace" || page === "model") return trace.value === null ? !embedded && !served ? <Welcome /> : <main class="runs"><p class="muted">Reading …</p></main> : <RunPage />;
+  if (page === "trace" || page === "model") return trace.value === null ? !embedded && !served ? <Welcome /> : <main class="runs"><p class="muted">Loading …</p></main> : <RunPage />;
   if (page === "compare") return <ComparePage />;
   if (page === "space") return <SpacePage />;
   if (page === "defects") return <DefectsPage />;

@@ -1,11 +1,11 @@
-// Skips drawing when the same things are asked for again. The compat package has this too, for ten times the bytes.
+// Component memoisation. `preact/compat` has it too, but at ten times the size.
 
 import { Component, h, type ComponentChild, type FunctionComponent } from "preact";
 
-/** Lengths in pixels as a style; bare numbers mean nothing to the browser. */
+/** Converts numbers to CSS pixel lengths; the browser ignores lengths without a unit. */
 export const px = (lengths: Record<string, number>): Record<string, string> => Object.fromEntries(Object.entries(lengths).map(([k, v]) => [k, `${v}px`]));
 
-/** A component that draws again only when one of its properties is another value. Signals read inside still redraw it. */
+/** Wraps a component so that it re-renders only when a prop changes, or a signal that it reads. */
 export function memo<P extends object>(inner: FunctionComponent<P>): FunctionComponent<P> {
   class Memo extends Component<P> {
     override shouldComponentUpdate(next: P): boolean {

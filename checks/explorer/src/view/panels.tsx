@@ -1,4 +1,4 @@
-// The second look: what changed, why it happened, what else could have happened.
+// The panels for the selected step: what changed, why it happened, and what else could have happened.
 
 import { cone, relation } from "../core/causal.ts";
 import { diff, flat } from "../core/diff.ts";
@@ -14,7 +14,7 @@ import { Changed, changedTitle, Modes } from "./state.tsx";
 import { Difference, Whole } from "./tree.tsx";
 import { causes, clear, go, say, second, select, step, trace, verdictCone, view } from "./store.ts";
 
-/** The three panels under the picture. */
+/** The three panels under the diagram. */
 export function Panels() {
   const t = trace.value;
   if (t === null) return null;
@@ -69,21 +69,21 @@ function Expected({ t, i }: { t: Trace; i: number }) {
   const moved = e?.state === undefined || before === undefined ? e?.mismatch : flat(diff(before, e.state)).map((c) => c.path);
   return (
     <div class={wrong ? "expected wrong" : "expected"}>
-      <h3>Specification beside implementation</h3>
+      <h3>Specification and implementation</h3>
       <p>
         {wrong ? (
           <>
-            <b>No step of the specification leads from the state before to this one.</b> {why !== undefined && <span class="why">{why[0]?.toUpperCase() + why.slice(1)}</span>}
+            <b>No step of the specification leads from the previous state to this one.</b> {why !== undefined && <span class="why">{why[0]?.toUpperCase() + why.slice(1)}</span>}
           </>
         ) : (
           <>
-            {s?.refines === "stutter" ? "To the specification nothing happens: the step is a stutter." : <>To the specification this step is <b>{s?.refines ?? e?.action ?? "unnamed"}</b>.</>}
+            {s?.refines === "stutter" ? "This is a stuttering step: the specification's state does not change." : <>In the specification, this step is <b>{s?.refines ?? e?.action ?? "unnamed"}</b>.</>}
           </>
         )}
       </p>
       {wrong && beside !== null && (
         <>
-          <p class="muted">Where the specification's steps lead, and what the code stands for instead:</p>
+          <p class="muted">The state that the specification reaches (struck through), and the state that the code maps to (bold):</p>
           <Difference change={beside} />
         </>
       )}
@@ -91,7 +91,7 @@ function Expected({ t, i }: { t: Trace; i: number }) {
         <table>
           <thead>
             <tr>
-              <th>place</th>
+              <th>path</th>
               <th>model expects</th>
               <th>implementation has</th>
             </tr>
@@ -134,17 +134,17 @@ function Why({ t, i }: { t: Trace; i: number }) {
   );
 }
 
-/** At the step of the verdict: who wrote what it rests on, and which other steps it needs. */
+/** For the verdict step: the steps that wrote the offending values, and the other necessary steps. */
 function Needed({ t, needed, end }: { t: Trace; needed: number[]; end: number }) {
   const written = new Map<number, string[]>();
   for (const e of t.evidence) if (e.since > 0) written.set(e.since, [...(written.get(e.since) ?? []), reading(t, e)]);
   const others = needed.filter((k) => k !== end && !written.has(k)).reverse();
-  const result = t.check.verdict === "reached" ? "reaches it" : "ends this way";
+  const result = t.check.verdict === "reached" ? "reaches the goal" : "has this outcome";
   const whole = needed.length === end;
   return (
     <>
       {written.size > 0 && (
-        <ol class="causes" aria-label="what it rests on, latest first">
+        <ol class="causes" aria-label="steps that wrote the relevant values, latest first">
           {[...written].sort(([a], [b]) => b - a).map(([k, values]) => (
             <li key={k} class="wrote">
               <Step i={k} /> {stepWords(t, k)}: <b>{values.join(", ")}</b>
@@ -154,8 +154,8 @@ function Needed({ t, needed, end }: { t: Trace; needed: number[]; end: number })
       )}
       {others.length > 0 && (
         <>
-          <p>{written.size > 0 ? "Also needed:" : "Needed before it:"}</p>
-          <ol class="causes" aria-label="steps that it needs, latest first">
+          <p>{written.size > 0 ? "Also necessary:" : "Necessary earlier steps:"}</p>
+          <ol class="causes" aria-label="necessary steps, latest first">
             {others.slice(0, 12).map((k) => (
               <li key={k}>
                 <Step i={k} /> {stepWords(t, k)}
@@ -165,19 +165,19 @@ function Needed({ t, needed, end }: { t: Trace; needed: number[]; end: number })
           </ol>
         </>
       )}
-      <p class="muted">{end === 0 ? "The initial state itself." : whole ? `No step can be left out: without any of the ${end}, the run no longer ${result}.` : `The run ${result} with these ${needed.length} of ${end} steps alone, and with none of them less.`}</p>
+      <p class="muted">{end === 0 ? "The initial state itself." : whole ? `No step can be left out: without any of the ${end}, the run no longer ${result}.` : `The run ${result} with these ${needed.length} of ${end} steps alone, and none of them can be left out.`}</p>
     </>
   );
 }
 
-/** At any other step: whom it follows, and whether the verdict needs it. */
+/** For any other step: its direct causes, and whether it is necessary for the verdict. */
 function Causes({ t, i, end }: { t: Trace; i: number; end: number }) {
   const got = message(t, t.steps[i]?.recv);
   const direct = (causes.value[i] ?? []).filter((k) => k > 0 && k !== got?.sent).reverse();
   const earlier = cone(causes.value, i).size - 1 - direct.length - (got && got.sent > 0 ? 1 : 0);
   const necessary = t.steps[i]?.necessary;
   if (i === 0) return <p class="muted">The run begins here.</p>;
-  if (t.foreign) return <p class="muted">The trace names no causes. {direct[0] !== undefined && <>Before it on this lane: <Step i={direct[0]} />.</>}</p>;
+  if (t.foreign) return <p class="muted">The trace names no causes. {direct[0] !== undefined && <>Previous step on this lane: <Step i={direct[0]} />.</>}</p>;
   return (
     <>
       {got && (
@@ -186,7 +186,7 @@ function Causes({ t, i, end }: { t: Trace; i: number; end: number }) {
         </p>
       )}
       {direct.length > 0 && (
-        <ol class="causes" aria-label="what came just before">
+        <ol class="causes" aria-label="direct causes">
           {direct.map((k) => (
             <li key={k}>
               After <Step i={k} /> {stepWords(t, k)}
@@ -194,14 +194,14 @@ function Causes({ t, i, end }: { t: Trace; i: number; end: number }) {
           ))}
         </ol>
       )}
-      {earlier > 0 && <p class="muted">{count(earlier, "earlier step")} led there.</p>}
-      {necessary !== undefined && i <= end && <p>{necessary ? `Step ${i} is one of those that lead to step ${end} by themselves.` : `Step ${end} comes about without step ${i} too.`}</p>}
-      {i > end && <p class="muted">The verdict fell before, at step {end}.</p>}
+      {earlier > 0 && <p class="muted">{count(earlier, "earlier step")} led to this step.</p>}
+      {necessary !== undefined && i <= end && <p>{necessary ? `Step ${i} is one of the steps necessary for step ${end}.` : `Step ${end} also happens without step ${i}.`}</p>}
+      {i > end && <p class="muted">The verdict was reached earlier, at step {end}.</p>}
     </>
   );
 }
 
-/** A step number that leads there. */
+/** A link to a step. */
 export function Step({ i }: { i: number }) {
   return (
     <button class="steplink" onClick={() => select(i, "jump")}>
@@ -210,7 +210,8 @@ export function Step({ i }: { i: number }) {
   );
 }
 
-// The answer is a trace of its own; the view moves to it, and Back returns.
+// Runs an analysis on the server and opens the resulting trace. The browser's Back button returns to the
+// original.
 async function remade(t: Trace, what: api.Remake): Promise<void> {
   say("replaying …");
   try {
@@ -225,10 +226,10 @@ async function remade(t: Trace, what: api.Remake): Promise<void> {
   }
 }
 
-/** Asks which steps are necessary, and keeps only these. */
+/** Asks the server which steps are necessary, and shows only those. */
 export async function necessary(t: Trace): Promise<void> {
   if (api.served && t.id !== "" && view.value.page === "trace") await remade(t, "necessary");
-  else say("Finding the necessary steps needs the model: run the program with your checks, with `explore`.");
+  else say("Finding the necessary steps needs the model. Run the `explore` command of the program that has your checks.");
 }
 
 function Filters({ t, known, needed }: { t: Trace; known: boolean; needed: number }) {
@@ -242,29 +243,29 @@ function Filters({ t, known, needed }: { t: Trace; known: boolean; needed: numbe
   const inCone = verdictCone.value.size;
   return (
     <div class="tabs" role="group" aria-label="show only">
-      {(f === "cone" || (inCone < t.length - 1 && !t.foreign)) && toggle("cone", `only what led to step ${verdictStep(t)} (${inCone} of ${t.length - 1})`, "what its actors did and heard before it, and every step that it needs (c)")}
-      {known && (f === "necessary" || needed < t.length - 1) && toggle("necessary", `only necessary (${needed})`, "steps that show it by themselves, and of which none can be left out (n)")}
+      {(f === "cone" || (inCone < t.length - 1 && !t.foreign)) && toggle("cone", `only what led to step ${verdictStep(t)} (${inCone} of ${t.length - 1})`, "the causal past of that step, and all necessary steps (c)")}
+      {known && (f === "necessary" || needed < t.length - 1) && toggle("necessary", `only necessary (${needed})`, "a minimal set of steps that reproduces the result (n)")}
       {!known && api.served && t.id !== "" && view.value.page === "trace" && (
         <button class="tab" title="replay the run once without each step" onClick={() => void necessary(t)}>
-          which are necessary?
+          find necessary steps
         </button>
       )}
       {api.served && t.id !== "" && view.value.page === "trace" && t.check.exhaustive !== true && t.check.minimised === undefined && !(known && needed === t.length - 1) && (
-        <button class="tab" title="drop what the finding does not need" onClick={() => void remade(t, "minimise")}>
+        <button class="tab" title="drop the steps that the result does not need" onClick={() => void remade(t, "minimise")}>
           shorten
         </button>
       )}
       {t.check.verdict === "violated" && api.served && t.id !== "" && view.value.page === "trace" && (
-        <button class="tab" title="the run that shares most with this one, and in which the property was triggered and holds (x)" onClick={() => void compareNearest()}>
+        <button class="tab" title="the most similar run in which the property is triggered and holds (x)" onClick={() => void compareNearest()}>
           nearest passing run
         </button>
       )}
       {t.risk.length === 0 && api.served && t.id !== "" && view.value.page === "trace" && t.check.at !== undefined && (
-        <button class="tab" title="from each state, how many random continuations end this way" onClick={() => void remade(t, "risk")}>
-          how likely from where?
+        <button class="tab" title="for each state, the fraction of random continuations that have this outcome" onClick={() => void remade(t, "risk")}>
+          estimate risk per state
         </button>
       )}
-      {toggle("fold", "fold quiet steps", "steps that change neither a property nor a pinned value (f)")}
+      {toggle("fold", "fold uneventful steps", "steps that change neither a property nor a pinned value (f)")}
     </div>
   );
 }

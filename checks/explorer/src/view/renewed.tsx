@@ -1,10 +1,10 @@
-// After an edit and a new check: the run on the screen stays, and the new one is offered beside it.
+// The notice shown when a check has run again: the open run stays on screen, and the new one is offered.
 
 import { count, outcome } from "../core/words.ts";
 import { renewed } from "./library.ts";
 import { go, trace, view } from "./store.ts";
 
-/** Says what became of the open run, or of the one that a link asks for. */
+/** Reports that the open or linked run was replaced or deleted. */
 export function Renewed() {
   const now = renewed.value;
   if (now === null) return null;
@@ -15,7 +15,7 @@ export function Renewed() {
     <div class="notices" role="status">
       {run === undefined ? (
         <p>
-          The check <b>{of}</b> has left no run since: it passes now, or its folder was emptied.{stays && " What you see stays until you leave it."}
+          The check <b>{of}</b> no longer has a stored run: it passes now, or its folder was emptied.{stays && " The open run stays until you leave it."}
         </p>
       ) : (
         <>
@@ -23,7 +23,7 @@ export function Renewed() {
             The check <b>{of}</b> has written a new run: {outcome(run.verdict, run.group).word}, {count(run.steps, "step")}.
           </p>
           <button onClick={() => open(run.id)}>open it</button>
-          {stays && <button onClick={() => go({ page: "compare", id: view.value.id, other: run.id, step: undefined as never })}>compare with what you see</button>}
+          {stays && <button onClick={() => go({ page: "compare", id: view.value.id, other: run.id, step: undefined as never })}>compare with the open run</button>}
         </>
       )}
     </div>

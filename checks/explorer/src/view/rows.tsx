@@ -1,4 +1,5 @@
-// The rows under the lanes, on the same axis: truth of each property, pinned values, model steps, size of change, risk, matches.
+// The rows under the lanes: each property's value, pinned values, specification steps, size of change, risk
+// and search matches.
 
 import { memo } from "./memo.ts";
 import type { Property, Trace } from "../core/itf.ts";
@@ -47,12 +48,12 @@ function one(row: Row, p: Part) {
   }
 }
 
-/** The meaning of the marks that are not plain. */
+/** The legend for the marks that are not self-explanatory. */
 function Legend({ row, s }: { row: Row; s: Scene }) {
   const [x, y] = point(s, s.plan.place(0) - s.plan.step / 2 + 8, row.start + row.size / 2 + 4);
   return (
     <text class="marks" x={x} y={y}>
-      - not triggered by this step · ? not known
+      - not triggered by this step · ? not evaluated
     </text>
   );
 }
@@ -63,7 +64,7 @@ interface Run {
   c: string;
 }
 
-// Truth over a column: a failure anywhere in a folded run must show.
+// A property's value over a column. A failure at any step of a folded column must stay visible.
 function cell(property: Property, from: number, to: number): string {
   if (from === to) return property.values[from] ?? "?";
   const part = property.values.slice(from, to + 1);
@@ -164,14 +165,15 @@ function SpecificationCells({ row, p }: { row: Row; p: Part }) {
         <text x={x} y={y} text-anchor={p.s.vertical ? "start" : "middle"}>
           {shortened(text, wrong, p.s.vertical ? row.size / 6 : p.s.plan.step / 6)}
         </text>
-        <title>{`step ${i} is, in the model: ${text}`}</title>
+        <title>{`step ${i} in the specification: ${text}`}</title>
       </g>,
     );
   }
   return <>{out}</>;
 }
 
-// Where not all fits: the first action and how many more; of one that is refused, its name.
+// Shortens a list of actions that does not fit to the first action and a count. A refused action is shortened
+// to its name.
 function shortened(text: string, wrong: boolean, room: number): string {
   const all = text.split(", ");
   const first = wrong ? `✗ ${text.split(" refused")[0]}` : text.length > room && all.length > 1 ? `${all[0]} +${all.length - 1}` : text;

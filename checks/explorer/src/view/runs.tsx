@@ -1,5 +1,5 @@
-// Home: every stored run, grouped by what it is, each with verdict, place and size of its changes; and the failures of which
-// there is no run to show.
+// The home page: every stored run, grouped by outcome, with its verdict, check and a sparkline of its
+// changes. It also lists failures that have no trace.
 
 import { signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
@@ -12,17 +12,17 @@ import { go, openFile, view } from "./store.ts";
 
 const wanted = signal<string>("all");
 
-/** The groups in the order of the page; what nobody expected comes first. */
+/** The groups in display order, unexpected results first. */
 const groups: { id: string; title: string; about: string }[] = [
-  { id: "failure", title: "Unexpected", about: "A check expected otherwise: these need a person." },
+  { id: "failure", title: "Unexpected", about: "Results that differ from what their checks expect. These need attention." },
   { id: "refutation", title: "Refuted, as expected", about: "Claims that are known to be wrong; each has its shortest counterexample." },
-  { id: "demonstration", title: "Demonstrations", about: "Runs worth looking at, of systems that are right." },
-  { id: "planted", title: "Planted defects", about: "Known-wrong variants that the checks must catch: they show that the checks have teeth." },
-  { id: "witness", title: "Witnesses", about: "What can be reached, and how." },
-  { id: "foreign", title: "Other traces", about: "Files of other tools, or without a verdict." },
+  { id: "demonstration", title: "Demonstrations", about: "Illustrative runs of correct systems." },
+  { id: "planted", title: "Planted defects", about: "Deliberately broken variants. Catching them shows that the checks can detect bugs." },
+  { id: "witness", title: "Witnesses", about: "Runs that show that a state of interest is reachable." },
+  { id: "foreign", title: "Other traces", about: "Traces from other tools, and traces without a verdict." },
 ];
 
-/** Drop zone and file chooser: any ITF file opens on the same board. */
+/** A file chooser that opens any ITF file in the explorer. */
 export function OpenFile({ children }: { children?: preact.ComponentChildren }) {
   return (
     <label class="open-file">
@@ -32,7 +32,7 @@ export function OpenFile({ children }: { children?: preact.ComponentChildren }) 
   );
 }
 
-/** The page. */
+/** The list of runs. */
 export function RunsPage() {
   const list = runs.value;
   const q = (view.value.query ?? "").toLowerCase();
@@ -40,7 +40,7 @@ export function RunsPage() {
     document.title = "Quorate: runs";
   }, []);
   if (!api.served) return <Welcome />;
-  if (list === null) return <main class="runs">{failed.value === "" ? <p class="muted">Reading …</p> : <p class="tone-violated">{failed.value}</p>}</main>;
+  if (list === null) return <main class="runs">{failed.value === "" ? <p class="muted">Loading …</p> : <p class="tone-violated">{failed.value}</p>}</main>;
   const match = (...words: string[]): boolean => q === "" || words.join(" ").toLowerCase().includes(q);
   const shows = (group: string): boolean => wanted.value === "all" || wanted.value === group;
   const chosen = list.runs.filter((r) => shows(r.group) && match(r.protocol, r.model, r.scope, r.kind, r.property, r.says, r.text, r.description, r.verdict));
@@ -61,7 +61,7 @@ export function RunsPage() {
       <p class="sum">{summary(list)}</p>
       {list.problem && <p class="tone-violated">{list.problem}</p>}
       <Summary list={list} />
-      {failed.value !== "" && <p class="tone-violated">The server does not answer: {failed.value}</p>}
+      {failed.value !== "" && <p class="tone-violated">The server does not respond: {failed.value}</p>}
       {isEmpty && <Empty folder={list.folder} />}
       {groups.map((g) => {
         const runs = chosen.filter((r) => r.group === g.id);
@@ -74,7 +74,7 @@ export function RunsPage() {
   );
 }
 
-// The one thing to know: whether anything is as nobody expected, and how old that is.
+// One sentence: how many results are unexpected, and when the newest run was written.
 function summary(list: api.Runs): string {
   const odd = list.runs.filter((r) => r.group === "failure").length + list.untraced.length;
   const newest = Math.max(0, ...list.runs.map((r) => r.written ?? 0)) * 1000;
@@ -95,7 +95,7 @@ function Summary({ list }: { list: api.Runs }) {
     <div class="tabs" role="group" aria-label="show">
       {tab("all", `all ${list.runs.length + list.untraced.length}`)}
       {groups.filter((g) => n(g.id) > 0).map((g) => tab(g.id, `${g.title.toLowerCase()} ${n(g.id)}`))}
-      {list.models.length > 0 && tab("models", `models to drive ${list.models.length}`)}
+      {list.models.length > 0 && tab("models", `interactive models ${list.models.length}`)}
       <span class="muted folder">{list.folder}</span>
     </div>
   );
@@ -104,7 +104,7 @@ function Summary({ list }: { list: api.Runs }) {
 function Group({ id, title, about, runs, untraced }: { id: string; title: string; about: string; runs: api.ListedRun[]; untraced: api.Untraced[] }) {
   const bySignature = new Map<string, api.ListedRun[]>();
   for (const r of runs) {
-    // Two planted defects may show in runs that look alike, and are two defects all the same.
+    // Different planted defects can produce similar runs, so the defect is part of the grouping key.
     const defect = r.group === "planted" ? r.says : "";
     const key = r.signature === "" ? r.id : `${r.signature}|${r.model}|${defect}`;
     bySignature.set(key, [...(bySignature.get(key) ?? []), r]);
@@ -163,7 +163,7 @@ function RunItem({ r, alike }: { r: api.ListedRun; alike: api.ListedRun[] }) {
       </span>
       {alike.length > 0 && (
         <details class="alike">
-          <summary title="the same failure, found elsewhere too">+{alike.length} alike</summary>
+          <summary title="other runs with the same failure">+{alike.length} similar</summary>
           <div>
             {alike.map((a) => (
               <a key={a.id} href={`#/t/${encodeURIComponent(a.id)}`} onClick={(e) => open(e, a.id)}>
@@ -177,7 +177,7 @@ function RunItem({ r, alike }: { r: api.ListedRun; alike: api.ListedRun[] }) {
   );
 }
 
-// Something never happened, or the check was cut or broke: there is no run that would show it.
+// A failure without a trace: something was never reached, or the check hit a limit or failed to run.
 function UntracedItem({ f }: { f: api.Untraced }) {
   return (
     <li class="run untraced">
@@ -217,8 +217,8 @@ function Models({ models }: { models: api.ListedModel[] }) {
   const planted = models.filter((m) => m.kind === "planted");
   return (
     <section aria-labelledby="g-models">
-      <h2 id="g-models">Drive a model</h2>
-      <p class="muted about">Take any action, see what it breaks before it is taken, and look at the space of states.</p>
+      <h2 id="g-models">Explore a model</h2>
+      <p class="muted about">Step through a model, see which properties each action would violate, or view its state space.</p>
       <ModelList models={models.filter((m) => m.kind !== "planted")} />
       {planted.length > 0 && (
         <details>
@@ -238,11 +238,11 @@ function ModelList({ models }: { models: api.ListedModel[] }) {
           <span>
             <span class="muted">{m.protocol}</span> <b>{m.model}</b> <span class="muted">{[m.kind === "exhaustive" ? "" : m.kind, m.scope].filter((x) => x !== "").join(" · ")}</span> {m.says}
           </span>
-          <button aria-label={`drive ${m.name}`} onClick={() => go({ page: "model", id: m.name, path: [], query: undefined as never })}>
-            drive
+          <button aria-label={`explore ${m.name}`} onClick={() => go({ page: "model", id: m.name, path: [], query: undefined as never })}>
+            explore
           </button>
-          <button aria-label={`space of ${m.name}`} onClick={() => go({ page: "space", id: m.name, query: undefined as never })}>
-            space
+          <button aria-label={`state space of ${m.name}`} onClick={() => go({ page: "space", id: m.name, query: undefined as never })}>
+            state space
           </button>
         </li>
       ))}
@@ -262,24 +262,24 @@ function Empty({ folder }: { folder: string }) {
   );
 }
 
-/** What a page from a file shows when it carries no trace. */
+/** The start page when there is no server and no embedded trace. */
 export function Welcome() {
   return (
     <main class="runs">
       <h1>Open a trace</h1>
       <section class="empty">
-        <p>Drop an ITF file (*.itf.json) anywhere on this page, or choose one. It is read here and goes nowhere.</p>
+        <p>Drop an ITF file (*.itf.json) anywhere on this page, or choose one. The file is read in your browser and is not uploaded.</p>
         <OpenFile>choose a file</OpenFile>
       </section>
     </main>
   );
 }
 
-/** Reports where nothing can be shown. */
+/** The error page for a link that cannot be opened. */
 export function Problem({ text }: { text: string }) {
   return (
     <main class="runs">
-      <h1>This link shows nothing</h1>
+      <h1>This link cannot be opened</h1>
       <section class="empty" role="alert">
         <p>{text}</p>
         <Renewed />

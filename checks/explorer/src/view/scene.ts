@@ -1,4 +1,4 @@
-// Positions of everything on the board: which rows there are, how high each is, and how "along" and "across" become x and y.
+// The geometry of the diagram: its rows, their heights, and its orientation.
 
 import { computed, signal } from "@preact/signals";
 import { barsOf } from "../core/bars.ts";
@@ -21,24 +21,24 @@ export interface Row {
 export interface Scene {
   plan: Layout;
   rows: Row[];
-  /** Extent across, rows included. */
+  /** The cross-axis size, including the rows. */
   across: number;
-  /** Room for the axis before the lanes. */
+  /** The space reserved for the axis before the lanes. */
   axis: number;
-  /** Base line of the step numbers. */
+  /** The baseline of the step numbers. */
   numbers: number;
   vertical: boolean;
-  /** Set for a picture that does not follow the selected step. */
+  /** Set for a static diagram, which does not follow the selected step. */
   still?: true;
 }
 
 /** The height of a bar with the gap below it. */
 export const TRACK = 15;
 
-/** Most property rows shown, unless more fail: the others are folded away. */
-const MOST_PROPERTIES = 5;
+/** The maximum number of property rows; the rest are collapsed. Failing properties are always shown. */
+const MAX_PROPERTIES = 5;
 
-/** Whether they are shown all the same. */
+/** Whether the collapsed property rows are expanded. */
 export const everyProperty = signal(false);
 
 /** The rows and lanes of the open trace. */
@@ -48,10 +48,10 @@ export const scene = computed<Scene | null>(() => {
   const turned = vertical.value;
   const shown = shownActors.value;
   const { narrow, width } = room.value;
-  // On a phone, half of the width is for the lanes, so that there is room for words beside them.
+  // On a narrow screen the lanes take half the width, which leaves space for captions.
   const half = narrow ? Math.max(13, Math.min(23, width / 4 / (shown ?? t.actors).length)) : 38;
   const plan = layout(t, columns.value, zoom.value, (a) => shown === null || shown.includes(a), timeScale.value, turned ? () => ({ above: half, below: half }) : rooms(t, zoom.value));
-  // A loop's bracket stands above the step numbers, labels of system steps below them.
+  // A loop's bracket is drawn above the step numbers, and labels of system-wide steps below them.
   const numbers = t.loop === undefined ? 15 : 33;
   const axis = turned ? 34 : numbers + (t.steps.some((x, i) => i > 0 && x.actor === undefined) ? 25 : 9);
   const rows: Row[] = [];
@@ -63,8 +63,8 @@ export const scene = computed<Scene | null>(() => {
   const chosen = properties(t).slice(0, turned && narrow ? 1 : undefined);
   for (const p of chosen) add({ kind: "property", name: p.name, title: p.text || p.name, size: turned ? 26 : 28, property: p });
   const quiet = t.properties.length - chosen.length;
-  if (!turned && (quiet > 0 || (everyProperty.value && t.properties.length > MOST_PROPERTIES))) add({ kind: "quiet", name: "", title: `${quiet} more`, size: 22 });
-  if (t.steps.some((s) => s.refines !== undefined)) add({ kind: "specification", name: "specification", title: "what each step is to the specification", size: turned ? 110 : 24 });
+  if (!turned && (quiet > 0 || (everyProperty.value && t.properties.length > MAX_PROPERTIES))) add({ kind: "quiet", name: "", title: `${quiet} more`, size: 22 });
+  if (t.steps.some((s) => s.refines !== undefined)) add({ kind: "specification", name: "specification", title: "the specification's actions that each step maps to", size: turned ? 110 : 24 });
   for (const path of pins.value) add({ kind: "pin", name: path, title: path, size: turned ? 90 : 26, path });
   if (!turned || !narrow) add({ kind: "changes", name: "changes", title: "how much of the state each step changed", size: turned ? 30 : 26 });
   if (t.risk.length > 0) add({ kind: "risk", name: "risk", title: t.riskMethod ?? "chance that a random continuation fails", size: turned ? 40 : 22 });
@@ -72,10 +72,10 @@ export const scene = computed<Scene | null>(() => {
   return { plan, rows, across: start + 6, axis, numbers, vertical: turned };
 });
 
-/** Longer runs have too many labels to measure each; they get room for two lines. */
+/** Labels are measured only in runs up to this length. Longer runs get space for two lines. */
 const MEASURED = 400;
 
-/** The room of each lane: for the lines of its labels above, for its bars below. */
+/** The space that each lane needs: above it for labels, below it for bars. */
 export function rooms(t: Trace, width: number): (actor: string) => Room {
   const lines = new Map<string, number>();
   if (t.length <= MEASURED) {
@@ -94,11 +94,11 @@ export function rooms(t: Trace, width: number): (actor: string) => Room {
 function properties(t: Trace): Property[] {
   const own = (p: Property): number => (p.name === t.check.property ? 0 : [...p.values].some((c) => c === "F") && p.kind !== "sometimes" ? 1 : new Set(p.values.replaceAll("?", "")).size > 1 ? 2 : 3);
   const sorted = t.properties.map((p, i) => ({ p, i, o: own(p) })).sort((a, b) => a.o - b.o || a.i - b.i);
-  if (everyProperty.value || sorted.length <= MOST_PROPERTIES) return sorted.map((x) => x.p);
-  return sorted.filter((x, i) => x.o < 2 || i < MOST_PROPERTIES).map((x) => x.p);
+  if (everyProperty.value || sorted.length <= MAX_PROPERTIES) return sorted.map((x) => x.p);
+  return sorted.filter((x, i) => x.o < 2 || i < MAX_PROPERTIES).map((x) => x.p);
 }
 
-/** Runs of columns with the same text under a pinned path, within a range of steps. */
+/** Splits a range of steps into intervals in which the value at a pinned path is constant. */
 export function pinRuns(t: Trace, path: string, from: number, to: number): { from: number; to: number; text: string }[] {
   const out: { from: number; to: number; text: string }[] = [];
   let last: unknown;
@@ -112,7 +112,7 @@ export function pinRuns(t: Trace, path: string, from: number, to: number): { fro
   return out;
 }
 
-/** The largest change of the trace as far as it is known, for the scale of the bars. */
+/** The largest state change in a range of steps, used to scale the bars. */
 export function largestChange(t: Trace, from: number, to: number): number {
   let most = 1;
   for (let i = Math.max(1, from); i <= to; i++) most = Math.max(most, changeSize(t, i));
@@ -125,7 +125,7 @@ export const dimmed = (i: number): boolean => {
   return keep !== null && i !== step.value && !keep.has(i);
 };
 
-/** Intervals of steps in which an actor is down, by its faults. */
+/** The intervals of steps in which an actor is down, derived from its fault events. */
 export function outages(t: Trace, actor: string): { from: number; to: number }[] {
   const known = outageCache.get(t) ?? new Map<string, { from: number; to: number }[]>();
   outageCache.set(t, known);
@@ -145,7 +145,7 @@ export function outages(t: Trace, actor: string): { from: number; to: number }[]
 }
 const outageCache = new WeakMap<Trace, Map<string, { from: number; to: number }[]>>();
 
-/** Which of the four families of looks a kind belongs to: the same in every trace. */
+/** Maps a message kind to one of four line styles. The mapping is the same in every trace. */
 export function family(kind: string): number {
   let h = 7;
   for (const c of kind) h = (h * 31 + (c.codePointAt(0) as number)) >>> 0;

@@ -1,4 +1,4 @@
-// The search box with its matches and the way through them.
+// The search box, with its match count and navigation between matches.
 
 import { go, hits, select, step, view } from "./store.ts";
 import { togglePin } from "./tree.tsx";
@@ -12,7 +12,7 @@ export function nextHit(by: 1 | -1): void {
   if (next !== undefined) select(next, "jump");
 }
 
-/** The box; Enter goes on, Shift-Enter back, Escape leaves. */
+/** The search box. Enter goes to the next match, Shift-Enter to the previous one, and Escape leaves the box. */
 export function SearchBox() {
   const q = view.value.query ?? "";
   const found = hits.value;

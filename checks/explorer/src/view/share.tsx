@@ -1,4 +1,4 @@
-// Taking a run elsewhere: link, Markdown, Mermaid, Rust test, file, picture.
+// Exporting a run: as a link, Markdown, Mermaid, a Rust test, a file or an image.
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { markdown, mermaid, rustTest } from "../core/export.ts";
@@ -11,14 +11,14 @@ import { scene, type Scene } from "./scene.ts";
 import type { Trace } from "../core/itf.ts";
 import { address, copy, live, say, trace, verified } from "./store.ts";
 
-/** Copies the address of this view. */
+/** Copies the URL of this view. */
 export const copyLink = (): Promise<void> => copy(address(), "link");
 /** Copies the run as Markdown. */
 export const copyMarkdown = async (): Promise<void> => {
   if (trace.value) await copy(markdown(trace.value, api.served ? address() : undefined), "Markdown");
 };
 
-// The server writes the test, since it has the model; a page from a file may carry it.
+// The server generates the test, because it has the model. An exported page may have the test embedded.
 async function test(t: Trace): Promise<string> {
   return rustTest(t) ?? (api.served && !live.value && t.id !== "" ? api.rustTest(t.id) : Promise.reject(new Error("Only the explorer's server can write a Rust test of this run.")));
 }
@@ -45,7 +45,7 @@ function saveItf(): void {
   if (trace.value) save(fileName("itf.json"), "application/json", `${JSON.stringify(trace.value.raw)}\n`);
 }
 
-// The same page with this trace put into its data element; styles and script are those already here.
+// Saves a copy of this page, with its styles and script, and with the open trace embedded.
 async function savePage(): Promise<void> {
   const t = trace.value;
   if (t === null) return;
@@ -62,19 +62,19 @@ async function savePage(): Promise<void> {
   save(fileName("html"), "text/html", `<!doctype html>\n${copyOf.outerHTML}\n`);
 }
 
-/** Room for the names of actors and properties, and for the title, in a picture on its own. */
+/** The space for actor and property names, and for the title, in an exported image. */
 const NAMES = 130;
 const TITLE = 48;
 const LOOKS = ["fill", "stroke", "stroke-width", "stroke-dasharray", "stroke-linejoin", "paint-order", "opacity", "font-size", "font-family", "font-weight"];
 
-function picture(): string | null {
+function diagramSvg(): string | null {
   const svg = document.querySelector<SVGSVGElement>("svg.picture");
   const s = scene.value;
   const t = trace.value;
   if (svg === null || s === null || t === null) return null;
   const out = svg.cloneNode(true) as SVGSVGElement;
   out.setAttribute("xmlns", "http://www.w3.org/2000/svg");
-  // A picture on its own has no style sheet: what the page computed is written into every element.
+  // An exported image has no style sheet, so the computed styles are copied into every element.
   const from = [svg, ...svg.querySelectorAll("*")];
   const to = [out, ...out.querySelectorAll("*")];
   from.forEach((el, i) => {
@@ -86,7 +86,7 @@ function picture(): string | null {
   return new XMLSerializer().serializeToString(out);
 }
 
-// On the page, the verdict and the names stand beside the picture. A picture on its own has them inside.
+// Adds the verdict and the names to an exported image. On the page they are HTML outside the SVG.
 function title(out: SVGSVGElement, seen: DOMRect, s: Scene, t: Trace): void {
   const page = getComputedStyle(document.body);
   const add = (name: string, looks: Record<string, string | number>, text = ""): Element => {
@@ -112,12 +112,12 @@ function title(out: SVGSVGElement, seen: DOMRect, s: Scene, t: Trace): void {
 }
 
 function saveSvg(): void {
-  const text = picture();
+  const text = diagramSvg();
   if (text !== null) save(fileName("svg"), "image/svg+xml", text);
 }
 
 function savePng(): void {
-  const text = picture();
+  const text = diagramSvg();
   if (text === null) return;
   const image = new Image();
   image.onload = () => {
@@ -134,7 +134,7 @@ function savePng(): void {
   image.src = `data:image/svg+xml;charset=utf-8,${encodeURIComponent(text)}`;
 }
 
-/** The menu. */
+/** The share menu. */
 export function ShareMenu() {
   const [open, setOpen] = useState(false);
   const root = useRef<HTMLDivElement>(null);
@@ -173,11 +173,11 @@ export function ShareMenu() {
           {trace.value !== null && trace.value.check.replay.length > 0 && item("copy replay command  (r)", () => void copy(shell(trace.value?.check.replay ?? []), "replay command"))}
           {item("copy Mermaid diagram", () => trace.value && void copy(mermaid(trace.value).join("\n"), "diagram"))}
           {item("copy as Rust test", () => void copyTest())}
-          {item("save this page, offline", () => void savePage())}
+          {item("save page for offline use", () => void savePage())}
           {item("save trace (ITF)", saveItf)}
-          {item("save picture (SVG)", saveSvg)}
-          {item("save picture (PNG)", savePng)}
-          {verified.value?.verified === false && <p class="muted">This trace does not replay: share it with that in mind.</p>}
+          {item("save diagram (SVG)", saveSvg)}
+          {item("save diagram (PNG)", savePng)}
+          {verified.value?.verified === false && <p class="muted">Warning: this trace does not replay.</p>}
         </div>
       )}
     </div>

@@ -1,4 +1,4 @@
-// The sheet of keys.
+// The help dialog that lists the keyboard shortcuts.
 
 import { useEffect, useRef } from "preact/hooks";
 import { keys } from "./keys.ts";
@@ -13,7 +13,7 @@ export function Sheet() {
   }, [open]);
   return (
     <dialog ref={box} class="sheet" aria-labelledby="keys-title" onClose={() => (sheet.value = false)}>
-      <h2 id="keys-title">Keys</h2>
+      <h2 id="keys-title">Keyboard shortcuts</h2>
       <dl>
         {keys.map((k) => (
           <div key={k.shown}>
@@ -24,7 +24,7 @@ export function Sheet() {
           </div>
         ))}
       </dl>
-      <p class="muted">Click selects a step; Shift-click a second one to ask whether one is a cause of the other. Search knows words, actor:, kind:, changed:, fails:, values (servers.s1.epoch &gt; 2), “A before B”, “A without B after”.</p>
+      <p class="muted">Click selects a step; Shift-click a second one to ask whether one is a cause of the other. Search accepts words, actor:, kind:, changed:, fails:, values (servers.s1.epoch &gt; 2), “A before B”, “A without B after”.</p>
       <button onClick={() => (sheet.value = false)}>close</button>
     </dialog>
   );

@@ -1,4 +1,4 @@
-// The space of states: a layered picture up to a cap, the depth of every state, and which actions ever happen.
+// The state-space page: a layered graph of the first states, a histogram by depth, and action coverage.
 
 import { signal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
@@ -19,11 +19,11 @@ async function load(model: string): Promise<void> {
   }
 }
 
-/** The page. */
+/** The state-space page. */
 export function SpacePage() {
   const model = view.value.id;
   useEffect(() => {
-    document.title = `Quorate: the space of ${model}`;
+    document.title = `Quorate: state space of ${model}`;
     void load(model);
   }, [model]);
   const g = data.value;
@@ -33,9 +33,9 @@ export function SpacePage() {
         <button class="back" onClick={() => go({ page: "runs", id: "" })}>
           ‹ all runs
         </button>
-        <h1>The states of {model}</h1>
+        <h1>State space of {model}</h1>
         <div class="tools">
-          <button onClick={() => go({ page: "model", id: model, path: [] })}>drive it</button>
+          <button onClick={() => go({ page: "model", id: model, path: [] })}>explore this model</button>
         </div>
       </div>
       {g === null ? <p class="muted">Searching the first {CAP.toLocaleString("en")} states …</p> : <Found g={g} model={model} />}
@@ -51,12 +51,12 @@ function Found({ g, model }: { g: api.Graph; model: string }) {
       <p class="sentence">
         {g.says !== "" && <>{g.says[0]?.toUpperCase() + g.says.slice(1)}. </>}
         <b>{g.cut ? `The first ${g.nodes.length.toLocaleString("en")} states` : `All ${g.nodes.length.toLocaleString("en")} states`}</b>, {count(g.edges.length, "step")} between them, {count(g.levels.length, "level")} deep
-        {g.cut ? " (there are more: the last level is not complete)" : ""}. {bad > 0 ? <span class="tone-violated">✗ {count(bad, "state breaks", "states break")} a property.</span> : "No state among them breaks a property."} {count(ends, "state")} {ends === 1 ? "is an end" : "are ends"}: nothing can happen there.
+        {g.cut ? " (there are more: the last level is not complete)" : ""}. {bad > 0 ? <span class="tone-violated">✗ {count(bad, "state violates", "states violate")} a property.</span> : "No state among them violates a property."} {count(ends, "state")} {ends === 1 ? "is terminal" : "are terminal"} (no action is enabled).
       </p>
       <div class="legend muted">
-        <span class="key v">✗ breaks a property</span> <span class="key e">□ end</span> <span class="key n">• state</span> click: the shortest run there
+        <span class="key v">✗ violates a property</span> <span class="key e">□ terminal</span> <span class="key n">• state</span> click a state to open the shortest run to it
       </div>
-      <Picture g={g} model={model} />
+      <StateGraph g={g} model={model} />
       <div class="panels two">
         <section aria-labelledby="h-depth">
           <h2 id="h-depth">States by depth</h2>
@@ -74,11 +74,12 @@ function Found({ g, model }: { g: api.Graph; model: string }) {
 interface Place {
   x: number;
   y: number;
-  /** How large the state can be drawn without touching its neighbour. */
+  /** The largest radius at which the state does not touch its neighbour. */
   r: number;
 }
 
-// Each level is one row; within it states stand in the order of their parents, so that edges cross little.
+// Each level is one row. Within a row, states are sorted by their parents' positions to reduce edge
+// crossings.
 function places(g: api.Graph, width: number, height: number): Place[] {
   const levels: number[][] = [];
   g.nodes.forEach((n, i) => (levels[n.level] ??= []).push(i));
@@ -98,16 +99,16 @@ function places(g: api.Graph, width: number, height: number): Place[] {
   return out;
 }
 
-function Picture({ g, model }: { g: api.Graph; model: string }) {
+function StateGraph({ g, model }: { g: api.Graph; model: string }) {
   const canvas = useRef<HTMLCanvasElement>(null);
   const height = Math.max(220, Math.min(560, g.levels.length * 34));
-  const spots = useRef<Place[]>([]);
+  const positions = useRef<Place[]>([]);
   useEffect(() => {
     const el = canvas.current;
     if (!el) return;
     const paint = (): void => {
-      spots.current = places(g, el.clientWidth, height);
-      draw(el, g, spots.current, height);
+      positions.current = places(g, el.clientWidth, height);
+      draw(el, g, positions.current, height);
     };
     paint();
     const watch = new ResizeObserver(paint);
@@ -119,13 +120,13 @@ function Picture({ g, model }: { g: api.Graph; model: string }) {
     const [x, y] = [e.clientX - b.left, e.clientY - b.top];
     let best = -1;
     let near = 400;
-    spots.current.forEach((p, i) => {
+    positions.current.forEach((p, i) => {
       const d = (p.x - x) ** 2 + (p.y - y) ** 2;
       if (d < near) [best, near] = [i, d];
     });
     if (best >= 0) go({ page: "model", id: model, path: pathTo(g, best) });
   };
-  return <canvas ref={canvas} class="graph" style={px({ height })} onClick={pick} role="img" aria-label={`states of ${model}, one row a level; the table below has the numbers`} />;
+  return <canvas ref={canvas} class="graph" style={px({ height })} onClick={pick} role="img" aria-label={`states of ${model}, one row per level; the table below has the numbers`} />;
 }
 
 function pathTo(g: api.Graph, node: number): string[] {
@@ -155,7 +156,7 @@ function draw(el: HTMLCanvasElement, g: api.Graph, at: Place[], height: number):
   }
   ctx.stroke();
   ctx.globalAlpha = 1;
-  // The shortest way to the first state that breaks something is thick: it is the counterexample.
+  // Highlights the counterexample: the shortest path to the first violating state.
   const first = g.nodes.findIndex((n) => n.breaks.length > 0);
   if (first >= 0) {
     ctx.strokeStyle = colour("--violated");

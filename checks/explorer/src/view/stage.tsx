@@ -1,4 +1,5 @@
-// The scrolling part of the board: names stay, the picture slides under them, and only what is near the screen exists.
+// The scrollable diagram. The names stay fixed while the diagram scrolls, and only the part near the viewport
+// is rendered.
 
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import { computed, signal } from "@preact/signals";
@@ -16,7 +17,7 @@ import { causes, clear, columns, go, hovered, live, loop, room, second, select, 
 import { cone } from "../core/causal.ts";
 import { message } from "../core/words.ts";
 
-/** Scroll position along the axis, in pixels. `window_` rounds it to half screens: only then is the picture drawn again. */
+/** The scroll position along the axis, in pixels. `window_` rounds it to half screens, which limits redrawing. */
 const at = signal(0);
 const NAMES = 224;
 
@@ -26,7 +27,7 @@ const window_ = computed<Window>(() => {
   const size = s?.vertical ? r.height : r.width;
   const half = Math.max(200, size / 2);
   const end = (s?.plan.along ?? 0) + (live.value ? 230 : 10);
-  // After zooming out the scroll position may still lie behind the end.
+  // After zooming out, the scroll position may lie beyond the end.
   const from = Math.floor(Math.min(at.value, Math.max(0, end - half)) / half) * half - half;
   return { from: Math.max(0, from), to: Math.min(end, from + half * 4) };
 });
@@ -38,7 +39,7 @@ const range = computed(() => {
   return { first: columnOf(c, s.plan.stepAt(w.from)), last: Math.min(c.length - 1, columnOf(c, s.plan.stepAt(w.to)) + 1) };
 });
 
-/** The board's picture with its names. */
+/** The diagram, with the names of its lanes and rows. */
 export function Stage() {
   const outer = useRef<HTMLDivElement>(null);
   const s = scene.value;
@@ -48,7 +49,7 @@ export function Stage() {
   if (s === null || t === null) return null;
   const w = window_.value;
   const { first, last } = range.value;
-  // A live run goes on: there is room for what can happen next.
+  // A live run needs extra space for the enabled actions.
   const extent = s.plan.along + (live.value ? 230 : 0);
   const size = { along: w.to - w.from, across: s.across };
   const vb = s.vertical ? `0 ${w.from} ${size.across} ${size.along}` : `${w.from} 0 ${size.along} ${size.across}`;
@@ -90,7 +91,7 @@ function useResize(outer: { current: HTMLDivElement | null }): void {
   }, [outer.current]);
 }
 
-// Keeps the selected step on the screen, a quarter of it away from the edges.
+// Scrolls to the selected step when it comes close to an edge of the viewport.
 function useFollow(outer: { current: HTMLDivElement | null }): void {
   const s = scene.value;
   const i = step.value;
@@ -99,7 +100,7 @@ function useFollow(outer: { current: HTMLDivElement | null }): void {
   useLayoutEffect(() => {
     const el = outer.current;
     if (!el || s === null) return;
-    // What is left from the other orientation would hide the names.
+    // A scroll offset left over from the other orientation would hide the names.
     if (s.vertical && last.current !== "v") el.scrollLeft = 0;
     if (!s.vertical && last.current !== "h") el.scrollTop = 0;
     last.current = s.vertical ? "v" : "h";
@@ -126,10 +127,10 @@ function stepUnder(e: MouseEvent, svg: Element, s: Scene): number {
   return s.plan.stepAt(s.vertical ? e.clientY - box.top + w.from : e.clientX - box.left + w.from);
 }
 
-/** The steps between which the axis is being dragged. */
+/** The range of steps being dragged on the axis. */
 const dragged = signal<[number, number] | null>(null);
 
-// Dragging along the axis chooses a range of steps; the others fold when it is let go.
+// Dragging along the axis selects a range of steps. The steps outside it are folded on release.
 function drag(e: PointerEvent, s: Scene): void {
   const svg = e.currentTarget as SVGSVGElement;
   const box = svg.getBoundingClientRect();
@@ -147,7 +148,7 @@ function drag(e: PointerEvent, s: Scene): void {
       () => {
         stop.abort();
         const chosen = dragged.value;
-        // The click that follows would select a step.
+        // Cleared later, so that the click event after the drag does not select a step.
         setTimeout(() => (dragged.value = null));
         if (chosen !== null && chosen[0] < chosen[1] && end === "pointerup") go({ range: chosen });
       },
@@ -170,7 +171,7 @@ function Names({ s, t }: { s: Scene; t: Trace }) {
   return (
     <div class="names" style={px(s.vertical ? { width: s.across } : { height: s.across })}>
       {s.plan.lanes.map((lane) => (
-        <div key={lane.id} class={`name lane-name${mark(lane.id)}`} title={`${lane.name} (${lane.role})${actors.has(lane.id) ? (waiting ? ": still waits" : ": the violation rests on it") : ""}`} style={s.vertical ? place(s.axis + lane.top, lane.size) : place(s.axis + lane.across - 11, 22)}>
+        <div key={lane.id} class={`name lane-name${mark(lane.id)}`} title={`${lane.name} (${lane.role})${actors.has(lane.id) ? (waiting ? ": still waiting" : ": involved in the violation") : ""}`} style={s.vertical ? place(s.axis + lane.top, lane.size) : place(s.axis + lane.across - 11, 22)}>
           <span>{lane.name}</span>
         </div>
       ))}
@@ -233,11 +234,12 @@ function Selected({ s }: { s: Scene }) {
   );
 }
 
-// Lies over the picture: later steps fade, and the chain of causes of the message under the pointer stands out.
+// Drawn over the diagram: fades later steps, and highlights the causal past of the hovered message.
 function Overlay({ s, t, w }: { s: Scene; t: Trace; w: Window }) {
   const a = s.plan.place(step.value) + s.plan.step / 2;
   const tone = step.value !== verdictStep(t) ? "" : t.check.verdict === "reached" ? " star" : t.check.verdict === "violated" ? " bad" : "";
-  // Where every step has its label, only the selected one is said again: above the veil, and in full if it is cut there.
+  // When every step has a label, only the selected one is redrawn: above the fade, and in full if it was
+  // truncated.
   const near = s.plan.step >= 52 ? [step.value].filter((i) => i > 0 && isCut(t, i, s.plan.step)) : s.plan.step < DENSE ? [] : Array.from({ length: 7 }, (_, k) => step.value - 3 + k).filter((i) => i > 0 && i < t.length);
   return (
     <g class="overlay">
@@ -281,7 +283,7 @@ function Hovered({ s, t }: { s: Scene; t: Trace }) {
   );
 }
 
-// With a live model: what can happen next, as rings on the lanes of those who would act, under the digit that takes it.
+// For a live model, draws each enabled action as a ring on its actor's lane, labelled with its digit key.
 function Ghosts({ s, t }: { s: Scene; t: Trace }) {
   if (!live.value || step.value !== t.length - 1) return null;
   const byLane = new Map<string, { n: number; breaks: boolean }[]>();

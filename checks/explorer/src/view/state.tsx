@@ -1,4 +1,4 @@
-// One state of a run: what its step changed, what changed since another, or the whole of it.
+// Shows one state of a run: the changes made by its step, the changes since a baseline, or the whole state.
 
 import { diff, flat } from "../core/diff.ts";
 import type { Trace } from "../core/itf.ts";
@@ -6,7 +6,7 @@ import { modelPart } from "../core/search.ts";
 import { clear, go, view } from "./store.ts";
 import { Difference, Whole } from "./tree.tsx";
 
-/** The heading over it. */
+/** The heading of the state panel. */
 export function changedTitle(i: number): string {
   const v = view.value;
   if (v.diff === "full") return `State ${i}`;
@@ -14,7 +14,7 @@ export function changedTitle(i: number): string {
   return i === 0 ? "Initial state" : `What changed at step ${i}`;
 }
 
-/** Chooses what is shown. */
+/** The tabs that select the panel's mode. */
 export function Modes() {
   const now = view.value.diff;
   const button = (mode: "base" | "full" | undefined, text: string) => (
@@ -45,7 +45,7 @@ export function Changed({ t, i }: { t: Trace; i: number }) {
     );
   }
   const change = diff(modelPart(t, Math.min(from, t.length - 1)), now);
-  if (change === null) return <p class="muted">{v.diff === "base" ? `State ${i} is the same as state ${from}.` : "Nothing in the state: only messages moved, or nothing at all."}</p>;
+  if (change === null) return <p class="muted">{v.diff === "base" ? `State ${i} is the same as state ${from}.` : "No state variable changed. The step may have sent or received messages."}</p>;
   return (
     <div class="diff" key={`${i}-${from}`}>
       <Difference change={change} />

@@ -1,4 +1,4 @@
-// A small picture of a run that does not move, for two runs side by side.
+// A small static diagram of a run, for comparing two runs side by side.
 
 import { useMemo } from "preact/hooks";
 import { fold, type Column } from "../core/fold.ts";
@@ -8,10 +8,10 @@ import { widthForLabels } from "../core/labels.ts";
 import { BarLabels, Events, Hatch, Lanes, Messages } from "./drawing.tsx";
 import { rooms, type Scene } from "./scene.ts";
 
-/** Steps before the first difference that keep their columns. */
+/** The number of steps before the first difference that are not folded. */
 const BEFORE = 4;
-/** Most columns of one picture; the rest of a long run is left to the table. */
-const MOST = 40;
+/** The maximum number of columns in one diagram. The table shows the rest of a long run. */
+const MAX_COLUMNS = 40;
 const NAMES = 110;
 const AXIS = 40;
 
@@ -19,7 +19,7 @@ interface Props {
   t: Trace;
   /** The last step that both runs have in common. */
   shared: number;
-  /** The steps that only this run takes, or takes at another place. */
+  /** The steps that only this run takes, or that it takes at a different position. */
   own: readonly number[];
   letter: string;
 }
@@ -33,7 +33,7 @@ export function Still({ t, shared, own, letter }: Props) {
   const half = s.plan.step / 2;
   const left = t.length - 1 - last;
   return (
-    <div class="scroll still" tabIndex={0} role="group" aria-label={`picture of run ${letter}`}>
+    <div class="scroll still" tabIndex={0} role="group" aria-label={`diagram of run ${letter}`}>
       <svg class="picture" width={NAMES + s.plan.along} height={s.across} viewBox={`${-NAMES} 0 ${NAMES + s.plan.along} ${s.across}`} aria-hidden="true">
         <Hatch />
         {own.filter((i) => i <= last).map((i) => (
@@ -65,7 +65,7 @@ export function Still({ t, shared, own, letter }: Props) {
 }
 
 function place(t: Trace, shared: number): Scene {
-  const columns: Column[] = fold(t.length, (i) => i > shared - BEFORE).slice(0, MOST);
+  const columns: Column[] = fold(t.length, (i) => i > shared - BEFORE).slice(0, MAX_COLUMNS);
   const width = Math.max(52, Math.min(150, widthForLabels(t)));
   const plan = layout(t, columns, width, () => true, false, rooms(t, width));
   return { plan, rows: [], across: AXIS + plan.across + 6, axis: AXIS, numbers: 15, vertical: false, still: true };

@@ -1,4 +1,4 @@
-// The state of the page, as signals: the view is the address, everything else follows from it and from the trace.
+// The state of the page, as signals. `view` mirrors the URL; the rest is derived from it and from the trace.
 
 import { batch, computed, effect, signal } from "@preact/signals";
 import { adopt, laneVars } from "../core/adopt.ts";
@@ -21,35 +21,36 @@ export const trace = signal<Trace | null>(null);
 export const other = signal<Trace | null>(null);
 /** Why there is nothing to show. */
 export const problem = signal<string>("");
-/** Things the reader has to know about this link or this file. */
+/** Notices about the open link or file. */
 export const notices = signal<string[]>([]);
 export const verified = signal<api.Verified | null>(null);
-/** One line that vanishes again: "copied". */
+/** A transient one-line message, such as "link copied". */
 export const toast = signal<string>("");
 export const sheet = signal(false);
 export const live = computed(() => view.value.page === "model");
-/** The step shift-clicked beside the selected one, for "is one a cause of the other?". */
+/** A second step, selected by Shift-click, whose causal relation to the selected step is shown. */
 export const second = signal<number | null>(null);
 /** The message under the pointer or the focus. */
 export const hovered = signal<string | null>(null);
 export const playing = signal(false);
-const darkly = matchMedia("(prefers-color-scheme: dark)");
-const wishes = signal(darkly.matches);
-darkly.addEventListener("change", () => (wishes.value = darkly.matches));
-/** The colours: as the address says, else as the reader's system does. */
-export const theme = computed(() => view.value.theme ?? (wishes.value ? "dark" : "light"));
-/** Width and height of the drawing area, kept by the stage. */
+const darkQuery = matchMedia("(prefers-color-scheme: dark)");
+const prefersDark = signal(darkQuery.matches);
+darkQuery.addEventListener("change", () => (prefersDark.value = darkQuery.matches));
+/** The colour theme: from the URL if it names one, otherwise the system's preference. */
+export const theme = computed(() => view.value.theme ?? (prefersDark.value ? "dark" : "light"));
+/** The size of the drawing area, updated by `Stage`. */
 export const room = signal({ width: innerWidth, height: 600, narrow: innerWidth < 700 });
 
-// Parts of the view on their own: what follows from one of them is not computed again when only the step changes.
+// Each part of the view is its own signal, so that values derived from it are not recomputed when only the
+// step changes.
 const query = computed(() => view.value.query ?? "");
 const filter = computed(() => view.value.filter);
 const zoomWanted = computed(() => view.value.zoom);
 const orientation = computed(() => view.value.orientation);
 const rangeKey = computed(() => view.value.range?.join("-") ?? "");
-/** The steps that keep a column of their own, when a range was dragged. */
+/** The selected range of steps, if any. Steps outside it are folded. */
 export const range = computed(() => (rangeKey.value === "" ? null : (rangeKey.value.split("-").map(Number) as [number, number])));
-/** Pinned paths and visible actors, each as one text, so that equal ones are equal. */
+/** Pinned paths and visible actors, serialised so that they compare by value. */
 const pinKey = computed(() => JSON.stringify(view.value.pins));
 const actorKey = computed(() => JSON.stringify(view.value.actors ?? null));
 export const pins = computed(() => JSON.parse(pinKey.value) as string[]);
@@ -67,7 +68,10 @@ export const causes = computed(() => (trace.value === null ? [] : directCauses(t
 export const flipSteps = computed(() => (trace.value === null ? [] : flips(trace.value)));
 export const loop = computed(() => (trace.value === null ? null : lasso(trace.value)));
 export const hits = computed(() => (trace.value === null ? [] : search(trace.value, parse(query.value))));
-/** Steps that a filter keeps, or `null` when nothing is filtered. The cone follows the verdict, so that stepping does not reshape it. */
+/**
+ * The steps that the filter keeps, or `null` without a filter. The causal cone is that of the verdict step,
+ * so it does not change with the selection.
+ */
 export const kept = computed<Set<number> | null>(() => {
   const t = trace.value;
   const f = filter.value;
@@ -88,7 +92,10 @@ export const columns = computed(() => {
   return fold(t.length, (i) => i === 0 || i === end || i === now || inside(i));
 });
 export const vertical = computed(() => (orientation.value ?? (room.value.narrow ? "v" : "h")) === "v");
-/** Runs of fewer states show every label whole. In longer ones, columns are no wider than this for their labels. */
+/**
+ * Runs of up to `LABELLED` states show every label in full. In longer runs, labels widen a column to at most
+ * `WIDEST`.
+ */
 const LABELLED = 42;
 const WIDEST = 70;
 /** Runs with more states than this have too many labels to measure. */
@@ -100,13 +107,15 @@ export const zoom = computed(() => {
   if (vertical.value) return 34;
   const fit = Math.floor((room.value.width - 310) / Math.max(1, columns.value.length));
   const t = trace.value;
-  // A short run is as wide as its labels need; in a long one they are cut, and the text below has them whole.
+  // In a short run, columns are as wide as the labels need. In a long run, labels are truncated and the panel
+  // below shows them in full.
   const widths = t === null || t.length > MEASURED ? [52] : [2, 3].map((lines) => widthForLabels(t, lines));
   const labels = Math.min(t === null || t.length > LABELLED ? WIDEST : 220, widths.find((width) => width <= fit) ?? widths[widths.length - 1] ?? 52);
   return Math.max(52, labels, Math.min(110, fit));
 });
 
-// A step is eventful when a pinned value, the failing property, or the actor's part named by the check changes.
+// A step is eventful if it is a fault, or changes a pinned value or a property's value. In another tool's
+// trace without pins, any change counts.
 function eventful(t: Trace, i: number): boolean {
   if (i === 0 || t.steps[i]?.fault !== undefined) return true;
   if (pins.value.some((p) => !same(at(t.states.get(i - 1), p), at(t.states.get(i), p)))) return true;
@@ -115,7 +124,7 @@ function eventful(t: Trace, i: number): boolean {
 }
 
 const sizes = new WeakMap<Trace, Int32Array>();
-/** How many places a step changed; remembered. */
+/** The number of values that a step changed (cached). */
 export function changeSize(t: Trace, i: number): number {
   let known = sizes.get(t);
   if (!known) sizes.set(t, (known = new Int32Array(t.length).fill(-1)));
@@ -124,10 +133,10 @@ export function changeSize(t: Trace, i: number): number {
   return known[i] as number;
 }
 
-/** Changes the view. Jumps get a place in the history, scrubbing does not. */
+/** Changes the view. A jump adds an entry to the browser's history; scrubbing does not. */
 export function go(patch: Partial<View>, how: "jump" | "scrub" = "jump"): void {
   const next = { ...view.value, ...patch };
-  // They belong to the run that is left.
+  // `check` and `made` describe the previous run, so they are dropped when another run is opened.
   if (next.page !== view.value.page || next.id !== view.value.id) for (const k of ["check", "made"] as const) if (!(k in patch)) delete next[k];
   for (const k of Object.keys(next) as (keyof View)[]) if (next[k] === undefined) delete next[k];
   if (how === "jump") {
@@ -140,7 +149,8 @@ export function go(patch: Partial<View>, how: "jump" | "scrub" = "jump"): void {
   if (elsewhere) scrollTo(0, 0);
 }
 
-// Browsers refuse an address that changes with every press of a held key, so scrubbing writes it when it comes to rest.
+// Browsers limit how often the URL may change, and a held key exceeds that limit. So scrubbing debounces the
+// update.
 let pending: ReturnType<typeof setTimeout> | undefined;
 function settleAddress(): void {
   clearTimeout(pending);
@@ -162,13 +172,13 @@ export function clear(...keys: (keyof View)[]): void {
   view.value = next;
 }
 
-/** The address of the view as it is now. */
+/** The URL of the current view. */
 export function address(): string {
   flushAddress();
   return location.href;
 }
 
-/** Says where a range of steps begins or ends; the rest folds. */
+/** Sets the start (0) or end (1) of the range to the selected step. Steps outside the range are folded. */
 export function rangeEnd(which: 0 | 1): void {
   const t = trace.value;
   if (t === null) return;
@@ -186,14 +196,14 @@ export function select(i: number, how: "jump" | "scrub" = "scrub"): void {
   if (target !== step.value || view.value.step === undefined) go({ step: target }, how);
 }
 
-/** Moves by columns, so that folded runs are one press. */
+/** Moves by columns, so that one key press skips a folded group of steps. */
 export function move(by: number): void {
   const c = Math.max(0, Math.min(columnOf(columns.value, step.value) + by, columns.value.length - 1));
   const column = columns.value[c];
   if (column) select(by < 0 ? column.from : column.from);
 }
 
-/** Says something for a moment. */
+/** Shows a transient message. */
 export function say(text: string): void {
   toast.value = text;
   setTimeout(() => {
@@ -216,7 +226,7 @@ export async function copy(text: string, what: string): Promise<void> {
   }
 }
 
-/** Steps that led to the verdict: what came before it in the order of messages, and what a replay found necessary. */
+/** The steps that led to the verdict: its causal past, and the steps that replay found necessary. */
 export const verdictCone = computed(() => {
   const t = trace.value;
   if (t === null) return new Set<number>();
@@ -236,17 +246,17 @@ const wanted = computed(() => {
   const v = view.value;
   return `${v.page}|${v.id}|${v.other ?? ""}|${v.page === "model" ? (v.path ?? []).join(".") : ""}`;
 });
-let asked = "";
+let requested = "";
 
 effect(() => {
   const want = wanted.value;
-  if (want === asked) return;
-  asked = want;
+  if (want === requested) return;
+  requested = want;
   void load(view.peek(), want);
 });
 
 async function load(v: View, want: string): Promise<void> {
-  const fresh = (): boolean => asked === want;
+  const fresh = (): boolean => requested === want;
   try {
     if (v.page === "trace") {
       const text = v.id === "" && embedded ? await embeddedText() : await textOf(v);
@@ -280,7 +290,10 @@ async function load(v: View, want: string): Promise<void> {
   }
 }
 
-/** The text of a run. One that the server made from another, and has forgotten since, is made again. */
+/**
+ * Fetches the text of a run. If the server derived the run from another one and no longer has it, it is
+ * derived again.
+ */
 async function textOf({ id, made }: Pick<View, "id" | "made">): Promise<string> {
   try {
     return await api.traceText(id);
@@ -306,7 +319,7 @@ async function check(id: string, fresh: () => boolean): Promise<void> {
   }
 }
 
-/** Shows a trace and says what of the link does not fit it. */
+/** Shows a trace, with a notice for each part of the link that does not apply to it. */
 export function show(read: Trace): void {
   const v = view.peek();
   const lanes = read.foreign ? (v.lanes ?? remembered(read.source)) : "";
@@ -328,14 +341,17 @@ export function show(read: Trace): void {
   });
 }
 
-/** Shows a trace of another tool with the keys of a variable as lanes, or, without one, as a table; kept for this source. */
+/**
+ * Shows another tool's trace with one lane per key of a variable, or as a table if `lanes` is empty. The
+ * choice is saved per source.
+ */
 export function asLanes(lanes: string): void {
   const t = trace.value;
   if (t === null) return;
   try {
     localStorage.setItem(`lanes ${t.source}`, lanes);
   } catch {
-    // A page that may not keep anything forgets.
+    // Local storage is unavailable, so the choice is not saved.
   }
   go({ lanes }, "scrub");
   show({ ...t, actors: [], spans: [], steps: t.steps.map(({ actor, ...step }) => step) });
@@ -353,11 +369,11 @@ function remembered(source: string): string {
 export async function openFile(file: File): Promise<void> {
   try {
     const t = readTrace(decode(await file.arrayBuffer()), "");
-    asked = "file";
+    requested = "file";
     history.replaceState(null, "", "#");
     batch(() => {
       view.value = { ...parseView("#s=", true) };
-      asked = wanted.peek();
+      requested = wanted.peek();
       show(t);
     });
   } catch (e) {

@@ -1,4 +1,5 @@
-// Under the picture: the whole run in one line, which is also the slider, and the buttons that move.
+// The strip under the diagram: a minimap of the whole run, which is also a slider, and the navigation
+// buttons.
 
 import { useEffect, useRef } from "preact/hooks";
 import type { Trace } from "../core/itf.ts";
@@ -6,7 +7,7 @@ import { moment, verdictStep } from "../core/words.ts";
 import { Glyph } from "./glyph.tsx";
 import { changeSize, clear, flipSteps, hits, kept, loop, move, playing, range, room, select, step, theme, trace } from "./store.ts";
 
-/** Minimap, slider and transport. */
+/** The minimap slider and the playback controls. */
 export function Strip() {
   const t = trace.value;
   if (t === null) return null;
@@ -15,11 +16,11 @@ export function Strip() {
     <div class="strip">
       <div class="transport">
         <Move label="first step" glyph="first" act={() => select(0, "jump")} />
-        <Move label="step back" glyph="left" act={() => move(-1)} />
+        <Move label="previous step" glyph="left" act={() => move(-1)} />
         <span class="counter" aria-hidden="true">
           <b>{step.value}</b> / {last}
         </span>
-        <Move label="step on" glyph="right" act={() => move(1)} />
+        <Move label="next step" glyph="right" act={() => move(1)} />
         <Move label="last step" glyph="last" act={() => select(last, "jump")} />
         <Move label={playing.value ? "pause" : "play"} glyph={playing.value ? "pause" : "play"} act={togglePlay} />
       </div>
@@ -41,7 +42,7 @@ function Move({ label, glyph, act }: { label: string; glyph: string; act: () => 
   );
 }
 
-/** Starts or stops playing; a reader who asked for less motion only ever steps. */
+/** Starts or stops playback. If the user prefers reduced motion, it advances one step instead. */
 export function togglePlay(): void {
   if (playing.value || trace.value === null) {
     playing.value = false;
@@ -95,7 +96,8 @@ function Slider({ t, last }: { t: Trace; last: number }) {
   );
 }
 
-// Everything in one line: bars for the size of change, marks for verdict flips and matches, a bracket for the loop.
+// Paints the minimap: bars for the size of each change, marks for property changes and search matches, and a
+// bracket for the loop.
 function usePainting(ref: { current: HTMLCanvasElement | null }, t: Trace): void {
   const found = hits.value;
   const keep = kept.value;
@@ -109,7 +111,7 @@ function usePainting(ref: { current: HTMLCanvasElement | null }, t: Trace): void
     let stop = false;
     const paint = (from: number): void => {
       if (stop) return;
-      // Sizes of change cost a comparison each: a long run is measured in slices, and painted again.
+      // Each change size costs a diff, so a long run is measured in time slices and repainted after each.
       const until = performance.now() + 8;
       let i = from;
       while (i < t.length && performance.now() < until) changeSize(t, i++);

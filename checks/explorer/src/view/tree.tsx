@@ -1,4 +1,5 @@
-// Values and differences as trees: what is gone is struck through, what is new is bold, "absent" is said in words.
+// Values and diffs as trees. Removed values are struck through and new ones are bold; additions and removals
+// are also labelled in words.
 
 import { useState } from "preact/hooks";
 import { signal } from "@preact/signals";
@@ -8,7 +9,7 @@ import { placeWords } from "../core/places.ts";
 import { go, trace, view } from "./store.ts";
 import { Glyph } from "./glyph.tsx";
 
-/** The path of the value that has the focus or the pointer: what `p` pins. */
+/** The path of the focused or hovered value, which the `p` key pins. */
 export const focused = signal<string>("");
 
 /** Pins or unpins a path. */
@@ -20,13 +21,13 @@ export function togglePin(path: string): void {
 function PinButton({ path }: { path: string }) {
   const on = view.value.pins.includes(path);
   return (
-    <button class={on ? "tiny pin on" : "tiny pin"} aria-pressed={on} aria-label={`${on ? "unpin" : "pin"} ${path}`} title={on ? "take the row away" : "show as a row (p)"} onClick={() => togglePin(path)}>
+    <button class={on ? "tiny pin on" : "tiny pin"} aria-pressed={on} aria-label={`${on ? "unpin" : "pin"} ${path}`} title={on ? "remove the row" : "show as a row (p)"} onClick={() => togglePin(path)}>
       <Glyph name="pin" />
     </button>
   );
 }
 
-// A place in the words of the lanes; `under` is said above it.
+// A path, written with actor names. The prefix `under` is omitted, because the parent node shows it.
 function Label({ names, under }: { names: readonly string[]; under: readonly string[] }) {
   const path = joinPath(names);
   return (
@@ -36,7 +37,7 @@ function Label({ names, under }: { names: readonly string[]; under: readonly str
   );
 }
 
-// A value, cut at first; the dots show the rest.
+// A truncated value. Clicking the ellipsis shows the rest.
 function Text({ value, limit }: { value: Value; limit: number }) {
   const [open, setOpen] = useState(false);
   const text = show(value, limit);
@@ -51,7 +52,7 @@ function Text({ value, limit }: { value: Value; limit: number }) {
   );
 }
 
-// An element of a set has no name but itself.
+// A set element has no name: its value identifies it.
 const isElement = (c: Change): boolean => (c.kind === "added" || c.kind === "removed") && c.key === undefined && c.from === undefined && c.name === show(c.kind === "added" ? c.after : c.before, 60);
 
 /** A difference as a list. */
@@ -67,7 +68,7 @@ function Part({ change, names }: { change: Change; names: string[] }) {
   const here = change.name === "" ? names : [...names, change.name];
   const path = joinPath(here);
   if (change.kind === "inside") {
-    // A chain of places with nothing beside them reads as one: servers › s1.
+    // A chain of single children is collapsed into one label: servers › s1.
     let inner = change;
     let at = here;
     while (inner.under.length === 1 && inner.under[0]?.kind === "inside") {
@@ -88,7 +89,7 @@ function Part({ change, names }: { change: Change; names: string[] }) {
       <span class="values">
         {change.kind === "removed" ? <s><Text value={change.before} limit={120} /></s> : change.kind === "added" ? null : <s><Text value={change.before} limit={120} /></s>}
         {change.kind === "changed" && <span class="arrow"> → </span>}
-        {change.kind === "removed" ? <em> absent now</em> : <b><Text value={change.after} limit={160} /></b>}
+        {change.kind === "removed" ? <em> removed</em> : <b><Text value={change.after} limit={160} /></b>}
         {change.kind === "added" && <em> new</em>}
       </span>
       <PinButton path={path} />
@@ -96,7 +97,7 @@ function Part({ change, names }: { change: Change; names: string[] }) {
   );
 }
 
-/** A whole value, opened level by level; places that changed are marked. */
+/** A whole value as an expandable tree, with the changed paths marked. */
 export function Whole({ value, names = [], name = "", changed, depth = 0 }: { value: Value; names?: string[]; name?: string; changed: ReadonlySet<string>; depth?: number }) {
   const here = name === "" ? names : [...names, name];
   const path = joinPath(here);

@@ -1,4 +1,5 @@
-// Every fixture on the board, from a file: first look, keys, addresses, schemes, sizes, accessibility, silence on the wire.
+// Opens every fixture in the page, and tests the header, shortcuts, URLs, colour schemes, window sizes,
+// accessibility, and the absence of external requests.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -16,13 +17,13 @@ const text = (page, selector) => page.locator(selector).first().innerText();
 const stepOf = (page) => page.locator("[role=slider]").getAttribute("aria-valuenow").then(Number);
 const settled = (page) => page.waitForSelector("[role=slider], [role=alert], .run");
 
-/** The address once it matches: scrubbing writes it when it comes to rest. */
+/** Waits until the URL matches, and returns it. Scrubbing updates the URL after a delay. */
 async function at(page, pattern) {
   await page.waitForFunction((source) => new RegExp(source).test(location.href), pattern.source, { timeout: 20_000 });
   return page.url();
 }
 
-/** Runs a test on an open page; keeps a picture when it fails; checks that nothing was said on the wire or the console. */
+/** Runs a test on an open page, and fails on console errors or external requests. Saves a screenshot on failure. */
 async function on(name, url, options, act) {
   const opened = await open(browser, url, options);
   try {
@@ -46,7 +47,7 @@ async function serious(page) {
 }
 
 for (const name of names) {
-  test(`${name}: opens from a file, says the verdict of the file, moves, and comes back by its address`, { skip }, async () => {
+  test(`${name}: opens from a file, shows its verdict, steps by key, and restores the step from the URL`, { skip }, async () => {
     const file = fixture(name);
     const check = file.harness?.schema === "protocol-trace/1" ? file.harness.check : undefined;
     const url = pageFile(name, file);
@@ -55,7 +56,7 @@ for (const name of names) {
       if (check) {
         assert.match(title, { planted: /CAUGHT/, refutation: /REFUTED/, witness: /REACHED/ }[groupOf(check)] ?? /VIOLATED/);
         assert.ok(title.includes(check.text), title);
-        if (file.loop === undefined) assert.equal(await stepOf(page), check.at, "opens at the step of the verdict");
+        if (file.loop === undefined) assert.equal(await stepOf(page), check.at, "opens at the verdict step");
         const spoken = await page.locator("[role=slider]").getAttribute("aria-valuetext");
         if (file.loop === undefined) assert.match(spoken, new RegExp(`^step ${check.at} of ${file.states.length - 1}, `));
       }
@@ -75,12 +76,12 @@ for (const name of names) {
       await page.goto("about:blank");
       await page.goto(address);
       await settled(page);
-      assert.equal(await stepOf(page), 1, "the address restores the step");
+      assert.equal(await stepOf(page), 1, "the URL restores the step");
       assert.equal(seen.requests.filter((r) => !/^(file|data|about|blob)/.test(r)).length, 0);
     });
   });
 
-  test(`${name}: light and dark, wide and narrow, without a serious finding`, { skip }, async () => {
+  test(`${name}: has no serious accessibility violation in light, dark, wide and narrow windows`, { skip }, async () => {
     const url = pageFile(name, fixture(name));
     for (const [width, colorScheme] of [
       [1400, "light"],
@@ -110,7 +111,7 @@ test("a link to a step, a pin and an actor that do not exist shows the notice an
   });
 });
 
-test("the address restores pins, filter, baseline, search, orientation and theme", { skip }, async () => {
+test("the URL restores pins, filter, baseline, search, orientation and theme", { skip }, async () => {
   const url = pageFile("paxos-agreement", fixture("paxos-agreement"));
   await on("restore", `${url}#s=7&pin=acceptors.a2.promised&f=cone&base=3&d=base&q=kind:Vote&v=h&theme=dark`, {}, async (page) => {
     assert.equal(await stepOf(page), 7);
@@ -124,7 +125,7 @@ test("the address restores pins, filter, baseline, search, orientation and theme
   });
 });
 
-test("keys do what the sheet says", { skip }, async () => {
+test("keyboard shortcuts work as the help dialog describes", { skip }, async () => {
   const url = pageFile("paxos-agreement", fixture("paxos-agreement"));
   await on("keys", url, {}, async (page) => {
     const press = async (key, want) => {
@@ -165,7 +166,7 @@ test("keys do what the sheet says", { skip }, async () => {
   });
 });
 
-test("clicking selects, shift-clicking asks whether one is a cause of the other", { skip }, async () => {
+test("a click selects a step, and a shift-click shows the causal relation to another", { skip }, async () => {
   const url = pageFile("lock-mutex", fixture("lock-mutex"));
   await on("click", url, {}, async (page) => {
     const place = await page.evaluate(() => {
@@ -181,12 +182,12 @@ test("clicking selects, shift-clicking asks whether one is a cause of the other"
     await page.keyboard.down("Shift");
     await page.mouse.click(place[0].x, place[0].y);
     await page.keyboard.up("Shift");
-    assert.match(await text(page, ".answer"), /concurrent: neither could know of the other/);
+    assert.match(await text(page, ".answer"), /concurrent: neither is a cause of the other/);
     await page.goBack();
   });
 });
 
-test("an export opens offline, plain and compressed, and a hostile text stays text", { skip }, async () => {
+test("an export opens offline, plain and compressed, and HTML in the trace is shown as text", { skip }, async () => {
   const file = fixture("lock-mutex");
   file["#meta"].description = '</script><img src=x onerror="window.hacked=1"><script>window.hacked=1</script>';
   file.harness.actors[0].name = "<b>client</b>";
@@ -221,7 +222,7 @@ test("the page saves itself with its trace, and the copy opens", { skip }, async
   });
 });
 
-test("a picture on its own says what it shows, and its labels can be read", { skip }, async () => {
+test("an exported SVG has the verdict, the actor names and legible labels", { skip }, async () => {
   const url = pageFile("paxos-agreement", fixture("paxos-agreement"));
   await on("picture", url, {}, async (page) => {
     await page.getByRole("button", { name: /share/ }).click();
@@ -233,11 +234,11 @@ test("a picture on its own says what it shows, and its labels can be read", { sk
     for (const actor of fixture("paxos-agreement").harness.actors) assert.match(svg, new RegExp(`>${actor.name}( ✗)?</text>`));
     assert.match(svg, /CAUGHT: agreement/);
     assert.match(svg, /learner 1 › learned is x since step 9/);
-    assert.match(svg, /paint-order="stroke"/, "the rim of a letter lies below it");
+    assert.match(svg, /paint-order="stroke"/, "the text outline is painted behind the text");
   });
 });
 
-test("the first screen names the values that break the property, with the steps that wrote them", { skip }, async () => {
+test("the first screen names the values that violate the property, with the steps that wrote them", { skip }, async () => {
   const url = pageFile("paxos-agreement", fixture("paxos-agreement"));
   await on("evidence", url, {}, async (page) => {
     const { evidence } = fixture("paxos-agreement").harness;
@@ -266,7 +267,7 @@ test("dragging the axis keeps a range of steps and folds the others", { skip }, 
     assert.equal(await page.locator(".column.dragged").count(), 1);
     await page.mouse.up();
     await at(page, /r=4-8/);
-    assert.equal(await stepOf(page), 18, "no step is selected by it");
+    assert.equal(await stepOf(page), 18, "dragging does not change the selected step");
     const kept = await page.locator(".axis text").allTextContents();
     assert.deepEqual(kept.map(Number), [0, 1, 4, 5, 6, 7, 8, 9, 18]);
     assert.deepEqual(await page.locator(".folded text").allTextContents(), ["⋯ 3", "⋯ 9"]);
@@ -278,7 +279,7 @@ test("dragging the axis keeps a range of steps and folds the others", { skip }, 
   });
 });
 
-test("a map of another tool's trace becomes lanes when asked, by address and again next time", { skip }, async () => {
+test("a map in another tool's trace can be shown as lanes, and the URL and local storage keep the choice", { skip }, async () => {
   const file = fixture("foreign-bank");
   const url = pageFile("foreign-lanes", file);
   await on("lanes", url, {}, async (page) => {
@@ -299,7 +300,7 @@ test("a map of another tool's trace becomes lanes when asked, by address and aga
   });
 });
 
-test("the table of defects says what is caught, what escapes and what is missed, and leads to the runs", { skip }, async () => {
+test("the table of defects shows caught, escaping and missed defects, and links to the runs", { skip }, async () => {
   const found = (verdict, more = {}) => [{ verdict, properties: ["PX-S1"], scope: "duel", ...more }];
   const defects = {
     title: "Planted defects", says: "What is known to be wrong.", layers: ["model", "core"],
@@ -335,14 +336,14 @@ test("a file of another tool opens as a table with nested differences", { skip }
   });
 });
 
-test("an unknown schema shows the states and says so", { skip }, async () => {
+test("an unknown schema shows the states with a notice", { skip }, async () => {
   await on("future", pageFile("future-schema", fixture("future-schema")), {}, async (page) => {
     assert.match(await text(page, ".notices"), /protocol-trace\/9/);
     assert.equal(await page.locator(".foreign tbody tr").count(), 10);
   });
 });
 
-test("a file that is no trace is refused in a sentence", { skip }, async () => {
+test("a file that is not a trace is rejected with an error message", { skip }, async () => {
   await on("no-trace", pageFile("no-trace", '{"hello": 1}'), {}, async (page) => {
     assert.match(await text(page, "[role=alert]"), /no list of states/);
   });
@@ -359,7 +360,7 @@ test("a file dropped on the empty page opens", { skip }, async () => {
   await page.close();
 });
 
-test("a tab that nobody sees holds no connection", { skip }, async () => {
+test("a hidden tab holds no connection", { skip }, async () => {
   const server = await serve();
   try {
     await on("runs", server.url, {}, async (page, seen) => {
@@ -372,14 +373,14 @@ test("a tab that nobody sees holds no connection", { skip }, async () => {
       server.rewrite("paxos-agreement", "77aa", "paxos-witness");
       await page.waitForTimeout(300);
       assert.deepEqual(seen.requests.filter((url) => url.includes("/api/")), []);
-      seen.errors.length = 0; // The browser may log the request that was given up.
+      seen.errors.length = 0; // The browser may log the aborted request.
     });
   } finally {
     await server.close();
   }
 });
 
-test("the served runs page groups the runs and opens them; a missing one says so", { skip }, async () => {
+test("the served runs page groups the runs and opens them; a missing run shows an error", { skip }, async () => {
   const server = await serve();
   try {
     await on("runs", `${server.url}#/t/nothing`, {}, async (page, seen) => {
@@ -406,7 +407,7 @@ const untraced = [
   { protocol: "lock", kind: "exhaustive", model: "recipe", scope: "three", property: "LK-S1", text: "mutual exclusion", reason: "8 GB", cut: true },
 ];
 
-test("a failure without a trace is on the runs page, among what nobody expected", { skip }, async () => {
+test("a failure without a trace is listed among the unexpected results", { skip }, async () => {
   const server = await serve({ untraced });
   try {
     await on("untraced", server.url, {}, async (page) => {
@@ -422,7 +423,7 @@ test("a failure without a trace is on the runs page, among what nobody expected"
   }
 });
 
-test("a trace that does not replay says so loudly, and has no badge", { skip }, async () => {
+test("a trace that does not replay shows an alert instead of the replayed badge", { skip }, async () => {
   const server = await serve({ verified: () => ({ verified: false, sentence: "step 5: the state differs: owner is none, the trace says c2" }) });
   try {
     await on("corrupt", `${server.url}#/t/lock-mutex`, {}, async (page) => {
@@ -435,7 +436,7 @@ test("a trace that does not replay says so loudly, and has no badge", { skip }, 
   }
 });
 
-test("after a new check the board stays, and the new run is offered, also to an old link", { skip }, async () => {
+test("when a check overwrites the open run, the page and old links offer the new run", { skip }, async () => {
   const server = await serve();
   try {
     await on("renewed", `${server.url}#/t/paxos-agreement?s=9`, {}, async (page, seen) => {
@@ -443,9 +444,9 @@ test("after a new check the board stays, and the new run is offered, also to an 
       server.rewrite("paxos-agreement", "77aa", "paxos-witness");
       await page.waitForSelector(".notices");
       assert.match(await text(page, ".notices"), /paxos-agreement has written a new run: REACHED/);
-      assert.equal(await stepOf(page), 9, "what was open is still there");
+      assert.equal(await stepOf(page), 9, "the open run stays on screen");
       await serious(page);
-      await page.getByRole("button", { name: "compare with what you see" }).click();
+      await page.getByRole("button", { name: "compare with the open run" }).click();
       await page.waitForSelector(".aligned");
       await page.goto("about:blank");
       await page.goto(old);
@@ -453,7 +454,7 @@ test("after a new check the board stays, and the new run is offered, also to an 
       await page.getByRole("button", { name: "open it" }).click();
       await settled(page);
       assert.match(await text(page, "h1"), /REACHED/);
-      assert.deepEqual(seen.errors.splice(0).filter((error) => !error.includes("404")), [], "the browser itself logs the run that is gone");
+      assert.deepEqual(seen.errors.splice(0).filter((error) => !error.includes("404")), [], "the browser itself logs a 404 for the deleted run");
     });
   } finally {
     await server.close();
@@ -468,8 +469,8 @@ test("two runs compare side by side", { skip }, async () => {
       await page.waitForSelector(".aligned");
       assert.match(await text(page, ".compare"), /Shared: steps 0 to 3\. First difference: step 4\./);
       assert.match(await text(page, ".compare section"), /promises/);
-      assert.equal(await page.locator(".still").count(), 2, "each run has a picture");
-      assert.ok((await page.locator(".still .column.selected").count()) > 0, "steps of one run alone are marked");
+      assert.equal(await page.locator(".still").count(), 2, "each run has a diagram");
+      assert.ok((await page.locator(".still .column.selected").count()) > 0, "steps that only one run takes are marked");
       await serious(page);
     });
   } finally {
@@ -477,7 +478,7 @@ test("two runs compare side by side", { skip }, async () => {
   }
 });
 
-test("a search from here goes deeper and deeper, can be stopped, and its answer stays", { skip }, async () => {
+test("a search from a state deepens iteratively, can be stopped, and keeps its result visible", { skip }, async () => {
   const asked = [];
   const answers = (url, req, json) => {
     if (!url.pathname.endsWith("/search")) return model(url, req, json);
@@ -488,7 +489,7 @@ test("a search from here goes deeper and deeper, can be stopped, and its answer 
       asked.push(depth);
       const found = depth >= 6 && property === "PX-S1";
       const sentence = found ? "found." : `nothing breaks within ${depth} steps.`;
-      // What is deepest takes for ever.
+      // The deepest search never responds.
       if (depth < 12) json({ found, sentence, tokens: found ? ["init", "0001"] : [], complete: true, ended: false });
     });
   };
@@ -496,7 +497,7 @@ test("a search from here goes deeper and deeper, can be stopped, and its answer 
   try {
     await on("ahead", `${server.url}#/m/single-decree/init`, {}, async (page, seen) => {
       await page.getByRole("button", { name: "search", exact: true }).click();
-      await page.waitForFunction(() => document.querySelector(".ahead .answer")?.textContent.includes("within 9 steps. Looking further"));
+      await page.waitForFunction(() => document.querySelector(".ahead .answer")?.textContent.includes("within 9 steps. Searching deeper"));
       await page.getByRole("button", { name: "stop" }).click();
       await page.waitForFunction(() => document.querySelector(".ahead .answer").textContent.includes("nothing breaks within 9 steps. Stopped."));
       assert.deepEqual(asked, [2, 4, 6, 9, 12]);
@@ -506,14 +507,14 @@ test("a search from here goes deeper and deeper, can be stopped, and its answer 
       await at(page, /#\/m\/single-decree\/init\.0001/);
       assert.match(await text(page, ".ahead .answer"), /From state 0: found/, "the answer is still there");
       await serious(page);
-      seen.errors.length = 0; // The browser itself logs the request that was given up.
+      seen.errors.length = 0; // The browser itself logs the aborted request.
     });
   } finally {
     await server.close();
   }
 });
 
-/** A model of the stand-in server: its path is the agreement run, cut where the tokens end. */
+/** The mock server's model: it replies with the agreement run, truncated to the number of tokens. */
 function model(url, req, json) {
   const run = fixture("paxos-agreement");
   if (url.pathname.endsWith("/graph")) {
@@ -533,21 +534,21 @@ function model(url, req, json) {
   });
 }
 
-test("a live model is driven by digits, back and forth, and its address is its path", { skip }, async () => {
+test("a live model supports digit keys, undo and branches, and its URL encodes the path", { skip }, async () => {
   const server = await serve({ model });
   try {
     await on("live", `${server.url}#/m/single-decree/`, {}, async (page) => {
       assert.match(await text(page, "h1"), /EXPLORING\s+single-decree/);
-      assert.ok((await page.locator(".ghost").count()) >= 1, "what can happen next is on the lanes");
+      assert.ok((await page.locator(".ghost").count()) >= 1, "the enabled actions are drawn on the lanes");
       await page.keyboard.press("1");
       await at(page, /#\/m\/single-decree\/[0-9a-f]{4}$/);
       await page.keyboard.press("1");
       await at(page, /#\/m\/single-decree\/[0-9a-f]{4}\.[0-9a-f]{4}$/);
       await page.waitForFunction(() => document.querySelector("[role=slider]").getAttribute("aria-valuemax") === "1");
-      await page.getByRole("button", { name: "take back a step" }).click();
+      await page.getByRole("button", { name: "undo a step" }).click();
       await at(page, /#\/m\/single-decree\/[0-9a-f]{4}$/);
       await page.waitForSelector(".branches button");
-      assert.equal(await page.locator(".branches button").count(), 2, "the way left behind is a branch");
+      assert.equal(await page.locator(".branches button").count(), 2, "the abandoned path is kept as a branch");
       await page.keyboard.press("[");
       await at(page, /#\/m\/single-decree\/[0-9a-f]{4}\.[0-9a-f]{4}$/);
       await page.goBack();
@@ -559,12 +560,12 @@ test("a live model is driven by digits, back and forth, and its address is its p
   }
 });
 
-test("the space shows what breaks, what ends, and actions that never happen first", { skip }, async () => {
+test("the state-space page counts violating and terminal states, and lists unused actions first", { skip }, async () => {
   const server = await serve({ model });
   try {
     const opened = await open(browser, `${server.url}#/space/single-decree`);
     await opened.page.waitForSelector("canvas.graph");
-    assert.match(await text(opened.page, ".sentence"), /All 15 states.*1 state breaks a property.*8 states are ends/s);
+    assert.match(await text(opened.page, ".sentence"), /All 15 states.*1 state violates a property.*8 states are terminal/s);
     assert.match(await text(opened.page, "#h-cover + table tbody tr"), /Crash\s+NEVER/);
     await serious(opened.page);
     await opened.page.locator("canvas.graph").click({ position: { x: 1, y: 1 } });
@@ -575,7 +576,7 @@ test("the space shows what breaks, what ends, and actions that never happen firs
   }
 });
 
-test("every served page in light and dark, wide and narrow, without a serious finding", { skip }, async () => {
+test("no served page has a serious accessibility violation in light, dark, wide or narrow windows", { skip }, async () => {
   const found = { model: [{ verdict: "caught", properties: ["PX-S1"], scope: "duel", steps: 18, file: "paxos-agreement.itf.json" }] };
   const defects = { title: "Known defects", says: "What is known to be wrong.", layers: ["model"], defects: [{ id: "P01", what: "quorums do not intersect", found }] };
   const models = [{ name: "single-decree", protocol: "paxos", kind: "exhaustive", model: "single-decree", scope: "small", says: "a small one" }];

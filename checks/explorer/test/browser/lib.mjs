@@ -1,4 +1,5 @@
-// What the browser tests share: the page with a trace inside, a browser that reaches nothing beyond this machine, a stand-in server.
+// Shared by the browser tests: the page with an embedded trace, a browser with background networking
+// disabled, and a mock server.
 import { chromium } from "playwright-core";
 import { createServer } from "node:http";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
@@ -16,7 +17,7 @@ export const scratch = mkdtempSync(join(tmpdir(), "board-"));
 export const failures = join(here, "../../test-failures");
 const executablePath = process.env.CHROMIUM ?? "/usr/bin/chromium";
 
-/** Whether a browser is here; without one the tests say so and skip, unless everything is required. */
+/** Whether a browser is installed. Without one the tests are skipped, unless `QUORATE_REQUIRE_ALL=1`. */
 export const hasBrowser = existsSync(executablePath);
 if (!hasBrowser && process.env.QUORATE_REQUIRE_ALL === "1") throw new Error(`no browser at ${executablePath}, and QUORATE_REQUIRE_ALL=1`);
 export const skip = hasBrowser ? false : `no browser at ${executablePath}`;
@@ -36,7 +37,7 @@ export function exported(trace, { gzip = false } = {}) {
   return html.replace('<script type="application/json" id="trace"></script>', () => `<script type="application/json" id="trace"${gzip ? ' data-encoding="gzip+base64"' : ""}>${body}</script>`);
 }
 
-/** Writes a page with a trace inside; gives its `file:` address. */
+/** Writes a page with an embedded trace, and returns its `file:` URL. */
 export function pageFile(name, trace, options) {
   const path = join(scratch, `${name}.html`);
   writeFileSync(path, exported(trace, options));
@@ -45,7 +46,7 @@ export function pageFile(name, trace, options) {
 
 export const fixture = (name) => fixtures[name]();
 
-/** A page that records every error and every request that would leave. */
+/** Opens a page that records every error and every request. */
 export async function open(browser, url, { width = 1400, height = 900, colorScheme = "light" } = {}) {
   const context = await browser.newContext({ viewport: { width, height }, colorScheme });
   await context.grantPermissions(["clipboard-read", "clipboard-write"]).catch(() => {});
@@ -58,7 +59,7 @@ export async function open(browser, url, { width = 1400, height = 900, colorSche
   return { page, seen, close: () => context.close() };
 }
 
-/** A stand-in for the server over the fixtures, for what only a served page does. */
+/** A mock explorer server that serves the fixtures, for features that need a server. */
 export async function serve(extra = {}) {
   const verified = extra.verified ?? (() => ({ verified: true, sentence: "replayed" }));
   let runs = names.map((id) => listed(id, fixture(id)));
@@ -84,7 +85,7 @@ export async function serve(extra = {}) {
   await new Promise((done) => server.listen(0, "127.0.0.1", done));
   return {
     url: `http://127.0.0.1:${server.address().port}/`,
-    /** A check writes over its run: it has another id now, and there is another run in the file. */
+    /** Simulates a check that overwrites run `id`: its file now holds the fixture `what`, under the id `next`. */
     rewrite: (id, next, what) => {
       ids.delete(id);
       ids.set(next, what);
@@ -98,7 +99,7 @@ export async function serve(extra = {}) {
   };
 }
 
-// As the server sorts them, in `listed.rs`.
+// Groups runs as the server does in `listed.rs`.
 export function groupOf(c) {
   const broken = c.verdict === "violated";
   if (c.unmet !== undefined || (broken && c.expect !== "violated")) return "failure";
@@ -115,7 +116,7 @@ function listed(id, t) {
   };
 }
 
-/** Keeps a picture of a page on which a test failed. */
+/** Saves a screenshot of a page on which a test failed. */
 export async function keep(page, name) {
   mkdirSync(failures, { recursive: true });
   await page.screenshot({ path: join(failures, `${name}.png`) }).catch(() => {});

@@ -1,5 +1,5 @@
-// Ten thousand steps of nine actors: what the page costs beside a short run of the same kind, measured in the same browser
-// at the same time. Times by themselves depend on the machine and are only printed.
+// Compares the page's cost on a run of 10,000 steps and nine actors with its cost on a short run, in the same
+// browser. Absolute times depend on the machine, so they are only printed.
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { long } from "../../fixtures/others.mjs";
@@ -13,8 +13,8 @@ after(async () => browser?.close());
 
 const median = (list) => list.sort((a, b) => a - b)[Math.floor(list.length / 2)];
 
-// Milliseconds until the first event of the page is drawn. Other work on the machine can only make it slower, so the best
-// of several openings says most.
+// Milliseconds until the first event is drawn. Other load on the machine only adds time, so the best of
+// several attempts is the most reliable figure.
 async function opening(url) {
   const times = [];
   for (let k = 0; k < 4; k++) {
@@ -28,13 +28,13 @@ async function opening(url) {
   return { best: Math.min(...times), median: median(times) };
 }
 
-// For each zoom, milliseconds of the processor that a step takes, best of two rounds, and the elements of the page.
+// For each zoom level: the CPU milliseconds per step (best of two rounds), and the number of DOM elements.
 async function stepping(url, from, by) {
   const { page, seen, close } = await open(browser, `${url}#s=${from}`);
   await page.waitForSelector("svg.picture .event");
   await page.waitForTimeout(1500);
   const cdp = await page.context().newCDPSession(page);
-  // Time of the processor, not of the clock: other work on the machine is not this page's.
+  // CPU time rather than wall-clock time, which would include other load on the machine.
   await cdp.send("Performance.enable", { timeDomain: "threadTicks" });
   const spent = async () => (await cdp.send("Performance.getMetrics")).metrics.find((m) => m.name === "TaskDuration").value * 1000;
   const zooms = {};
@@ -61,12 +61,12 @@ async function stepping(url, from, by) {
   return zooms;
 }
 
-test("10,000 steps, 9 actors: opens and steps much as 100 do, under 3,000 nodes", { skip, timeout: 240_000 }, async () => {
+test("open and step times grow sublinearly from 100 to 10,000 steps, and the DOM stays under 3,000 nodes", { skip, timeout: 240_000 }, async () => {
   const [short, whole] = [pageFile("short", long(100, 9)), pageFile("long", long(10_000, 9))];
   const opened = { short: await opening(short), long: await opening(whole) };
   const stepped = { short: await stepping(short, 20, 60), long: await stepping(whole, 5000, 60) };
-  console.log(`100 and 10,000 steps: opens in ms ${JSON.stringify(opened)}, ms a step and nodes by zoom ${JSON.stringify(stepped)}`);
-  // A hundred times as many steps: what grew with them would be a hundred times as slow.
+  console.log(`100 and 10,000 steps: opens in ms ${JSON.stringify(opened)}, ms per step and nodes by zoom ${JSON.stringify(stepped)}`);
+  // The long run has 100 times as many steps, so a linear cost would be 100 times as high.
   const step = (zooms) => Math.max(...Object.values(zooms).map((zoom) => zoom.step));
   assert.ok(step(stepped.long) < 6 * step(stepped.short), `a step costs ${step(stepped.long)} ms, in a short run ${step(stepped.short)}`);
   assert.ok(opened.long.best < 25 * opened.short.best, `opens in ${opened.long.best} ms, a short run in ${opened.short.best}`);

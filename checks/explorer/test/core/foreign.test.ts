@@ -16,17 +16,17 @@ const refusal = (text: string): string => {
   return "";
 };
 
-test("integers keep their digits, also where a number would round them", () => {
+test("integers too large for a JavaScript number keep their digits", () => {
   const [x, y] = ["9007199254740993", "-123456789012345678901234567890"];
   const t = readTrace(`{"states":[{"x":${x},"y":[${y}, 1.2345678901234567, 12e20],"z":"${x} \\" ${x}"}]}`);
   const state = t.states.get(0);
   assert.equal(show(state["x"]), x);
   assert.equal(show(state["y"]).split(",")[0], `[${y}`);
   assert.equal(state["z"], `${x} " ${x}`);
-  assert.ok(same(1, { "#bigint": "1" }), "one is one, however it is written");
+  assert.ok(same(1, { "#bigint": "1" }), "a plain integer equals its #bigint form");
 });
 
-test("nulls, byte order marks and UTF-16 are read; nesting without end is refused", () => {
+test("nulls, byte order marks and UTF-16 are read; excessive nesting is rejected", () => {
   assert.equal(readTrace('\ufeff{"loop":null,"vars":null,"states":[{"x":null}]}').loop, undefined);
   const text = '{"states":[{"x":"é"}]}';
   const wide = (big: boolean): ArrayBuffer => {
@@ -41,17 +41,17 @@ test("nulls, byte order marks and UTF-16 are read; nesting without end is refuse
   for (const levels of [1_001, 5_000, 200_000]) assert.match(refusal(nested(levels)), /deeper than 1000 levels/);
 });
 
-test("a file with several traces, or half of one, says so", () => {
+test("a file with several traces or a truncated trace is rejected with the reason", () => {
   assert.match(refusal('{"states":[{"x":1}]}\n{"states":[{"x":"}"}]}'), /holds 2 traces/);
   assert.match(refusal('{"states":[{"x":1}'), /not JSON/);
 });
 
-test("what a file does not announce is shown all the same", () => {
+test("undeclared variables are shown, and values are classified by their shape", () => {
   const t = readTrace('{"vars":["x"],"params":["N"],"states":[{"x":1,"N":3},{"x":2,"late":true}]}');
   assert.deepEqual(t.vars, ["x", "N", "late"]);
   assert.equal(show({ tag: "blue", value: 3 }), "{tag: blue, value: 3}");
   assert.equal(show({ tag: "Blue", value: 3 }), "Blue(3)");
-  assert.ok(same({ "#map": [[{ "#set": [1, 2] }, 1]] }, { "#map": [[{ "#set": [2, 1] }, 1]] }), "the order in a set is none");
+  assert.ok(same({ "#map": [[{ "#set": [1, 2] }, 1]] }, { "#map": [[{ "#set": [2, 1] }, 1]] }), "sets are unordered");
 });
 
 const tlc = (state: unknown, action: unknown): string => JSON.stringify({ counterexample: { action, state }, vars: ["x"] });

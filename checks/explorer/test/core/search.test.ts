@@ -21,7 +21,7 @@ test("values compare as numbers or as words", () => {
   assert.deepEqual(find("changed:learned"), [9]);
 });
 
-test("order in time is part of the language", () => {
+test("queries support the temporal operators before and without", () => {
   assert.deepEqual(find("crash before kind:Promise actor:a2"), [13]);
   assert.deepEqual(find("kind:Crash without kind:Restart after"), []);
   assert.deepEqual(find("kind:Vote without kind:Restart after"), [17, 18]);
@@ -29,7 +29,7 @@ test("order in time is part of the language", () => {
   assert.deepEqual(find("not actor:a2 kind:Vote"), [6, 17]);
 });
 
-test("no text makes it fail", () => {
+test("malformed queries never throw", () => {
   for (const odd of ["", " ", "(", ")", "before", "x before", "not", "a <", "< 3", '"', "a:b:c", "or or", "((()", "= = =", "without after"]) assert.ok(Array.isArray(find(odd)), odd);
   assert.deepEqual(find(""), []);
 });

@@ -7,7 +7,7 @@ import { lasso } from "../../src/core/lasso.ts";
 import { layout } from "../../src/core/layout.ts";
 import { load, names } from "./fixtures.ts";
 
-test("a cone is closed under causes and never reaches forward", () => {
+test("a causal cone is closed under causes and contains no later step", () => {
   for (const name of names) {
     const trace = load(name);
     const causes = directCauses(trace);
@@ -54,14 +54,14 @@ test("layout never lets a message run backwards in time", () => {
   }
 });
 
-test("the time axis keeps order and needs times", () => {
+test("the time axis keeps the step order and spaces steps by their timestamps", () => {
   const trace = load("register-linearizable");
   const plan = layout(trace, unfolded(trace.length), 40, () => true, true);
   for (let i = 1; i < trace.length; i++) assert.ok(plan.place(i) > plan.place(i - 1));
   assert.ok(plan.place(8) - plan.place(7) > plan.place(3) - plan.place(2), "13 ms are wider than 3 ms");
 });
 
-test("folding loses no step and keeps those asked for", () => {
+test("folding loses no step and leaves the kept steps unfolded", () => {
   for (const keepEvery of [1, 2, 4, 7, 100]) {
     const columns = fold(40, (i) => i % keepEvery === 0);
     assert.deepEqual(columns.flatMap((c) => Array.from({ length: c.to - c.from + 1 }, (_, k) => c.from + k)), Array.from({ length: 40 }, (_, i) => i));
@@ -72,13 +72,13 @@ test("folding loses no step and keeps those asked for", () => {
   }
 });
 
-test("a lasso says what repeats and who is left out", () => {
+test("a lasso's description names the repeating steps and the starved actors", () => {
   const found = lasso(load("paxos-starved"));
   assert.equal(found?.sentence, "Steps 6 to 9 repeat forever; acceptor 1, acceptor 2, acceptor 3, learner 1 never act again.");
   assert.equal(lasso(load("paxos-agreement")), null);
 });
 
-test("alignment shares the prefix and finds steps that only moved", () => {
+test("alignment finds the common prefix and the reordered steps", () => {
   const a = load("paxos-agreement");
   const b = load("paxos-witness");
   const both = align(a, b);

@@ -25,24 +25,24 @@ function anyView(r: Random): View {
   return v;
 }
 
-test("every view survives its address", () => {
+test("every view round-trips through its URL", () => {
   for (let seed = 1; seed <= 3000; seed++) {
     const view = anyView(new Random(seed));
     assert.deepEqual(parseView(`#${formatView(view)}`), view, `seed ${seed}: ${formatView(view)}`);
   }
 });
 
-test("the page that carries its trace is addressed without an id", () => {
+test("the URL of an embedded trace has no id", () => {
   assert.deepEqual(parseView("#s=11", true), { page: "trace", id: "", step: 11, pins: [], highlights: [] });
   assert.equal(parseView("", true).page, "trace");
   assert.equal(parseView("").page, "runs");
 });
 
-test("a link to a page under its former name leads to it", () => {
+test("#/report is an alias of the defects page", () => {
   assert.equal(parseView("#/report").page, "defects");
 });
 
-test("nonsense in an address is dropped, never fatal", () => {
+test("malformed parts of a URL are ignored", () => {
   for (const odd of ["#/t/%E0%A4%A", "#/zzz?s=-1&s=x", "#s=&hl=a,b", "#/m//..", "#?&&=", "#/t/a?v=q&theme=pink&z=-2"]) assert.equal(typeof parseView(odd).page, "string");
   assert.equal(parseView("#/t/a?s=x").step, undefined);
 });

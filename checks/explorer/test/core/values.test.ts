@@ -6,7 +6,7 @@ import { Random } from "./random.ts";
 
 const int = (n: number): unknown => ({ "#bigint": String(n) });
 
-test("a value differs from itself nowhere, and a difference applied gives the other value", () => {
+test("diff(a, a) is empty, and applying diff(a, b) to a gives b", () => {
   for (let seed = 1; seed <= 3000; seed++) {
     const random = new Random(seed);
     const a = random.value(4);
@@ -35,7 +35,7 @@ test("a growing list shows what was added, not a shift of everything", () => {
   assert.deepEqual(flat(change).map((c) => `${c.change.kind} ${c.path}`), ["added 0"]);
 });
 
-test("a bag that loses some and gains others says which, and an element that changes a little changes in place", () => {
+test("a list diff reports removed and added elements, and a similar element as changed in place", () => {
   const mail = (to: number, text: string): unknown => ({ from: int(0), to: int(to), text });
   const [a, b, c, d, e] = ["a", "b", "c", "d", "e"].map((text, k) => mail(k, text));
   const said = (x: unknown, y: unknown): string[] => flat(diff(x, y)).map((f) => `${f.change.kind} ${f.path}`);
@@ -58,7 +58,7 @@ test("paths survive dots, spaces and quotes, and reach every leaf", () => {
   }
 });
 
-test("values read as people write them", () => {
+test("options, variants, sets and long strings are displayed compactly", () => {
   assert.equal(show({ tag: "None", value: { "#tup": [] } }), "none");
   assert.equal(show({ tag: "Some", value: { ballot: int(2), value: "x" } }), "{ballot: 2, value: x}");
   assert.equal(show({ tag: "Leader", value: { "#tup": [] } }), "Leader");

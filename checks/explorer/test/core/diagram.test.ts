@@ -1,4 +1,4 @@
-// What the picture says: labels that are whole, bars that do not hide each other, and red where the fault is.
+// Tests of the diagram: labels are complete, bars do not overlap, and the right culprits are marked.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -10,7 +10,7 @@ import { placeWords, reading } from "../../src/core/places.ts";
 import { load, names } from "./fixtures.ts";
 import { Random } from "./random.ts";
 
-test("a label on lines keeps every word, on as few lines as the room allows", () => {
+test("wrapping keeps every word of a label, on as few lines as the width allows", () => {
   for (let seed = 1; seed <= 500; seed++) {
     const r = new Random(seed);
     const text = Array.from({ length: 1 + r.below(9) }, () => "abcdefghijk_lmno(pqrs".slice(0, 1 + r.below(21))).join(" ");
@@ -18,12 +18,12 @@ test("a label on lines keeps every word, on as few lines as the room allows", ()
     const lines = wrap(text, room);
     assert.ok(lines.length <= LINES && lines.every((line) => line.length <= room), `seed ${seed}`);
     const needed = [1, 2, 3].find((n) => lineFor(text, n) <= room);
-    if (needed === undefined) assert.match(lines.join(""), /…/, `seed ${seed}: what is cut says so`);
+    if (needed === undefined) assert.match(lines.join(""), /…/, `seed ${seed}: a truncated label has an ellipsis`);
     else assert.deepEqual([lines.length <= needed, lines.join("").replaceAll(" ", "")], [true, text.replaceAll(" ", "")], `seed ${seed}`);
   }
 });
 
-test("no label is cut in columns as wide as the run asks for", () => {
+test("no label is truncated at the width that widthForLabels returns", () => {
   for (const name of names) {
     const t = load(name);
     for (const lines of [1, 2, 3]) {
@@ -37,7 +37,7 @@ const run = (harness: object, count = 4): Trace =>
   fromJson({ states: Array.from({ length: count }, (_, i) => ({ x: i })), harness: { schema: "protocol-trace/1", ...harness } });
 const actors = [{ id: "l0", name: "learner 0", role: "learner" }, { id: "l1", name: "learner 1", role: "learner" }, { id: "a0", name: "acceptor 0", role: "acceptor" }];
 
-test("a label leaves out what the lane and the arrow say", () => {
+test("a short label omits the actor's name and the word receives", () => {
   const messages = [{ id: "m0", kind: "Agree", label: "Agree 1", src: "a0", dst: "l0", sent: 0, recv: 1 }];
   const t = run({ actors, messages, steps: [{}, { actor: "l0", recv: "m0", label: "learner 0 receives Agree 1 and has learned 1" }, { actor: "a0", label: "replica 0 takes a snapshot" }, { actor: "l1", recv: "m0", label: "Deliver" }] });
   assert.deepEqual(t.steps.slice(1).map((step) => stepShort(t, step as Step)), ["Agree 1, has learned 1", "takes a snapshot", "Agree 1"]);
@@ -47,7 +47,7 @@ const check = { verdict: "violated", property: "P", at: 3 };
 const steps = [{}, { actor: "l0" }, { actor: "a0" }, { actor: "l1" }];
 const marked = (t: Trace): unknown => [[...culprits(t).steps], [...culprits(t).actors], culprits(t).waiting];
 
-test("both learners are marked, not only the one that comes last", () => {
+test("both disagreeing learners are culprits, not only the one that acts last", () => {
   const evidence = [{ path: "learners.0.learned", value: "1", since: 1 }, { path: "learners.1.learned", value: "2", since: 3 }];
   const t = run({ actors, check, steps, evidence, properties: [{ name: "P", values: "TTTF" }] });
   assert.deepEqual(marked(t), [[1], ["l0", "l1"], false]);
@@ -55,12 +55,12 @@ test("both learners are marked, not only the one that comes last", () => {
   assert.equal(placeWords(t, ["learners", "0", "learned"], ["learners", "0"]), "learned");
 });
 
-test("the first sign of a violation is where the fault was made", () => {
+test("the step that first violates another property is a culprit", () => {
   const t = run({ actors, check, steps, properties: [{ name: "P", values: "TTTF" }, { name: "Q", values: "TTFT" }] });
   assert.deepEqual(marked(t), [[2], ["a0"], false]);
 });
 
-test("nobody is to blame for an end, nor for a violation that only a received message shows", () => {
+test("no actor is blamed for a terminal state, or for receiving a bad message", () => {
   const end = { name: "P", kind: "at end", values: "...F", why: { 3: "learner 1 waits" } };
   const evidence = [{ path: "learners.1.learned", since: 0 }];
   assert.deepEqual(marked(run({ actors, check, steps, evidence, properties: [end] })), [[], ["l1"], true]);
