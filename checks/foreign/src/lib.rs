@@ -1,8 +1,9 @@
 //! Published protocol cores of other projects, unmodified, under the harness.
 //!
-//! Each crate has a folder with the same files: `server` drives one node according to its documentation, `system`
-//! connects nodes by a network with budgets for events, `claims` has the properties, `scopes` the searches and samples.
-//! `FINDINGS.md` beside this package reports the results; `README.md` explains how to check another version of a crate.
+//! Each crate has a folder with the same files: `server` drives one node according to its documentation,
+//! `system` connects the nodes by a network and limits events by budgets, `claims` has the properties, and
+//! `scopes` the searches and random runs. `docs/findings.md` reports the results, and `docs/third-party.md`
+//! explains how to check another version of a crate.
 //!
 //! | crate | content |
 //! |---|---|

@@ -10,9 +10,9 @@ use std::ops::Range;
 
 /// The settings of random runs of one system.
 pub(crate) struct Sampled {
-    /// The crate.
+    /// The name of the crate under test.
     pub(crate) name: &'static str,
-    /// The scope.
+    /// The name of the scope.
     pub(crate) scope: &'static str,
     /// The scope in one sentence.
     pub(crate) says: &'static str,
@@ -30,7 +30,7 @@ pub(crate) struct Sampled {
     pub(crate) expect: Expect,
 }
 
-/// The check.
+/// Builds the check that runs `system` randomly with these settings.
 pub(crate) fn sampled<F>(sampled: Sampled, system: F, pick: Pick<Replayed<F>>) -> Check
 where
     F: Foreign + Send + 'static,

@@ -24,7 +24,7 @@ impl Serialize for InputHash {
     }
 }
 
-/// A message in flight. Two are equal if their texts are.
+/// A message in flight. Envelopes are compared and hashed by `text`.
 pub struct Envelope<M> {
     /// The name of the message, as in the crate.
     pub name: &'static str,
@@ -77,10 +77,11 @@ impl<M> Serialize for Envelope<M> {
     }
 }
 
-/// The weight of each kind of event. The probability of a kind is its share of the total weight of all possible kinds.
+/// The weight of each kind of event. A kind's probability is its share of the total weight of the enabled
+/// kinds.
 pub type Weights = &'static [(&'static str, usize)];
 
-/// Picks a possible kind by its weight, and then an event of this kind. Kinds without a weight never occur.
+/// Picks an enabled kind by weight, and then an event of that kind. Kinds without a weight never occur.
 pub fn draw<F: Foreign>(
     weights: Weights,
     model: &Replayed<F>,

@@ -1,5 +1,6 @@
-//! Searches of `omnipaxos`, with correct and with defective disks. Here a crash does not affect the network, which
-//! allows more runs than sessions do. Each test has the bounds of its scope, and prints the cost of replay.
+//! Searches of `omnipaxos`, with correct and with defective disks. In these scopes a crash keeps the messages
+//! in flight, which allows more runs than breaking the sessions would. Each test sets its own bounds, and
+//! prints the cost of replay.
 
 use quorate::engine::{Limits, Options, Report, Stop, search};
 use quorate::foreign::{Replayed, sample_projection};
@@ -9,7 +10,7 @@ use quorate_foreign::omnipaxos::{Budgets, Defect, Event};
 type Cluster = quorate_foreign::omnipaxos::Cluster<false>;
 type Checked = Report<Replayed<Cluster>>;
 
-/// The nodes may lead, append commands, restart and lose messages this often.
+/// A cluster with these budgets for leadership attempts, appends, restarts and lost messages.
 fn cluster(leads: [u16; 3], appends: [u16; 3], restarts: [u16; 3], losses: u16) -> Cluster {
     let mut cluster = Cluster::new(&leads, &appends);
     cluster.budgets = Budgets { restarts: restarts.to_vec(), losses, ..cluster.budgets };
@@ -34,21 +35,21 @@ fn exhaust(scope: &str, cluster: Cluster) -> (u64, u64) {
     (report.unique_states, report.transitions)
 }
 
-/// Checks that no claim is broken within `depth` steps, and that every claim is triggered.
+/// Checks that `agreement` and `promises` hold within `depth` steps.
 fn bounded(scope: &str, cluster: Cluster, depth: u32) -> Checked {
     let limits = Limits { depth: Some(depth), ..Limits::default() };
     let report = check(scope, cluster, Options { limits, ..Options::single() });
     for claim in ["agreement", "promises"] {
-        let verdict = &report.finding(claim).expect("it is claimed").verdict;
+        let verdict = &report.finding(claim).expect("the claim exists").verdict;
         assert!(matches!(verdict, Verdict::Bounded { .. }), "{scope}, {claim}: {verdict:?}");
     }
     report
 }
 
-/// The shortest run that breaks `claim`.
+/// The shortest run that violates `claim`.
 fn broken(claim: &str, cluster: Cluster) -> Vec<Event> {
     let report = check(claim, cluster, Options { stop: Stop::FirstViolation, ..Options::single() });
-    match &report.finding(claim).expect("it is claimed").verdict {
+    match &report.finding(claim).expect("the claim exists").verdict {
         Verdict::Violated(run) => run.actions().cloned().collect(),
         holds => panic!("{claim}: {holds:?}"),
     }
@@ -67,19 +68,19 @@ fn one_leader_decides_a_command() {
 }
 
 #[test]
-fn a_follower_that_restarts_takes_nothing_back() {
+fn a_restarted_follower_keeps_its_promise_and_decided_commands() {
     let cluster = Cluster { parted: true, ..cluster([1, 0, 0], [1, 0, 0], [0, 1, 0], 0) };
     assert_eq!(exhaust("one leader, one command, one restart, parted", cluster), (425, 697));
 }
 
 #[test]
-fn two_leaders_that_do_not_hear_of_each_other_agree() {
+fn two_leaders_disconnected_from_each_other_agree() {
     let cluster = Cluster { parted: true, ..cluster([1, 0, 1], [1, 0, 1], [0; 3], 0) };
     assert_eq!(exhaust("two leaders, two commands, parted", cluster), (1_811, 3_186));
 }
 
 #[test]
-fn two_leaders_agree_as_far_as_twelve_steps() {
+fn two_leaders_agree_up_to_depth_twelve() {
     let report = bounded("two leaders, two commands", cluster([1, 0, 1], [1, 0, 1], [0; 3], 0), 12);
     assert!(report.findings.iter().all(|finding| finding.triggers > 0), "every claim is triggered");
 }
@@ -92,7 +93,7 @@ fn a_storage_that_forgets_promises_is_found_in_three_steps() {
 }
 
 #[test]
-fn a_storage_that_loses_what_it_acknowledged_is_found_in_fourteen_steps() {
+fn a_storage_that_loses_an_acknowledged_entry_is_found_in_fourteen_steps() {
     let run = broken("agreement", chain(Defect::LosesLastEntry));
     assert_eq!(
         run,
@@ -113,11 +114,11 @@ fn a_storage_that_loses_what_it_acknowledged_is_found_in_fourteen_steps() {
             deliver(2, 3, "Accepted"),
         ]
     );
-    let _ = bounded("the same on a disk that keeps what it acknowledged", chain(Defect::None), 14);
+    let _ = bounded("the same scope with a correct disk", chain(Defect::None), 14);
 }
 
 #[test]
-fn ways_to_one_projection_behave_alike() {
+fn states_with_equal_projections_behave_alike() {
     let all = cluster([1; 3], [1; 3], [1; 3], 1);
     let sample = sample_projection(&all, 1, 500, 20);
     println!("{sample}");

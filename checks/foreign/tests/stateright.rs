@@ -1,4 +1,5 @@
-//! Findings in stateright 0.31.0, one test each. We use it as a second opinion, so these show its limits.
+//! Findings in stateright 0.31.0, one test each. Quorate cross-checks its engine against stateright, and
+//! these tests show the limits of that cross-check.
 
 use quorate::foreign::caught;
 use stateright::util::HashableHashSet;
@@ -8,7 +9,7 @@ use stateright::{Checker, Model, Property};
 fn changed(finding: &str, what: &str) -> String {
     format!(
         "finding {finding}: {what}. stateright behaves differently from the version in the report. Read its entry in \
-         checks/FINDINGS.md, then change the entry and this test"
+         docs/findings.md, then change the entry and this test"
     )
 }
 
@@ -40,7 +41,7 @@ impl Model for Count {
     }
 }
 
-/// Two sets, to which 1 is added.
+/// Two sets, initially empty. An action inserts 1 into one of them.
 struct Sets;
 
 impl Model for Sets {
@@ -69,11 +70,11 @@ impl Model for Sets {
 }
 
 #[test]
-fn sets_in_a_row_hash_without_their_lengths_so_a_violated_property_reads_as_holding() {
+fn adjacent_sets_hash_without_their_lengths_so_a_violation_is_missed() {
     let checker = Sets.checker().spawn_bfs().join();
     let states = checker.unique_state_count();
     let passes = caught(|| checker.assert_properties());
-    let result = format!("{states} of four states are visited, and assert_properties() comes to {passes:?}");
+    let result = format!("{states} of four states are visited, and assert_properties() returns {passes:?}");
     assert!(states == 3 && passes.is_ok(), "{}", changed("S1", &result));
 }
 
@@ -89,25 +90,28 @@ fn a_breadth_first_search_reports_the_last_violation_and_not_the_first() {
         steps,
         50,
         "{}",
-        changed("S2", &format!("the counterexample has {steps} steps; 50 were reported, and 3 do"))
+        changed(
+            "S2",
+            &format!("the counterexample has {steps} steps; the report says 50, and the shortest has 3")
+        )
     );
 }
 
 #[test]
-fn a_cycle_that_never_gets_there_does_not_break_eventually() {
+fn an_eventually_property_is_not_reported_on_a_cycle_that_never_satisfies_it() {
     let properties = vec![Property::eventually("reaches 99", |_: &Count, n: &u32| *n == 99)];
     let checker = Count { wraps: true, properties }.checker().spawn_bfs().join();
-    assert!(checker.discovery("reaches 99").is_none(), "{}", changed("S3", "a cycle breaks `eventually`"));
+    assert!(checker.discovery("reaches 99").is_none(), "{}", changed("S3", "a cycle violates `eventually`"));
 }
 
 #[test]
-fn a_search_that_was_cut_passes_for_a_complete_one() {
+fn a_depth_limited_search_passes_as_if_it_were_complete() {
     let properties = vec![Property::always("below 40", |_: &Count, n: &u32| *n < 40)];
     let checker = Count { wraps: false, properties }.checker().target_max_depth(10).spawn_bfs().join();
     let states = checker.unique_state_count();
     let passes = caught(|| checker.assert_properties());
     let result = format!(
-        "a search that was cut visits {states} of 51 states, and assert_properties() comes to {passes:?}"
+        "a depth-limited search visits {states} of 51 states, and assert_properties() returns {passes:?}"
     );
     assert!(states < 20 && passes.is_ok(), "{}", changed("S4", &result));
 }
@@ -139,7 +143,7 @@ impl Model for Pair {
 }
 
 #[test]
-fn a_breadth_first_search_ignores_symmetry_without_a_word() {
+fn a_breadth_first_search_silently_ignores_symmetry() {
     let sorted = |pair: &[u8; 2]| {
         let mut pair = *pair;
         pair.sort_unstable();

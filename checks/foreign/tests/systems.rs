@@ -14,7 +14,7 @@ where
 }
 
 #[test]
-fn ways_to_one_projection_behave_alike() {
+fn states_with_equal_projections_behave_alike() {
     sample("omnipaxos, reconnecting", &omnipaxos::scopes::reconnecting_once());
     sample("omnipaxos, small", &omnipaxos::scopes::small());
     sample("raft, contested", &raft::scopes::contested());
@@ -23,7 +23,7 @@ fn ways_to_one_projection_behave_alike() {
 }
 
 #[test]
-fn a_search_of_a_system_of_rebuilt_parts_replays_only_for_the_audit() {
+fn a_search_over_rebuilt_nodes_replays_only_to_audit_its_cache() {
     let model = Replayed::new(raft::scopes::small());
     let report = search(&model, &Options::single());
     assert_eq!(report.failures(), Vec::<String>::new());

@@ -8,10 +8,10 @@ use std::collections::BTreeMap;
 /// Sender and receiver.
 pub type Link = (u8, u8);
 
-/// An event.
+/// An event of the cluster.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Event {
-    /// A node receives the oldest packet of a link, which has this message name.
+    /// A node receives the oldest packet on a link. The string is the packet's message name.
     Deliver(Link, String),
     /// A node receives the oldest packet, which also stays on the link.
     Duplicate(Link, String),
@@ -27,7 +27,7 @@ pub enum Event {
     Restart(u8),
 }
 
-/// The number of events that may happen, or may still happen.
+/// How many events of each kind are allowed, or remain.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct Budgets {
     /// Announcements.
@@ -44,7 +44,7 @@ pub struct Budgets {
     pub restarts: u16,
 }
 
-/// A cluster.
+/// The configuration of a foca cluster.
 #[derive(Clone, Debug)]
 pub struct Cluster {
     /// The number of nodes.
@@ -57,7 +57,7 @@ pub struct Cluster {
     pub weights: Weights,
 }
 
-/// A node in a trace.
+/// A node as it appears in a trace.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct Shown {
     /// Its visible state.
@@ -70,7 +70,7 @@ pub struct Shown {
 /// The projection of the system.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct View {
-    /// The nodes, from 1.
+    /// The nodes, in order of id, starting at 1.
     pub nodes: Vec<Shown>,
     /// The packets in flight, oldest first.
     pub links: BTreeMap<Link, Vec<Envelope<Vec<u8>>>>,

@@ -1,4 +1,4 @@
-//! `foca` 2.0.0, SWIM membership, unmodified: driven according to its documentation.
+//! `foca` 2.0.0 (SWIM membership), unmodified and driven as its documentation describes.
 //!
 //! Nodes announce themselves, leave, and restart under a new identity. Links may lose, duplicate and delay packets.
 //! Each node has its own clock, which may run at any speed; the timers of a node fire in the order in which they are

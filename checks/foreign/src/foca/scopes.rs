@@ -70,7 +70,7 @@ pub fn register(registry: &mut Registry) {
             name: "foca",
             scope: "own-past",
             says: "finding G: a restarted node announces itself to its former identity, at its own address",
-            // Of 20,000 seeds, only this one shows it.
+            // Only this seed out of 20,000 finds the defect.
             seeds: 213_180..213_181,
             steps: 300,
             property: "no-error",

@@ -12,7 +12,8 @@ use std::collections::BTreeMap;
 use std::num::{NonZeroU8, NonZeroUsize};
 use std::time::Duration;
 
-/// The identity of a member: its node, which is its address, and the number of its identity changes.
+/// The identity of a member: its node number, which is also its address, and how often its identity has
+/// changed.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Id(pub u8, pub u16);
 
@@ -32,7 +33,7 @@ impl Identity for Id {
     }
 }
 
-/// The start of a node.
+/// The parameters with which a node starts.
 #[derive(Clone, Debug)]
 pub struct Start {
     /// Its identity.
@@ -73,7 +74,7 @@ pub struct NodeView {
     pub errors: Vec<String>,
     /// The number of armed timers.
     pub timers: usize,
-    /// The place and message of its panic, after which it does nothing.
+    /// The location and message of its panic, if any. A node that has panicked ignores all inputs.
     pub panic: Option<String>,
 }
 
@@ -148,7 +149,7 @@ impl Server {
         Some(timer)
     }
 
-    /// Updates the list of active members by a notification, as the documentation describes.
+    /// Applies a notification to the list of active members, as foca's documentation describes.
     fn note(&mut self, notification: &OwnedNotification<Id>) {
         let odd = match notification {
             OwnedNotification::MemberUp(id) if self.notified.contains(id) => Some("is up twice"),

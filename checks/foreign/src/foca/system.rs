@@ -31,9 +31,9 @@ fn name(data: &[u8]) -> (&'static str, String) {
 
 impl Live {
     fn handle(&mut self, at: u8, input: Input) {
-        let place = usize::from(at) - 1;
-        let sends = self.nodes[place].step(input);
-        self.view.nodes[place] = shown(&self.nodes[place]);
+        let position = usize::from(at) - 1;
+        let sends = self.nodes[position].step(input);
+        self.view.nodes[position] = shown(&self.nodes[position]);
         for (to, data) in sends.into_iter().filter(|(to, _)| usize::from(to.0) <= self.view.nodes.len()) {
             let (name, detail) = name(&data);
             self.view.links.entry((at, to.0)).or_default().push(Envelope::new(data, name, &detail));
@@ -120,11 +120,11 @@ impl Foreign for Cluster {
             }
             Event::Restart(at) => {
                 left.restarts -= 1;
-                let place = usize::from(*at) - 1;
-                let Id(node, number) = live.view.nodes[place].node.id;
+                let position = usize::from(*at) - 1;
+                let Id(node, number) = live.view.nodes[position].node.id;
                 let start = Start { id: Id(node, number + 1), extended: self.extended };
-                live.nodes[place] = Rebuilt::new(start);
-                live.view.nodes[place] = shown(&live.nodes[place]);
+                live.nodes[position] = Rebuilt::new(start);
+                live.view.nodes[position] = shown(&live.nodes[position]);
             }
         }
     }
@@ -172,8 +172,8 @@ impl Foreign for Cluster {
     }
 
     fn picture(&self, before: &View, event: &Event, after: &View) -> Diagram {
-        let message_at = |view: &View, link: Link, place: usize| {
-            let envelope = view.links.get(&link)?.get(place)?;
+        let message_at = |view: &View, link: Link, position: usize| {
+            let envelope = view.links.get(&link)?.get(position)?;
             let (from, to) = (format!("n{}", link.0), format!("n{}", link.1));
             let key = format!("{from} {to} {}", envelope.text);
             Some(DiagramMessage {
@@ -201,7 +201,7 @@ impl Foreign for Cluster {
             Event::Leave(_) => format!("node {at}: leave_cluster()"),
             Event::Restart(_) => format!("node {at} restarts"),
         };
-        let mut picture = Diagram {
+        let mut diagram = Diagram {
             actor: Some(format!("n{at}")),
             kind: self.kind(event).to_string(),
             label,
@@ -209,17 +209,19 @@ impl Foreign for Cluster {
         };
         match event {
             Event::Lose(..) => {
-                (picture.drops, picture.fault) = (head.into_iter().collect(), Some("loss".into()))
+                (diagram.drops, diagram.fault) = (head.into_iter().collect(), Some("loss".into()))
             }
-            Event::Restart(_) => picture.fault = Some("restart".to_owned()),
-            _ => picture.receives = head,
+            Event::Restart(_) => diagram.fault = Some("restart".to_owned()),
+            _ => diagram.receives = head,
         }
         let stays = matches!(event, Event::Duplicate(..));
         for (link, envelopes) in &after.links {
             let gone = usize::from(!stays && taken == Some(*link));
             let old = before.links.get(link).map_or(0, Vec::len) - gone;
-            picture.sends.extend((old..envelopes.len()).filter_map(|place| message_at(after, *link, place)));
+            diagram
+                .sends
+                .extend((old..envelopes.len()).filter_map(|position| message_at(after, *link, position)));
         }
-        picture
+        diagram
     }
 }

@@ -55,7 +55,7 @@ pub(super) fn add<const S: bool>(cluster: &Cluster<S>, claims: &mut Claims<Model
         claims
             .always("reads", "a node can read all commands that it reports as decided", reads_what_is_decided)
             .when(something_is_decided)
-            .always_step("durability", "no node's decided index falls", decided_stays);
+            .always_step("durability", "no node's decided index decreases", decided_stays);
     }
     claims.sometimes("decided", "a command is decided", something_is_decided);
     if cluster.budgets.appends.iter().sum::<u16>() > 1 {

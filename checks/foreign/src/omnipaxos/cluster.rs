@@ -9,7 +9,7 @@ use omnipaxos_storage::memory_storage::MemoryStorage;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The number of events that may happen, or may still happen. Lists have one entry per node.
+/// How many events of each kind are allowed, or remain. Lists have one entry per node.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct Budgets {
     /// Attempts of each node to become the leader.
@@ -26,7 +26,7 @@ pub struct Budgets {
     pub trims: u16,
     /// Snapshots.
     pub snapshots: u16,
-    /// Ticks. Without any, there are no heartbeats.
+    /// Clock ticks. With a budget of 0, there are no heartbeats.
     pub ticks: u16,
 }
 
@@ -49,7 +49,8 @@ pub struct Cluster<const SNAPSHOTS: bool> {
 }
 
 impl<const S: bool> Cluster<S> {
-    /// Nodes may lead and append commands this often; there are no other events.
+    /// A cluster in which each node may try to lead and append commands this many times, with no other
+    /// budgets.
     pub fn new(leads: &[u16], appends: &[u16]) -> Self {
         let (leads, appends, restarts) = (leads.to_vec(), appends.to_vec(), vec![0; leads.len()]);
         let budgets = Budgets { leads, appends, restarts, ..Budgets::default() };
@@ -65,7 +66,7 @@ impl<const S: bool> Cluster<S> {
     }
 }
 
-/// A node in a trace.
+/// A node as it appears in a trace.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct Shown<const S: bool> {
     /// Its visible state.
@@ -78,7 +79,7 @@ pub struct Shown<const S: bool> {
 /// The projection of the system.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct View<const S: bool> {
-    /// The nodes, from 1.
+    /// The nodes, in order of id, starting at 1.
     pub nodes: Vec<Shown<S>>,
     /// The messages in flight, oldest first.
     pub links: BTreeMap<Link, Vec<Envelope<Message<Command<S>>>>>,
@@ -99,10 +100,10 @@ impl<const S: bool> View<S> {
     }
 }
 
-pub(super) fn place(pid: u64) -> usize {
+pub(super) fn index_of(pid: u64) -> usize {
     usize::try_from(pid).map_or(0, |pid| pid.saturating_sub(1))
 }
 
 pub(super) fn command<const S: bool>(left: &Budgets, pid: u64) -> Option<Command<S>> {
-    left.appends.get(place(pid)).map(|left| Command(pid, *left))
+    left.appends.get(index_of(pid)).map(|left| Command(pid, *left))
 }

@@ -1,4 +1,4 @@
-//! The pictures of the events of the cluster.
+//! Maps the cluster's events to the explorer's diagram.
 
 use super::cluster::{Cluster, View};
 use super::events::{Event, Link};
@@ -31,48 +31,53 @@ pub(super) fn actors<const S: bool>(cluster: &Cluster<S>) -> Vec<Actor> {
     (1..=cluster.nodes()).map(|pid| Actor::new(id(pid), "node", pid)).collect()
 }
 
-fn message_at<const S: bool>(view: &View<S>, link: Link, place: usize) -> Option<DiagramMessage> {
-    let envelope = view.links.get(&link)?.get(place)?;
+fn message_at<const S: bool>(view: &View<S>, link: Link, position: usize) -> Option<DiagramMessage> {
+    let envelope = view.links.get(&link)?.get(position)?;
     let (from, to) = (id(link.0), id(link.1));
     let key = format!("{from} {to} {}", envelope.text);
     Some(DiagramMessage { key, kind: envelope.name.to_owned(), label: envelope.label.to_string(), from, to })
 }
 
-pub(super) fn picture<const S: bool>(before: &View<S>, event: &Event, after: &View<S>) -> Diagram {
+pub(super) fn of_event<const S: bool>(before: &View<S>, event: &Event, after: &View<S>) -> Diagram {
     let at = event.at();
-    let mut picture = Diagram {
+    let mut diagram = Diagram {
         actor: Some(id(at)),
         kind: event.kind().to_string(),
         label: event.label(before),
         ..Diagram::default()
     };
-    // The messages that left each link, from the front; all of them, if its session broke.
+    // If a link's session breaks, all of its messages are dropped. Otherwise only its oldest message can
+    // leave it.
     let breaks = |link: &Link| match event {
         Event::Cut(cut) => *link == *cut || (link.1, link.0) == *cut,
         Event::Restart(pid) => after.sessions && (link.0 == *pid || link.1 == *pid),
         _ => false,
     };
     match event {
-        Event::Deliver(link, _) => picture.receives = message_at(before, *link, 0),
-        Event::Lose(link, _) => picture.drops.extend(message_at(before, *link, 0)),
+        Event::Deliver(link, _) => diagram.receives = message_at(before, *link, 0),
+        Event::Lose(link, _) => diagram.drops.extend(message_at(before, *link, 0)),
         _ => {}
     }
     for (link, envelopes) in &before.links {
         if breaks(link) {
-            picture.drops.extend((0..envelopes.len()).filter_map(|place| message_at(before, *link, place)));
+            diagram
+                .drops
+                .extend((0..envelopes.len()).filter_map(|position| message_at(before, *link, position)));
         }
     }
     for (link, envelopes) in &after.links {
         let taken = usize::from(matches!(event, Event::Deliver(of, _) | Event::Lose(of, _) if of == link));
         let old = before.links.get(link).map_or(0, Vec::len) - taken;
         let old = if breaks(link) { 0 } else { old };
-        picture.sends.extend((old..envelopes.len()).filter_map(|place| message_at(after, *link, place)));
+        diagram
+            .sends
+            .extend((old..envelopes.len()).filter_map(|position| message_at(after, *link, position)));
     }
-    picture.fault = match event {
+    diagram.fault = match event {
         Event::Lose(..) => Some("loss".to_owned()),
         Event::Cut(_) => Some("disconnect".to_owned()),
         Event::Restart(_) => Some("restart".to_owned()),
         _ => None,
     };
-    picture
+    diagram
 }

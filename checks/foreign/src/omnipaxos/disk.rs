@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Command<const SNAPSHOTS: bool>(pub u64, pub u16);
 
-/// A snapshot: the list of its commands, in order, so that every error in it is visible.
+/// A snapshot that keeps all of its commands in order, so that any corruption is visible.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct All<const SNAPSHOTS: bool>(pub Vec<Command<SNAPSHOTS>>);
 
@@ -33,10 +33,10 @@ impl<const SNAPSHOTS: bool> Entry for Command<SNAPSHOTS> {
     type Snapshot = All<SNAPSHOTS>;
 }
 
-/// A ballot, for comparison; its last part is the node.
+/// A ballot in comparable form: its number, then its node.
 pub type Round = (u32, u64);
 
-/// The ballot as a [`Round`]; without one, the lowest round.
+/// Converts a ballot to a [`Round`]. `None` becomes the lowest round.
 pub fn round(ballot: Option<Ballot>) -> Round {
     ballot.map_or((0, 0), |ballot| (ballot.n, ballot.pid))
 }
@@ -44,7 +44,7 @@ pub fn round(ballot: Option<Ballot>) -> Round {
 /// A planted defect of the disks.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Defect {
-    /// Nothing.
+    /// No defect.
     None,
     /// A restarted node has lost its last entry, which it had acknowledged.
     LosesLastEntry,
@@ -72,7 +72,7 @@ impl<const S: bool> Disk<S> {
     }
 }
 
-/// The content of a disk as text, for the identity of a node that starts from it.
+/// The content of a disk as text. It is part of the input hash of a node that starts from this disk.
 pub fn words<const S: bool>(disk: &MemoryStorage<Command<S>>) -> String {
     let promise = round(disk.get_promise().ok().flatten());
     let accepted = round(disk.get_accepted_round().ok().flatten());
@@ -111,7 +111,7 @@ pub fn after_crash<const S: bool>(
 }
 
 /// Delegates every method to the inner storage.
-macro_rules! handed_on {
+macro_rules! delegate_storage {
     ($(fn $name:ident(&mut self $(, $argument:ident: $type:ty)*) -> $result:ty;)* --- $(fn $get:ident(&self $(, $from:ident: usize)*) -> $got:ty;)*) => {
         impl<const S: bool> Storage<Command<S>> for Disk<S> {
             $(fn $name(&mut self $(, $argument: $type)*) -> StorageResult<$result> { self.open().$name($($argument),*) })*
@@ -120,7 +120,7 @@ macro_rules! handed_on {
     };
 }
 
-handed_on! {
+delegate_storage! {
     fn write_atomically(&mut self, operations: Vec<StorageOp<Command<S>>>) -> ();
     fn append_entry(&mut self, entry: Command<S>) -> ();
     fn append_entries(&mut self, entries: Vec<Command<S>>) -> ();

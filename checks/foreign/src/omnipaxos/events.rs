@@ -6,14 +6,14 @@ use serde::{Deserialize, Serialize};
 /// Sender and receiver.
 pub type Link = (u64, u64);
 
-/// An event.
+/// An event of the cluster.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Event {
     /// A node tries to become the leader.
     Lead(u64),
     /// A client appends a command at a node that leads.
     Append(u64),
-    /// A node receives the oldest message of a link, which has this name.
+    /// A node receives the oldest message on a link. The string is the message's name.
     Deliver(Link, String),
     /// The oldest message of a link is lost.
     Lose(Link, String),
@@ -35,7 +35,7 @@ impl Event {
     pub(super) const KINDS: [&'static str; 10] =
         ["lead", "append", "deliver", "lose", "cut", "reconnect", "restart", "trim", "snapshot", "tick"];
 
-    /// The kind.
+    /// The kind of this event.
     pub fn kind(&self) -> Kind {
         Kind(match self {
             Event::Lead(_) => "lead",
@@ -51,7 +51,7 @@ impl Event {
         })
     }
 
-    /// The node on whose lane it is drawn.
+    /// The node on whose lane the event is drawn.
     pub(super) fn at(&self) -> u64 {
         match self {
             Event::Lead(pid) | Event::Append(pid) | Event::Restart(pid) => *pid,

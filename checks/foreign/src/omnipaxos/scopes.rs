@@ -23,7 +23,7 @@ const WEIGHTS: Weights = &[
     ("tick", 120),
 ];
 
-/// Draws an event.
+/// Picks a random enabled event, by weight.
 pub fn pick<const S: bool>(
     model: &Replayed<Cluster<S>>,
     past: &ReplayedState<Cluster<S>>,
@@ -36,13 +36,13 @@ fn three(each: u16) -> Vec<u16> {
     vec![each; 3]
 }
 
-/// Commands support snapshots, but none is requested. Sessions break and begin again.
+/// Commands support snapshots, but none is requested. Sessions break and reconnect.
 pub fn reconnecting() -> Cluster<true> {
     let budgets = Budgets { cuts: 6, ..Cluster::<true>::new(&three(3), &three(8)).budgets };
     Cluster { budgets, weights: WEIGHTS, ..Cluster::new(&three(0), &three(0)) }
 }
 
-/// The same within the bounds of a search: one leader, two commands, and one broken session.
+/// [`reconnecting`], small enough for a search: one leader, two commands, and one broken session.
 pub fn reconnecting_once() -> Cluster<true> {
     let mut cluster = Cluster::new(&[1, 0, 0], &[2, 0, 0]);
     cluster.budgets.cuts = 1;
@@ -73,13 +73,13 @@ pub fn small() -> Cluster<false> {
     cluster
 }
 
-/// A search for the shortest run in which a reconnect breaks agreement.
+/// A search for the shortest run in which a reconnect violates agreement.
 fn shortest() -> Search<Replayed<Cluster<true>>> {
     Search::new(crate::PROTOCOL, "omnipaxos", Replayed::new(reconnecting_once()), Form::serde())
         .kind("found")
         .scope(
             "one-reconnect",
-            "three nodes, snapshots enabled but none requested: one session breaks and begins again",
+            "three nodes, snapshots enabled but none requested: one session breaks and reconnects",
         )
         .bound("leads", 1)
         .bound("commands", 2)
@@ -119,7 +119,7 @@ pub fn register(registry: &mut Registry) {
         Sampled {
             name: "omnipaxos",
             scope: "reconnect",
-            says: "finding A: three nodes, snapshots enabled but none requested; sessions break and begin again",
+            says: "finding A: three nodes, snapshots enabled but none requested; sessions break and reconnect",
             seeds: 0..200,
             steps: 150,
             property: "agreement",

@@ -10,7 +10,7 @@ use serde::Serialize;
 use std::fmt;
 use std::sync::Arc;
 
-/// The start of a node.
+/// The parameters with which a node starts.
 pub struct Start<const S: bool> {
     /// Its id.
     pub pid: u64,
@@ -41,10 +41,10 @@ pub enum Input<const S: bool> {
     Trim(Option<usize>),
     /// Makes a snapshot.
     Snapshot {
-        /// Only on this node?
+        /// Whether the snapshot is taken on this node only.
         local: bool,
     },
-    /// Learns that a session with this node has begun.
+    /// Is notified that its session with the given node is re-established.
     Reconnected(u64),
     /// Advances its clock.
     Tick,
@@ -67,7 +67,7 @@ pub struct NodeView<const S: bool> {
     pub reads: Vec<Option<Command<S>>>,
     /// The first contradiction in the data that it reads.
     pub misread: Option<String>,
-    /// The place and message of its panic, after which it does nothing.
+    /// The location and message of its panic, if any. A node that has panicked ignores all inputs.
     pub panic: Option<String>,
 }
 
@@ -85,7 +85,7 @@ impl<const S: bool> Server<S> {
         self.disk.content()
     }
 
-    /// The messages that it sends at its start.
+    /// Takes the messages that the node sends on startup.
     pub fn hello(&mut self) -> Vec<Message<Command<S>>> {
         std::mem::take(&mut self.hello)
     }
@@ -213,7 +213,7 @@ pub fn name<const S: bool>(message: &Message<Command<S>>) -> &'static str {
     }
 }
 
-/// The most informative number of a message.
+/// The most informative fields of a message, for its label in the diagram.
 pub fn detail<const S: bool>(message: &Message<Command<S>>) -> String {
     let Message::SequencePaxos(message) = message else { return String::new() };
     match &message.msg {

@@ -1,7 +1,7 @@
 //! The cluster as one system: its running nodes and links, the possible events, and the effect of each.
 
 use super::claims;
-use super::cluster::{Cluster, Shown, View, command, place};
+use super::cluster::{Cluster, Shown, View, command, index_of};
 use super::diagram;
 use super::disk::{Command, after_crash};
 use super::events::{Event, Link};
@@ -23,19 +23,19 @@ pub struct Live<const S: bool> {
 
 impl<const S: bool> Live<S> {
     fn handle(&mut self, pid: u64, input: Input<S>) {
-        let messages = self.nodes[place(pid)].step(input);
+        let messages = self.nodes[index_of(pid)].step(input);
         self.serve(pid, messages);
     }
 
     /// Sends the messages of a node, and records the commands that it reads as decided.
     fn serve(&mut self, pid: u64, messages: Vec<Message<Command<S>>>) {
-        let node = &self.nodes[place(pid)];
+        let node = &self.nodes[index_of(pid)];
         for (index, command) in node.view().reads.iter().enumerate() {
             if let Some(command) = command {
                 self.view.decided.entry(index).or_default().insert(*command);
             }
         }
-        self.view.nodes[place(pid)] =
+        self.view.nodes[index_of(pid)] =
             Shown { node: node.view().clone(), input_hash: InputHash(node.identity()) };
         for message in messages {
             let link = (message.get_sender(), message.get_receiver());
@@ -69,12 +69,12 @@ impl<const S: bool> Live<S> {
     }
 
     fn restart(&mut self, cluster: &Cluster<S>, pid: u64) {
-        let disk = self.nodes[place(pid)].part().disk();
-        let disk = after_crash(&disk, cluster.defect).expect("a disk in memory");
-        self.nodes[place(pid)] = Rebuilt::new(cluster.start_of(pid, disk));
+        let disk = self.nodes[index_of(pid)].part().disk();
+        let disk = after_crash(&disk, cluster.defect).expect("an in-memory disk cannot fail");
+        self.nodes[index_of(pid)] = Rebuilt::new(cluster.start_of(pid, disk));
         let others = (1..=cluster.nodes()).filter(|other| cluster.sessions && *other != pid);
         others.clone().for_each(|other| self.forget((pid, other)));
-        let hello = self.nodes[place(pid)].part().hello();
+        let hello = self.nodes[index_of(pid)].part().hello();
         self.serve(pid, hello);
         for other in others {
             let link = (pid.min(other), pid.max(other));
@@ -111,7 +111,7 @@ impl<const S: bool> Foreign for Cluster<S> {
         };
         let mut live = Live { nodes, view, parted: self.parted, heartbeats: self.budgets.ticks > 0 };
         for pid in 1..=self.nodes() {
-            let hello = live.nodes[place(pid)].part().hello();
+            let hello = live.nodes[index_of(pid)].part().hello();
             live.serve(pid, hello);
         }
         live
@@ -122,7 +122,7 @@ impl<const S: bool> Foreign for Cluster<S> {
         let heads = || view.links.iter().map(|(link, envelopes)| (*link, envelopes[0].name.to_owned()));
         let mut events: Vec<Event> = heads().map(|(link, name)| Event::Deliver(link, name)).collect();
         for (pid, Shown { node, .. }) in (1..).zip(&view.nodes) {
-            let at = place(pid);
+            let at = index_of(pid);
             let mut may = |when: bool, event: Event| events.extend(when.then_some(event));
             may(left.leads[at] > 0 && !node.leads, Event::Lead(pid));
             may(left.appends[at] > 0 && node.leads, Event::Append(pid));
@@ -140,7 +140,7 @@ impl<const S: bool> Foreign for Cluster<S> {
         if left.losses > 0 {
             events.extend(heads().map(|(link, name)| Event::Lose(link, name)));
         }
-        let is_dead = |pid: u64| view.nodes[place(pid)].node.panic.is_some();
+        let is_dead = |pid: u64| view.nodes[index_of(pid)].node.panic.is_some();
         events.retain(|event| match event {
             Event::Lead(pid) | Event::Append(pid) | Event::Restart(pid) | Event::Tick(pid) => !is_dead(*pid),
             Event::Trim(pid) | Event::Snapshot(pid, _) => !is_dead(*pid),
@@ -154,12 +154,12 @@ impl<const S: bool> Foreign for Cluster<S> {
         let left = &mut live.view.left;
         match event {
             Event::Lead(pid) => {
-                spend(&mut left.leads[place(*pid)]);
+                spend(&mut left.leads[index_of(*pid)]);
                 live.handle(*pid, Input::Lead);
             }
             Event::Append(pid) => {
-                let command = command(left, *pid).expect("a node of the cluster");
-                spend(&mut left.appends[place(*pid)]);
+                let command = command(left, *pid).expect("the node belongs to the cluster");
+                spend(&mut left.appends[index_of(*pid)]);
                 live.handle(*pid, Input::Append(command));
             }
             Event::Deliver(link, _) => {
@@ -181,7 +181,7 @@ impl<const S: bool> Foreign for Cluster<S> {
                 live.reconnect(*link);
             }
             Event::Restart(pid) => {
-                spend(&mut left.restarts[place(*pid)]);
+                spend(&mut left.restarts[index_of(*pid)]);
                 live.restart(self, *pid);
             }
             Event::Trim(pid) => {
@@ -231,6 +231,6 @@ impl<const S: bool> Foreign for Cluster<S> {
     }
 
     fn picture(&self, before: &View<S>, event: &Event, after: &View<S>) -> Diagram {
-        diagram::picture(before, event, after)
+        diagram::of_event(before, event, after)
     }
 }

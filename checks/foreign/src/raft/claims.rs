@@ -14,7 +14,7 @@ fn one_leader(_: &Model, past: &State) -> bool {
     past.projection().leaders.values().all(|leaders| leaders.len() == 1)
 }
 
-fn somebody_led(_: &Model, past: &State) -> bool {
+fn a_leader_was_elected(_: &Model, past: &State) -> bool {
     !past.projection().leaders.is_empty()
 }
 
@@ -91,7 +91,7 @@ fn voters_are_elected(_: &Model, before: &State, _: &Event, after: &State) -> bo
     elections(before, after).all(|is_voter| is_voter)
 }
 
-fn somebody_is_elected(_: &Model, before: &State, _: &Event, after: &State) -> bool {
+fn a_node_is_elected(_: &Model, before: &State, _: &Event, after: &State) -> bool {
     elections(before, after).next().is_some()
 }
 
@@ -103,7 +103,7 @@ fn config_changed(_: &Model, past: &State) -> bool {
 pub(super) fn add(cluster: &Cluster, claims: &mut Claims<Model>) {
     claims
         .always("election-safety", "a term has at most one leader, ever", one_leader)
-        .when(somebody_led)
+        .when(a_leader_was_elected)
         .always("agreement", "at most one entry is ever applied at an index", agreement)
         .when(something_is_applied)
         .always("log-matching", "logs with a common entry are the same up to it", log_matching)
@@ -115,7 +115,7 @@ pub(super) fn add(cluster: &Cluster, claims: &mut Claims<Model>) {
         )
         .when(something_is_applied)
         .always_step("voters-lead", "only a voter of its own configuration is elected", voters_are_elected)
-        .when_step(somebody_is_elected)
+        .when_step(a_node_is_elected)
         .always("no-panic", "no node panics", no_panic);
     if cluster.budgets.reads > 0 {
         claims

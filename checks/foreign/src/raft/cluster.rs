@@ -8,7 +8,7 @@ use raft::eraftpb::Message;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The number of events that may happen, or may still happen.
+/// How many events of each kind are allowed, or remain.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct Budgets {
     /// Campaigns.
@@ -39,7 +39,7 @@ pub struct Budgets {
     pub cuts: u16,
 }
 
-/// A cluster, the way it is used, and its budgets.
+/// The configuration of a raft cluster: its members, how the application uses it, and its budgets.
 #[derive(Clone, Debug, Default)]
 pub struct Cluster {
     /// The number of nodes.
@@ -54,7 +54,7 @@ pub struct Cluster {
     pub budgets: Budgets,
     /// The changes of configuration that may be proposed.
     pub changes: Vec<Change>,
-    /// Whether the application also asks nodes to campaign that are not voters.
+    /// Whether the application may also ask non-voters to campaign.
     pub anybody_campaigns: bool,
     /// Whether the application stops a leader that has applied its own removal.
     pub removed_leaders_stop: bool,
@@ -64,7 +64,7 @@ pub struct Cluster {
     pub weights: Weights,
 }
 
-/// A node in a trace.
+/// A node as it appears in a trace.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct Shown {
     /// Its visible state.
@@ -86,7 +86,7 @@ pub struct Asked {
 /// The projection of the system.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct View {
-    /// The nodes, from 1.
+    /// The nodes, in order of id, starting at 1.
     pub nodes: Vec<Shown>,
     /// The messages in flight, oldest first.
     pub links: BTreeMap<Link, Vec<Envelope<Message>>>,
@@ -108,10 +108,10 @@ impl View {
     }
 
     pub(super) fn node(&self, id: u64) -> &NodeView {
-        &self.nodes[place(id)].node
+        &self.nodes[index_of(id)].node
     }
 }
 
-pub(super) fn place(id: u64) -> usize {
+pub(super) fn index_of(id: u64) -> usize {
     usize::try_from(id).map_or(0, |id| id.saturating_sub(1))
 }

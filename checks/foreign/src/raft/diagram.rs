@@ -1,11 +1,11 @@
-//! The pictures of the events of the cluster.
+//! Maps the cluster's events to the explorer's diagram.
 
 use super::cluster::{Cluster, View};
 use super::events::{Event, Link};
 use quorate_spec::{Actor, Diagram, DiagramMessage};
 
 impl Event {
-    /// The message that it takes: its link, and its index there.
+    /// The link and queue index of the message that this event delivers or loses.
     pub(super) fn takes(&self, view: &View) -> Option<(Link, usize)> {
         match self {
             Event::Deliver(link, _) | Event::Duplicate(link, _) | Event::Lose(link, _) => Some((*link, 0)),
@@ -15,7 +15,7 @@ impl Event {
     }
 
     fn label(&self, before: &View) -> String {
-        let taken = self.takes(before).and_then(|(link, place)| before.links.get(&link)?.get(place));
+        let taken = self.takes(before).and_then(|(link, position)| before.links.get(&link)?.get(position));
         let envelope = taken.map_or_else(String::new, |envelope| envelope.label.to_string());
         match self {
             Event::Deliver(link, _) => format!("node {} receives {envelope}", link.1),
@@ -48,41 +48,43 @@ pub(super) fn actors(cluster: &Cluster) -> Vec<Actor> {
     (1..=cluster.nodes).map(|node| Actor::new(id(node), role(node), node)).collect()
 }
 
-fn message_at(view: &View, link: Link, place: usize) -> Option<DiagramMessage> {
-    let envelope = view.links.get(&link)?.get(place)?;
+fn message_at(view: &View, link: Link, position: usize) -> Option<DiagramMessage> {
+    let envelope = view.links.get(&link)?.get(position)?;
     let (from, to) = (id(link.0), id(link.1));
     let key = format!("{from} {to} {}", envelope.text);
     Some(DiagramMessage { key, kind: envelope.name.to_owned(), label: envelope.label.to_string(), from, to })
 }
 
-pub(super) fn picture(before: &View, event: &Event, after: &View) -> Diagram {
-    let mut picture = Diagram {
+pub(super) fn of_event(before: &View, event: &Event, after: &View) -> Diagram {
+    let mut diagram = Diagram {
         actor: event.at().map(id),
         kind: event.kind().to_string(),
         label: event.label(before),
         ..Diagram::default()
     };
     let taken = event.takes(before);
-    let said_taken = taken.and_then(|(link, place)| message_at(before, link, place));
+    let taken_message = taken.and_then(|(link, position)| message_at(before, link, position));
     match event {
-        Event::Lose(..) => picture.drops.extend(said_taken),
-        _ => picture.receives = said_taken,
+        Event::Lose(..) => diagram.drops.extend(taken_message),
+        _ => diagram.receives = taken_message,
     }
     let cut = |link: &Link| matches!(event, Event::Cut(cut) if link == cut || (link.1, link.0) == *cut);
     for (link, envelopes) in before.links.iter().filter(|(link, _)| cut(link)) {
-        picture.drops.extend((0..envelopes.len()).filter_map(|place| message_at(before, *link, place)));
+        diagram.drops.extend((0..envelopes.len()).filter_map(|position| message_at(before, *link, position)));
     }
     let stays = matches!(event, Event::Duplicate(..));
     for (link, envelopes) in &after.links {
         let gone = usize::from(!stays && taken.is_some_and(|(of, _)| of == *link));
         let old = before.links.get(link).map_or(0, Vec::len) - gone;
-        picture.sends.extend((old..envelopes.len()).filter_map(|place| message_at(after, *link, place)));
+        diagram
+            .sends
+            .extend((old..envelopes.len()).filter_map(|position| message_at(after, *link, position)));
     }
-    picture.fault = match event {
+    diagram.fault = match event {
         Event::Lose(..) => Some("loss".to_owned()),
         Event::Cut(_) => Some("partition".to_owned()),
         Event::Restart(_) => Some("restart".to_owned()),
         _ => None,
     };
-    picture
+    diagram
 }

@@ -7,10 +7,10 @@ use serde::{Deserialize, Serialize};
 /// Sender and receiver.
 pub type Link = (u64, u64);
 
-/// An event.
+/// An event of the cluster.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Event {
-    /// A node receives the oldest message of a link, which has this name.
+    /// A node receives the oldest message on a link. The string is the message's name.
     Deliver(Link, String),
     /// A node receives the newest message of a link before the others.
     Overtake(Link, String),
@@ -47,7 +47,7 @@ pub enum Event {
 }
 
 impl Event {
-    /// The kind.
+    /// The kind of this event.
     pub fn kind(&self) -> Kind {
         Kind(match self {
             Event::Deliver(..) => "deliver",
@@ -69,7 +69,7 @@ impl Event {
         })
     }
 
-    /// The node that it affects, if it is a single one.
+    /// The node that the event affects, if there is exactly one.
     pub(super) fn at(&self) -> Option<u64> {
         match self {
             Event::Deliver(link, _) | Event::Overtake(link, _) | Event::Duplicate(link, _) => Some(link.1),

@@ -1,19 +1,20 @@
 //! tikv's `raft` 0.7.0, unmodified: elections, membership changes, reads, transfers, snapshots, and disks with delayed
 //! writes.
 //!
-//! Each event affects one node; the messages that it sends are on the links before the next event. A link delivers its
-//! oldest message. Reordering, loss and duplication have budgets; a message may stay undelivered for free. The storage
-//! follows the crate's documentation: data is written before the messages that depend on it are sent. With
-//! `Options::asynchronous` writes are delayed, and a crash loses those that are still pending.
+//! Each event affects one node, and the messages that it sends are on the links before the next event. A link
+//! delivers its oldest message. Reordering, loss and duplication have budgets; a message may stay undelivered
+//! without using one. The storage follows the crate's documentation: data is written before the messages that
+//! depend on it are sent. With `Options::asynchronous` writes are delayed, and a crash loses those that are
+//! still pending.
 //!
-//! *The projection* of each node contains the hash of its last start and of all inputs since then, in order, so nothing
-//! is left out. Its public fields are only there for the claims and for readers of a trace.
+//! *The projection* of each node contains the hash of its last start and of all inputs since then, in order,
+//! so no state is lost. The node's public fields are included only for the claims and for readers of a trace.
 //!
-//! *Use*: a scope defines whether the application stops a leader that has applied its own removal, and whether it asks
-//! nodes to campaign that are not voters. Nodes with pending writes neither tick nor campaign.
+//! *Application behaviour*: a scope defines whether the application stops a leader that has applied its own
+//! removal, and whether it asks non-voters to campaign. Nodes with pending writes neither tick nor campaign.
 //!
-//! *Not covered*: a `Storage` that answers later (`on_entries_fetched`), priorities, group commit and
-//! `request_snapshot`. The election timeout, which the crate draws at random, is fixed here so that runs are
+//! *Not covered*: asynchronous `Storage` reads (`on_entries_fetched`), priorities, group commit and
+//! `request_snapshot`. The crate draws the election timeout at random; it is fixed here so that runs are
 //! repeatable.
 
 pub mod claims;

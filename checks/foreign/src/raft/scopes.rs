@@ -32,7 +32,7 @@ const WEIGHTS: Weights = &[
     ("heal", 15),
 ];
 
-/// Draws an event.
+/// Picks a random enabled event, by weight.
 pub fn pick(model: &Replayed<Cluster>, past: &ReplayedState<Cluster>, random: &mut Random) -> Option<Event> {
     draw(model.foreign().weights, model, past, random)
 }
@@ -165,7 +165,7 @@ fn searched(scope: &str, says: &str, cluster: Cluster) -> Search<Replayed<Cluste
     bounds.into_iter().fold(search, |search, (name, bound)| search.bound(name, bound))
 }
 
-/// A finding: the shortest run that breaks `property`.
+/// A search for the shortest run that violates `property`, which is expected to take `steps` steps.
 fn found(
     scope: &str,
     says: &str,
@@ -177,7 +177,7 @@ fn found(
     search.violated(property, steps).stop(Stop::FirstViolation)
 }
 
-/// A sample, and the cluster that it runs on.
+/// The settings of random runs, and the cluster that they run on.
 type Runs = (Sampled, Cluster);
 
 fn sample(

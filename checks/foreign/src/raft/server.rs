@@ -26,7 +26,7 @@ pub struct Options {
     pub small: bool,
 }
 
-/// The start of a node.
+/// The parameters with which a node starts.
 #[derive(Debug)]
 pub struct Start {
     /// Its id.
@@ -60,11 +60,11 @@ pub enum Input {
     Persist,
     /// Compacts its log up to the last entry that is applied and on disk.
     Compact,
-    /// Learns whether a snapshot that it sent to this node arrived.
+    /// Is notified whether its snapshot reached the given node.
     Reported(u64, bool),
 }
 
-/// The output for an input.
+/// What a node outputs in response to one input.
 #[derive(Default)]
 pub struct Output {
     /// Messages to send.
@@ -100,7 +100,7 @@ pub struct NodeView {
     pub conf: String,
     /// Whether it is a voter of its own configuration.
     pub voter: bool,
-    /// The place and message of its panic, after which it does nothing.
+    /// The location and message of its panic, if any. A node that has panicked ignores all inputs.
     pub panic: Option<String>,
 }
 
@@ -267,7 +267,7 @@ impl Server {
         index > stored.first.0 && is_written && self.disk.term(index).ok() == stored.term(index).ok()
     }
 
-    fn look(&self) -> NodeView {
+    fn current_view(&self) -> NodeView {
         let raft = &self.raw.raft;
         let state = raft.prs().conf().to_conf_state();
         let log = raft.raft_log.all_entries();
@@ -343,7 +343,7 @@ impl Part for Server {
         if self.panic.is_some() {
             return output;
         }
-        let before = self.look();
+        let before = self.current_view();
         if let Err(panic) = caught(|| self.handle(input, &mut output)) {
             self.panic = Some((panic, before));
         }
@@ -353,7 +353,7 @@ impl Part for Server {
     fn view(&self) -> NodeView {
         match &self.panic {
             Some((panic, before)) => NodeView { panic: Some(panic.clone()), ..before.clone() },
-            None => self.look(),
+            None => self.current_view(),
         }
     }
 }

@@ -19,7 +19,8 @@ pub struct Stored {
 }
 
 impl Stored {
-    /// A node that has this configuration from the start: its log begins after index 5, which is in term 1.
+    /// The storage of an initial member with this configuration: its log begins after index 5, which is in
+    /// term 1.
     pub fn member(conf: &ConfState) -> Self {
         let hard = HardState { term: 1, commit: 5, ..HardState::default() };
         let (first, applied) = ((5, 1, conf.clone()), (5, conf.clone()));
@@ -31,7 +32,7 @@ impl Stored {
         self.first.0 + self.entries.len() as u64
     }
 
-    fn place(&self, index: u64) -> usize {
+    fn position(&self, index: u64) -> usize {
         usize::try_from(index.saturating_sub(self.first.0 + 1)).unwrap_or(usize::MAX)
     }
 
@@ -46,7 +47,7 @@ impl Stored {
         if index < self.first.0 {
             return Err(Error::Store(StorageError::Compacted));
         }
-        let entry = self.entries.get(self.place(index));
+        let entry = self.entries.get(self.position(index));
         entry.map(|entry| entry.term).ok_or(Error::Store(StorageError::Unavailable))
     }
 
@@ -56,9 +57,9 @@ impl Stored {
     /// If there would be a gap.
     pub fn append(&mut self, entries: &[Entry]) {
         let Some(first) = entries.first() else { return };
-        assert!(first.index > self.first.0 && first.index <= self.last() + 1, "entries without a gap");
-        let place = self.place(first.index);
-        self.entries.truncate(place);
+        assert!(first.index > self.first.0 && first.index <= self.last() + 1, "the log would have a gap");
+        let position = self.position(first.index);
+        self.entries.truncate(position);
         self.entries.extend_from_slice(entries);
     }
 
@@ -76,7 +77,7 @@ impl Stored {
     /// Removes the entries up to `index`, at which the configuration was `conf`.
     pub fn compact(&mut self, index: u64, conf: &ConfState) {
         let Ok(term) = self.term(index) else { return };
-        self.entries.drain(..self.place(index + 1));
+        self.entries.drain(..self.position(index + 1));
         self.first = (index, term, conf.clone());
     }
 }
@@ -116,10 +117,10 @@ impl Storage for Store {
         }
         assert!(
             high <= stored.last() + 1,
-            "entries up to {high} are asked for, {} is the last",
+            "requested entries before index {high}, but the last index is {}",
             stored.last()
         );
-        let mut entries = stored.entries[stored.place(low)..stored.place(high)].to_vec();
+        let mut entries = stored.entries[stored.position(low)..stored.position(high)].to_vec();
         raft::util::limit_size(&mut entries, max_size.into());
         Ok(entries)
     }

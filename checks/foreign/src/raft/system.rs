@@ -1,7 +1,7 @@
 //! The cluster as one system: its running nodes and links, the possible events, and the effect of each.
 
 use super::claims;
-use super::cluster::{Asked, Cluster, Shown, View, place};
+use super::cluster::{Asked, Cluster, Shown, View, index_of};
 use super::diagram;
 use super::events::{Event, Link};
 use super::server::{Input, NodeView, Output, Server, Start};
@@ -25,11 +25,11 @@ fn shown(node: &Rebuilt<Server>) -> Shown {
 
 impl Live {
     fn handle(&mut self, cluster: &Cluster, id: u64, input: Input) {
-        let output = self.nodes[place(id)].step(input);
+        let output = self.nodes[index_of(id)].step(input);
         self.note(id, output);
         let node = self.view.node(id);
         if cluster.removed_leaders_stop && node.role == "leader" && !node.voter && node.panic.is_none() {
-            let disk = self.nodes[place(id)].part().disk_after_stop();
+            let disk = self.nodes[index_of(id)].part().disk_after_stop();
             self.begin(cluster, id, disk);
         }
     }
@@ -37,8 +37,8 @@ impl Live {
     /// Sends the messages of a node, and records its applied entries, its read indexes and its role.
     fn note(&mut self, id: u64, output: Output) {
         let view = &mut self.view;
-        view.nodes[place(id)] = shown(&self.nodes[place(id)]);
-        let Shown { node, .. } = &view.nodes[place(id)];
+        view.nodes[index_of(id)] = shown(&self.nodes[index_of(id)]);
+        let Shown { node, .. } = &view.nodes[index_of(id)];
         if node.role == "leader" {
             view.leaders.entry(node.term).or_default().insert(id);
         }
@@ -63,7 +63,7 @@ impl Live {
     }
 
     fn begin(&mut self, cluster: &Cluster, id: u64, disk: Stored) {
-        self.nodes[place(id)] = Rebuilt::new(Start { id, disk, options: cluster.options.clone() });
+        self.nodes[index_of(id)] = Rebuilt::new(Start { id, disk, options: cluster.options.clone() });
         self.note(id, Output::default());
     }
 
@@ -136,7 +136,7 @@ impl Live {
             Event::Read(_) => return self.read(cluster, id),
             Event::Restart(_) => {
                 left.restarts -= 1;
-                let disk = self.nodes[place(id)].part().disk();
+                let disk = self.nodes[index_of(id)].part().disk();
                 return self.begin(cluster, id, disk);
             }
             _ => return,
@@ -235,7 +235,7 @@ impl Foreign for Cluster {
             Event::Deliver(..) | Event::Overtake(..) | Event::Duplicate(..) => live.network(self, event),
             Event::Lose(..) | Event::Cut(_) | Event::Heal(_) => live.network(self, event),
             at_node => {
-                let id = at_node.at().expect("it happens at a node");
+                let id = at_node.at().expect("the other events affect a single node");
                 live.at_node(self, id, at_node);
             }
         }
@@ -285,6 +285,6 @@ impl Foreign for Cluster {
     }
 
     fn picture(&self, before: &View, event: &Event, after: &View) -> Diagram {
-        diagram::picture(before, event, after)
+        diagram::of_event(before, event, after)
     }
 }

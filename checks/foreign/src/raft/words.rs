@@ -23,7 +23,8 @@ pub enum Change {
 }
 
 impl Change {
-    /// The change in the crate's form; the older form is used if it suffices.
+    /// Converts to the crate's type: `Ok(ConfChange)` if that can express the change, otherwise
+    /// `Err(ConfChangeV2)`.
     pub fn proposed(&self) -> Result<ConfChange, ConfChangeV2> {
         let old = |kind, node_id| {
             let mut change = ConfChange { node_id, ..ConfChange::default() };

@@ -1,4 +1,4 @@
-//! The findings in published crates, one test each, with the minimal run of the report in `checks/FINDINGS.md`.
+//! One test for each defect found in a published crate, with the minimal run reported in `docs/findings.md`.
 //!
 //! A test fails, with an explanation, when a new version behaves differently.
 

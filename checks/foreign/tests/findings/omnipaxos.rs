@@ -21,7 +21,7 @@ where
         let NodeView { decided, compacted, reads, misread, panic, .. } = &shown.node;
         let odd = misread.iter().chain(panic).map(|odd| format!(", {odd}")).collect::<String>();
         format!(
-            "node {pid} says that {decided} are decided and {compacted} compacted, and reads {reads:?}{odd}"
+            "node {pid} has decided index {decided} and compacted index {compacted}, and reads {reads:?}{odd}"
         )
     };
     (1..).zip(&run.view().nodes).map(node).collect::<Vec<_>>().join("; ")
@@ -35,9 +35,9 @@ where
     run.all(|event| matches!(event, Event::Deliver(..)))
 }
 
-/// A. Nodes 1 to 3 decide a first command; node 3 misses the second, and its sessions begin again.
+/// Finding A. Nodes 1 to 3 decide a first command; node 3 misses the second, and then reconnects.
 #[test]
-fn a_follower_of_omnipaxos_that_reconnects_loses_what_it_had_decided() {
+fn a_reconnecting_omnipaxos_follower_loses_decided_commands() {
     let mut run: Run<Cluster<true>> = Run::new("A", plenty());
     settle(run.does(Event::Lead(1)));
     settle(run.does(Event::Append(1)));
@@ -48,17 +48,21 @@ fn a_follower_of_omnipaxos_that_reconnects_loses_what_it_had_decided() {
     settle(run.does(Event::Reconnect((1, 3))).does(Event::Reconnect((2, 3))));
     let states = states(&run);
     println!("{states}");
-    assert!(run.breaks("agreement"), "{}", changed("A", &format!("agreement is no longer broken: {states}")));
+    assert!(
+        run.breaks("agreement"),
+        "{}",
+        changed("A", &format!("agreement is no longer violated: {states}"))
+    );
     let node = &run.view().nodes[2].node;
     let as_reported = node.misread.as_deref() == Some("a snapshot of 1 commands stands for 2");
-    let other = format!("agreement is broken in another way: {states}");
+    let other = format!("agreement is violated in a different way: {states}");
     assert!(as_reported && node.decided == 2 && node.panic.is_none(), "{}", changed("A", &other));
 }
 
-/// B. Node 1 has accepted a command, but does not know that it is decided; the log is trimmed; two leaders later, node
-/// 1 reconnects.
+/// Finding B. Node 1 has accepted a command, but does not know that it is decided. The log is trimmed, and
+/// node 1 reconnects after two leader changes.
 #[test]
-fn a_log_of_omnipaxos_that_was_trimmed_cannot_serve_a_follower() {
+fn omnipaxos_violates_agreement_when_a_follower_resyncs_from_a_trimmed_log() {
     let mut run: Run<Cluster<false>> = Run::new("B", plenty());
     settle(run.does(Event::Lead(2)));
     run.does(Event::Append(2));
@@ -69,12 +73,20 @@ fn a_log_of_omnipaxos_that_was_trimmed_cannot_serve_a_follower() {
     settle(run.does(Event::Append(3)));
     settle(run.does(Event::Lead(2)));
     let good = !run.breaks("agreement") && !run.breaks("reads");
-    assert!(good, "{}", changed("B", &format!("it goes wrong before node 1 reconnects: {}", states(&run))));
+    assert!(
+        good,
+        "{}",
+        changed("B", &format!("a property is violated before node 1 reconnects: {}", states(&run)))
+    );
     settle(run.does(Event::Reconnect((1, 2))).does(Event::Reconnect((1, 3))));
     let panics = format!("a node panics when node 1 reconnects: {}", states(&run));
     assert!(!run.breaks("no-panic"), "{}", changed("B", &panics));
     settle(run.does(Event::Append(2)));
     let states = states(&run);
     println!("{states}");
-    assert!(run.breaks("agreement"), "{}", changed("B", &format!("agreement is no longer broken: {states}")));
+    assert!(
+        run.breaks("agreement"),
+        "{}",
+        changed("B", &format!("agreement is no longer violated: {states}"))
+    );
 }

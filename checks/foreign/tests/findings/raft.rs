@@ -7,16 +7,16 @@ use quorate::foreign::Replayed;
 use quorate::verdict::Verdict;
 use quorate_foreign::raft::{Cluster, Event, scopes};
 
-/// The labels of the shortest run that breaks `claim`, and the panic at its end.
+/// The events of the shortest run that violates `claim`, and the panic at its end, if any.
 fn shortest(finding: &str, cluster: Cluster, claim: &str) -> (Vec<Event>, Option<String>) {
     let model = Replayed::new(cluster);
     let report = search(&model, &Options { stop: Stop::FirstViolation, ..Options::single() });
     println!("{} states; {}", report.unique_states, model.cost());
-    let found = report.finding(claim).expect("it is claimed");
+    let found = report.finding(claim).expect("the claim exists");
     let Verdict::Violated(run) = &found.verdict else {
         let (text, states) = (found.claim.text(), report.unique_states);
         let holds =
-            format!("{claim} ({text}) is no longer broken in any of the {states} states of the scope");
+            format!("{claim} ({text}) is no longer violated in any of the {states} states of the scope");
         panic!("{}", changed(finding, &holds));
     };
     let events: Vec<Event> = run.actions().cloned().collect();
@@ -28,23 +28,23 @@ fn shortest(finding: &str, cluster: Cluster, claim: &str) -> (Vec<Event>, Option
 /// The message for a shortest run that differs from the reported one.
 fn another(finding: &str, events: &[Event], panic: Option<&str>) -> String {
     let end = panic.map_or_else(String::new, |panic| format!(", and ends in a panic, {panic}"));
-    changed(finding, &format!("the shortest run is another one of {} events, {events:?}{end}", events.len()))
+    changed(finding, &format!("a different run is shortest, with {} events: {events:?}{end}", events.len()))
 }
 
-/// Whether the panic came from the crate itself, in whatever folder it is stored.
+/// Whether the panic came from the raft crate, wherever its source is located.
 fn is_in_raft(panic: Option<&str>) -> bool {
     panic.is_some_and(|panic| panic.contains("src/raft.rs:"))
 }
 
 #[test]
-fn a_removed_leader_of_raft_answers_a_safe_read_with_a_stale_index() {
+fn a_removed_raft_leader_answers_a_safe_read_with_a_stale_index() {
     let (events, panic) = shortest("C", scopes::removed_leader_reads(), "fresh-reads");
     let as_reported = events.len() == 11 && events.ends_with(&[Event::Campaign(2), Event::Read(1)]);
     assert!(as_reported && panic.is_none(), "{}", another("C", &events, panic.as_deref()));
 }
 
 #[test]
-fn a_command_behind_the_removal_of_its_leader_makes_raft_panic() {
+fn raft_panics_on_a_command_proposed_after_the_leaders_removal() {
     let (events, panic) = shortest("D", scopes::proposal_behind_removal(), "no-panic");
     let unwraps = panic.as_ref().is_some_and(|panic| panic.contains("called `Option::unwrap()`"));
     let as_reported = events.len() == 11 && unwraps && is_in_raft(panic.as_deref());
@@ -52,7 +52,7 @@ fn a_command_behind_the_removal_of_its_leader_makes_raft_panic() {
 }
 
 #[test]
-fn a_learner_of_raft_that_is_asked_to_campaign_becomes_the_leader() {
+fn a_raft_learner_that_is_asked_to_campaign_becomes_the_leader() {
     let (events, panic) = shortest("E", scopes::learner_campaigns(), "voters-lead");
     let name = |name: &str| name.to_owned();
     assert_eq!(
@@ -68,7 +68,7 @@ fn a_learner_of_raft_that_is_asked_to_campaign_becomes_the_leader() {
 }
 
 #[test]
-fn a_removed_node_of_raft_that_is_asked_to_campaign_panics() {
+fn a_removed_raft_node_that_is_asked_to_campaign_panics() {
     let (events, panic) = shortest("E", scopes::removed_campaigns(), "no-panic");
     let as_reported =
         events.len() == 13 && events.contains(&Event::Campaign(2)) && is_in_raft(panic.as_deref());
@@ -76,7 +76,7 @@ fn a_removed_node_of_raft_that_is_asked_to_campaign_panics() {
 }
 
 #[test]
-fn a_node_of_raft_without_a_configuration_panics_when_it_is_asked_to_campaign() {
+fn a_raft_node_without_a_configuration_panics_when_it_is_asked_to_campaign() {
     let (events, panic) = shortest("E", scopes::newcomer_campaigns(), "no-panic");
     let as_reported = events == [Event::Campaign(2)] && is_in_raft(panic.as_deref());
     assert!(as_reported, "{}", another("E", &events, panic.as_deref()));
@@ -94,14 +94,15 @@ fn pass(run: &mut Run<Cluster>, times: usize) {
     }
 }
 
-/// F. All clocks advance together and every message is delivered at once, until the leader is disconnected.
+/// Finding F. All clocks advance together and every message is delivered at once, until the leader is
+/// disconnected.
 #[test]
-fn a_leader_of_raft_that_is_cut_off_answers_lease_based_reads_for_longer_than_its_lease() {
+fn a_partitioned_raft_leader_serves_lease_based_reads_after_its_lease_expires() {
     let stale_after = |ticks: usize| {
         let mut run = Run::new("F", scopes::leases());
         pass(&mut run, 12 + ticks);
         let role = run.view().nodes[0].node.role;
-        assert_eq!(role, "leader", "{}", changed("F", "node 1 has the shortest timeout and is not elected"));
+        assert_eq!(role, "leader", "{}", changed("F", "node 1 has the shortest timeout but is not elected"));
         run.does(Event::Cut((1, 2))).does(Event::Cut((1, 3)));
         (1..30).find(|_| {
             pass(&mut run, 1);
@@ -110,10 +111,10 @@ fn a_leader_of_raft_that_is_cut_off_answers_lease_based_reads_for_longer_than_it
         })
     };
     let stale: Vec<_> = (0..10).map(stale_after).collect();
-    println!("cut off n ticks after the election, a stale read after: {stale:?}");
+    println!("ticks from the partition to the first stale read, by time of the partition: {stale:?}");
     let ticks: Vec<i32> = stale.iter().flatten().copied().collect();
     assert!(!ticks.is_empty(), "{}", changed("F", "no lease-based read is stale any more"));
-    let other = format!("cut off at ten successive moments, stale reads come after these ticks: {stale:?}");
+    let other = format!("expected a stale read after 11 or 12 ticks in 8 of 10 partitions, got {stale:?}");
     let as_reported = ticks.len() == 8 && ticks.iter().all(|ticks| [11, 12].contains(ticks));
     assert!(as_reported, "{}", changed("F", &other));
 }

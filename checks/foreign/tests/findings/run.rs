@@ -1,10 +1,10 @@
-//! A run of a system, step by step, and the message for a finding that has changed.
+//! Drives a system step by step, and builds the failure message for a finding that has changed.
 
 use quorate::foreign::{Foreign, Replayed, ReplayedState};
 use quorate_spec::{Claims, Spec, Truth};
 use stateright::Model;
 
-/// A run so far.
+/// A scripted run in progress.
 pub(crate) struct Run<F: Foreign> {
     finding: &'static str,
     model: Replayed<F>,
@@ -13,7 +13,7 @@ pub(crate) struct Run<F: Foreign> {
 }
 
 impl<F: Foreign> Run<F> {
-    /// The run that shows `finding`, at its start.
+    /// Starts the run that demonstrates `finding`.
     pub(crate) fn new(finding: &'static str, system: F) -> Self {
         let model = Replayed::new(system);
         let at = model.init_states().remove(0);
@@ -28,7 +28,7 @@ impl<F: Foreign> Run<F> {
             "{}",
             changed(
                 self.finding,
-                &format!("{event:?} can no longer happen at this point of the run, but {offers:?}")
+                &format!("{event:?} is no longer enabled at this point; enabled are {offers:?}")
             )
         );
         if let Some(next) = self.model.next_state(&self.at, event.clone()) {
@@ -37,7 +37,7 @@ impl<F: Foreign> Run<F> {
         self
     }
 
-    /// Applies the first event that fits `wanted`, until there is none.
+    /// Repeatedly applies the first enabled event that matches `wanted`, until there is none.
     pub(crate) fn all(&mut self, wanted: impl Fn(&F::Event) -> bool) -> &mut Self {
         while let Some(event) = self.offers().into_iter().find(&wanted) {
             self.does(event);
@@ -49,11 +49,11 @@ impl<F: Foreign> Run<F> {
         self.at.projection()
     }
 
-    /// Whether the claim with this id is broken in the current state.
+    /// Whether the claim with this id is violated in the current state or by the last step.
     pub(crate) fn breaks(&self, id: &str) -> bool {
         let mut claims = Claims::default();
         self.model.claims(&mut claims);
-        let claim = claims.as_slice().iter().find(|claim| claim.id() == id).expect("it is claimed");
+        let claim = claims.as_slice().iter().find(|claim| claim.id() == id).expect("the claim exists");
         let over =
             self.before.as_ref().map(|(before, event)| claim.over_step(&self.model, before, event, &self.at));
         claim.at_state(&self.model, &self.at) == Truth::Broken || over == Some(Truth::Broken)
@@ -70,6 +70,6 @@ impl<F: Foreign> Run<F> {
 pub(crate) fn changed(finding: &str, what: &str) -> String {
     format!(
         "finding {finding}: {what}. The crate behaves differently from the version in the report. Read its entry in \
-         checks/FINDINGS.md, then change the entry, this test, and what the check in scopes.rs expects"
+         docs/findings.md, then change the entry, this test, and what the check in scopes.rs expects"
     )
 }

@@ -1,11 +1,11 @@
-//! The checks that find the defects from scratch, with traces that a maintainer of the crate can read.
+//! The registered checks find the defects without a scripted run, and write readable traces.
 
 use crate::run::changed;
 use quorate::registry::{Conclusion, Context, Judgement, Registry};
 use quorate::trace::{Delivery, Trace};
 
 fn registry() -> Registry {
-    let mut registry = Registry::new("quorate", "what others publish");
+    let mut registry = Registry::new("quorate", "third-party crates");
     quorate_foreign::register(&mut registry);
     registry
 }
@@ -15,8 +15,11 @@ fn found(finding: &str, scope: &str) -> Trace {
     let folder = std::env::temp_dir().join(format!("quorate-findings-{}-{scope}", std::process::id()));
     std::fs::create_dir_all(&folder).expect("a folder for traces");
     let registry = registry();
-    let check =
-        registry.checks().iter().find(|check| check.identity().scope == scope).expect("it is registered");
+    let check = registry
+        .checks()
+        .iter()
+        .find(|check| check.identity().scope == scope)
+        .expect("the scope is registered");
     let context = Context { traces: Some(folder.clone()), ..Context::default() };
     let outcome = check.run(&context, scope);
     for result in &outcome.results {
@@ -25,22 +28,26 @@ fn found(finding: &str, scope: &str) -> Trace {
             panic!("{}", changed(finding, &format!("the check {scope}, {}: {why}", result.property)));
         }
     }
-    let result =
-        outcome.results.iter().find(|result| result.conclusion == Conclusion::Violated).expect("it is found");
-    let trace = Trace::load(result.trace.as_ref().expect("a trace was written")).expect("it can be read");
-    let live = registry.model_of(&trace.harness.as_ref().expect("ours").check).expect("its model is known");
-    live.verify(&trace).expect("it replays");
+    let result = outcome
+        .results
+        .iter()
+        .find(|result| result.conclusion == Conclusion::Violated)
+        .expect("the check finds a violation");
+    let trace = Trace::load(result.trace.as_ref().expect("a trace was written")).expect("the trace loads");
+    let live =
+        registry.model_of(&trace.harness.as_ref().expect("a harness key").check).expect("a known model");
+    live.verify(&trace).expect("the trace replays");
     drop(std::fs::remove_dir_all(folder));
     trace
 }
 
 #[test]
-fn omnipaxos_loses_decided_commands_from_scratch() {
+fn random_runs_find_that_omnipaxos_loses_decided_commands() {
     let trace = found("A", "reconnect");
-    let harness = trace.harness.expect("ours");
+    let harness = trace.harness.expect("a harness key");
     let lanes: Vec<&str> = harness.actors.iter().map(|lane| lane.name.as_str()).collect();
     assert_eq!(lanes, ["node 1", "node 2", "node 3"]);
-    assert!(harness.check.minimised.is_some(), "it is made shorter");
+    assert!(harness.check.minimised.is_some(), "expected a minimised trace");
     let labels: Vec<&str> = harness.steps.iter().map(|step| step.label.as_str()).collect();
     println!("{labels:#?}");
     let reconnects = labels.iter().any(|label| label.ends_with("are reconnected()"));
@@ -49,33 +56,36 @@ fn omnipaxos_loses_decided_commands_from_scratch() {
     assert!(as_reported, "{}", changed("A", &format!("the check finds another run, {labels:?}")));
     let arrows = harness.messages.iter().filter(|message| message.fate == Delivery::Delivered).count();
     let receipts = harness.steps.iter().filter(|step| step.recv.is_some()).count();
-    assert_eq!(arrows, receipts, "every receipt is an arrow");
+    assert_eq!(arrows, receipts, "expected one delivered message per receive step");
 }
 
 #[test]
-fn omnipaxos_decides_two_commands_at_one_index_of_a_trimmed_log_from_scratch() {
+fn random_runs_find_that_omnipaxos_violates_agreement_after_a_trim() {
     let labels: Vec<String> =
-        found("B", "trim").harness.expect("ours").steps.into_iter().map(|step| step.label).collect();
+        found("B", "trim").harness.expect("a harness key").steps.into_iter().map(|step| step.label).collect();
     println!("{labels:#?}");
     let trims = labels.iter().any(|label| label.ends_with("trim(None)"));
     assert!(trims, "{}", changed("B", &format!("the check finds a run without a trim, {labels:?}")));
 }
 
 #[test]
-fn raft_answers_a_stale_read_from_scratch() {
-    let harness = found("C", "removed-leader-reads").harness.expect("ours");
+fn the_search_finds_a_stale_read_in_raft() {
+    let harness = found("C", "removed-leader-reads").harness.expect("a harness key");
     let labels: Vec<&str> = harness.steps.iter().map(|step| step.label.as_str()).collect();
     println!("{labels:#?}");
     let removed = labels.contains(&"node 1: propose_conf_change(Remove(1))");
     let as_reported = removed && labels.ends_with(&["node 1: read_index(1)"]);
     assert!(as_reported, "{}", changed("C", &format!("the check finds another run, {labels:?}")));
-    assert!(labels.contains(&"node 2 receives MsgRequestVote term 2"), "labels tell the term: {labels:?}");
+    assert!(labels.contains(&"node 2 receives MsgRequestVote term 2"), "no term in the labels: {labels:?}");
 }
 
 #[test]
-fn foca_announces_itself_to_its_own_past() {
+fn a_restarted_foca_node_announces_itself_to_its_former_identity() {
     let trace = found("G", "own-past");
-    let steps = trace.harness.expect("ours").steps;
-    let label = &steps.last().expect("it has steps").label;
-    assert_eq!(label, "node 1 receives Announce of 1.1 to 1.0", "a packet to the address that it comes from");
+    let steps = trace.harness.expect("a harness key").steps;
+    let label = &steps.last().expect("the trace has steps").label;
+    assert_eq!(
+        label, "node 1 receives Announce of 1.1 to 1.0",
+        "expected a packet to the sender's own address"
+    );
 }

@@ -1,5 +1,5 @@
-//! Replication in raft, with a hand-written projection that lists the relevant state of a node: the state counts of
-//! small scopes, defective disks, and a test that detects a projection that leaves out too much.
+//! Replication in raft, with a hand-written projection of each node's state. The tests pin the state counts
+//! of small scopes, find defective disks, and detect a projection that omits relevant state.
 
 mod raft_cluster;
 mod raft_log;

@@ -13,7 +13,8 @@
 //! * reads, leader transfer, configuration changes and snapshots: none are requested (a snapshot would panic here);
 //! * the numbers of `Ready`s: none is outstanding between two events.
 //!
-//! `sample_projection` tests this list. The systems of `quorate_foreign` avoid such lists.
+//! `sample_projection` tests that these omissions are sound. The systems in `quorate_foreign` hash inputs
+//! instead, and omit nothing.
 
 use quorate::foreign::{Foreign, Replayed, ReplayedState};
 use quorate_spec::{Claims, Kind};
@@ -27,7 +28,7 @@ use std::fmt;
 /// A planted defect of the storage.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Defect {
-    /// Nothing.
+    /// No defect.
     None,
     /// A restarted node has lost its vote.
     ForgetsVote,
@@ -47,7 +48,7 @@ pub(crate) struct Cluster {
     /// The number of restarts of each node.
     pub(crate) restarts: [u8; 3],
     pub(crate) defect: Defect,
-    /// A field that the projection leaves out, to test the detection; empty for none.
+    /// A field to omit from the projection, to test that this is detected; empty for none.
     pub(crate) leaving_out: &'static str,
 }
 
@@ -65,7 +66,7 @@ fn item(entry: &Entry) -> Item {
     (entry.term, entry.index, entry.data.to_vec())
 }
 
-/// The fields in which the messages of these scopes differ. This is checked when a message is sent.
+/// The fields that distinguish messages in these scopes. `Live::send` asserts that they suffice.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 pub(crate) struct Envelope {
     kind: i32,
@@ -174,7 +175,7 @@ fn node(id: u64, storage: MemStorage) -> RawNode<MemStorage> {
     RawNode::new(&config, storage, &logger).expect("a valid configuration")
 }
 
-fn place(id: u64) -> usize {
+fn index_of(id: u64) -> usize {
     usize::try_from(id - 1).expect("a small id")
 }
 
@@ -183,7 +184,7 @@ impl Live {
         for message in messages {
             let copies = self.network.entry(Envelope::new(&message)).or_default();
             if let Some(copy) = copies.first() {
-                assert_eq!(*copy, message, "a letter holds what two messages may differ in");
+                assert_eq!(*copy, message, "two different messages have the same envelope");
             }
             copies.push(message);
         }
@@ -197,14 +198,14 @@ impl Live {
 
     /// Processes a node's output as the crate's documentation requires, until nothing is ready.
     fn serve(&mut self, id: u64) {
-        let at = place(id);
+        let at = index_of(id);
         while self.nodes[at].has_ready() {
             let mut ready = self.nodes[at].ready();
             assert!(ready.snapshot().is_empty(), "no snapshots in these scopes");
             let store = self.nodes[at].raft.raft_log.store.clone();
             self.send(ready.take_messages());
             self.apply(&ready.take_committed_entries());
-            store.wl().append(ready.entries()).expect("entries fit");
+            store.wl().append(ready.entries()).expect("the entries are contiguous");
             if let Some(state) = ready.hs() {
                 store.wl().set_hardstate(state.clone());
             }
@@ -223,20 +224,20 @@ impl Live {
     }
 
     fn deliver(&mut self, envelope: &Envelope, keep: bool) {
-        let copies = self.network.get_mut(envelope).expect("it is in the network");
-        let message = copies.last().expect("a copy of it").clone();
+        let copies = self.network.get_mut(envelope).expect("the message is in flight");
+        let message = copies.last().expect("the message has a copy in flight").clone();
         if !keep {
             copies.pop();
         }
         if copies.is_empty() {
             self.network.remove(envelope);
         }
-        self.nodes[place(envelope.to)].step(message).expect("a message of a peer");
+        self.nodes[index_of(envelope.to)].step(message).expect("raft accepts a peer's message");
         self.serve(envelope.to);
     }
 
     fn restart(&mut self, id: u64, defect: Defect) {
-        let raft = &self.nodes[place(id)].raft;
+        let raft = &self.nodes[index_of(id)].raft;
         let mut entries = raft.raft_log.all_entries();
         let mut state: HardState = raft.raft_log.store.rl().hard_state().clone();
         match defect {
@@ -248,9 +249,9 @@ impl Live {
             }
         }
         let storage = MemStorage::new_with_conf_state((vec![1, 2, 3], vec![]));
-        storage.wl().append(&entries).expect("entries fit");
+        storage.wl().append(&entries).expect("the entries are contiguous");
         storage.wl().set_hardstate(state);
-        self.nodes[place(id)] = node(id, storage);
+        self.nodes[index_of(id)] = node(id, storage);
         self.serve(id);
     }
 }
@@ -282,7 +283,7 @@ fn view(node: &RawNode<MemStorage>, leaving_out: &str) -> NodeView {
             view.disk[1] = 0;
         }
         "votes" => view.votes.clear(),
-        other => assert_eq!(other, "", "what there is to leave out"),
+        other => assert_eq!(other, "", "unknown field to leave out"),
     }
     view
 }
@@ -291,7 +292,7 @@ fn one_leader(_: &Replayed<Cluster>, past: &ReplayedState<Cluster>) -> bool {
     past.projection().leaders.values().all(|leaders| leaders.len() == 1)
 }
 
-fn somebody_led(_: &Replayed<Cluster>, past: &ReplayedState<Cluster>) -> bool {
+fn a_leader_was_elected(_: &Replayed<Cluster>, past: &ReplayedState<Cluster>) -> bool {
     !past.projection().leaders.is_empty()
 }
 
@@ -324,13 +325,13 @@ impl Foreign for Cluster {
         let mut events: Vec<Event> = live.network.keys().cloned().map(Event::Deliver).collect();
         for (id, node) in (1..).zip(&live.nodes) {
             let leads = node.raft.state == StateRole::Leader;
-            if live.left.campaigns[place(id)] > 0 && !leads {
+            if live.left.campaigns[index_of(id)] > 0 && !leads {
                 events.push(Event::Campaign(id));
             }
             if live.left.proposals > 0 && leads {
                 events.push(Event::Propose(id));
             }
-            if live.left.restarts[place(id)] > 0 {
+            if live.left.restarts[index_of(id)] > 0 {
                 events.push(Event::Restart(id));
             }
         }
@@ -343,14 +344,14 @@ impl Foreign for Cluster {
     fn apply(&self, live: &mut Live, event: &Event) {
         match event {
             Event::Campaign(id) => {
-                live.left.campaigns[place(*id)] -= 1;
-                live.nodes[place(*id)].campaign().expect("a voter may campaign");
+                live.left.campaigns[index_of(*id)] -= 1;
+                live.nodes[index_of(*id)].campaign().expect("a voter may campaign");
                 live.serve(*id);
             }
             Event::Propose(id) => {
                 let command = vec![live.left.proposals];
                 live.left.proposals -= 1;
-                live.nodes[place(*id)].propose(Vec::new(), command).expect("a leader takes proposals");
+                live.nodes[index_of(*id)].propose(Vec::new(), command).expect("a leader accepts proposals");
                 live.serve(*id);
             }
             Event::Deliver(envelope) => live.deliver(envelope, false),
@@ -359,7 +360,7 @@ impl Foreign for Cluster {
                 live.deliver(envelope, true);
             }
             Event::Restart(id) => {
-                live.left.restarts[place(*id)] -= 1;
+                live.left.restarts[index_of(*id)] -= 1;
                 live.restart(*id, self.defect);
             }
         }
@@ -396,7 +397,7 @@ impl Foreign for Cluster {
     fn claims(&self, claims: &mut Claims<Replayed<Self>>) {
         claims
             .always("election safety", "a term has at most one leader, ever", one_leader)
-            .when(somebody_led)
+            .when(a_leader_was_elected)
             .always("agreement", "at most one entry is ever applied at an index", agreement)
             .when(something_is_applied);
         claims.sometimes("applied", "an entry is applied", something_is_applied);

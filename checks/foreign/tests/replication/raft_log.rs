@@ -1,4 +1,4 @@
-//! Searches of the `raft` crate. Each test has the bounds of its scope, and prints the cost of replay.
+//! Searches of the `raft` crate. Each test sets its own bounds, and prints the cost of replay.
 
 use crate::raft_cluster::{Cluster, Defect, Event};
 use quorate::engine::{Limits, Options, Report, Stop, search};
@@ -25,10 +25,10 @@ fn exhaust(scope: &str, cluster: Cluster) -> Checked {
     report
 }
 
-/// The shortest run that breaks `claim`.
+/// The shortest run that violates `claim`.
 fn broken(claim: &str, cluster: Cluster) -> Vec<Event> {
     let report = check(claim, cluster, Options { stop: Stop::FirstViolation, ..Options::single() });
-    match &report.finding(claim).expect("it is claimed").verdict {
+    match &report.finding(claim).expect("the claim exists").verdict {
         Verdict::Violated(run) => run.actions().cloned().collect(),
         holds => panic!("{claim}: {holds:?}"),
     }
@@ -47,24 +47,24 @@ fn one_leader_commits_its_first_entry_and_its_commands() {
 }
 
 #[test]
-fn a_follower_that_restarts_and_a_message_that_comes_twice_change_nothing() {
+fn safety_holds_with_a_follower_restart_and_a_duplicated_message() {
     let cluster = Cluster { duplicates: 1, restarts: [0, 1, 0], ..Cluster::new([1, 0, 0]) };
     let report = exhaust("one campaign, one restart, one duplicate", cluster);
     assert_eq!((report.unique_states, report.transitions), (7_646, 26_425));
 }
 
 #[test]
-fn two_candidates_agree_as_far_as_twelve_steps() {
+fn two_candidates_agree_up_to_depth_twelve() {
     let limits = Limits { depth: Some(12), ..Limits::default() };
     let report = check("two campaigns", Cluster::new([1, 1, 0]), Options { limits, ..Options::single() });
     for claim in ["election safety", "agreement"] {
-        let verdict = &report.finding(claim).expect("it is claimed").verdict;
+        let verdict = &report.finding(claim).expect("the claim exists").verdict;
         assert!(
             matches!(verdict, Verdict::Bounded { limit, .. } if limit == "depth 12"),
             "{claim}: {verdict:?}"
         );
     }
-    let change = &report.finding("change").expect("it is claimed").verdict;
+    let change = &report.finding("change").expect("the claim exists").verdict;
     assert!(matches!(change, Verdict::Reached(_)), "{change:?}");
     assert_eq!(report.levels, [1, 2, 5, 12, 31, 80, 185, 406, 812, 1_492, 2_566, 4_190, 6_632]);
 }
@@ -88,15 +88,15 @@ fn a_storage_that_forgets_votes_is_found_in_seven_steps() {
 }
 
 #[test]
-fn a_storage_that_loses_what_it_acknowledged_is_found_in_eleven_steps() {
+fn a_storage_that_loses_an_acknowledged_entry_is_found_in_eleven_steps() {
     let cluster = |defect| Cluster { restarts: [0, 1, 0], defect, ..Cluster::new([1, 0, 1]) };
     let run = broken("agreement", cluster(Defect::LosesLastEntry));
     assert_eq!(run.len(), 11, "{run:#?}");
     assert!(words(&run).contains(&"Restart(2)".to_owned()), "{run:#?}");
     let limits = Limits { depth: Some(11), ..Limits::default() };
     let options = Options { limits, ..Options::single() };
-    let stored = check("the same on a disk that keeps what it acknowledged", cluster(Defect::None), options);
-    let verdict = &stored.finding("agreement").expect("it is claimed").verdict;
+    let stored = check("the same scope with a correct disk", cluster(Defect::None), options);
+    let verdict = &stored.finding("agreement").expect("the claim exists").verdict;
     assert!(matches!(verdict, Verdict::Bounded { .. }), "{verdict:?}");
 }
 
@@ -105,7 +105,7 @@ fn busy(leaving_out: &'static str) -> Cluster {
 }
 
 #[test]
-fn ways_to_one_projection_behave_alike() {
+fn states_with_equal_projections_behave_alike() {
     let sample = sample_projection(&busy(""), 1, 1_000, 25);
     println!("{sample}");
     assert!(sample.is_green(), "{:#?}", sample.difference);
@@ -116,7 +116,7 @@ fn ways_to_one_projection_behave_alike() {
 fn a_projection_without_votes_is_caught() {
     for what in ["vote", "votes"] {
         let sample = sample_projection(&busy(what), 1, 1_000, 25);
-        let difference = sample.difference.unwrap_or_else(|| panic!("nodes differ in {what}"));
+        let difference = sample.difference.unwrap_or_else(|| panic!("omitting {what} was not detected"));
         assert!(difference.event.is_some(), "{difference:#?}");
     }
 }
