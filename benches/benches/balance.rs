@@ -1,9 +1,9 @@
-//! The cost of a pick: each policy at 10, 1,000 and 100,000 hosts, with the request counted and without, beside
-//! `tower`'s power of two choices in the same run. The cost of a health check, of a request that may be tried again, and of the
-//! registry.
+//! The cost of a pick for each policy at 10, 1,000 and 100,000 hosts, with and without in-flight tracking,
+//! compared with `tower`'s power of two choices in the same run. Also the cost of a health check, of a
+//! retryable request, and of the registry.
 //!
-//! `cargo bench -p quorate-benches --bench balance -- --summary` prints the table of `benches/README.md`. Without it
-//! criterion measures, and `-- --test` runs everything once.
+//! `cargo bench -p quorate-benches --bench balance -- --summary` prints the tables of `docs/performance.md`.
+//! Without `--summary` criterion runs the benches, and `-- --test` runs each once.
 
 mod misses;
 mod overview;
@@ -30,18 +30,18 @@ use tower::discover::ServiceList;
 use tower::load::{CompleteOnResponse, PendingRequests};
 use tower::{Service, service_fn};
 
-/// The services of `tower` answer at once.
+/// A `tower` service that responds immediately.
 type Answering =
     PendingRequests<tower::util::ServiceFn<fn(()) -> Ready<Result<(), Infallible>>>, CompleteOnResponse>;
 
-/// The power of two choices of `tower`, over so many services.
+/// `tower`'s power-of-two-choices balancer over `hosts` services.
 fn peer(hosts: u64) -> Balance<ServiceList<Vec<Answering>>, ()> {
     let answer: fn(()) -> Ready<Result<(), Infallible>> = |()| ready(Ok(()));
     let service = |_| PendingRequests::new(service_fn(answer), CompleteOnResponse::default());
     Balance::new(ServiceList::new((0..hosts).map(service).collect()))
 }
 
-/// Sends a request through `tower`, which ends at once.
+/// Sends a request through `tower`. It completes immediately.
 fn send_to_peer(balance: &mut Balance<ServiceList<Vec<Answering>>, ()>) {
     let mut context = Context::from_waker(Waker::noop());
     while !matches!(balance.poll_ready(&mut context), Poll::Ready(Ok(()))) {}
@@ -49,8 +49,8 @@ fn send_to_peer(balance: &mut Balance<ServiceList<Vec<Answering>>, ()>) {
     assert!(answer.poll(&mut context).is_ready());
 }
 
-/// Nanoseconds for an input of a health check: half of them ask for a probe, and half are its results. If `shrinks`, its
-/// driver frees its buffers after each input.
+/// Nanoseconds per input of a health check. Half of the inputs are timers that start a probe, and half are
+/// probe results. If `shrinks`, the driver frees its buffers after each input.
 fn check_cost(count: u64, shrinks: bool) -> f64 {
     let mut out = Vec::new();
     let mut check = Driver::<Health>::start(&health::Config::default(), NodeId(0), &(), &mut out);
@@ -78,7 +78,7 @@ fn check_cost(count: u64, shrinks: bool) -> f64 {
     two / 2.0
 }
 
-/// Nanoseconds for a request that is answered by its first host, with its pick and its deadlines.
+/// Nanoseconds for a request that succeeds on its first attempt, including its pick and its timers.
 fn request_cost(count: u64) -> f64 {
     let (_publisher, mut picker) = balancer(Policy::TwoChoices, 10);
     let (mut state, mut out) = (1, Vec::new());
@@ -117,20 +117,20 @@ fn summary() {
         })],
     );
     println!(
-        "| a publish, two choices | {} |",
+        "| publishing one health change, two choices | {} |",
         HOSTS.map(|hosts| format!("{:.0}", publish_cost(hosts))).join(" | ")
     );
     let widest = race(PICKS, vec![picking(Policy::LeastRequests, Policy::EXACT as u64, name)])[0];
     println!(
-        "\nLeast requests is slowest at {} hosts, the most of which it reads all: {widest:.0} ns.",
+        "\nLeast requests is slowest at {} hosts, the largest set that it scans in full: {widest:.0} ns.",
         Policy::EXACT
     );
     println!(
-        "An input of a health check takes {:.0} ns, and {:.0} ns if its driver frees its buffers.",
+        "A health check takes {:.0} ns per input, or {:.0} ns if its driver frees its buffers.",
         check_cost(PICKS, false),
         check_cost(PICKS, true)
     );
-    println!("A request with its pick and its deadlines takes {:.0} ns.", request_cost(PICKS));
+    println!("A retryable request, including its pick and its timers, takes {:.0} ns.", request_cost(PICKS));
     threads::summary();
     misses::summary();
     queueing::summary(&POLICIES);
@@ -162,7 +162,7 @@ fn registry(criterion: &mut Criterion) {
     let mut group = criterion.benchmark_group("balance/registry");
     for services in [10, 10_000] {
         let mut change = services::routing(services);
-        let id = BenchmarkId::new("from its entry to a pick", services * services::INSTANCES);
+        let id = BenchmarkId::new("from log entry to pick", services * services::INSTANCES);
         group.bench_function(id, |bencher| bencher.iter(|| change(1)));
     }
     group.bench_function("a new server wakes 10 clients", |bencher| bencher.iter(|| services::wakes(10)));

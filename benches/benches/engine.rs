@@ -14,8 +14,8 @@ use stateright::Checker;
 use std::hash::Hash;
 use std::hint::black_box;
 
-/// Our search by fingerprint, and stateright's.
-fn beside<M>(group: &mut BenchmarkGroup<'_, WallTime>, model: &M)
+/// Benchmarks our fingerprint search, untyped and typed, and stateright's search.
+fn with_stateright<M>(group: &mut BenchmarkGroup<'_, WallTime>, model: &M)
 where
     M: Spec + Clone + Send + Sync + 'static,
     M::State: Clone + Eq + Hash + Send + Sync + 'static,
@@ -49,13 +49,13 @@ fn two_phase_commit(criterion: &mut Criterion) {
     let rich = TwoPhaseCommit::new(7);
     let mut group = criterion.benchmark_group("engine/2pc-7");
     group.sample_size(10).throughput(Throughput::Elements(296_448));
-    beside(&mut group, &rich);
+    with_stateright(&mut group, &rich);
     encoded(&mut group, &rich);
     group.finish();
     let packed = PackedTwoPhaseCommit(rich);
     let mut group = criterion.benchmark_group("engine/2pc-7-u64");
     group.sample_size(10).throughput(Throughput::Elements(296_448));
-    beside(&mut group, &packed);
+    with_stateright(&mut group, &packed);
     group.bench_function("quorate-exact", |bencher| {
         bencher.iter(|| black_box(search_packed(&packed, &Options::single()).unique_states));
     });
@@ -66,7 +66,7 @@ fn paxos_register(criterion: &mut Criterion) {
     let model = PaxosRegister { clients: 3 };
     let mut group = criterion.benchmark_group("engine/paxos-3");
     group.sample_size(10).throughput(Throughput::Elements(1_194_428));
-    beside(&mut group, &model);
+    with_stateright(&mut group, &model);
     encoded(&mut group, &model);
     group.finish();
 }

@@ -1,10 +1,10 @@
-//! The cost of the lock service: writes, lists and snapshots of its tree, on a thousand nodes and on a million, and locks that
-//! are taken and given back, on one state machine and through three Paxos servers.
+//! The cost of the lock service. Measures writes, child listings and snapshots on trees of a thousand and a
+//! million nodes, and acquire-release cycles on one state machine and through three Paxos servers.
 //!
-//! `cargo bench -p quorate-benches --bench lock -- --summary` prints the figures of the table in `benches/README.md`, with the
-//! memory that a node takes. Without it criterion measures, and `-- --test` runs everything once.
+//! `cargo bench -p quorate-benches --bench lock -- --summary` prints the tables of `docs/performance.md`,
+//! including memory per node. Without `--summary` criterion runs the benches, and `-- --test` runs each once.
 
-mod doors;
+mod frontend;
 mod overview;
 
 use criterion::{BenchmarkId, Criterion};
@@ -16,13 +16,13 @@ use quorate_core::lock::{
 use quorate_machine::Replicated;
 use std::hint::black_box;
 
-/// The children of one node.
-const FAMILY: u64 = 100;
+/// The number of children per parent node.
+const CHILDREN: u64 = 100;
 
 /// The bytes of data of each node.
 const DATA: usize = 16;
 
-/// A tree, and the next place in the log.
+/// A tree, and the index of the next log entry.
 struct Log {
     tree: Tree,
     index: u64,
@@ -30,18 +30,18 @@ struct Log {
 }
 
 impl Log {
-    /// A tree with so many nodes, which came in no order.
+    /// A tree of `nodes` nodes, created in scattered order.
     fn with(nodes: u64) -> Log {
         let mut log = Log { tree: Tree::default(), index: 0, session: SessionId(0) };
         let open = Command::Open { timeout_ms: 1, password: [0; 16] };
-        let Output::Opened(session) = log.apply(&open) else { panic!("there is room") };
+        let Output::Opened(session) = log.apply(&open) else { panic!("could not open a session") };
         log.session = session;
-        let folders = nodes / FAMILY;
+        let folders = nodes / CHILDREN;
         for folder in 0..folders {
             log.apply(&log.create(format!("/{folder:06}")));
         }
         for node in 0..nodes - folders {
-            // A multiplier that is prime to any number of folders visits them all in turn.
+            // The multiplier is coprime to the number of folders, so it visits them all in turn.
             log.apply(&log.create(format!("/{:06}/{node:09}", node * 7_919 % folders)));
         }
         log
@@ -80,18 +80,19 @@ impl Log {
     }
 }
 
-/// A request of this session to this lock.
-fn ask(session: SessionId, lock: u32, ask: LockRequest) -> Entry {
+/// The log entry for a session's request to a lock.
+fn lock_entry(session: SessionId, lock: u32, request: LockRequest) -> Entry {
     let caller = Caller { session, connection: 0, identities: Vec::new() };
-    Entry::Lock { caller, name: format!("lock-{lock}"), ask }
+    Entry::Lock { caller, name: format!("lock-{lock}"), ask: request }
 }
 
 fn acquire() -> LockRequest {
     LockRequest::Acquire(Demand { share: 1, capacity: 1, until_ms: None, delay_ms: 0, asked_ms: 0 })
 }
 
-/// Nanoseconds to take a lock and to give it back, on one state machine, while so many sessions queue for it.
-fn alone(sessions: u64, cycles: u64) -> f64 {
+/// Nanoseconds per acquire-release cycle on one state machine, with `sessions` sessions competing for the
+/// lock.
+fn cycle_cost(sessions: u64, cycles: u64) -> f64 {
     let (mut service, mut index) = (Service::default(), 0);
     let mut apply = |entry: &Entry| {
         index += 1;
@@ -101,32 +102,33 @@ fn alone(sessions: u64, cycles: u64) -> f64 {
         apply(&Entry::Tree(Command::Open { timeout_ms: 1, password: [0; 16] }));
     }
     let sessions: Vec<SessionId> = (1..=sessions).map(SessionId).collect();
-    sessions.iter().for_each(|session| drop(apply(&ask(*session, 0, acquire()))));
-    // The first holder's token is its entry's; each later one was granted by the release before it.
+    sessions.iter().for_each(|session| drop(apply(&lock_entry(*session, 0, acquire()))));
+    // The first holder's token is the zxid of its acquire. Each later token is that of the release that
+    // granted the lock.
     let mut token = Zxid(sessions.len() as u64 + 1);
     let mut at = 2 * sessions.len() as u64;
     let is_contended = sessions.len() > 1;
     each(cycles, |cycle| {
         let session = sessions[cycle as usize % sessions.len()];
         assert_eq!(
-            apply(&ask(session, 0, LockRequest::Release(token))),
+            apply(&lock_entry(session, 0, LockRequest::Release(token))),
             ServiceOutput::Lock(LockReply::Free)
         );
-        apply(&ask(session, 0, acquire()));
+        apply(&lock_entry(session, 0, acquire()));
         token = Zxid(if is_contended { at + 1 } else { at + 2 });
         at += 2;
     })
 }
 
-/// Locks taken and given back in a second, by so many clients with a lock each, through three servers in this thread.
+/// Acquire-release cycles per second through three servers in this thread, with one lock per client.
 fn through_servers(clients: usize, cycles: usize) -> f64 {
     let mut trio = Applied::<Service>::start(clients);
     let mut sessions = vec![SessionId(0); clients];
     while trio.send(Entry::Tree(Command::Open { timeout_ms: 1, password: [0; 16] })).is_some() {}
     while sessions.contains(&SessionId(0)) {
         trio.exchange();
-        for (client, said) in trio.host.answered.drain(..) {
-            let ServiceOutput::Tree(Output::Opened(session)) = said else { panic!("{said:?}") };
+        for (client, output) in trio.host.answered.drain(..) {
+            let ServiceOutput::Tree(Output::Opened(session)) = output else { panic!("{output:?}") };
             sessions[client as usize] = session;
         }
     }
@@ -135,12 +137,12 @@ fn through_servers(clients: usize, cycles: usize) -> f64 {
         while done < cycles {
             let next = |client: u32| {
                 let what = held[client as usize].map_or_else(acquire, LockRequest::Release);
-                ask(sessions[client as usize], client, what)
+                lock_entry(sessions[client as usize], client, what)
             };
             while trio.send_from(next).is_some() {}
             trio.exchange();
-            for (client, said) in &trio.host.answered {
-                held[*client as usize] = match said {
+            for (client, output) in &trio.host.answered {
+                held[*client as usize] = match output {
                     ServiceOutput::Lock(LockReply::Holds(token)) => Some(*token),
                     ServiceOutput::Lock(LockReply::Free) => None,
                     other => panic!("{other:?}"),
@@ -152,14 +154,14 @@ fn through_servers(clients: usize, cycles: usize) -> f64 {
     cycles as f64 / time.as_secs_f64()
 }
 
-/// The bytes that are left in memory after `make`.
-fn kept<T>(make: impl FnOnce() -> T) -> (T, i64) {
+/// Runs `make`, and returns its result and the bytes that it left allocated.
+fn retained<T>(make: impl FnOnce() -> T) -> (T, i64) {
     let mut made = None;
     let info = allocation_counter::measure(|| made = Some(make()));
-    (made.expect("it was made"), info.bytes_current)
+    (made.expect("the closure ran"), info.bytes_current)
 }
 
-/// Nanoseconds for each of many.
+/// The mean nanoseconds per call over `count` calls of `run`.
 fn each(count: u64, mut run: impl FnMut(u64)) -> f64 {
     let ((), time) = timed(|| (0..count).for_each(&mut run));
     time.as_secs_f64() * 1e9 / count as f64
@@ -167,20 +169,20 @@ fn each(count: u64, mut run: impl FnMut(u64)) -> f64 {
 
 fn summary() {
     println!(
-        "| nodes | create and delete | set | list {FAMILY} children | snapshot | the slowest of 1,000 writes after it | restore | a node, beyond path and data |"
+        "| nodes | create and delete | set | list {CHILDREN} children | snapshot | slowest of 1,000 writes after a snapshot | restore | memory per node, excluding path and data |"
     );
     println!("|--:|--:|--:|--:|--:|--:|--:|--:|");
     for nodes in [1_000, 1_000_000] {
-        let (mut log, bytes) = kept(|| Log::with(nodes));
+        let (mut log, bytes) = retained(|| Log::with(nodes));
         let own: usize = log.tree.nodes().map(|(path, node)| path.as_str().len() + node.data.len()).sum();
-        let folders = nodes / FAMILY;
+        let folders = nodes / CHILDREN;
         let folder = |at: u64| at * 7_919 % folders;
         let create = each(100_000, |at| log.create_and_delete(folder(at)));
         let set = each(100_000, |at| drop(log.apply(&log.set(folder(at)))));
-        let question = ReadRequest { query: Query::Children("/000001".to_owned()), identities: Vec::new() };
-        let list = each(10_000, |_| drop(black_box(log.tree.query(&question))));
+        let request = ReadRequest { query: Query::Children("/000001".to_owned()), identities: Vec::new() };
+        let list = each(10_000, |_| drop(black_box(log.tree.query(&request))));
         let (view, snapshot) = timed(|| log.tree.view());
-        // A new node can divide a page, which costs the most.
+        // The most expensive write is a create that splits a page.
         let mut write = |at| match at % 2 {
             0 => drop(log.apply(&log.set(folder(at)))),
             _ => log.create_and_delete(folder(at)),
@@ -194,21 +196,23 @@ fn summary() {
             (bytes - own as i64) / nodes as i64
         );
     }
-    println!("\n| taken and given back | |\n|--|--:|");
-    println!("| a free lock, one state machine | {:.0} ns |", alone(1, 200_000));
-    println!("| a lock for which 8 sessions queue, one state machine | {:.0} ns |", alone(8, 200_000));
+    println!("\n| acquire and release | |\n|--|--:|");
+    println!("| uncontended, one state machine | {:.0} ns |", cycle_cost(1, 200_000));
+    println!("| 8 sessions contending, one state machine | {:.0} ns |", cycle_cost(8, 200_000));
     for clients in [1, 64, 256] {
         let rate = through_servers(clients, 200_000);
-        println!("| {clients} clients with a lock each, three servers in one thread | {rate:.0} a second |");
+        println!(
+            "| {clients} clients with a lock each, three servers in one thread | {rate:.0} per second |"
+        );
     }
-    doors::summary(10_000);
+    frontend::summary(10_000);
 }
 
 fn writes(criterion: &mut Criterion) {
     let mut group = criterion.benchmark_group("lock/tree");
     for nodes in [1_000_u64, 100_000] {
         let mut log = Log::with(nodes);
-        let folders = nodes / FAMILY;
+        let folders = nodes / CHILDREN;
         let mut at = 0;
         group.bench_function(BenchmarkId::new("create-and-delete", nodes), |bencher| {
             bencher.iter(|| {
@@ -216,9 +220,9 @@ fn writes(criterion: &mut Criterion) {
                 log.create_and_delete(at * 7_919 % folders);
             });
         });
-        let question = ReadRequest { query: Query::Children("/000001".to_owned()), identities: Vec::new() };
+        let request = ReadRequest { query: Query::Children("/000001".to_owned()), identities: Vec::new() };
         group.bench_function(BenchmarkId::new("children", nodes), |bencher| {
-            bencher.iter(|| log.tree.query(&question));
+            bencher.iter(|| log.tree.query(&request));
         });
     }
     group.finish();
@@ -227,11 +231,11 @@ fn writes(criterion: &mut Criterion) {
 fn locks(criterion: &mut Criterion) {
     let mut group = criterion.benchmark_group("lock/cycles");
     group.sample_size(10);
-    group.bench_function("one state machine, 8 sessions queue", |bencher| {
-        bencher.iter(|| alone(8, 1_000));
+    group.bench_function("one state machine, 8 sessions contending", |bencher| {
+        bencher.iter(|| cycle_cost(8, 1_000));
     });
     group.bench_function("three servers, 64 clients", |bencher| bencher.iter(|| through_servers(64, 1_000)));
-    group.bench_function("a door, 10 clients, each with a watch", |bencher| bencher.iter(doors::once));
+    group.bench_function("front end, 10 clients, each with a watch", |bencher| bencher.iter(frontend::once));
     group.finish();
 }
 

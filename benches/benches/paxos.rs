@@ -1,11 +1,11 @@
 //! Decided entries per second of the log, compared with omnipaxos and raft-rs, and the cost of the server on top of it.
 //!
-//! The setup is the same for all: three replicas in one thread, commands of 100 bytes, messages passed in memory,
-//! storage in memory, no syncs, a perfect network, each library's own batching, and growing logs. A closed loop keeps
-//! `window` commands in flight; an entry counts when the leader knows that it is decided. Our followers and those of
-//! raft-rs also receive every decided entry; those of omnipaxos are not asked for them. omnipaxos informs followers of
-//! decisions with a separate message; ours and raft-rs do so with the next proposal or heartbeat, and one row shows
-//! ours with a separate message.
+//! The setup is the same for all: three replicas in one thread, commands of 100 bytes, messages passed in
+//! memory, storage in memory, no syncs, a perfect network, each library's own batching, and growing logs. A
+//! closed loop keeps `window` commands in flight; an entry counts when the leader knows that it is decided.
+//! In Quorate and raft-rs, followers also output every decided entry; in omnipaxos the bench does not read
+//! them. omnipaxos announces decisions in a separate message, while Quorate and raft-rs piggyback them on the
+//! next proposal or heartbeat. One row shows Quorate with a separate message.
 //!
 //! There are two kinds of commands: `owned` bytes are copied whenever a protocol clones an entry, `shared` bytes are
 //! reference-counted. raft-rs only takes owned bytes.
@@ -32,7 +32,7 @@ use quorate_core::paxos::server::clients::{ClientId, CommandId, Sequence};
 
 const WINDOWS: [usize; 3] = [1, 64, 256];
 const COMMAND_BYTES: usize = 100;
-/// The number of runs; the median counts.
+/// The number of runs; the median is reported.
 const RUNS: usize = 11;
 
 fn owned() -> Vec<u8> {
@@ -105,7 +105,7 @@ fn contenders() -> Vec<Contender> {
     ]
 }
 
-/// Runs are interleaved, so that a slow moment of the machine affects all alike.
+/// Measures all contenders. Their runs are interleaved, so that noise on the machine affects all alike.
 fn rates() -> Vec<report::Rate> {
     let contenders = contenders();
     let mut rows = Vec::new();
@@ -141,7 +141,7 @@ fn summary(path: Option<&String>) {
 
 fn write(path: Option<&String>, results: &serde_json::Value) {
     if let Some(path) = path {
-        let json = serde_json::to_string_pretty(results).expect("numbers and names");
+        let json = serde_json::to_string_pretty(results).expect("a JSON value serialises");
         std::fs::write(path, json).unwrap_or_else(|error| panic!("{path}: {error}"));
     }
 }

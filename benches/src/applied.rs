@@ -1,6 +1,6 @@
-//! The server on top of the log, measured under the same conditions. Every command carries its client and its number,
-//! is looked up in the client table, executed on all three replicas, and answered. There are as many clients as the
-//! window allows, each with one command in flight.
+//! The server on top of the log, measured under the same conditions as the bare log. Every command carries a
+//! client id and a sequence number, is looked up in the client table, executed on all three replicas, and
+//! answered. There are `window` clients, each with one command in flight.
 
 use crate::trio::Trio;
 use quorate_core::paxos::server::clients::{ClientId, CommandId, Limits, Sequence};
@@ -10,8 +10,8 @@ use quorate_machine::{Driver, Machine, NodeId, Replicated, RequestId, Shell};
 use serde::{Deserialize, Serialize};
 use std::marker::PhantomData;
 
-/// Adds up the sizes of its commands. This is about the least that a state machine can do, so the measurement shows the
-/// server itself.
+/// A minimal state machine that sums the sizes of its commands, so that a measurement shows the server's own
+/// cost.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct Weighing<C> {
@@ -62,7 +62,7 @@ impl<C: Payload> Replicated for Weighing<C> {
 
 type Envelope<A> = (NodeId, <Server<A> as Machine>::Message);
 
-/// Three servers of `A`, of which the first leads.
+/// Three servers that replicate `A`. The first is the leader.
 pub struct Applied<A: Replicated> {
     drivers: Vec<Driver<Server<A>>>,
     /// The network, the disks and the clients.
@@ -75,16 +75,16 @@ pub struct Applied<A: Replicated> {
 
 /// The shell of the three servers.
 pub struct Host<A: Replicated> {
-    /// The server whose turn it is.
+    /// The server that is currently running.
     node: NodeId,
     inboxes: [Vec<Envelope<A>>; 3],
-    /// Writes of this turn that are not durable yet.
+    /// The current server's writes that are not durable yet.
     unsynced: usize,
-    /// The number of messages between servers, without those to themselves.
+    /// The number of messages between different servers.
     pub messages: u64,
     done: usize,
     idle: Vec<u32>,
-    /// The clients answered since this list was last emptied, and what they were told.
+    /// The clients answered since this list was last emptied, with their outputs.
     pub answered: Vec<(u32, A::Output)>,
 }
 

@@ -1,16 +1,16 @@
-//! Processor time. The measured code has one thread that never waits. So on an idle machine this equals wall-clock
-//! time, and on a busy one it is still the time that the work takes.
+//! Timing by thread CPU time. The measured code has one thread that never blocks, so on an idle machine this
+//! equals wall-clock time, and on a busy one it excludes other programs.
 
 use std::time::Duration;
 
-/// This thread's processor time so far, in nanoseconds.
+/// The CPU time that this thread has used so far.
 #[cfg(unix)]
 pub fn now() -> Duration {
     let time = rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime);
     Duration::new(time.tv_sec.unsigned_abs(), time.tv_nsec as u32)
 }
 
-/// Wall-clock time, if the system does not report a thread's own time.
+/// Wall-clock time, on systems that do not report a thread's CPU time.
 #[cfg(not(unix))]
 pub fn now() -> Duration {
     static START: std::sync::LazyLock<std::time::Instant> = std::sync::LazyLock::new(std::time::Instant::now);
@@ -38,11 +38,11 @@ pub fn lap<'a>(mut act: impl FnMut() + 'a) -> Lap<'a> {
     Box::new(move |count| (0..count).for_each(|_| act()))
 }
 
-/// The rounds of a [`race`] that count. One more comes before them.
+/// The number of measured rounds in a [`race`]. One warm-up round precedes them.
 pub const ROUNDS: u64 = 21;
 
-/// The nanoseconds that each contender takes for one piece of work: the median of [`ROUNDS`] rounds of `count` pieces. The contenders
-/// take turns, so that a slow moment of the machine affects all alike.
+/// The nanoseconds per iteration of each contender: the median of [`ROUNDS`] rounds of `count` iterations.
+/// The contenders are interleaved, so that noise on the machine affects all alike.
 ///
 /// # Examples
 /// ```
@@ -62,7 +62,7 @@ pub fn race(count: u64, mut contenders: Vec<Lap<'_>>) -> Vec<f64> {
     times.into_iter().map(median).collect()
 }
 
-/// The value in the middle; not a number if there is none.
+/// The median of `values`, or NaN if there are none.
 pub fn median(mut values: Vec<f64>) -> f64 {
     values.sort_by(f64::total_cmp);
     values.get(values.len() / 2).copied().unwrap_or(f64::NAN)

@@ -1,4 +1,5 @@
-//! Measurements of cost, compared with other projects in the same run: see `benches/` and `src/bin/`.
+//! Shared code of the benchmarks in `benches/` and `src/bin/`, which compare Quorate with other projects in
+//! the same run.
 
 pub mod applied;
 pub mod clock;

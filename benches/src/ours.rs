@@ -1,5 +1,5 @@
-//! Our log under its driver. Writes are counted, and become durable at the end of each replica's turn. The log in
-//! memory belongs to the machine, as with omnipaxos.
+//! Quorate's Paxos log under its driver. Writes are only counted, and become durable once a replica has
+//! handled its inbox. The machine keeps the log in memory, as omnipaxos does.
 
 use crate::trio::Trio;
 use quorate_core::paxos::{
@@ -7,7 +7,7 @@ use quorate_core::paxos::{
 };
 use quorate_machine::{Driver, NodeId, RequestId, Shell};
 
-/// Three replicas, of which the first leads, and sends commit messages if `COMMITS`.
+/// Three replicas. The first is the leader, and it sends separate commit messages if `COMMITS`.
 pub struct Ours<C: Payload, const COMMITS: bool> {
     drivers: Vec<Driver<Replica<C>>>,
     host: Host<C>,
@@ -18,10 +18,10 @@ pub struct Ours<C: Payload, const COMMITS: bool> {
 
 /// The shell of the three replicas.
 struct Host<C: Payload> {
-    /// The replica whose turn it is.
+    /// The replica that is currently running.
     node: NodeId,
     inboxes: [Vec<(NodeId, Message<C>)>; 3],
-    /// Writes of this turn that are not durable yet.
+    /// The current replica's writes that are not durable yet.
     unsynced: usize,
     decided: usize,
     /// The number of messages passed.
@@ -55,7 +55,8 @@ impl<C: Payload> Shell<Replica<C>> for Host<C> {
 }
 
 impl<C: Payload, const COMMITS: bool> Ours<C, COMMITS> {
-    /// Three replicas, of which the first leads. If `checks`, it steps down when its followers do not answer.
+    /// Starts three replicas and elects the first. `checks` enables the quorum check: the leader steps down
+    /// when its followers do not respond.
     pub fn led(window: usize, checks: bool) -> Self {
         let window = u32::try_from(window).expect("a small window");
         let config = Config {
@@ -85,7 +86,7 @@ impl<C: Payload, const COMMITS: bool> Ours<C, COMMITS> {
     pub fn idle_period(&mut self, heartbeats: usize) -> u64 {
         let before = self.host.messages;
         for _ in 0..heartbeats {
-            assert!(self.drivers[0].armed().contains(&TimerKind::Heartbeat), "the first replica leads");
+            assert!(self.drivers[0].armed().contains(&TimerKind::Heartbeat), "replica 0 is not the leader");
             self.drivers[0].timer(TimerKind::Heartbeat, &mut self.host);
             (0..2).for_each(|_| self.exchange());
         }
@@ -95,7 +96,8 @@ impl<C: Payload, const COMMITS: bool> Ours<C, COMMITS> {
         self.host.messages - before
     }
 
-    /// Makes all writes of this turn durable with one sync, and then those that result from it.
+    /// Makes the replica's pending writes durable with one sync, and repeats until that causes no further
+    /// writes.
     fn sync(&mut self, node: usize) {
         while self.host.unsynced > 0 {
             let writes = std::mem::take(&mut self.host.unsynced);

@@ -1,4 +1,4 @@
-//! Picks, and how long they take: shared with the package in `benches/pingora`.
+//! Benchmarks of load-balancer picks, shared with the package in `benches/pingora`.
 
 use crate::clock::{Lap, lap, race};
 use quorate_core::balance::{Change, Config, Host, Outcome, PickRequest, Picker, Policy, Publisher, open};
@@ -17,10 +17,12 @@ pub const POLICIES: [(&str, Policy); 7] = [
 
 /// A balancer of hosts with weights from 1 to 3.
 pub fn balancer(policy: Policy, hosts: u64) -> (Publisher, Picker) {
-    let (mut publisher, mut picker) = open(Config { policy, ..Config::default() }).expect("it makes sense");
+    let (mut publisher, mut picker) =
+        open(Config { policy, ..Config::default() }).expect("a valid configuration");
     publisher.publish(&[Change::Hosts((0..hosts).map(|id| Host::new(id, 1 + id as u32 % 3)).collect())]);
     if let Policy::PeakEwma { .. } = policy {
-        // Hosts without a latency are cheaper to compare than those of a running service.
+        // Give the hosts latency samples: hosts without any are cheaper to compare than those of a running
+        // service.
         let mut state = 0;
         for _ in 0..4 * hosts {
             let pick = picker.pick(ask(&mut state)).expect("there are hosts");
@@ -31,7 +33,7 @@ pub fn balancer(policy: Policy, hosts: u64) -> (Publisher, Picker) {
     (publisher, picker)
 }
 
-/// The next number of SplitMix64, as random number and as key.
+/// A pick request whose random number and key are the next SplitMix64 output.
 pub fn ask(state: &mut u64) -> PickRequest {
     *state = state.wrapping_add(0x9E37_79B9_7F4A_7C15);
     let mixed = (*state ^ (*state >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);
@@ -39,14 +41,14 @@ pub fn ask(state: &mut u64) -> PickRequest {
     PickRequest { random, key: random, now_ms: (*state >> 49) as u32 }
 }
 
-/// Sends a request, which ends at once.
+/// A tracked pick: picks a host, counts the request as in flight, and ends it immediately.
 pub fn send(picker: &mut Picker, state: &mut u64) {
     let pick = picker.pick(ask(state)).expect("there are hosts");
     black_box(pick.host());
     pick.end(Outcome::Answered);
 }
 
-/// Names a host, and counts no request.
+/// A peek: picks a host without counting a request.
 pub fn name(picker: &mut Picker, state: &mut u64) {
     assert!(black_box(picker.peek(ask(state))).is_ok());
 }
@@ -54,16 +56,16 @@ pub fn name(picker: &mut Picker, state: &mut u64) {
 /// The numbers of hosts at which picks are measured.
 pub const HOSTS: [u64; 3] = [10, 1_000, 100_000];
 
-/// The picks in one round of a measurement.
+/// The number of picks in one round of a measurement.
 pub const PICKS: u64 = 200_000;
 
-/// A contender that picks among `hosts` hosts in the way of `pick`.
+/// A contender that calls `pick` on a balancer of `hosts` hosts.
 pub fn picking(policy: Policy, hosts: u64, pick: impl Fn(&mut Picker, &mut u64) + 'static) -> Lap<'static> {
     let ((_, mut picker), mut state) = (balancer(policy, hosts), 1);
     lap(move || pick(&mut picker, &mut state))
 }
 
-/// A balancer of another project: its name, and its pick among a number of hosts.
+/// Another project's balancer: its name, and its contender for a given number of hosts.
 pub type Peer = (&'static str, fn(u64) -> Lap<'static>);
 
 /// Prints the time of a pick for each policy and each peer. Ratios are to the fastest peer.
@@ -80,7 +82,7 @@ pub fn table<const N: usize>(sizes: [u64; N], peers: &[Peer]) {
         ours.chain(theirs.iter().map(shown)).collect::<Vec<_>>()
     });
     let heads = sizes.map(|hosts| format!("{hosts} hosts")).join(" | ");
-    println!("| nanoseconds for a pick: named, counted | {heads} |\n|---|{}", "--:|".repeat(N));
+    println!("| nanoseconds per pick: peek, tracked | {heads} |\n|---|{}", "--:|".repeat(N));
     let names = POLICIES.iter().map(|(name, _)| name).chain(peers.iter().map(|(name, _)| name));
     for (row, name) in names.enumerate() {
         println!("| {name} | {} |", columns.each_ref().map(|cells| cells[row].as_str()).join(" | "));

@@ -22,7 +22,7 @@ pub trait Trio {
 /// Decides `entries` more entries, with up to `window` in flight.
 ///
 /// # Panics
-/// If no more entries are decided.
+/// If 1,000 exchanges in a row decide nothing.
 pub fn decide<T: Trio>(trio: &mut T, command: &T::Command, entries: usize, window: usize) {
     let target = trio.decided() + entries;
     let mut submitted = trio.decided();
@@ -35,6 +35,6 @@ pub fn decide<T: Trio>(trio: &mut T, command: &T::Command, entries: usize, windo
         }
         trio.exchange();
         idle = if trio.decided() == before { idle + 1 } else { 0 };
-        assert!(idle < 1000, "{} of {target} decided, and no more", trio.decided());
+        assert!(idle < 1000, "stalled with {} of {target} entries decided", trio.decided());
     }
 }

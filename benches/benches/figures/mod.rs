@@ -1,4 +1,4 @@
-//! Single numbers: latency at a fixed load, cost of a message, memory of an entry, stalls.
+//! Individual measurements: latency at a fixed load, cost per message, memory per entry, and snapshot stalls.
 
 mod pages;
 
@@ -13,7 +13,7 @@ use std::time::Duration;
 /// Heartbeats in an election period.
 const BEATS: usize = 5;
 
-/// One number.
+/// One measurement.
 #[derive(Clone, Debug, serde::Serialize)]
 pub(crate) struct Figure {
     pub(crate) what: String,
@@ -21,9 +21,9 @@ pub(crate) struct Figure {
     pub(crate) unit: &'static str,
 }
 
-/// The amount of work for one number.
+/// The amount of work per measurement.
 pub(crate) struct Effort {
-    /// The number of runs; the median counts.
+    /// The number of runs; the median is reported.
     runs: usize,
     /// The number of commands in one run.
     commands: usize,
@@ -34,56 +34,52 @@ pub(crate) struct Effort {
 }
 
 impl Effort {
-    /// For reported numbers.
+    /// The effort for published figures.
     pub(crate) const FULL: Effort = Effort { runs: 5, commands: 200_000, pages: 16 * 1024, captures: 5 };
-    /// Enough to test that it runs.
+    /// The effort for a smoke test.
     pub(crate) const SMOKE: Effort = Effort { runs: 1, commands: 1000, pages: 64, captures: 2 };
 }
 
 pub(crate) fn measure(effort: &Effort) -> Vec<Figure> {
     let mut figures = Vec::new();
-    let mut say = |what: String, value: f64, unit| {
+    let mut record = |what: String, value: f64, unit| {
         let value = (value * 1000.0).round() / 1000.0;
         figures.push(Figure { what, value, unit });
     };
     for load in [100_000, 500_000] {
         let times = latency(effort, load);
-        for (name, time) in ["half", "99 %", "99.9 %"].into_iter().zip(times) {
-            say(format!("at {load} commands a second, {name} are executed and answered within"), time, "µs");
+        for (name, time) in ["p50", "p99", "p99.9"].into_iter().zip(times) {
+            record(format!("{name} latency at {load} commands/s"), time, "µs");
         }
     }
     for window in [1, 64, 256] {
         let (ns, each) = message_cost(effort, window);
-        let under_way = format!("{window} under way");
-        say(format!("messages for a command, {under_way}"), each, "");
-        say(
-            format!("processor time for a message, all that is done on three servers, {under_way}"),
-            ns,
-            "ns",
-        );
+        let in_flight = format!("{window} in flight");
+        record(format!("messages per command, {in_flight}"), each, "");
+        record(format!("total CPU time of three servers per message, {in_flight}"), ns, "ns");
         let (bytes, allocations) = footprint(effort, window);
         let kept =
-            "memory that a command adds on three servers, which share its own 100 bytes and its record";
-        say(format!("{kept}, {under_way}"), bytes, "bytes");
-        say(format!("requests for memory for a command, on three servers, {under_way}"), allocations, "");
+            "memory retained per command on three servers, which share its 100-byte payload and record";
+        record(format!("{kept}, {in_flight}"), bytes, "bytes");
+        record(format!("allocations per command on three servers, {in_flight}"), allocations, "");
     }
-    for (who, checks) in [("that asks who hears it", true), ("that does not ask who hears it", false)] {
+    for (variant, checks) in [("with quorum check", true), ("without quorum check", false)] {
         let (ns, messages) = idle_cost(effort, checks);
-        let period = format!("an election period of {BEATS} heartbeats of an idle leader {who}");
-        say(format!("{period}: messages"), messages, "");
-        say(format!("{period}: processor time on three servers"), ns, "ns");
+        let period = format!("idle leader {variant}, per election period of {BEATS} heartbeats");
+        record(format!("{period}: messages"), messages, "");
+        record(format!("{period}: CPU time on three servers"), ns, "ns");
     }
     let stalls = pages::measure(effort);
-    let state = format!("a state of {:.2} GB, captured in {} steps", stalls.gigabytes, stalls.chunks);
+    let state = format!("snapshot of {:.2} GB in {} steps", stalls.gigabytes, stalls.chunks);
     for (what, value) in [
-        ("longest step while it is not captured", stalls.quiet_ms),
-        ("longest command while it is captured", stalls.command_ms),
-        ("the step that begins to capture it", stalls.first_ms),
-        ("longest step that captures a part", stalls.part_ms),
-        ("the last step, which lets go of the snapshot before", stalls.last_ms),
-        ("restored from its snapshot in", stalls.restored_ms),
+        ("longest command between snapshots", stalls.quiet_ms),
+        ("longest command during a snapshot", stalls.command_ms),
+        ("command that starts the snapshot", stalls.first_ms),
+        ("longest step that writes a chunk", stalls.part_ms),
+        ("last step, which frees the previous snapshot", stalls.last_ms),
+        ("restore", stalls.restored_ms),
     ] {
-        say(format!("{state}: {what}"), value, "ms");
+        record(format!("{state}: {what}"), value, "ms");
     }
     figures
 }
@@ -93,9 +89,9 @@ pub(crate) fn median(mut values: Vec<f64>) -> f64 {
     values.get(values.len() / 2).copied().unwrap_or(f64::NAN)
 }
 
-/// The time from a command's arrival to its answer, while commands arrive evenly: three percentiles in µs, each the
-/// median over all runs. The network and the disk take no time. The clock is the thread's processor time, and idle time
-/// is skipped, so that other programs and the waking of a thread do not affect the result.
+/// The p50, p99 and p99.9 latency in µs from a command's arrival to its reply, with evenly spaced arrivals.
+/// Each is the median over all runs. The network and the disk take no time. The clock is the thread's CPU
+/// time, and idle time is skipped, so that other programs and thread wake-ups do not affect the result.
 fn latency(effort: &Effort, per_second: u64) -> [f64; 3] {
     let runs: Vec<[f64; 3]> = (0..effort.runs).map(|_| latency_once(effort.commands, per_second)).collect();
     std::array::from_fn(|at| median(runs.iter().map(|run| run[at]).collect()))
@@ -108,23 +104,23 @@ fn latency_once(commands: usize, per_second: u64) -> [f64; 3] {
     let gap = Duration::from_nanos(1_000_000_000 / per_second);
     let (start, mut skipped) = (now(), Duration::ZERO);
     let mut arrived = [Duration::ZERO; 256];
-    let (mut sent, mut under_way, mut times) = (0_u32, 0, Vec::with_capacity(commands));
+    let (mut sent, mut in_flight, mut times) = (0_u32, 0, Vec::with_capacity(commands));
     while times.len() < commands {
         let time = now() - start + skipped;
         let due = gap * sent;
-        if due <= time && (sent as usize) < commands && under_way < 256 {
-            let client = trio.send(command.clone()).expect("fewer than 256 are under way");
+        if due <= time && (sent as usize) < commands && in_flight < 256 {
+            let client = trio.send(command.clone()).expect("fewer than 256 are in flight");
             arrived[client as usize] = due;
-            (sent, under_way) = (sent + 1, under_way + 1);
+            (sent, in_flight) = (sent + 1, in_flight + 1);
             continue;
         }
-        if under_way == 0 {
+        if in_flight == 0 {
             skipped += due - time;
             continue;
         }
         trio.exchange();
         let time = now() - start + skipped;
-        under_way -= trio.host.answered.len();
+        in_flight -= trio.host.answered.len();
         times.extend(trio.host.answered.iter().map(|(client, _)| time - arrived[*client as usize]));
     }
     times.sort_unstable();
@@ -132,7 +128,7 @@ fn latency_once(commands: usize, per_second: u64) -> [f64; 3] {
     [0.5, 0.99, 0.999].map(at)
 }
 
-/// The processor time in ns per message, including all other work, and the number of messages per command.
+/// The total CPU time in ns divided by the number of messages, and the number of messages per command.
 fn message_cost(effort: &Effort, window: usize) -> (f64, f64) {
     let runs: Vec<(f64, f64)> = (0..effort.runs)
         .map(|_| {
@@ -148,7 +144,7 @@ fn message_cost(effort: &Effort, window: usize) -> (f64, f64) {
     (median(runs.iter().map(|run| run.0).collect()), median(runs.iter().map(|run| run.1).collect()))
 }
 
-/// The processor time in ns of an election period without requests, and its number of messages.
+/// The CPU time in ns of an election period without requests, and its number of messages.
 fn idle_cost(effort: &Effort, checks: bool) -> (f64, f64) {
     let periods = (effort.commands / BEATS).max(1);
     let runs: Vec<(f64, f64)> = (0..effort.runs)
@@ -163,14 +159,14 @@ fn idle_cost(effort: &Effort, checks: bool) -> (f64, f64) {
     (median(runs.iter().map(|run| run.0).collect()), median(runs.iter().map(|run| run.1).collect()))
 }
 
-/// The bytes kept and the number of allocations per command, counted by a separate program.
+/// The bytes retained and the number of allocations per command, counted by `paxos_footprint`.
 fn footprint(effort: &Effort, window: usize) -> (f64, f64) {
     // Just below a power of two, where queues have the least spare capacity.
     let commands = (effort.commands * 5).to_string();
     let output = std::process::Command::new(env!("CARGO_BIN_EXE_paxos_footprint"))
         .args([window.to_string(), commands])
         .output()
-        .expect("the program stands beside this one");
+        .expect("cargo builds paxos_footprint for this bench");
     let line = String::from_utf8_lossy(&output.stdout);
     let mut numbers = line.split_whitespace().filter_map(|number| number.parse().ok());
     match (numbers.next(), numbers.next()) {

@@ -1,4 +1,4 @@
-//! A state of many pages, which are shared until they change: captures a state of a gigabyte without a stall.
+//! Measures the stalls while a snapshot of a 1 GB state is taken. The state consists of copy-on-write pages.
 
 use super::{Effort, median};
 use quorate_benches::clock::timed;
@@ -58,19 +58,19 @@ impl Replicated for Paged {
     }
 }
 
-/// The longest duration of each kind of step, in ms of the thread's processor time, which other programs cannot
-/// lengthen. Each is the median over all rounds of changes or captures.
+/// The longest duration of each kind of step, in ms of the thread's CPU time, which other programs do not
+/// affect. Each is the median over all snapshots.
 #[derive(Clone, Copy, Debug, Default, serde::Serialize)]
 pub(crate) struct Stalls {
     /// A command while no snapshot is being taken.
     pub(crate) quiet_ms: f64,
     /// A command while a snapshot is being taken.
     pub(crate) command_ms: f64,
-    /// The command that begins a capture, by sharing the state.
+    /// The command that starts a snapshot, by taking a copy-on-write view of the state.
     pub(crate) first_ms: f64,
-    /// A step that captures a part.
+    /// A step that writes one chunk.
     pub(crate) part_ms: f64,
-    /// The step that captures the last part, and frees the previous snapshot.
+    /// The step that writes the last chunk, and frees the previous snapshot.
     pub(crate) last_ms: f64,
     /// Restoring the state from a snapshot.
     pub(crate) restored_ms: f64,
@@ -80,7 +80,7 @@ pub(crate) struct Stalls {
 }
 
 /// A cluster of a single server, so that every step is measured.
-struct Alone {
+struct SingleNode {
     driver: Driver<Server<Paged>>,
     out: Vec<Output<Server<Paged>>>,
     disk: Durable<paxos::server::Command<u32>, paxos::server::ServerChunk<(), Vec<Batch<u8>>>>,
@@ -88,16 +88,16 @@ struct Alone {
     capturing: bool,
 }
 
-impl Alone {
+impl SingleNode {
     fn new(pages: usize) -> Self {
         let log = paxos::Config { pre_vote: false, retain: 0, ..paxos::Config::new(1) };
         let clients = Limits { residents: 1, ..Limits::default() };
         let config = Config { log, clients, compact_every: 2 * pages as u32 };
         let driver = Driver::start(&config, NodeId(0), &Durable::default(), &mut Vec::new());
         let disk = Durable::default();
-        let mut alone = Alone { driver, out: Vec::new(), disk, sequence: 0, capturing: false };
-        alone.step(|driver, out| driver.timer(TimerKind::Election, out));
-        alone
+        let mut node = SingleNode { driver, out: Vec::new(), disk, sequence: 0, capturing: false };
+        node.step(|driver, out| driver.timer(TimerKind::Election, out));
+        node
     }
 
     /// Handles one input and everything that follows from it, until no write is pending. Returns the longest single
@@ -133,20 +133,20 @@ impl Alone {
 /// Fills the state, and captures it repeatedly, with changes to every page in between.
 pub(crate) fn measure(effort: &Effort) -> Stalls {
     let pages = effort.pages;
-    let mut alone = Alone::new(pages);
-    (0..pages).for_each(|page| _ = alone.command(page));
+    let mut node = SingleNode::new(pages);
+    (0..pages).for_each(|page| _ = node.command(page));
     let mut captures: Vec<Capture> = Vec::new();
     let mut page = 0;
     // The first capture does not count, because it has no previous snapshot to free.
     while captures.len() <= effort.captures {
-        captures.push(capture(&mut alone, pages, &mut page));
+        captures.push(capture(&mut node, pages, &mut page));
     }
     let of = |what: fn(&Capture) -> f64| median(captures[1..].iter().map(what).collect());
-    let state = alone.driver.machine().state();
+    let state = node.driver.machine().state();
     let gigabytes = state.pages.iter().map(|page| page.len()).sum::<usize>() as f64 / 1e9;
     let config = Config { compact_every: 0, ..Config::new(1) };
-    let (restored, time) = timed(|| Server::<Paged>::recover(&config, NodeId(0), &alone.disk));
-    assert_eq!(restored.state().pages.len(), pages, "the snapshot is whole");
+    let (restored, time) = timed(|| Server::<Paged>::recover(&config, NodeId(0), &node.disk));
+    assert_eq!(restored.state().pages.len(), pages, "the restored state is missing pages");
     Stalls {
         quiet_ms: of(|capture| capture.quiet),
         command_ms: of(|capture| capture.command),
@@ -170,24 +170,25 @@ struct Capture {
     chunks: usize,
 }
 
-/// Changes one page after another. While a snapshot is being taken, captures a part after each command.
-fn capture(alone: &mut Alone, pages: usize, page: &mut usize) -> Capture {
+/// Changes one page after another until a snapshot completes. During the snapshot, writes one chunk after
+/// each command.
+fn capture(node: &mut SingleNode, pages: usize, page: &mut usize) -> Capture {
     let mut longest = Capture::default();
     loop {
-        let was_capturing = alone.capturing;
-        let took = alone.command(*page % pages);
+        let was_capturing = node.capturing;
+        let took = node.command(*page % pages);
         *page += 1;
-        let kind = match (was_capturing, alone.capturing) {
+        let kind = match (was_capturing, node.capturing) {
             (false, false) => &mut longest.quiet,
             (false, true) => &mut longest.first,
             (true, _) => &mut longest.command,
         };
         *kind = kind.max(took);
-        if alone.capturing {
-            let took = alone.step(|driver, out| driver.timer(TimerKind::Capture, out));
+        if node.capturing {
+            let took = node.step(|driver, out| driver.timer(TimerKind::Capture, out));
             longest.chunks += 1;
-            alone.capturing = alone.driver.armed().contains(&TimerKind::Capture);
-            if !alone.capturing {
+            node.capturing = node.driver.armed().contains(&TimerKind::Capture);
+            if !node.capturing {
                 longest.last = took;
                 return longest;
             }

@@ -1,13 +1,15 @@
-//! The cache misses of a pick among 100,000 hosts. Valgrind's cachegrind simulates the caches, because virtual machines seldom show the
-//! counters of their processor. The caches have fixed sizes, so that every machine gives about the same figures.
+//! The cache misses of a pick among 100,000 hosts. Valgrind's cachegrind simulates the caches, because
+//! virtual machines seldom expose hardware counters. The cache sizes are fixed, so that every machine gives
+//! about the same figures.
 
 use quorate_benches::picks::{PICKS, POLICIES, balancer, send};
 use std::process::Command;
 
-/// The flag with which this program runs under cachegrind. The number of a policy and the number of picks follow it.
+/// The flag with which this program runs under cachegrind. It is followed by a policy's index and the number
+/// of picks.
 const FLAG: &str = "--only-pick";
 
-/// Makes the picks that the command line asks for. Returns whether it asks for any.
+/// Makes the picks that the command line requests. Returns false if it requests none.
 pub(crate) fn run_if_asked() -> bool {
     let numbers =
         std::env::args().skip_while(|argument| argument != FLAG).filter_map(|number| number.parse().ok());
@@ -18,7 +20,7 @@ pub(crate) fn run_if_asked() -> bool {
     true
 }
 
-/// The data misses of the first and of the second cache in a process that makes `picks` picks.
+/// The L1 and last-level data cache misses of a process that makes `picks` picks.
 fn count(policy: usize, picks: u64) -> Result<[f64; 2], String> {
     let output = Command::new("valgrind")
         .args(["--tool=cachegrind", "--cache-sim=yes", "--cachegrind-out-file=/dev/null"])
@@ -30,10 +32,10 @@ fn count(policy: usize, picks: u64) -> Result<[f64; 2], String> {
     let text = String::from_utf8_lossy(&output.stderr);
     let after = |label| text.split_once(label)?.1.split_whitespace().next()?.replace(',', "").parse().ok();
     let misses = after("D1  misses:").zip(after("LLd misses:")).filter(|_| output.status.success());
-    misses.map(Into::into).ok_or_else(|| format!("valgrind has failed:\n{text}"))
+    misses.map(Into::into).ok_or_else(|| format!("valgrind failed:\n{text}"))
 }
 
-/// Prints the table. The difference between two processes leaves out the work before the first pick.
+/// Prints the table. Subtracting two runs of different lengths cancels the setup cost.
 pub(crate) fn summary() {
     let rows = POLICIES.iter().enumerate().map(|(at, (name, _))| {
         let (fewer, more) = (count(at, PICKS)?, count(at, 2 * PICKS)?);
@@ -42,7 +44,7 @@ pub(crate) fn summary() {
     });
     match rows.collect::<Result<String, String>>() {
         Ok(rows) => print!(
-            "\n| simulated misses of a counted pick, 100,000 hosts | cache of 32 KiB | cache of 1 MiB |\n|---|--:|--:|\n{rows}"
+            "\n| simulated cache misses per tracked pick, 100,000 hosts | L1, 32 KiB | last level, 1 MiB |\n|---|--:|--:|\n{rows}"
         ),
         Err(error) => println!("\nCache misses were not counted. {error}"),
     }

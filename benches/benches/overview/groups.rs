@@ -3,7 +3,10 @@
 /// The name of each group in criterion, and the work that it times.
 pub(super) const GROUPS: [(&str, &str); 8] = [
     ("engine/2pc-7", "A complete search of two-phase commit with 7 managers, on one thread: 296,448 states."),
-    ("engine/2pc-7-u64", "The same search with each state in one word, so that the engine's own cost shows."),
+    (
+        "engine/2pc-7-u64",
+        "The same search with each state in one word, which isolates the engine's overhead.",
+    ),
     (
         "engine/paxos-3",
         "A complete search of stateright's Paxos register with 3 clients: 1,194,428 large states.",
@@ -13,17 +16,14 @@ pub(super) const GROUPS: [(&str, &str); 8] = [
         "Three replicas in one thread decide 10,000 commands, by the number in flight. Nothing is synced.",
     ),
     ("lock/tree", "One operation on the tree of the lock service, by the number of its nodes."),
-    (
-        "lock/cycles",
-        "A lock is taken and given back 1,000 times; or a server starts, and tells its clients a change.",
-    ),
-    ("balance/pick", "A host is picked, and its request is counted and ended, by the number of hosts."),
+    ("lock/cycles", "1,000 acquire-release cycles; or a server starts and notifies its clients of a change."),
+    ("balance/pick", "One pick, including the start and end of its request, by the number of hosts."),
     ("balance/registry", "A change in a registry, by the number of its instances."),
 ];
 
-/// The beginnings of the names of benches that measure other projects.
+/// The name prefixes of benches that measure other projects.
 pub(super) const PEERS: [&str; 4] = ["omnipaxos", "raft-rs", "stateright", "tower"];
 
-/// The panels of `peers.svg`, the plot in `benches/README.md`.
+/// The panels of `peers.svg`, the plot in `docs/performance.md`.
 pub(super) const FIRST_PAGE: [&str; 5] =
     ["balance/pick, 1000", "engine/2pc-7", "engine/paxos-3", "paxos/decided, 1", "paxos/decided, 64"];

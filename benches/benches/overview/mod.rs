@@ -1,6 +1,8 @@
-//! The overview of all benches: a summary in the terminal, and a page that says what each bench means, with a plot beside its peers.
+//! The overview of all benches: a summary in the terminal, and an HTML page that explains each bench and
+//! plots it against comparable crates.
 //!
-//! The figures are criterion's medians, read from its folder. So the page also has the benches of earlier runs.
+//! The figures are criterion's medians, read from its output folder, so the page includes benches from
+//! earlier runs.
 
 mod groups;
 mod plot;
@@ -14,8 +16,8 @@ use std::fmt::Write;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// Runs `benches` under criterion. If they were measured, prints the summary of the groups whose names begin with `subject`, and writes
-/// the page.
+/// Runs `benches` under criterion. After a measuring run, prints a summary of the groups whose names begin
+/// with `subject`, and writes the page.
 pub(crate) fn run(subject: &str, benches: impl FnOnce(&mut Criterion)) {
     let folder = folder();
     let mut criterion = Criterion::default()
@@ -46,8 +48,8 @@ fn folder() -> PathBuf {
 const HEAD: &str = "<!doctype html><html lang=en><meta charset=utf-8><title>Quorate's benches</title>
 <style>body { font: 16px/1.5 system-ui, sans-serif; max-width: 900px; margin: 2em auto } img { max-width: 100% }</style>
 <h1>Quorate's benches</h1>
-<p>Each bar is a median time, so shorter is faster. Peers are grey. Ratios carry over to other machines, and times do not.
-<a href=report/index.html>Criterion's reports</a> have the distributions, and the changes since the run before.
+<p>Each bar is a median time, so shorter is faster. Other crates are grey. Ratios carry over to other machines; times do not.
+<a href=report/index.html>Criterion's reports</a> have the distributions, and the changes since the previous run.
 ";
 
 fn show(subject: &str, folder: &Path) -> Result<(), Box<dyn Error>> {

@@ -6,7 +6,7 @@ use plotters::style::text_anchor::{HPos, Pos, VPos};
 use std::error::Error;
 use std::path::Path;
 
-/// Sizes in pixels: the plot, the column of names, the longest bar, and a row.
+/// Sizes in pixels: the plot's width, the name column's width, the longest bar, and a row's height.
 const WIDTH: u32 = 900;
 const NAMES: i32 = 290;
 const LONGEST: f64 = 460.0;

@@ -58,7 +58,7 @@ pub(super) fn read(folder: &Path) -> Result<Vec<Panel>, Box<dyn Error>> {
         let text = |key: &str| bench[key].as_str().unwrap_or_default().to_owned();
         let ns = estimates["median"]["point_estimate"]
             .as_f64()
-            .ok_or_else(|| format!("{}: no median beside it", file.display()))?;
+            .ok_or_else(|| format!("{}: estimates.json has no median", file.display()))?;
         let name = text("function_id");
         let is_peer = PEERS.iter().any(|peer| name.starts_with(peer));
         panels.entry((text("group_id"), text("value_str").parse().ok())).or_default().push(Bar {

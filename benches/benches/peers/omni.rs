@@ -40,8 +40,8 @@ impl<C: Clone + Debug> Trio for Omni<C> {
             trio.nodes.iter_mut().for_each(OmniPaxos::tick);
             (0..6).for_each(|_| trio.exchange());
         }
-        let (leader, serves) = trio.nodes[0].get_current_leader().expect("somebody leads");
-        assert!(serves, "and has prepared");
+        let (leader, serves) = trio.nodes[0].get_current_leader().expect("a leader is elected");
+        assert!(serves, "the leader has not finished its prepare phase");
         trio.leader = usize::try_from(leader).expect("a small id") - 1;
         trio
     }

@@ -36,7 +36,7 @@ impl Raft {
         self.send(ready.take_messages());
         self.count(node, &ready.take_committed_entries());
         if !ready.entries().is_empty() {
-            store.wl().append(ready.entries()).expect("entries fit");
+            store.wl().append(ready.entries()).expect("the entries are contiguous");
         }
         if let Some(state) = ready.hs() {
             store.wl().set_hardstate(state.clone());

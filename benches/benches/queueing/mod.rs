@@ -1,8 +1,9 @@
-//! The latency that users see with each policy: a queueing system in virtual time, and how exactly weights are kept.
+//! The request latency under each policy, from a queueing simulation, and how closely the policies follow
+//! weights.
 //!
-//! Each host serves four requests at a time, and one of ten takes twice as long as the others. Requests come at random,
-//! and their service times have a heavy tail, as those of real services do. The balancer is the real one; only time is simulated,
-//! so the results are the same on every machine.
+//! Each host serves four requests at a time, and one host in ten takes twice as long as the others. Arrivals
+//! are Poisson, and service times are heavy-tailed, as in real services. The balancer is the real one; only
+//! time is simulated, so the results are the same on every machine.
 
 use plotters::prelude::*;
 use quorate_core::balance::{Change, Config, Host, Outcome, Pick, PickRequest, Policy, Schedule, open};
@@ -11,20 +12,21 @@ use std::collections::BinaryHeap;
 use std::path::{Path, PathBuf};
 
 const HOSTS: u64 = 10;
-/// With this number, "least requests" compares a sample.
+/// A host count at which "least requests" compares a sample of the hosts rather than all.
 const MANY: u64 = 200;
 /// The requests that a host serves at a time.
 const WORKERS: usize = 4;
-/// One of ten hosts takes so many times as long. With more, a policy that shares evenly would overload it for ever.
+/// The slowdown factor of the slow hosts. With a much larger one, an even split would overload them
+/// permanently.
 const SLOWER: f64 = 2.0;
 const REQUESTS: usize = 400_000;
-/// The part of the requests that the system could serve at most.
+/// The offered load as a fraction of the system's capacity.
 const UTILISATION: f64 = 0.4;
-/// The places of a distribution in the table and in the plot.
-const PLACES: [(&str, f64); 5] =
-    [("50 %", 0.5), ("90 %", 0.9), ("99 %", 0.99), ("99.9 %", 0.999), ("99.99 %", 0.9999)];
+/// The latency percentiles in the table.
+const PERCENTILES: [(&str, f64); 5] =
+    [("p50", 0.5), ("p90", 0.9), ("p99", 0.99), ("p99.9", 0.999), ("p99.99", 0.9999)];
 
-/// Random numbers of SplitMix64.
+/// The SplitMix64 generator.
 struct Random(u64);
 
 impl Random {
@@ -35,7 +37,7 @@ impl Random {
         mixed ^ (mixed >> 31)
     }
 
-    /// Above 0, and at most 1.
+    /// A uniform random number in (0, 1].
     fn share(&mut self) -> f64 {
         ((self.next() >> 11) + 1) as f64 / (1_u64 << 53) as f64
     }
@@ -46,15 +48,15 @@ impl Random {
     }
 }
 
-/// How long each request takes, in milliseconds, from the fastest to the slowest.
+/// The latencies of all requests in milliseconds, in ascending order.
 fn latencies(policy: Policy, hosts: u64) -> Vec<f64> {
     let config = Config { policy, ..Config::default() };
-    let (mut publisher, mut picker) = open(config).expect("the configuration makes sense");
+    let (mut publisher, mut picker) = open(config).expect("a valid configuration");
     publisher.publish(&[Change::Hosts((0..hosts).map(|id| Host::new(id, 1)).collect())]);
     let mut random = Random(1);
     let capacity = WORKERS as f64 * (hosts / 10) as f64 * (9.0 + 1.0 / SLOWER) / 3.0;
     let mut free = vec![vec![0.0_f64; WORKERS]; hosts as usize];
-    // The requests under way, by the microsecond in which they end.
+    // The requests in flight, ordered by their completion time in microseconds.
     let (mut ends, mut running) =
         (BinaryHeap::<Reverse<(u64, usize)>>::new(), Vec::<Option<(Pick, f64)>>::new());
     let (mut now, mut all) = (0.0, Vec::with_capacity(REQUESTS));
@@ -83,11 +85,12 @@ fn latencies(policy: Policy, hosts: u64) -> Vec<f64> {
     all
 }
 
-/// How far the number of requests of a host is from its share, at most, after each of many picks. The weights are 5, 1 and 1.
+/// After each of 140 picks, the largest deviation of a host's request count from its share. The weights are
+/// 5, 1 and 1.
 fn errors(policy: Policy) -> Vec<f64> {
     let weights = [5_u32, 1, 1];
     let config = Config { policy, ..Config::default() };
-    let (mut publisher, mut picker) = open(config).expect("the configuration makes sense");
+    let (mut publisher, mut picker) = open(config).expect("a valid configuration");
     let hosts = (0..).zip(weights).map(|(id, weight)| Host::new(id, weight));
     publisher.publish(&[Change::Hosts(hosts.collect())]);
     let (mut random, mut counts) = (Random(1), [0.0; 3]);
@@ -101,14 +104,14 @@ fn errors(policy: Policy) -> Vec<f64> {
     picks.collect()
 }
 
-/// The most requests that smooth round robin gives a host above its share and below it from the start of a cycle, and its largest
-/// error in any run of picks.
+/// The errors of smooth round robin, in requests: the largest overshoot and undershoot of a host's share
+/// since the start of a cycle, and the largest error in any window of picks.
 fn share_errors(weights: &[u64]) -> [f64; 3] {
-    let (turns, total) = (Schedule::new(weights), weights.iter().sum::<u64>() as f64);
+    let (schedule, total) = (Schedule::new(weights), weights.iter().sum::<u64>() as f64);
     let mut hosts = vec![(0.0, 0.0_f64, 0.0_f64); weights.len()];
-    let cycle = std::iter::successors(Some(0), |turn| Some(turns.after(*turn)));
-    for (before, turn) in (0..turns.cycle()).zip(cycle) {
-        let host = turns.host(turn);
+    let cycle = std::iter::successors(Some(0), |turn| Some(schedule.after(*turn)));
+    for (before, turn) in (0..schedule.cycle()).zip(cycle) {
+        let host = schedule.host(turn);
         let ((count, over, under), share) = (&mut hosts[host], weights[host] as f64 / total);
         *under = under.max(before as f64 * share - *count);
         *count += 1.0;
@@ -136,28 +139,26 @@ pub(crate) fn shares() {
 }
 
 fn row(at: impl Fn(f64) -> f64) -> String {
-    PLACES.map(|(_, share)| format!("{:.1}", at(share))).join(" | ")
+    PERCENTILES.map(|(_, share)| format!("{:.1}", at(share))).join(" | ")
 }
 
 type Line = (&'static str, Vec<(f64, f64)>);
 
-/// Prints the table, and draws both plots into the folder of the package.
+/// Prints the table, and writes both plots to `benches/docs`.
 pub(crate) fn summary(policies: &[(&'static str, Policy)]) {
-    println!(
-        "\nMilliseconds within which a share of the requests is answered, if one of ten hosts takes twice as long:\n"
-    );
-    let heads = PLACES.map(|(head, _)| head);
+    println!("\nLatency in milliseconds when one host in ten takes twice as long:\n");
+    let heads = PERCENTILES.map(|(head, _)| head);
     println!("| policy | {} |", heads.join(" | "));
     println!("|---|--:|--:|--:|--:|--:|");
     let mut lines: Vec<Line> = Vec::new();
-    // All hosts have one weight, so smooth round robin is round robin.
+    // All hosts have the same weight, so smooth round robin would equal round robin.
     for (name, policy) in policies.iter().filter(|(name, _)| *name != "smooth round robin") {
         let all = latencies(*policy, HOSTS);
         let at = |share: f64| all[((all.len() as f64 * share) as usize).min(all.len() - 1)];
         println!("| {name} | {} |", row(at));
-        // Evenly spaced by the number of nines, where the differences are.
-        let places = (0..=80).map(|place| f64::from(place) / 20.0);
-        lines.push((name, places.map(|nines| (nines, at(1.0 - 10_f64.powf(-nines)))).collect()));
+        // The points are evenly spaced in the number of nines, because the policies differ in the tail.
+        let points = (0..=80).map(|point| f64::from(point) / 20.0);
+        lines.push((name, points.map(|nines| (nines, at(1.0 - 10_f64.powf(-nines)))).collect()));
     }
     for (name, policy) in policies.iter().filter(|(name, _)| ["least requests", "two choices"].contains(name))
     {
@@ -169,8 +170,8 @@ pub(crate) fn summary(policies: &[(&'static str, Policy)]) {
         weighted.map(|(name, policy)| (*name, (1..).map(f64::from).zip(errors(*policy)).collect())).collect();
     for drawn in [draw_tails(&lines), draw_shares(&shares)] {
         match drawn {
-            Ok(file) => println!("\nDrawn: {}", file.display()),
-            Err(error) => eprintln!("a plot was not drawn: {error}"),
+            Ok(file) => println!("\nPlot written: {}", file.display()),
+            Err(error) => eprintln!("could not write a plot: {error}"),
         }
     }
 }
@@ -189,19 +190,19 @@ fn draw_tails(lines: &[Line]) -> Drawn {
         let root = SVGBackend::new(&file, (900, 520)).into_drawing_area();
         root.fill(&WHITE)?;
         let mut chart = ChartBuilder::on(&root)
-            .caption("Latency by policy, one of ten hosts takes twice as long", ("sans-serif", 20))
+            .caption("Latency by policy, one host in ten takes twice as long", ("sans-serif", 20))
             .margin(16)
             .margin_right(36)
             .x_label_area_size(44)
             .y_label_area_size(64)
             .build_cartesian_2d(0.0..4.0, (1.0..2_000.0).log_scale())?;
-        let percent = |nines: &f64| format!("{} %", 100.0 - 10_f64.powf(2.0 - nines.round()));
+        let percent = |nines: &f64| format!("p{}", 100.0 - 10_f64.powf(2.0 - nines.round()));
         chart
             .configure_mesh()
             .x_labels(5)
             .x_label_formatter(&percent)
-            .x_desc("requests answered within")
-            .y_desc("milliseconds")
+            .x_desc("percentile")
+            .y_desc("latency (ms)")
             .draw()?;
         for (index, (name, points)) in lines.iter().enumerate() {
             let style = Palette99::pick(index).stroke_width(2);
@@ -228,13 +229,13 @@ fn draw_shares(lines: &[Line]) -> Drawn {
         root.fill(&WHITE)?;
         let most = lines.iter().flat_map(|(_, points)| points).map(|(_, error)| *error).fold(1.0, f64::max);
         let mut chart = ChartBuilder::on(&root)
-            .caption("Largest distance of a host from its share, weights 5, 1 and 1", ("sans-serif", 20))
+            .caption("Largest deviation of a host from its share, weights 5, 1 and 1", ("sans-serif", 20))
             .margin(16)
             .margin_right(36)
             .x_label_area_size(44)
             .y_label_area_size(64)
             .build_cartesian_2d(0.0..140.0, 0.0..most.ceil())?;
-        chart.configure_mesh().x_desc("requests").y_desc("requests too many or too few").draw()?;
+        chart.configure_mesh().x_desc("requests").y_desc("deviation (requests)").draw()?;
         for (index, (name, points)) in lines.iter().enumerate() {
             let style = Palette99::pick(index).stroke_width(2);
             chart

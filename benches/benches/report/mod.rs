@@ -15,24 +15,24 @@ pub(crate) struct Rate {
 }
 
 const PREAMBLE: &str = "\
-Three replicas in one thread agree on commands of 100 bytes. Messages are handed over in memory and the disk is memory:
-what is measured is the protocol's own processor time. Everybody batches. Medians; the contenders took turns.
+Three replicas in one thread agree on commands of 100 bytes. Messages are passed in memory and storage is in memory,
+so this measures the protocol's own CPU time. All libraries batch. Figures are medians of interleaved runs.
 ";
 
 const LOG: &str = "
-Commands agreed upon per second, in millions, with so many of them under way at a time. In brackets: how many times as
-fast quorate is in the same run. `shared` commands are counted references, `owned` ones are copied.
+Millions of commands decided per second, by the number in flight. In brackets: the speed-up of quorate over that
+row in the same run. `shared` commands are reference-counted; `owned` ones are copied.
 
-| | commands | 1 under way | 64 under way | 256 under way |
+| | commands | 1 in flight | 64 in flight | 256 in flight |
 |---|---|---|---|---|
 ";
 
 const SERVER: &str = "
-Commands executed once on all three servers and answered, with the client table that recognises repeated ones, in
-millions per second. In brackets: the share of what the log alone decides in the same run, first of the commands as
-they are, then of the records that the server makes of them (with the client's name and two numbers).
+Millions of commands per second that are deduplicated by the client table, executed on all three servers and
+answered. In brackets: the percentage of the bare log's throughput in the same run, first for plain commands, then
+for the server's log records (a command with its client id and two sequence numbers).
 
-| | commands | 1 under way | 64 under way | 256 under way |
+| | commands | 1 in flight | 64 in flight | 256 in flight |
 |---|---|---|---|---|
 ";
 
@@ -68,9 +68,9 @@ pub(crate) fn rates(rates: &[Rate]) -> String {
     format!("{PREAMBLE}{log}{server}")
 }
 
-/// The single numbers, as a table.
+/// The individual measurements, as a table.
 pub(crate) fn figures(figures: &[Figure]) -> String {
-    let mut out = String::from("\n| what else was measured of quorate's servers | |\n|---|--:|\n");
+    let mut out = String::from("\n| other measurements of quorate's servers | |\n|---|--:|\n");
     for Figure { what, value, unit } in figures {
         out += &format!("| {what} | {value} {unit} |\n");
     }

@@ -1,4 +1,4 @@
-//! The cost of the registry: many services, and clients that wait for a change of one.
+//! The cost of the registry, with many services and with many clients in blocking queries.
 
 use crate::clock::{Lap, ROUNDS, lap, race};
 use quorate_benches::picks::ask;
@@ -22,7 +22,7 @@ use std::{hint::black_box, sync::Arc, time::Instant};
 /// The instances of each service.
 pub(crate) const INSTANCES: u64 = 10;
 
-/// A tag that a record keeps in itself, and one that is too long for that.
+/// A tag that is short enough to be stored inline in a record, and one that is not.
 const SHORT: &str = "new";
 const LONG: &str = "environment=production-eu-west-1";
 
@@ -34,7 +34,7 @@ fn list(service: u64) -> Query {
     Query::Instances(Set { service: name(service, 0).service, tag: None, is_passing: true })
 }
 
-/// A registry of this number of services, each with ten instances that have a tag.
+/// A registry of `services` services, each with ten tagged instances.
 fn filled(services: u64, tag: &str) -> Registry {
     let mut registry = Registry::default();
     for at in 0..services * INSTANCES {
@@ -43,7 +43,7 @@ fn filled(services: u64, tag: &str) -> Registry {
     registry
 }
 
-/// Changes, each of a random instance: it is taken out of service, or put back.
+/// `count` commands, each of which toggles the maintenance mode of a random instance.
 fn changes(instances: u64, count: u64) -> impl Iterator<Item = Command> {
     let (mut state, mut is_on) = (1, vec![false; instances as usize]);
     (0..count).map(move |_| {
@@ -54,16 +54,16 @@ fn changes(instances: u64, count: u64) -> impl Iterator<Item = Command> {
     })
 }
 
-/// The changes in one round of a measurement.
+/// The number of changes in one round of a measurement.
 const CHANGES: u64 = 20_000;
 
-/// The changes of all rounds, made beforehand.
+/// The commands for all rounds, generated in advance so that this is not timed.
 fn prepared(services: u64) -> impl FnMut() -> Command {
     let mut all = changes(services * INSTANCES, (ROUNDS + 1) * CHANGES).collect::<Vec<_>>().into_iter();
     move || all.next().expect("one command for each change")
 }
 
-/// A change in the registry alone, in one of the first `changed` services.
+/// Applies a change directly to the registry, in one of the first `changed` services.
 fn applying(services: u64, changed: u64, tag: &str) -> Lap<'static> {
     let (mut registry, mut next, mut index) =
         (filled(services, tag), prepared(changed), services * INSTANCES);
@@ -73,38 +73,39 @@ fn applying(services: u64, changed: u64, tag: &str) -> Lap<'static> {
     })
 }
 
-/// A change that a server brings to its log and applies.
+/// Submits a change to a server, which logs and applies it.
 fn serving(services: u64) -> Lap<'static> {
     let (mut server, mut next) = (Server::start(), prepared(services));
     (0..services * INSTANCES).for_each(|at| _ = server.change(register(at / INSTANCES, at % INSTANCES)));
     lap(move || _ = server.change(next()))
 }
 
-/// An answer with a list of ten.
+/// Answers a query that lists ten instances.
 fn answering(services: u64) -> Lap<'static> {
-    let (registry, question) = (filled(services, SHORT), list(services / 2));
-    lap(move || _ = black_box(registry.query(&question)))
+    let (registry, query) = (filled(services, SHORT), list(services / 2));
+    lap(move || _ = black_box(registry.query(&query)))
 }
 
-/// The way from an entry of the log to the first pick that follows it, without a network: the entry is applied, a list is answered, and
-/// a balancer publishes its changes. Nine of the ten instances are out of service, and the entry takes the last one out or puts it back.
+/// The path from a log entry to the first pick that reflects it, without a network: the entry is applied, the
+/// instances are queried, and a balancer publishes the changes. Nine of the ten instances are in maintenance,
+/// and the entry toggles the last one.
 pub(crate) fn routing(services: u64) -> Lap<'static> {
-    let (mut registry, question, mut index) = (filled(services, SHORT), list(0), services * INSTANCES);
-    let (mut publisher, mut picker) = open(Config::default()).expect("it makes sense");
+    let (mut registry, query, mut index) = (filled(services, SHORT), list(0), services * INSTANCES);
+    let (mut publisher, mut picker) = open(Config::default()).expect("a valid configuration");
     let mut maintain = move |id, is_on| {
         index += 1;
         registry.apply(index, &Command::Maintain { name: name(0, id), is_on });
-        registry.query(&question).found
+        registry.query(&query).found
     };
     (1..INSTANCES).for_each(|id| drop(maintain(id, true)));
     let mut is_on = false;
     lap(move || {
         is_on = !is_on;
         let Found::Instances(instances) = maintain(0, is_on) else {
-            unreachable!("the question is for instances")
+            unreachable!("the query lists instances")
         };
         publisher.publish(&watch::changes(publisher.members(), &instances));
-        assert_eq!(picker.peek(0).is_err(), is_on, "the pick follows the entry");
+        assert_eq!(picker.peek(0).is_err(), is_on, "the pick does not reflect the entry");
     })
 }
 
@@ -119,7 +120,7 @@ fn tagged(service: u64, id: u64, tag: &str) -> Command {
 
 type Machine = Queries<Forwarder<Store>>;
 
-/// A server that is alone, so that it may write to its log at once. Its disk takes no time.
+/// A single-node cluster, whose server commits without messages. Its disk takes no time.
 struct Server {
     driver: Driver<Machine>,
     out: Vec<Output<Machine>>,
@@ -134,7 +135,7 @@ impl Server {
         Server { driver, out }
     }
 
-    /// Carries out a command. Returns how many clients it has answered by that.
+    /// Executes a command, and returns the number of blocking queries that it woke.
     fn change(&mut self, command: Command) -> usize {
         self.driver.request(RequestId(1), ServerRequest::Execute(command.into()), &mut self.out);
         let mut answers = 0;
@@ -148,7 +149,7 @@ impl Server {
     }
 }
 
-/// One server, with so many clients that wait for one list. Returns the milliseconds from a change to the last answer.
+/// Milliseconds from a change to the last reply, with `clients` clients in a blocking query on one service.
 pub(crate) fn wakes(clients: u16) -> f64 {
     let mut server = Server::start();
     for client in (1..=clients).map(NodeId) {
@@ -159,16 +160,16 @@ pub(crate) fn wakes(clients: u16) -> f64 {
             &mut server.out,
         );
     }
-    assert_eq!(server.change(register(1, 0)), 0, "a change of another list wakes nobody");
+    assert_eq!(server.change(register(1, 0)), 0, "a change to another service woke a client");
     let begin = Instant::now();
     let answers = server.change(register(0, 0));
     let ms = begin.elapsed().as_secs_f64() * 1e3;
-    assert_eq!(answers, usize::from(clients), "everybody is woken once");
+    assert_eq!(answers, usize::from(clients), "expected one reply per client");
     assert_eq!(server.change(register(1, 0)), 0);
     ms
 }
 
-/// The name of a row, and its work in a registry with a number of services.
+/// A table row: its name, and its workload for a given number of services.
 type Row = (&'static str, fn(u64) -> Lap<'static>);
 
 /// Prints the table.
@@ -177,12 +178,12 @@ pub(crate) fn summary() {
     let bytes = kept.bytes_current / (10_000 * INSTANCES as i64);
     println!("\n| the registry | 100 instances | 100,000 instances |\n|---|--:|--:|");
     let rows: [Row; 6] = [
-        ("a change of any instance, in the state alone", |services| applying(services, services, SHORT)),
-        ("the same with a tag of 32 bytes", |services| applying(services, services, LONG)),
-        ("a change of one of the same 100 instances", |services| applying(services, 10, SHORT)),
-        ("a change of any instance, through a server", serving),
-        ("a list of ten instances", answering),
-        ("from an entry to the first pick that follows it", routing),
+        ("change a random instance, state machine only", |services| applying(services, services, SHORT)),
+        ("the same with a 32-byte tag", |services| applying(services, services, LONG)),
+        ("change one of 100 hot instances", |services| applying(services, 10, SHORT)),
+        ("change a random instance, through a server", serving),
+        ("list ten instances", answering),
+        ("from log entry to the first pick that reflects it", routing),
     ];
     for (row, work) in rows {
         let times = race(CHANGES, vec![work(10), work(10_000)]);
@@ -191,7 +192,7 @@ pub(crate) fn summary() {
     }
     println!("\nAn instance takes {bytes} bytes.");
     println!(
-        "10,000 clients that wait for one list are answered within {:.1} ms of its change.",
+        "10,000 blocking queries on one service are answered within {:.1} ms of a change.",
         wakes(10_000)
     );
 }

@@ -1,4 +1,4 @@
-//! Picks beside a second thread, which picks too, or publishes.
+//! The cost of picks while a second thread also picks, or publishes.
 
 use quorate_benches::clock::{ROUNDS, lap, median, race};
 use quorate_benches::picks::{PICKS, POLICIES, ask, balancer, name, send};
@@ -10,7 +10,7 @@ use std::time::Instant;
 
 const HOSTS: u64 = 1_000;
 
-/// The speed of two threads over that of one, in one round.
+/// The throughput of two threads divided by that of one, in one round.
 fn speed_up(pickers: [&Picker; 2], run: impl Fn(&mut Picker, &mut u64) + Sync) -> f64 {
     let seconds = |threads: usize| {
         let start = Barrier::new(threads);
@@ -23,18 +23,20 @@ fn speed_up(pickers: [&Picker; 2], run: impl Fn(&mut Picker, &mut u64) + Sync) -
         };
         std::thread::scope(|scope| {
             let all: Vec<_> = (0..threads).map(|seed| scope.spawn(move || work(seed))).collect();
-            all.into_iter().map(|thread| thread.join().expect("it only picks")).fold(0.0, f64::max)
+            all.into_iter()
+                .map(|thread| thread.join().expect("a picking thread does not panic"))
+                .fold(0.0, f64::max)
         })
     };
     2.0 * seconds(1) / seconds(2)
 }
 
-/// Work that shares nothing, and takes about as long as a pick.
+/// A baseline that shares no memory, and takes about as long as a pick.
 fn alone(_: &mut Picker, state: &mut u64) {
     (0..12).for_each(|_| _ = black_box(ask(state)));
 }
 
-/// Nanoseconds for a counted pick while another thread publishes as fast as it can.
+/// Nanoseconds per tracked pick while another thread publishes as fast as it can.
 fn during_publishes(policy: Policy) -> f64 {
     let ((mut publisher, mut picker), mut state) = (balancer(policy, HOSTS), 1);
     let is_over = AtomicBool::new(false);
@@ -55,7 +57,7 @@ fn during_publishes(policy: Policy) -> f64 {
 /// Prints the table.
 pub(crate) fn summary() {
     println!(
-        "\n| two threads over one, 1,000 hosts | a loop of arithmetic | named, a balancer each | named | counted | a counted pick during publishes |"
+        "\n| speed-up with two threads, 1,000 hosts | arithmetic baseline | peek, separate balancers | peek | tracked pick | tracked pick during publishes |"
     );
     println!("|---|--:|--:|--:|--:|--:|");
     for (policy_name, policy) in POLICIES {

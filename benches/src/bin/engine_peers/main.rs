@@ -1,8 +1,9 @@
 //! Compares the engine with stateright's breadth-first search in one run: CPU seconds, peak memory, two threads.
 //!
-//! Every measurement is a separate process, so that none benefits from memory or caches used by another. Each is made
-//! five times, with the engines taking turns, and the median counts. Both engines search the same model for the same
-//! claims. `cargo run --release -p quorate-benches --bin engine_peers [PATH.json]` prints a table, and writes JSON.
+//! Every measurement is a separate process, so that none benefits from memory or caches used by another. Each
+//! is repeated five times, with the engines interleaved, and the median is reported. Both engines search the
+//! same model for the same claims. `cargo run --release -p quorate-benches --bin engine_peers [PATH.json]`
+//! prints a table, and writes JSON.
 
 mod measure;
 mod table;
@@ -10,7 +11,7 @@ mod table;
 use measure::{Engine, Sample, Subject};
 use std::process::{Command, ExitCode};
 
-/// The number of repetitions of each measurement; the median counts.
+/// The number of repetitions of each measurement; the median is reported.
 const ROUNDS: usize = 5;
 
 fn main() -> ExitCode {
@@ -55,7 +56,7 @@ fn compare(path: Option<&str>) -> ExitCode {
     ExitCode::SUCCESS
 }
 
-/// Samples of every engine. The engines take turns, so that a slow minute of the machine affects all alike.
+/// Samples every engine. The runs are interleaved, so that noise on the machine affects all alike.
 fn rounds(subject: Subject, engines: &[(Engine, usize)]) -> Vec<Vec<Sample>> {
     let mut samples = vec![Vec::new(); engines.len()];
     for _ in 0..ROUNDS {

@@ -15,13 +15,13 @@ use std::time::Instant;
 /// The model to search.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Subject {
-    /// Two-phase commit with 8 managers, rich states.
+    /// Two-phase commit with 8 managers, with states as structs.
     Rich8,
-    /// The same on a `u64`.
+    /// Two-phase commit with 8 managers, with each state packed into a `u64`.
     Packed8,
-    /// Two-phase commit with 9 managers, rich states.
+    /// Two-phase commit with 9 managers, with states as structs.
     Rich9,
-    /// The same on a `u64`.
+    /// Two-phase commit with 9 managers, with each state packed into a `u64`.
     Packed9,
     /// The Paxos register with 3 clients.
     Register3,
@@ -48,12 +48,12 @@ impl Subject {
     }
 }
 
-/// The engine that searches it.
+/// The engine that runs the search.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Engine {
     /// Ours, with fingerprints, compiled once for all models.
     Quorate,
-    /// The same, compiled for the types of the model.
+    /// Ours, with fingerprints, monomorphised for the model's types.
     Typed,
     /// Ours, with the frontier stored as bytes.
     Encoded,
@@ -115,7 +115,7 @@ impl Sample {
         format!("{} {} {} {}", self.states, self.cpu, self.wall, self.memory)
     }
 
-    /// Parses such a line.
+    /// Parses the output of [`Sample::to_line`].
     pub(crate) fn from_line(line: &str) -> Option<Self> {
         let mut words = line.split_whitespace();
         let states = words.next()?.parse().ok()?;
@@ -191,11 +191,11 @@ fn sample(search: impl FnOnce() -> u64) -> Sample {
     }
 }
 
-/// A line of `/proc/self/status`.
+/// The value in kB of one line of `/proc/self/status`.
 fn kilobytes(key: &str) -> f64 {
     let status = std::fs::read_to_string("/proc/self/status").expect("memory is measured on Linux");
-    let line = status.lines().find(|line| line.starts_with(key)).expect("the kernel reports it");
-    line.split_whitespace().nth(1).and_then(|number| number.parse().ok()).expect("it is a number")
+    let line = status.lines().find(|line| line.starts_with(key)).expect("the kernel reports this key");
+    line.split_whitespace().nth(1).and_then(|number| number.parse().ok()).expect("the value is a number")
 }
 
 /// CPU seconds of this process, including threads that have ended.

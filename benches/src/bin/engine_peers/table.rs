@@ -4,7 +4,8 @@ use crate::measure::{Engine, Sample, Subject};
 use serde_json::{Value, json};
 use std::fmt::Write;
 
-/// Every subject, with its engines and their numbers of threads. The others are compared with the first one.
+/// Every subject, with its engines and their thread counts. A subject's first engine is the baseline for its
+/// ratios.
 pub(crate) const PLAN: &[(Subject, &[(Engine, usize)])] = &[
     (
         Subject::Rich8,
@@ -46,7 +47,10 @@ impl Row {
     pub(crate) fn new(subject: Subject, engines: &[(Engine, usize)], samples: &[Vec<Sample>]) -> Self {
         let cells = engines.iter().zip(samples).map(|((engine, threads), list)| {
             let states = list[0].states;
-            assert!(list.iter().all(|one| one.states == states), "the counts of one engine differ");
+            assert!(
+                list.iter().all(|one| one.states == states),
+                "the state count differs between runs of one engine"
+            );
             let of = |part: fn(&Sample) -> f64| median(list.iter().map(part).collect());
             let median =
                 Sample { states, cpu: of(|s| s.cpu), wall: of(|s| s.wall), memory: of(|s| s.memory) };
