@@ -1,4 +1,4 @@
-//! Each known defect of balancers is planted in a model and in the source.
+//! Each known defect of load balancers is planted in a model and, as a mutant, in the core.
 
 use quorate::registry::{Check, Expect, Registry};
 use serde_json::Value;
@@ -7,12 +7,12 @@ use serde_json::Value;
 const KNOWN: &str = "B01 B03 B05 B07 B09 B11 B13 B15 B17 B19 B21 B23 B25 C01 C03 C05";
 
 #[test]
-fn the_table_of_known_defects_names_a_variant_and_a_patch_that_break_its_properties() {
+fn the_table_of_known_defects_names_a_variant_and_a_mutant_that_violate_each_property() {
     let mut models = Registry::new("quorate", "the models");
     quorate_model_checks::balance::register(&mut models);
-    let kills: Vec<Value> =
-        serde_json::from_str(include_str!("../../mutants/mutants.json")).expect("it is a list");
-    let lines = include_str!("../../mutants/README.md").lines();
+    let mutants: Vec<Value> =
+        serde_json::from_str(include_str!("../../mutants.json")).expect("mutants.json is a list");
+    let lines = include_str!("../../mutants/known-balancer-defects.md").lines();
     let rows =
         lines.skip_while(|line| !line.starts_with("| id |")).skip(2).take_while(|line| !line.is_empty());
     let mut ids = Vec::new();
@@ -24,8 +24,9 @@ fn the_table_of_known_defects_names_a_variant_and_a_patch_that_break_its_propert
         let is_broken =
             claims.any(|claim| claim.id == in_model && matches!(claim.expect, Expect::Violated { .. }));
         assert!(is_broken, "{id}: no variant {variant} breaks {in_model}");
-        let is_killed = kills.iter().any(|kill| kill["id"] == patch && kill["property"] == in_source);
-        assert!(is_killed, "{id}: no patch {patch} breaks {in_source}");
+        let is_detected =
+            mutants.iter().any(|mutant| mutant["id"] == patch && mutant["property"] == in_source);
+        assert!(is_detected, "{id}: no mutant {patch} breaks {in_source}");
         ids.push(id);
     }
     ids.dedup();

@@ -1,188 +1,180 @@
-//! Checks that the documents are correct: the two commands, generated parts and the table of dependencies, the targets
-//! of links, and the description of every package.
+//! Rules about documentation and other text.
 
-use super::{Finding, manifest, packages};
-use crate::tree::{File, Tree};
-use cargo_metadata::Metadata;
-use std::collections::{BTreeMap, BTreeSet};
+use super::workspace::{Findings, Workspace};
+use crate::tree;
+use anyhow::Result;
+use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
+use std::collections::BTreeSet;
+use std::path::Path;
 
-const RULE: &str = "documents";
+const MAX_PAGE_BYTES: usize = 15_000;
 
-/// Lines that a page must hold.
-const LINES: [(&str, &str, &str); 6] = [
-    ("README.md", "cargo run --release --bin quorate -- check", "the first of the two commands"),
-    ("README.md", "cargo test", "the second of the two commands"),
-    ("checks/README.md", "<!-- checked:begin -->", "what was checked is generated between markers"),
-    ("checks/README.md", "<!-- checked:end -->", "what was checked is generated between markers"),
-    ("benches/README.md", "<!-- summary:begin -->", "what was measured is generated between markers"),
-    ("benches/README.md", "<!-- summary:end -->", "what was measured is generated between markers"),
+/// The page with the table of direct dependencies.
+const CONTRIBUTING: &str = "docs/contributing.md";
+
+/// Directories that differ between machines.
+const MACHINE_DIRECTORIES: [&str; 4] = ["home", "root", "tmp", "work"];
+
+/// Package registries by name and top-level domain, which are split so that this file passes its own rule.
+const REGISTRIES: [(&str, &str); 6] = [
+    ("crates", "io"),
+    ("debian", "org"),
+    ("pypi", "org"),
+    ("pythonhosted", "org"),
+    ("proxy.golang", "org"),
+    ("registry.npmjs", "org"),
 ];
 
-/// The page that says of every direct dependency what it is for, between these markers.
-const DEPENDENCIES: (&str, &str, &str) =
-    ("ci/README.md", "<!-- dependencies:begin -->", "<!-- dependencies:end -->");
-
-/// The most lines of the first page.
-const FIRST_PAGE: usize = 150;
-
-/// Everything that is allowed at the top level.
-const TOP: [&str; 17] = [
-    ".cargo",
-    ".ci",
-    ".gitattributes",
-    ".gitignore",
-    "CHANGELOG.md",
-    "Cargo.lock",
-    "Cargo.toml",
-    "LICENSE-APACHE",
-    "LICENSE-MIT",
-    "README.md",
-    "TRUSTED.md",
-    "benches",
-    "checks",
-    "ci",
-    "impl",
-    "model",
-    "rustfmt.toml",
-];
-
-pub(super) fn check(tree: &Tree) -> Vec<Finding> {
-    let mut findings = Vec::new();
-    top_level(tree, &mut findings);
-    for file in tree.files().filter(|f| f.path.ends_with(".md")) {
-        links(tree, file, &mut findings);
-    }
-    if tree.get("Cargo.toml").is_none() {
-        return findings;
-    }
-    // If cargo cannot read the workspace, another rule reports it.
-    let Ok(metadata) = packages::metadata(&tree.root, false) else { return findings };
-    package_docs(tree, &metadata, &mut findings);
-    pages(tree, &mut findings);
-    dependencies(tree, &metadata, &mut findings);
-    findings
+fn pages(workspace: &Workspace) -> impl Iterator<Item = (&String, &String)> {
+    workspace.files.iter().filter(|(path, _)| path.ends_with(".md"))
 }
 
-fn top_level(tree: &Tree, findings: &mut Vec<Finding>) {
-    let names: BTreeSet<&str> = tree.files().filter_map(|f| f.path.split('/').next()).collect();
-    for name in names.into_iter().filter(|name| !TOP.contains(name)) {
-        findings.push(finding(
-            name,
-            1,
-            "stands at the top level".into(),
-            "the top level holds the columns of the grid and what tools demand",
-        ));
+/// A page covers one topic.
+pub(super) fn page_sizes(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
+    for (path, text) in pages(workspace).filter(|(_, text)| text.len() > MAX_PAGE_BYTES) {
+        findings.add(path, 1, format!("has {} bytes; the limit is {MAX_PAGE_BYTES}", text.len()));
     }
+    Ok(())
 }
 
-/// Relative links in a Markdown file must lead to a file or folder of the tree.
-fn links(tree: &Tree, file: &File, findings: &mut Vec<Finding>) {
-    let folder = file.path.rsplit_once('/').map_or("", |(folder, _)| folder);
-    for (index, line) in file.text.lines().enumerate() {
-        for target in line.split("](").skip(1).filter_map(|rest| rest.split(')').next()) {
-            let path = target.split('#').next().unwrap_or("").trim_end_matches('/');
-            let foreign = target.contains("://") || target.starts_with("mailto:");
-            if foreign || path.is_empty() || tree.root.join(folder).join(path).exists() {
+/// A relative link leads to an existing file, and to an existing heading if it names one in a page.
+pub(super) fn links(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
+    for (path, text) in pages(workspace) {
+        for (event, range) in Parser::new_ext(text, Options::ENABLE_TABLES).into_offset_iter() {
+            let Event::Start(Tag::Link { dest_url: url, .. } | Tag::Image { dest_url: url, .. }) = event
+            else {
                 continue;
-            }
-            findings.push(finding(
-                &file.path,
-                index + 1,
-                format!("links to {target}, which is not there"),
-                "a link leads somewhere",
-            ));
-        }
-    }
-}
-
-/// Every package must have a description, and its libraries and programs must begin with a doc comment.
-fn package_docs(tree: &Tree, metadata: &Metadata, findings: &mut Vec<Finding>) {
-    for package in metadata.workspace_packages() {
-        let (manifest, _) = manifest::manifest_line(tree, package, "name");
-        if package.description.as_deref().unwrap_or("").trim().is_empty() {
-            findings.push(finding(&manifest, 1, "has no description".into(), "a package says what it is"));
-        }
-        for target in package.targets.iter().filter(|t| t.is_lib() || t.is_bin() || t.is_bench()) {
-            let text = std::fs::read_to_string(&target.src_path).unwrap_or_default();
-            let path = target.src_path.strip_prefix(&metadata.workspace_root).unwrap_or(&target.src_path);
-            if !text.starts_with("//!") {
-                findings.push(finding(
-                    path.as_str(),
-                    1,
-                    "begins with no //! line".into(),
-                    "a package says what it is",
-                ));
+            };
+            let (file, anchor) = url.split_once('#').unwrap_or((&url, ""));
+            let target = if file.is_empty() {
+                path.clone()
+            } else {
+                tree::relative(Path::new(""), &Path::new(path).with_file_name(file))
+            };
+            let page = workspace.files.get(&target).filter(|_| target.ends_with(".md") && !anchor.is_empty());
+            let is_alive = workspace.root.join(&target).exists()
+                && page.is_none_or(|page| anchors(page).contains(anchor));
+            if !is_alive && !url.contains(':') {
+                findings.add(
+                    path,
+                    text[..range.start].matches('\n').count() + 1,
+                    format!("the link to {url} is dead"),
+                );
             }
         }
     }
+    Ok(())
 }
 
-/// The first page is short, and each page holds what it must.
-fn pages(tree: &Tree, findings: &mut Vec<Finding>) {
-    match tree.get("README.md").map(|page| page.text.lines().count()) {
-        Some(lines) if lines > FIRST_PAGE => {
-            let what = format!("has {lines} lines, the limit is {FIRST_PAGE}");
-            findings.push(finding("README.md", 1, what, "a newcomer reads it to the end"));
-        }
-        Some(_) => {}
-        None => findings.push(finding("README.md", 1, "is missing".into(), "a newcomer starts there")),
-    }
-    for (page, line, why) in LINES {
-        if tree.get(page).is_none_or(|page| !page.text.contains(line)) {
-            findings.push(finding(page, 1, format!("lacks `{line}`"), why));
-        }
-    }
-}
-
-/// The table lists every direct dependency, and nothing else.
-fn dependencies(tree: &Tree, metadata: &Metadata, findings: &mut Vec<Finding>) {
-    let mut used = direct_dependencies(metadata);
-    used.extend(npm_dependencies(tree));
-    let page = DEPENDENCIES.0;
-    let rows = tree.get(page).map(rows).unwrap_or_default();
-    for (name, owner) in used.iter().filter(|(name, _)| !rows.contains_key(*name)) {
-        let why = "every direct dependency says what it is for";
-        findings.push(finding(page, 1, format!("has no row for `{name}`, which {owner} uses"), why));
-    }
-    for (name, line) in rows.iter().filter(|(name, _)| !used.contains_key(*name)) {
-        let why = "the table lists what is used";
-        findings.push(finding(page, *line, format!("lists `{name}`, which nothing uses"), why));
-    }
-}
-
-/// The direct dependencies, each with one of our packages that uses it.
-fn direct_dependencies(metadata: &Metadata) -> BTreeMap<String, String> {
-    let mut used = BTreeMap::new();
-    for package in metadata.workspace_packages() {
-        for dependency in package.dependencies.iter().filter(|d| d.path.is_none()) {
-            used.entry(dependency.name.clone()).or_insert_with(|| package.name.to_string());
+/// The anchors that GitHub derives from the headings of a page.
+fn anchors(page: &str) -> BTreeSet<String> {
+    let (mut anchors, mut heading) = (BTreeSet::new(), String::new());
+    for event in Parser::new(page) {
+        match event {
+            Event::Start(Tag::Heading { .. }) => heading.clear(),
+            Event::Text(text) | Event::Code(text) => heading += &text.to_lowercase().replace(' ', "-"),
+            Event::End(TagEnd::Heading(_)) => {
+                anchors.insert(heading.replace(|c: char| !c.is_alphanumeric() && !"-_".contains(c), ""));
+            }
+            _ => {}
         }
     }
-    used
+    anchors
 }
 
-fn npm_dependencies(tree: &Tree) -> BTreeMap<String, String> {
-    let path = "checks/explorer/package.json";
-    let parsed = tree.get(path).and_then(|f| serde_json::from_str::<serde_json::Value>(&f.text).ok());
+/// The first column of the dependency table names every direct dependency of the workspace and the explorer, and no other.
+pub(super) fn dependency_table(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
+    let dependencies =
+        workspace.metadata.workspace_packages().into_iter().flat_map(|package| &package.dependencies);
+    let mut used: BTreeSet<&str> = dependencies
+        .filter(|dependency| dependency.path.is_none())
+        .map(|dependency| &*dependency.name)
+        .collect();
+    let npm: serde_json::Value = serde_json::from_str(
+        workspace.files.get("checks/explorer/package.json").map_or("{}", String::as_str),
+    )?;
     let sections =
-        ["dependencies", "devDependencies"].map(|s| parsed.as_ref().and_then(|p| p[s].as_object()));
-    let names = sections.into_iter().flatten().flat_map(|section| section.keys());
-    names.map(|name| (name.clone(), path.to_string())).collect()
+        ["dependencies", "devDependencies"].into_iter().filter_map(|section| npm[section].as_object());
+    used.extend(sections.flat_map(|section| section.keys().map(String::as_str)));
+
+    let lines = workspace.files.get(CONTRIBUTING).map_or("", String::as_str).lines();
+    let rows = lines
+        .skip_while(|line| *line != "<!-- dependencies:begin -->")
+        .take_while(|line| *line != "<!-- dependencies:end -->");
+    let listed: BTreeSet<&str> = rows
+        .filter_map(|row| row.split('|').nth(1))
+        .flat_map(|cell| cell.split('`').skip(1).step_by(2))
+        .collect();
+    for (names, problem) in [(&used - &listed, "lacks"), (&listed - &used, "lists the unused")] {
+        if !names.is_empty() {
+            findings.add(
+                CONTRIBUTING,
+                1,
+                format!("the table of dependencies {problem} {}", Vec::from_iter(names).join(", ")),
+            );
+        }
+    }
+    Ok(())
 }
 
-/// The rows of the dependency table: the names in the first cell, each with its line.
-fn rows(page: &File) -> BTreeMap<String, usize> {
-    let lines = page.text.lines().enumerate();
-    let inside = lines.skip_while(|(_, l)| *l != DEPENDENCIES.1).take_while(|(_, l)| *l != DEPENDENCIES.2);
-    inside.flat_map(|(index, line)| names_in_row(line).into_iter().map(move |n| (n, index + 1))).collect()
+/// No file names a path of one machine or the host of a package registry. Lock files and built pages are exempt.
+pub(super) fn machine_paths(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
+    let directories = MACHINE_DIRECTORIES.map(|name| format!("/{name}/"));
+    let hosts = REGISTRIES.map(|(name, domain)| format!("{name}.{domain}"));
+    for (path, text) in
+        workspace.files.iter().filter(|(path, _)| !path.ends_with("Cargo.lock") && !path.ends_with(".html"))
+    {
+        for name in directories.iter().chain(&hosts) {
+            for (at, _) in text.match_indices(name.as_str()) {
+                let continues_path =
+                    text[..at].ends_with(|c: char| c.is_alphanumeric() || "./-_>}".contains(c));
+                let is_absolute_path =
+                    !continues_path && text[at + name.len()..].starts_with(char::is_alphanumeric);
+                if is_absolute_path || hosts.contains(name) {
+                    findings.add(
+                        path,
+                        text[..at].matches('\n').count() + 1,
+                        format!("names {name}, which depends on the machine"),
+                    );
+                }
+            }
+        }
+    }
+    Ok(())
 }
 
-/// `| `a`, `b` | what for |` names a and b.
-fn names_in_row(line: &str) -> Vec<String> {
-    let first_cell = line.strip_prefix('|').and_then(|rest| rest.split('|').next()).unwrap_or("");
-    first_cell.split('`').skip(1).step_by(2).map(String::from).collect()
+/// Every public module of the harness has an example, and no example there hides a line that a reader would have to write.
+pub(super) fn harness_examples(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
+    for krate in
+        workspace.crates().iter().filter(|krate| krate.target.name == "quorate" && krate.target.is_lib())
+    {
+        for (module, (path, source)) in &krate.modules {
+            for (line, _) in example_lines(&workspace.files[*path]).filter(|(_, text)| text.starts_with("# "))
+            {
+                findings.add(path, line, "an example hides this line");
+            }
+            for item in &source.items {
+                if let syn::Item::Mod(syn::ItemMod { vis: syn::Visibility::Public(_), ident, .. }) = item
+                    && let Some((child, _)) = krate.modules.get(&[&module[..], &[ident.to_string()]].concat())
+                    && example_lines(&workspace.files[*child]).next().is_none()
+                {
+                    findings.add(child, 1, "this public module has no example");
+                }
+            }
+        }
+    }
+    Ok(())
 }
 
-fn finding(file: &str, line: usize, what: String, why: &'static str) -> Finding {
-    Finding { file: file.into(), line, rule: RULE, what, why }
+/// The numbered lines of the Rust examples in a file's doc comments.
+fn example_lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
+    let mut language = None;
+    (1..).zip(text.lines().map(str::trim)).filter_map(move |(number, line)| {
+        let text = line.strip_prefix("//!").or_else(|| line.strip_prefix("///"))?.trim();
+        if let Some(label) = text.strip_prefix("```") {
+            language = language.xor(Some(label));
+            return None;
+        }
+        matches!(language?, "" | "rust" | "should_panic" | "no_run").then_some((number, text))
+    })
 }

@@ -1,74 +1,55 @@
-//! The design rules, checked on the source tree.
-//!
-//! Each rule is a function from a [`Tree`] to [`Finding`]s. The tests in `ci/tests/tidy/` plant each violation in a
-//! small tree, and check that it is found.
+//! The design rules that clippy cannot express. Clippy's share is in the root manifest and the `clippy.toml` files.
 
-mod arrows;
-mod asleep;
-mod banned;
+mod code;
 mod documents;
-mod driver;
-mod examples;
-mod grid;
-mod layers;
-mod manifest;
-mod mutual;
+mod imports;
 mod packages;
 mod paper;
-mod rooms;
-mod sizes;
-mod subjects;
-mod twin;
-mod unused;
-mod wordings;
+mod source;
+#[cfg(test)]
+mod tests;
+mod units;
+mod workspace;
 
-use crate::tree::Tree;
-use std::fmt;
+use anyhow::Result;
+use std::path::Path;
+use workspace::{Findings, Workspace};
 
-pub use grid::protocols;
+type Rule = fn(&Workspace, &mut Findings) -> Result<()>;
 
-/// A violation of a rule.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub struct Finding {
-    /// The path, relative to the root.
-    pub file: String,
-    /// The line, from 1. Findings about the whole file have line 1.
-    pub line: usize,
-    /// The rule's name.
-    pub rule: &'static str,
-    /// The violation.
-    pub what: String,
-    /// The reason for the rule.
-    pub why: &'static str,
-}
-
-impl fmt::Display for Finding {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}:{}: {} ({}: {})", self.file, self.line, self.what, self.rule, self.why)
-    }
-}
-
-type Rule = fn(&Tree) -> Vec<Finding>;
-
-const RULES: [Rule; 12] = [
-    arrows::check,
-    layers::check,
-    mutual::check,
-    packages::check,
-    grid::check,
-    sizes::check,
-    banned::check,
-    driver::check,
-    paper::check,
-    documents::check,
-    examples::check,
-    wordings::check,
+const RULES: &[Rule] = &[
+    packages::directions,
+    packages::nesting,
+    packages::unused_dependencies,
+    units::shared_build,
+    units::optimised_dependencies,
+    imports::model_meets_core,
+    imports::protocols,
+    imports::mutual,
+    imports::layers,
+    imports::synchronisation,
+    code::attributes,
+    code::driver,
+    code::inline_checks,
+    code::wordings,
+    code::tests_that_never_run,
+    code::sleeping_tests,
+    code::file_sizes,
+    paper::obligations,
+    documents::page_sizes,
+    documents::links,
+    documents::dependency_table,
+    documents::machine_paths,
+    documents::harness_examples,
 ];
 
-/// All violations, sorted by file and line.
-pub fn check(tree: &Tree) -> Vec<Finding> {
-    let mut findings: Vec<Finding> = RULES.iter().flat_map(|rule| rule(tree)).collect();
-    findings.sort();
-    findings.dedup();
-    findings
+/// Fails with one line for each violation.
+pub(crate) fn run(root: &Path) -> Result<()> {
+    crate::job::fail_on(&findings(root, RULES)?)
+}
+
+fn findings(root: &Path, rules: &[Rule]) -> Result<Vec<String>> {
+    let (workspace, mut findings) = (Workspace::read(root)?, Findings::default());
+    rules.iter().try_for_each(|rule| rule(&workspace, &mut findings))?;
+    Ok(findings.into_lines())
 }

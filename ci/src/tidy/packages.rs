@@ -1,205 +1,168 @@
-//! The allowed dependencies between packages, checked on cargo's own data.
+//! Rules about packages and the dependencies between them.
 
-use super::{Finding, asleep, manifest::manifest_line, twin, unused};
-use crate::tree::Tree;
-use cargo_metadata::{DependencyKind, Metadata, MetadataCommand, Package, PackageId};
-use std::{
-    collections::{BTreeMap, VecDeque},
-    io,
-    path::Path,
-};
+use super::workspace::{Findings, Workspace};
+use anyhow::Result;
+use cargo_metadata::{DependencyKind, Metadata, Package};
+use std::collections::BTreeSet;
 
-const RULE: &str = "packages";
-const ARROWS: &str = "the arrows between packages run one way: checks -> model -> spec, harness -> spec, machine, wire; core, wire -> machine; filter, tower -> core; machine, core, model, harness and checks -> flat";
+const PROTOCOL_CHECKS: &str =
+    "checks/faults checks/harness checks/models checks/spec impl/core impl/flat impl/machine model";
 
-/// The direct dependencies that each of our packages may have on others of ours, outside tests.
-const OWN: [(&str, &[&str]); 18] = [
-    ("quorate-allocator", &[]),
-    ("quorate-spec", &[]),
-    ("quorate-flat", &[]),
-    ("quorate-machine", &["quorate-flat"]),
-    ("quorate-wire", &["quorate-machine"]),
-    ("quorate-ci", &[]),
-    ("quorate-model", &["quorate-flat", "quorate-spec"]),
-    ("quorate-core", &["quorate-flat", "quorate-machine"]),
-    ("quorate-core-loom", &["quorate-flat", "quorate-machine"]),
-    ("quorate-filter", &["quorate-core"]),
-    ("quorate-tower", &["quorate-core", "quorate-machine"]),
-    ("quorate", &["quorate-flat", "quorate-spec", "quorate-machine", "quorate-wire"]),
-    ("quorate-foreign", &["quorate", "quorate-spec"]),
-    (
-        "quorate-model-checks",
-        &["quorate", "quorate-flat", "quorate-machine", "quorate-model", "quorate-spec"],
-    ),
-    ("quorate-checks-balance", &A_PROTOCOL),
-    ("quorate-checks-lock", &A_PROTOCOL),
-    ("quorate-checks-paxos", &A_PROTOCOL),
-    ("quorate-node", &["quorate-core", "quorate-filter", "quorate-machine", "quorate-wire"]),
+/// The workspace members that a package may depend on, also in its tests. Packages are named by their directory, and a
+/// final `/` stands for all packages in and below one. The first matching row applies.
+const ALLOWED: &[(&str, &str)] = &[
+    ("impl/flat", ""),
+    ("impl/machine", "impl/flat"),
+    ("impl/wire", "impl/machine"),
+    ("impl/core", "impl/flat impl/machine"),
+    ("impl/server", "impl/"),
+    ("impl/", "impl/core impl/flat impl/machine"),
+    ("model", "checks/spec impl/flat"),
+    ("checks/allocator", ""),
+    ("checks/spec", ""),
+    ("checks/loom", "impl/flat impl/machine"),
+    ("checks/harness", "checks/harness-tests checks/spec impl/flat impl/machine impl/wire"),
+    ("checks/harness-tests", "checks/harness checks/spec impl/flat impl/machine impl/wire"),
+    ("checks/foreign", "checks/harness checks/spec"),
+    ("checks/models", "checks/harness checks/spec impl/flat impl/machine model"),
+    ("checks/faults", "checks/harness impl/core impl/machine"),
+    ("checks/paxos", PROTOCOL_CHECKS),
+    ("checks/lock", PROTOCOL_CHECKS),
+    ("checks/balance", PROTOCOL_CHECKS),
+    ("checks/", "checks/ impl/core impl/filter impl/flat impl/machine impl/tower impl/wire model"),
+    ("benches", "checks/ impl/ model"),
+    ("docs", "checks/ impl/ model"),
+    ("ci", ""),
+    ("ci/", "checks/ ci/ impl/ model"),
 ];
 
-/// The packages that the checks of one protocol may have. Those of another protocol are not among them.
-const A_PROTOCOL: [&str; 7] = [
-    "quorate",
-    "quorate-core",
-    "quorate-flat",
-    "quorate-machine",
-    "quorate-model",
-    "quorate-model-checks",
-    "quorate-spec",
+/// The only third-party crates that these packages may depend on outside tests.
+const ONLY: &[(&str, &str)] = &[
+    ("model", "serde stateright"),
+    ("impl/wire", "crc32fast postcard thiserror"),
+    ("impl/machine", "serde"),
+    ("impl/core", "foldhash serde smol_str thiserror"),
 ];
 
-/// Packages that may only have these direct dependencies.
-const ONLY: [(&str, &[&str], &str); 3] = [
-    ("quorate-machine", &["quorate-flat", "serde"], "what a user's production code depends on stays tiny"),
+/// The crates that these packages must not depend on outside tests, even indirectly, and the reason.
+const NEVER: &[(&str, &str, &str)] = &[
+    ("impl/", "loom stateright", "production code does not depend on a checker"),
+    ("impl/core", "getrandom mio rand rand_core tokio", "a core has no runtime and no randomness"),
+    ("impl/machine", "getrandom mio rand rand_core tokio", "a core has no runtime and no randomness"),
     (
-        "quorate-core",
-        &["foldhash", "quorate-flat", "quorate-machine", "serde", "smol_str", "thiserror"],
-        "a core is plain data and needs no runtime",
+        "checks/harness",
+        "loom omnipaxos raft tokio",
+        "users of the harness get no runtime and no third-party core with it",
     ),
     (
-        "quorate-core-loom",
-        &["foldhash", "loom", "quorate-flat", "quorate-machine", "serde", "smol_str", "thiserror"],
-        "the twin is the core and loom",
-    ),
-];
-
-/// Packages that must not be reached, not even indirectly.
-const NEVER: [(&str, &[&str], &str); 3] = [
-    (
-        "quorate-core",
-        &["tokio", "mio", "rand", "rand_core", "getrandom", "loom", "stateright"],
-        "a core has no runtime, no randomness and no checker",
-    ),
-    (
-        "quorate-machine",
-        &["tokio", "mio", "rand", "rand_core", "getrandom", "loom", "stateright"],
-        "the contract has no runtime, no randomness and no checker",
-    ),
-    (
-        "quorate",
-        &["loom", "tokio", "omnipaxos", "raft"],
-        "the harness is published: users get no peer and no runtime with it",
+        "checks/tour",
+        "foca omnipaxos quorate-benches quorate-ci quorate-foreign raft",
+        "the first build must stay small",
     ),
 ];
 
-/// The packages whose code runs in every search.
-const SEARCHING: [&str; 3] = ["quorate", "quorate-core", "quorate-model"];
-
-pub(super) fn check(tree: &Tree) -> Vec<Finding> {
-    if tree.get("Cargo.toml").is_none() {
-        return Vec::new();
-    }
-    let metadata = match metadata(&tree.root, true) {
-        Ok(metadata) => metadata,
-        Err(error) => {
-            let what = format!("cargo metadata: {error}");
-            let why = "without it no arrow between packages can be checked";
-            return vec![Finding { file: "Cargo.toml".into(), line: 1, rule: RULE, what, why }];
-        }
-    };
-    let mut findings = Vec::new();
-    for package in metadata.workspace_packages() {
-        direct(tree, package, &mut findings);
-        reached(tree, &metadata, package, &mut findings);
-    }
-    unoptimised(tree, &metadata, &mut findings);
-    twin::check(tree, &metadata, &mut findings);
-    unused::check(tree, &metadata, &mut findings);
-    asleep::check(tree, &metadata, &mut findings);
-    findings
+fn matches(pattern: &str, directory: &str) -> bool {
+    pattern == directory || (pattern.ends_with('/') && format!("{directory}/").starts_with(pattern))
 }
 
-/// Cargo's data about the workspace at `root`; with `resolved`, also about all dependencies.
-///
-/// # Errors
-/// If cargo fails; the error has its message.
-pub(crate) fn metadata(root: &Path, resolved: bool) -> io::Result<Metadata> {
-    let mut command = MetadataCommand::new();
-    command.current_dir(root);
-    if !resolved {
-        command.no_deps();
-    } else if root.join("Cargo.lock").exists() {
-        command.other_options(["--locked".to_string()]);
-    }
-    command.exec().map_err(io::Error::other)
+fn directory(workspace: &Workspace, package: &Package) -> String {
+    workspace.manifest(package).trim_end_matches("/Cargo.toml").to_owned()
 }
 
-fn direct(tree: &Tree, package: &Package, findings: &mut Vec<Finding>) {
-    let normal = package.dependencies.iter().filter(|d| d.kind != DependencyKind::Development);
-    for dependency in normal {
-        let name = dependency.name.as_str();
-        let allowed = OWN.iter().find(|(owner, _)| package.name == *owner);
-        if allowed.is_some_and(|(_, allowed)| name.starts_with("quorate") && !allowed.contains(&name)) {
-            findings.push(finding(
-                tree,
-                package,
-                name,
-                format!("{} depends on {name}", package.name),
-                ARROWS,
-            ));
-        }
-        let only = ONLY.iter().find(|(owner, ..)| package.name == *owner);
-        if let Some((_, allowed, why)) = only.filter(|(_, allowed, _)| !allowed.contains(&name)) {
-            let what = format!("{} depends on {name}, not one of {}", package.name, allowed.join(", "));
-            findings.push(finding(tree, package, name, what, why));
-        }
-    }
-}
-
-fn reached(tree: &Tree, metadata: &Metadata, package: &Package, findings: &mut Vec<Finding>) {
-    for (_, banned, why) in NEVER.iter().filter(|(owner, ..)| package.name == *owner) {
-        let chains = chains(metadata, &package.id);
-        for (name, chain) in chains.iter().filter(|(name, _)| banned.contains(&name.as_str())) {
-            let first = chain.get(1).unwrap_or(name);
-            findings.push(finding(
-                tree,
-                package,
-                first,
-                format!("reaches {name}: {}", chain.join(" -> ")),
-                why,
-            ));
-        }
-    }
-}
-
-/// Finds the dependencies of the searches that the profile of the tests leaves without optimisation.
-fn unoptimised(tree: &Tree, metadata: &Metadata, findings: &mut Vec<Finding>) {
-    let why = "the searches would use its unoptimised instances of generic functions, and run several times as long";
-    let searching =
-        metadata.workspace_packages().into_iter().filter(|p| SEARCHING.contains(&p.name.as_str()));
-    let reached: BTreeMap<_, _> = searching.flat_map(|package| chains(metadata, &package.id)).collect();
-    for (line, text) in (1..).zip(tree.get("Cargo.toml").map_or("", |file| &file.text).lines()) {
-        let name = text.split_once(" = {").filter(|(_, rest)| rest.contains("opt-level = 0"));
-        if let Some(chain) = name.and_then(|(name, _)| reached.get(name)) {
-            let what = format!("opt-level = 0 in {}", chain.join(" -> "));
-            findings.push(Finding { file: "Cargo.toml".into(), line, rule: RULE, what, why });
-        }
-    }
-}
-
-/// Every package reached from `from` outside tests, with the shortest chain of names that leads to it.
-fn chains(metadata: &Metadata, from: &PackageId) -> BTreeMap<String, Vec<String>> {
-    let Some(resolve) = &metadata.resolve else { return BTreeMap::new() };
-    let mut seen: BTreeMap<&PackageId, Vec<String>> = BTreeMap::new();
-    let mut queue = VecDeque::from([(from, vec![metadata[from].name.to_string()])]);
-    while let Some((id, chain)) = queue.pop_front() {
-        if seen.contains_key(id) {
-            continue;
-        }
-        let node = resolve.nodes.iter().find(|n| n.id == *id);
-        for dependency in node.map_or(&[][..], |n| &n.deps) {
-            if dependency.dep_kinds.iter().any(|k| k.kind != DependencyKind::Development) {
-                let mut longer = chain.clone();
-                longer.push(metadata[&dependency.pkg].name.to_string());
-                queue.push_back((&dependency.pkg, longer));
+/// Dependencies follow [`ALLOWED`], [`ONLY`] and [`NEVER`].
+pub(super) fn directions(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
+    let members = workspace.metadata.workspace_packages();
+    for package in &members {
+        let (own, manifest) = (directory(workspace, package), workspace.manifest(package));
+        let allowed = ALLOWED.iter().find(|(pattern, _)| matches(pattern, &own)).map_or("", |row| row.1);
+        let only = ONLY.iter().find(|(pattern, _)| matches(pattern, &own)).map(|row| row.1);
+        for dependency in &package.dependencies {
+            let name = dependency.name.as_str();
+            if let Some(member) = members.iter().find(|member| member.name == name) {
+                let other = directory(workspace, member);
+                if !allowed.split(' ').any(|pattern| matches(pattern, &other)) {
+                    findings.add(
+                        &manifest,
+                        1,
+                        format!("depends on {other}; the allowed members are [{allowed}]"),
+                    );
+                }
+            } else if let Some(only) = only.filter(|only| !only.split(' ').any(|allowed| allowed == name))
+                && dependency.kind != DependencyKind::Development
+            {
+                findings.add(
+                    &manifest,
+                    1,
+                    format!("depends on {name}; the allowed third-party crates are [{only}]"),
+                );
             }
         }
-        seen.insert(id, chain);
+        for (_, banned, reason) in NEVER.iter().filter(|(pattern, ..)| matches(pattern, &own)) {
+            for chain in chains(&workspace.metadata, package) {
+                if banned.split(' ').any(|name| chain.last() == Some(&name)) {
+                    findings.add(&manifest, 1, format!("depends on {}, but {reason}", chain.join(" -> ")));
+                }
+            }
+        }
     }
-    seen.into_values().map(|chain| (chain.last().cloned().unwrap_or_default(), chain)).collect()
+    Ok(())
 }
 
-fn finding(tree: &Tree, package: &Package, name: &str, what: String, why: &'static str) -> Finding {
-    let (file, line) = manifest_line(tree, package, name);
-    Finding { file, line, rule: RULE, what, why }
+/// For each package that `from` depends on outside tests, the names on a shortest path to it.
+fn chains<'a>(metadata: &'a Metadata, from: &'a Package) -> Vec<Vec<&'a str>> {
+    let (mut found, mut seen, mut next) = (vec![(&from.id, Vec::new())], BTreeSet::new(), 0);
+    while let Some((id, chain)) = found.get(next).cloned() {
+        let nodes = metadata.resolve.iter().flat_map(|resolve| &resolve.nodes);
+        for edge in nodes.filter(|node| node.id == *id).flat_map(|node| &node.deps) {
+            if edge.dep_kinds.iter().any(|info| info.kind != DependencyKind::Development)
+                && seen.insert(&edge.pkg)
+            {
+                found.push((&edge.pkg, [&chain[..], &[metadata[&edge.pkg].name.as_str()]].concat()));
+            }
+        }
+        next += 1;
+    }
+    found.into_iter().map(|(_, chain)| chain).collect()
+}
+
+/// No package lies inside the `src/` of another.
+pub(super) fn nesting(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
+    for manifest in
+        workspace.files.keys().filter(|path| path.ends_with("/Cargo.toml") && path.contains("/src/"))
+    {
+        findings.add(manifest, 1, "this package is inside the src/ of another");
+    }
+    Ok(())
+}
+
+/// Each dependency is named in the code or in a doc example of its package. `ci/features` exists only for its dependencies.
+pub(super) fn unused_dependencies(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
+    let crates = workspace.crates();
+    for package in workspace
+        .metadata
+        .workspace_packages()
+        .into_iter()
+        .filter(|package| package.name != "quorate-features")
+    {
+        let own = crates.iter().filter(|krate| krate.package.id == package.id);
+        let files: Vec<_> = own.flat_map(|krate| krate.modules.values()).collect();
+        let mut texts: Vec<&String> = files.iter().map(|(path, _)| &workspace.files[*path]).collect();
+        // A package may run the examples of the manual as doc tests.
+        if texts.iter().any(|text| text.contains(".md\")]")) {
+            let is_example = |path: &str| path.ends_with(".md") || path.contains("/snippets/");
+            texts.extend(workspace.files.iter().filter(|(path, _)| is_example(path)).map(|(_, text)| text));
+        }
+        for dependency in &package.dependencies {
+            let name = dependency.rename.as_ref().unwrap_or(&dependency.name).replace('-', "_");
+            let in_code = files.iter().any(|(_, source)| source.identifiers.contains_key(&name));
+            if !in_code && !texts.iter().any(|text| text.contains(&format!("{name}::"))) {
+                findings.add(
+                    &workspace.manifest(package),
+                    1,
+                    format!("the dependency {} is unused", dependency.name),
+                );
+            }
+        }
+    }
+    Ok(())
 }

@@ -1,0 +1,63 @@
+//! The command line of the gate.
+
+use crate::gate;
+use clap::{Args, Parser};
+use std::path::PathBuf;
+
+/// The gate: runs everything that must pass, and prints one line for each step.
+#[derive(Parser)]
+#[command(name = "quorate-ci")]
+pub(crate) enum Command {
+    /// Run what must pass before a merge: format, rules, lints, docs, tests, the full tier, the interface check, and a few mutants.
+    Fast {
+        /// Run only these steps.
+        #[arg(value_parser = gate::step_names(gate::FAST))]
+        only: Vec<String>,
+    },
+    /// Run what takes hours: the deep tier, the tests at the full tier, all mutants, benches, packaging, installation, and the documented commands.
+    Deep {
+        /// Run only these steps.
+        #[arg(value_parser = gate::step_names(gate::DEEP))]
+        only: Vec<String>,
+    },
+    /// Check the design rules that clippy cannot express: dependencies, imports, tests and documents.
+    Tidy,
+    /// Apply each mutant to a copy of the core, and check that the search named in its patch detects it.
+    #[command(alias = "kills")]
+    Mutants(Mutants),
+    /// Run every bench once, without measuring.
+    BenchSmoke,
+    /// Rewrite ci/expected-results.tsv from the results of the full tier, and print what changed.
+    Pin {
+        /// The output of `quorate check --json`. The step `check` writes the default file.
+        #[arg(default_value = gate::CHECK_JSON)]
+        results: PathBuf,
+    },
+    /// Write the figures of the last measurement into docs/performance.md.
+    #[command(alias = "readme")]
+    Performance {
+        /// Measure first. Use an idle machine.
+        #[arg(long)]
+        measure: bool,
+    },
+    /// Write the table of trusted code into docs/assurance.md.
+    Trusted,
+}
+
+#[derive(Args)]
+pub(crate) struct Mutants {
+    /// Only these mutants; all if none is named.
+    pub ids: Vec<String>,
+    /// Print the counterexamples.
+    #[arg(long)]
+    pub trace: bool,
+    /// Record the results in checks/mutants.json.
+    #[arg(long)]
+    pub write: bool,
+    /// Print a table of the mutants, and run no search.
+    #[arg(long, conflicts_with_all = ["trace", "write", "refresh"])]
+    pub list: bool,
+    /// Update the fields of checks/mutants.json that come from the patches, and run no search.
+    #[arg(long, conflicts_with_all = ["ids", "trace", "write"])]
+    pub refresh: bool,
+}

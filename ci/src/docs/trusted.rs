@@ -1,0 +1,281 @@
+//! Writes the table of trusted code into docs/assurance.md: the code in which a defect could make a wrong result look green.
+
+use crate::tree::{self, Files};
+use anyhow::{Context, Result, ensure};
+use std::path::Path;
+
+const PAGE: &str = "docs/assurance.md";
+
+struct Part {
+    name: &'static str,
+    assumption: &'static str,
+    /// Modules by their path without `.rs`. `*` stands for any directories.
+    code: &'static [&'static str],
+    /// Test modules by their path without `.rs`, each with what it tests.
+    tests: &'static [(&'static str, &'static str)],
+}
+
+const PARTS: &[Part] = &[
+    Part {
+        name: "Driver",
+        assumption: "It holds back outputs until their writes are durable, delivers a node's own messages first, and tracks timers, in the same way in a search and in production.",
+        code: &[
+            "impl/machine/src/lib",
+            "impl/machine/src/driver",
+            "impl/machine/src/effects",
+            "impl/machine/src/shell",
+        ],
+        tests: &[
+            ("checks/tests/paxos/refinement", "crashes between any two outputs, with unsynced writes"),
+            ("checks/tests/paxos/planted", "cores that emit effects in the wrong order"),
+        ],
+    },
+    Part {
+        name: "Wire formats",
+        assumption: "A written record reads back unchanged, and a torn or corrupt one is rejected.",
+        code: &["impl/wire/src"],
+        tests: &[
+            (
+                "impl/wire/tests/garbled",
+                "logs torn or corrupted at any byte, and garbage with a valid checksum",
+            ),
+            ("impl/wire/tests/zookeeper", "round trips, truncated requests and arbitrary bytes"),
+        ],
+    },
+    Part {
+        name: "Properties",
+        assumption: "They state what the papers state.",
+        code: &["model/src/*/property"],
+        tests: &[(
+            "checks/tests/models",
+            "every property is triggered, and a planted variant of its model violates it",
+        )],
+    },
+    Part {
+        name: "Models",
+        assumption: "Their actions cover everything that can happen.",
+        code: &["model/src/*/state", "model/src/*/action", "model/src/*/step"],
+        tests: &[
+            ("checks/tests/models", "known state counts, and comparison with stateright's checker"),
+            ("checks/tests/paxos/refinement", "a model action that the core never takes fails the check"),
+        ],
+    },
+    Part {
+        name: "Refinement mappings",
+        assumption: "The model state that they derive from disks and messages reflects what the core did.",
+        code: &[
+            "checks/paxos/src/refine",
+            "checks/lock/src/refine",
+            "checks/balance/src/refine",
+            "checks/models/src/paxos/agreed",
+        ],
+        tests: &[
+            (
+                "checks/tests/quick",
+                "defects planted in all three protocols are detected through the mappings",
+            ),
+            ("checks/tests/paxos/lockstep", "the core follows runs generated from the model"),
+        ],
+    },
+    Part {
+        name: "Bounds",
+        assumption: "No defect needs more replicas, ballots, slots or faults than the scopes allow.",
+        code: &[
+            "checks/paxos/src/*/scopes",
+            "checks/paxos/src/log/dead",
+            "checks/lock/src/*/scopes",
+            "checks/balance/src/*/scopes",
+        ],
+        tests: &[
+            ("checks/tests/paxos/dead", "a message dropped as dead could never change a state"),
+            ("checks/tests/paxos/planted", "each scope detects defects that a smaller one misses"),
+            ("checks/tests/paxos/simulation", "random runs beyond the bounds"),
+        ],
+    },
+    Part {
+        name: "Search engine",
+        assumption: "It visits every state, and no two states share a fingerprint.",
+        code: &["checks/harness/src/engine"],
+        tests: &[(
+            "checks/tests/calibration",
+            "models with known state counts, compared with stateright, on one and two threads",
+        )],
+    },
+    Part {
+        name: "World",
+        assumption: "The simulated network and disks can do everything that real ones do.",
+        code: &["checks/harness/src/world"],
+        tests: &[(
+            "checks/tests/paxos/planted",
+            "defects that only loss, duplication, reordering or a crash reveals",
+        )],
+    },
+    Part {
+        name: "Client sessions on the log",
+        assumption: "A command takes effect once, a snapshot includes the client table, and a read waits for its index.",
+        code: &["impl/core/src/paxos/server"],
+        tests: &[
+            (
+                "impl/core-tests/tests/paxos/server",
+                "leader changes, restarts and snapshots at critical moments",
+            ),
+            (
+                "checks/tests/paxos/server",
+                "linearizability of client histories under network and disk faults",
+            ),
+        ],
+    },
+    Part {
+        name: "Znodes and access lists",
+        assumption: "Data, access lists, versions and limits, which the tree model omits, behave as in ZooKeeper.",
+        code: &["impl/core/src/lock", "impl/core/src/pages"],
+        tests: &[
+            (
+                "checks/tests/lock/zookeeper",
+                "random operations, compared field by field with a real ZooKeeper",
+            ),
+            ("checks/tests/lock/paper", "one test for each of ZooKeeper's guarantees"),
+        ],
+    },
+    Part {
+        name: "Linearizability checker",
+        assumption: "A history that it accepts is linearizable.",
+        code: &["checks/harness/src/linear"],
+        tests: &[(
+            "checks/harness-tests/tests/linear",
+            "brute force over all short histories, and comparison with stateright's tester",
+        )],
+    },
+    Part {
+        name: "Third-party adapters",
+        assumption: "Replaying the recorded inputs of a system reproduces its state.",
+        code: &["checks/harness/src/foreign"],
+        tests: &[
+            (
+                "checks/harness-tests/tests/foreign",
+                "lossy projections, copies that share state, and nondeterministic systems",
+            ),
+            (
+                "checks/foreign/tests/replication",
+                "unmodified raft and omnipaxos, on correct and on faulty disks",
+            ),
+        ],
+    },
+    Part {
+        name: "Refinement and lockstep",
+        assumption: "A step of the code that the model does not allow is reported.",
+        code: &["checks/harness/src/refine", "checks/harness/src/lockstep", "checks/harness/src/simulate"],
+        tests: &[("checks/tests/paxos/planted", "defects planted in the core")],
+    },
+    Part {
+        name: "Traces",
+        assumption: "A trace replays the run that was found.",
+        code: &["checks/harness/src/trace"],
+        tests: &[("checks/tests/cli", "corrupted traces fail to replay, and other ITF readers accept ours")],
+    },
+    Part {
+        name: "Reports",
+        assumption: "A cut, vacuous or failed check is never reported as green.",
+        code: &["checks/harness/src/registry", "checks/harness/src/cli", "checks/harness/src/test"],
+        tests: &[("checks/tests/cli", "cut, empty, untriggered and failed checks, each with its exit code")],
+    },
+    Part {
+        name: "Thread-safe handles",
+        assumption: "Concurrent calls behave like some sequential order of the same calls.",
+        code: &["impl/core/src/channel", "impl/core/src/balance/choose", "impl/core/src/sync"],
+        tests: &[
+            ("checks/tests/paxos/threads", "the request channel under loom, within its stated bound"),
+            ("checks/tests/balance/threads", "the balancer under loom"),
+        ],
+    },
+    Part {
+        name: "Tower layer",
+        assumption: "It performs the effects of the request state machine promptly and in order, and reports each host's result.",
+        code: &["impl/tower/src"],
+        tests: &[
+            ("impl/tower/tests/balance", "hosts that hang, fail or refuse, in virtual time"),
+            ("impl/tower/tests/servers", "the same faults over HTTP"),
+        ],
+    },
+    Part {
+        name: "Filters",
+        assumption: "A filter selects exactly what its expression says.",
+        code: &["impl/filter/src", "impl/core/src/balance/filter", "impl/core/src/balance/registry/select"],
+        tests: &[
+            ("impl/filter/tests/consul", "one test for each statement of Consul's documentation"),
+            ("impl/filter/tests/random", "random and malicious filters and messages"),
+        ],
+    },
+    Part {
+        name: "Gate",
+        assumption: "Each rule detects its violations.",
+        code: &["ci/src"],
+        tests: &[("ci/src/tidy/tests", "each violation, planted in a small workspace")],
+    },
+];
+
+pub(crate) fn write(root: &Path) -> Result<()> {
+    super::replace(root, PAGE, [("trusted", table(&tree::read(root)?, PARTS)?.as_str())])
+}
+
+/// Fails if a part names code or a test that does not exist.
+fn table(files: &Files, parts: &[Part]) -> Result<String> {
+    let mut table = "| part | assumption | lines | tested by |\n|---|---|--:|---|\n".to_owned();
+    for Part { name, assumption, code, tests } in parts {
+        let mut lines = 0;
+        for module in *code {
+            let count: usize =
+                files.iter().filter(|(path, _)| is_in(path, module)).map(|(_, text)| code_lines(text)).sum();
+            ensure!(count > 0, "{name}: there is no code in {module}");
+            lines += count;
+        }
+        let link = |(module, what): &(&str, &str)| {
+            let first = files.keys().find(|path| {
+                path.starts_with(&format!("{module}.rs")) || path.starts_with(&format!("{module}/"))
+            });
+            let first = first.with_context(|| format!("{name}: there is no test {module}"))?;
+            let target = if first[module.len()..].starts_with('/') { module } else { first.as_str() };
+            Ok(format!("[{}](../{target}): {what}", module.rsplit("/tests/").next().unwrap_or(module)))
+        };
+        let tests = tests.iter().map(link).collect::<Result<Vec<_>>>()?.join("<br>");
+        table += &format!("| {name} | {assumption} | {lines} | {tests} |\n");
+    }
+    Ok(table)
+}
+
+/// Whether a file is the module or one of its submodules, other than a module of tests.
+fn is_in(path: &str, module: &str) -> bool {
+    let Some(path) = path.strip_suffix(".rs").map(|path| format!("{path}/")) else { return false };
+    let (start, end) = module.split_once("/*").unwrap_or((module, ""));
+    path.starts_with(&format!("{start}/")) && path.contains(&format!("{end}/")) && !path.contains("/tests/")
+}
+
+/// The lines of a file without comments, blank lines and its inline module of tests.
+fn code_lines(text: &str) -> usize {
+    let lines: Vec<&str> =
+        text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with("//")).collect();
+    lines.windows(2).position(|pair| pair[1] == "mod tests {").unwrap_or(lines.len())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixture::{assert_fails, repository};
+
+    #[test]
+    fn every_module_in_the_table_exists() {
+        table(&tree::read(repository()).unwrap(), PARTS).unwrap();
+    }
+
+    #[test]
+    fn only_code_is_counted_and_missing_modules_fail() {
+        let source = "//! Text.\n\nfn f() {\n    // Why.\n    g();\n}\n#[cfg(test)]\nmod tests {\n}\n";
+        let paths = ["a/src/x/step.rs", "a/src/y/step/vote.rs", "a/src/y/stepper.rs", "a/tests/t.rs"];
+        let files = paths.map(|path| (path.to_owned(), source.to_owned())).into();
+        let part = |code, tests| table(&files, &[Part { name: "A", assumption: "B", code, tests }]);
+        let text = part(&["a/src/*/step"], &[("a/tests/t", "C")]).unwrap();
+        assert!(text.ends_with("| A | B | 6 | [t](../a/tests/t.rs): C |\n"), "{text}");
+        assert_fails(part(&["a/src/z"], &[]), "no code in a/src/z");
+        assert_fails(part(&[], &[("a/tests/u", "C")]), "no test a/tests/u");
+    }
+}

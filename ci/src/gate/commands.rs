@@ -1,0 +1,237 @@
+//! Runs every command in the `sh` blocks of README.md and docs/.
+//!
+//! Each line is one bash command, and `\` continues a line. The commands run in the root directory in the order of their
+//! page, each in a new shell, with the debug build of `quorate` on `PATH`. They may write only to ignored paths such as
+//! `target/`. A command must succeed, with these exceptions:
+//!
+//! | command | treatment |
+//! |---|---|
+//! | its comment contains `exits with N` | it must exit with that status |
+//! | `explore`, or its comment contains `Ctrl-C` | it must print `http://127.0.0.1:PORT` and serve a page there; then it is killed |
+//! | `cargo bench …` | cargo only resolves the targets; the step `bench-smoke` runs them |
+//! | a line of [`covering_step`] | another step of the deep gate runs it |
+//! | `.ci/run`, and gate commands that run the gate, run all mutants or rewrite files | only their arguments are checked |
+
+use super::install::PACKAGE;
+use crate::cli::Command;
+use crate::job::{Job, fail_on};
+use crate::tree;
+use anyhow::{Context, Result, bail, ensure};
+use clap::Parser;
+use pulldown_cmark::{CodeBlockKind, Event, Tag, TagEnd};
+use std::collections::BTreeSet;
+
+#[derive(PartialEq, Debug)]
+enum Treatment {
+    Run {
+        line: String,
+        code: i32,
+    },
+    Serve(String),
+    /// The command is not run here, for this reason.
+    Covered(&'static str),
+}
+
+pub(super) fn run(job: &mut Job<'_>) -> Result<()> {
+    job.run("cargo build --locked --bin quorate")?;
+    job.programs = Some(tree::metadata(job.root)?.target_directory.join("debug").into());
+    run_pages(job)
+}
+
+fn run_pages(job: &mut Job<'_>) -> Result<()> {
+    let files = tree::read(job.root)?;
+    let is_page = |path: &str| path == "README.md" || (path.starts_with("docs/") && path.ends_with(".md"));
+    let (mut seen, mut problems) = (BTreeSet::new(), Vec::new());
+    for (page, text) in files.iter().filter(|(path, _)| is_page(path)) {
+        for line in command_lines(text).with_context(|| page.clone())? {
+            let result = treatment(&line).and_then(|treatment| match treatment {
+                _ if !seen.insert(format!("{treatment:?}{}", split_comment(&line).0)) => Ok(()),
+                Treatment::Run { line, code } => job.run_expecting(&line, code).map(drop),
+                Treatment::Serve(line) => job.serve(&format!("exec env {line}")),
+                Treatment::Covered(reason) => {
+                    job.notes.push(format!("{}: {reason}", split_comment(&line).0));
+                    Ok(())
+                }
+            });
+            problems.extend(result.err().map(|error| format!("{page}: `{line}`: {error:#}")));
+        }
+    }
+    ensure!(!seen.is_empty() || !problems.is_empty(), "README.md and docs/ contain no command");
+    job.notes.push(format!("{} distinct commands", seen.len()));
+    let after = tree::read(job.root)?;
+    let changed: BTreeSet<_> =
+        files.keys().chain(after.keys()).filter(|path| files.get(*path) != after.get(*path)).collect();
+    problems.extend(changed.iter().map(|path| format!("a documented command changed {path}")));
+    fail_on(&problems)
+}
+
+/// The commands of a page. A shell block with another label than `sh` is an error, because it would never run.
+fn command_lines(page: &str) -> Result<Vec<String>> {
+    let (mut script, mut in_block) = (String::new(), false);
+    for event in pulldown_cmark::Parser::new(page) {
+        match event {
+            Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(label))) => {
+                let language = label.split([' ', ',']).next().unwrap_or_default();
+                ensure!(
+                    !["bash", "console", "shell", "zsh"].contains(&language),
+                    "label the `{label}` block `sh`"
+                );
+                in_block = language == "sh";
+            }
+            Event::End(TagEnd::CodeBlock) => in_block = false,
+            Event::Text(text) if in_block => script += &text,
+            _ => {}
+        }
+    }
+    let script = script.replace("\\\n", "");
+    let lines = script.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
+    Ok(lines.map(String::from).collect())
+}
+
+/// Splits a line at the first ` #` outside quotes.
+fn split_comment(line: &str) -> (&str, &str) {
+    let start = line.match_indices(" #").map(|(at, _)| at).find(|at| shlex::split(&line[..*at]).is_some());
+    let (command, comment) = line.split_at(start.unwrap_or(line.len()));
+    (command.trim_end(), comment)
+}
+
+fn treatment(line: &str) -> Result<Treatment> {
+    let (line, comment) = split_comment(line);
+    let words = shlex::split(line).context("unbalanced quotes")?;
+    let words: Vec<&str> = words.iter().map(String::as_str).skip_while(|word| word.contains('=')).collect();
+    let (program, arguments) = invocation(&words);
+    let is_server = comment.contains("Ctrl-C")
+        || (["quorate", "tour"].contains(&program)
+            && arguments.first() == Some(&"explore")
+            && !line.contains("--help"));
+    if line.contains(['|', ';', '&', '`']) || line.contains("$(") {
+        let is_special = ["quorate-ci", ".ci/run", "cargo bench", "cargo install", " explore"]
+            .iter()
+            .any(|text| line.contains(text));
+        ensure!(
+            !is_special && !is_server,
+            "this command needs special treatment, so it must be alone on its line"
+        );
+    } else if is_server {
+        return Ok(Treatment::Serve(line.to_owned()));
+    } else if let Some(reason) = covering_step(program, arguments, line)? {
+        return Ok(Treatment::Covered(reason));
+    } else if words.starts_with(&["cargo", "bench"]) {
+        let line = line.replacen("cargo bench", "cargo bench -Zunstable-options --unit-graph", 1);
+        return Ok(Treatment::Run { line: format!("RUSTC_BOOTSTRAP=1 {line} >/dev/null"), code: 0 });
+    }
+    let code =
+        comment.split_once("exits with ").map(|(_, rest)| rest.split(|c: char| !c.is_ascii_digit()).next());
+    let code =
+        code.flatten().map_or(Ok(0), str::parse).context("`exits with` must be followed by a number")?;
+    Ok(Treatment::Run { line: line.to_owned(), code })
+}
+
+/// The program that a command runs, and its arguments. This looks through `cargo run`.
+fn invocation<'a>(words: &'a [&'a str]) -> (&'a str, &'a [&'a str]) {
+    match words {
+        ["cargo", "run", rest @ ..] => {
+            let end = rest.iter().position(|word| *word == "--").unwrap_or(rest.len());
+            let value = |flag| rest[..end].windows(2).find(|pair| pair[0] == flag).map(|pair| pair[1]);
+            let program = value("--bin").or(value("--example")).or(value("-p")).or(value("--package"));
+            (program.unwrap_or("tour"), rest.get(end + 1..).unwrap_or_default())
+        }
+        ["bash", ".ci/run", rest @ ..] => (".ci/run", rest),
+        [program, rest @ ..] => (program, rest),
+        [] => ("", &[]),
+    }
+}
+
+/// The reason why a command is not run here, if there is one.
+fn covering_step(program: &str, arguments: &[&str], line: &str) -> Result<Option<&'static str>> {
+    let parse = |prefix: &[&str]| Command::try_parse_from(prefix.iter().chain(arguments));
+    Ok(match (program, arguments) {
+        ("quorate", ["check", "--deep"]) => Some("the step `check` runs it"),
+        ("cargo", ["test"]) if line.starts_with("QUORATE_TIER=full ") => Some("the step `test` runs it"),
+        ("cargo", ["package", "--workspace"]) => Some("the step `package` runs it"),
+        ("cargo", ["install", rest @ ..]) => {
+            let rest: Vec<&str> = rest.iter().copied().filter(|word| *word != "--locked").collect();
+            let (["--git", _, PACKAGE] | ["--path", "checks"]) = rest[..] else {
+                bail!("expected `cargo install [--locked]` with `--git URL {PACKAGE}` or `--path checks`");
+            };
+            Some("the step `install` installs this package")
+        }
+        (".ci/run", _) => parse(&["quorate-ci", "fast"]).map(|_| Some("arguments checked only"))?,
+        ("quorate-ci", _) if !arguments.contains(&"--help") => match parse(&["quorate-ci"])? {
+            Command::Tidy => None,
+            Command::Mutants(options) if options.list || !(options.ids.is_empty() || options.write) => None,
+            _ => Some("arguments checked only"),
+        },
+        _ => None,
+    })
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use super::{Treatment, run_pages, treatment};
+    use crate::fixture::{Fixture, assert_fails};
+    use crate::job::Job;
+
+    fn run_block(block: &str) -> anyhow::Result<()> {
+        let mut fixture = Fixture::new();
+        fixture
+            .package("benches", "benches", "")
+            .write("benches/benches/lock.rs", "compile_error!(\"not built\");");
+        crate::tree::metadata(&fixture.root)?;
+        fixture.write("docs/page.md", &format!("```text\nfalse\n```\n\n```{block}\n```\n"));
+        run_pages(&mut Job::new(&fixture.root, "commands"))
+    }
+
+    #[test]
+    fn commands_run_in_order_with_their_expected_status() {
+        run_block("sh\n# A comment.\necho 'a # b' \\\n  > target/out  # c\ngrep 'a # b' target/out\nfalse # exits with 1").unwrap();
+        assert_fails(run_block("sh\nfalse"), "docs/page.md: `false`: expected exit status 0");
+        assert_fails(run_block("sh\ntrue # exits with 2: bad usage"), "expected exit status 2");
+    }
+
+    #[test]
+    fn no_command_is_skipped_silently() {
+        assert_fails(run_block("sh\nno-such-program"), "command not found");
+        assert_fails(run_block("console\n$ true"), "label the `console` block `sh`");
+        assert_fails(run_block("text\ntrue"), "contain no command");
+        assert_fails(
+            run_block("sh\ncargo run -p quorate-ci -- fast no-such-step"),
+            "invalid value 'no-such-step'",
+        );
+        assert_fails(run_block("sh\n.ci/run test && false"), "must be alone on its line");
+        assert_fails(run_block("sh\ncargo install ripgrep"), "expected `cargo install");
+        assert_fails(run_block("sh\ntrue # until Ctrl-C"), "expected a running server");
+    }
+
+    #[test]
+    fn cargo_bench_is_resolved_but_not_built() {
+        run_block("sh\ncargo bench --bench lock -- --summary").unwrap();
+        assert_fails(run_block("sh\ncargo bench --bench missing"), "no bench target named `missing`");
+    }
+
+    #[test]
+    fn a_command_may_not_change_the_checkout() {
+        assert_fails(run_block("sh\necho > page.html"), "a documented command changed page.html");
+    }
+
+    #[test]
+    fn only_the_listed_commands_get_special_treatment() {
+        let is = |line| treatment(line).unwrap();
+        for line in ["cargo run -- explore", "quorate explore paxos --port 0"] {
+            assert_eq!(is(line), Treatment::Serve(line.to_owned()));
+        }
+        for line in
+            ["quorate check --deep", ".ci/run lint", "cargo run --bin quorate-ci -- mutants a --write"]
+        {
+            assert!(matches!(is(line), Treatment::Covered(_)), "{line}");
+        }
+        for line in [
+            "cargo test",
+            "quorate check lock --deep",
+            "quorate explore --help",
+            "cargo run -p quorate-ci -- mutants a",
+        ] {
+            assert_eq!(is(line), Treatment::Run { line: line.to_owned(), code: 0 });
+        }
+    }
+}

@@ -1,0 +1,135 @@
+//! Runs the shell commands of one step, keeps their log, and reports a failure with the command that reproduces it.
+
+mod output;
+mod server;
+
+use anyhow::{Context, Result, bail};
+use std::fs::{self, File};
+use std::io::Write;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+
+/// Prints a line. A closed pipe is ignored, because the exit code still gives the result.
+pub(crate) fn print(line: &str) {
+    // The test runner captures only the macro.
+    if cfg!(test) { println!("{line}") } else { drop(writeln!(std::io::stdout(), "{line}")) }
+}
+
+/// Fails with one line for each problem, if there is any.
+pub(crate) fn fail_on(problems: &[String]) -> Result<()> {
+    if problems.is_empty() { Ok(()) } else { bail!("{}", problems.join("\n")) }
+}
+
+/// A path as one word of a shell command.
+pub(crate) fn quote(path: impl AsRef<Path>) -> Result<String> {
+    Ok(shlex::try_quote(&path.as_ref().to_string_lossy())?.into_owned())
+}
+
+/// The state of a running step.
+pub(crate) struct Job<'a> {
+    pub root: &'a Path,
+    /// The tests that passed and failed in its commands.
+    pub tests: (u64, u64),
+    /// Lines to print below the result of the step.
+    pub notes: Vec<String>,
+    /// The missing tool because of which the step was skipped.
+    pub skipped: Option<&'static str>,
+    /// A directory in which commands are looked up before `PATH`.
+    pub programs: Option<PathBuf>,
+    log: String,
+}
+
+/// A running command. Dropping it kills the process.
+struct Process {
+    child: Child,
+    /// The offset of its output in the log.
+    offset: usize,
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        drop(self.child.kill());
+        drop(self.child.wait());
+    }
+}
+
+impl<'a> Job<'a> {
+    /// A job with an empty log.
+    pub(crate) fn new(root: &'a Path, name: &str) -> Job<'a> {
+        let log = format!("target/quorate/gate/{name}.log");
+        drop(fs::remove_file(root.join(&log)));
+        Job { root, tests: (0, 0), notes: Vec::new(), skipped: None, programs: None, log }
+    }
+
+    /// Runs a line of bash in the root directory, and returns its output. It must succeed.
+    pub(crate) fn run(&mut self, line: &str) -> Result<String> {
+        self.run_expecting(line, 0)
+    }
+
+    /// Like [`Job::run`], for a command that must exit with `code`.
+    pub(crate) fn run_expecting(&mut self, line: &str, code: i32) -> Result<String> {
+        let mut process = self.spawn(line)?;
+        let status = process.child.wait()?;
+        let text = self.output(&process)?;
+        let (passed, failed) = output::count_tests(&text);
+        self.tests = (self.tests.0 + passed, self.tests.1 + failed);
+        if status.code() != Some(code) {
+            return Err(self.failure(&format!("expected exit status {code}, got {status}"), line, &text));
+        }
+        Ok(text)
+    }
+
+    fn spawn(&self, line: &str) -> Result<Process> {
+        let path = self.root.join(&self.log);
+        path.parent().map_or(Ok(()), fs::create_dir_all)?;
+        let mut log = File::options().create(true).append(true).open(path)?;
+        writeln!(log, "$ {line}")?;
+        let offset = usize::try_from(log.metadata()?.len())?;
+        let mut command = Command::new("bash");
+        command.args(["-e", "-o", "pipefail", "-c", line]).current_dir(self.root);
+        // None of these variables is part of cargo's fingerprints, so the steps share one build.
+        command.envs([
+            ("CARGO_TERM_COLOR", "never"),
+            ("CARGO_TERM_PROGRESS_WHEN", "never"),
+            ("NO_COLOR", "1"),
+        ]);
+        if let Some(programs) = &self.programs {
+            let path = std::env::var_os("PATH").unwrap_or_default();
+            let directories = [programs.clone()].into_iter().chain(std::env::split_paths(&path));
+            command.env("PATH", std::env::join_paths(directories)?);
+        }
+        command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log);
+        Ok(Process { child: command.spawn().context("cannot run bash")?, offset })
+    }
+
+    /// The output of a process so far.
+    fn output(&self, process: &Process) -> Result<String> {
+        let log = fs::read(self.root.join(&self.log))?;
+        Ok(String::from_utf8_lossy(log.get(process.offset..).unwrap_or_default()).into_owned())
+    }
+
+    fn failure(&self, problem: &str, line: &str, text: &str) -> anyhow::Error {
+        let excerpt = output::excerpt(text, 60).join("\n");
+        anyhow::anyhow!("{problem}\n{excerpt}\nfull output: {}\nreproduce: {line}", self.log)
+    }
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use super::Job;
+    use crate::fixture::{Fixture, assert_fails};
+
+    #[test]
+    fn a_failure_names_the_status_the_output_and_the_command() {
+        let fixture = Fixture::new();
+        let mut job = Job::new(&fixture.root, "step");
+        assert_eq!(job.run("echo first").unwrap(), "first\n");
+        assert_fails(
+            job.run("echo second; exit 3"),
+            "got exit status: 3\nsecond\nfull output: target/quorate/gate/step.log\nreproduce: echo second; exit 3",
+        );
+        assert_fails(job.run("false | cat"), "got exit status: 1");
+        assert_fails(job.run("false; true"), "got exit status: 1");
+        assert_fails(job.run_expecting("true", 1), "expected exit status 1");
+    }
+}

@@ -1,0 +1,64 @@
+//! Extracts test counts and failures from the output of cargo and node.
+
+/// The numbers of passed and failed tests, from the closing lines of the test runners.
+pub(super) fn count_tests(text: &str) -> (u64, u64) {
+    let count = |cargo: &str, node: &str| {
+        let number = |line: &str| match line.strip_prefix("test result: ") {
+            Some(rest) => rest.split_once(cargo)?.0.rsplit(' ').next()?.parse::<u64>().ok(),
+            None => line.strip_prefix(['#', 'ℹ'])?.strip_prefix(node)?.trim().parse().ok(),
+        };
+        text.lines().filter_map(number).sum()
+    };
+    (count(" passed", " pass "), count(" failed", " fail "))
+}
+
+/// At most `limit` lines that explain a failure: the output of failed tests and the error lines, or else the last lines.
+pub(super) fn excerpt(text: &str, limit: usize) -> Vec<&str> {
+    let text = text.split_once("✖ failing tests:").map_or(text, |(_, failures)| failures);
+    let lines: Vec<&str> = text.lines().filter(|line| !line.trim().is_empty()).collect();
+    let mut in_failed_test = false;
+    let is_relevant = |line: &&str| {
+        if line.starts_with("---- ") && line.ends_with(" ----") {
+            in_failed_test = true;
+        } else if *line == "failures:" {
+            in_failed_test = false;
+        }
+        in_failed_test || line.starts_with("error") || line.contains(": error") || line.contains(" --> ")
+    };
+    let relevant: Vec<&str> = lines.iter().copied().filter(is_relevant).take(limit).collect();
+    if relevant.is_empty() { lines[lines.len().saturating_sub(limit)..].to_vec() } else { relevant }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{count_tests, excerpt};
+
+    const FAILED: &str = "\
+test good ... ok
+test bad ... FAILED
+failures:
+---- bad stdout ----
+seed 7 breaks it
+failures:
+    bad
+test result: FAILED. 1 passed; 1 failed; 0 ignored
+error: test failed, to rerun pass `--test driver`
+test result: ok. 12 passed; 0 failed; 0 ignored
+";
+
+    #[test]
+    fn tests_are_counted_over_all_targets() {
+        assert_eq!(count_tests(FAILED), (13, 1));
+        assert_eq!(count_tests("# tests 4\n# pass 3\n# fail 1\nℹ pass 5\n"), (8, 1));
+        assert_eq!(count_tests("nothing ran"), (0, 0));
+    }
+
+    #[test]
+    fn the_excerpt_has_the_failures_or_else_the_last_lines() {
+        let error = "error: test failed, to rerun pass `--test driver`";
+        assert_eq!(excerpt(FAILED, 9), ["---- bad stdout ----", "seed 7 breaks it", error]);
+        assert_eq!(excerpt("Checking a\na.rs:1:1: error: unused\n", 9), ["a.rs:1:1: error: unused"]);
+        assert_eq!(excerpt("✔ fine\n✖ failing tests:\n\ntest at a:1\nwhy\n", 9), ["test at a:1", "why"]);
+        assert_eq!(excerpt("1\n2\n3\n", 2), ["2", "3"]);
+    }
+}

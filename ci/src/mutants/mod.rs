@@ -1,0 +1,155 @@
+//! Checks that the searches detect defects in the source of the core.
+//!
+//! Each patch is applied to a copy of the core, and the program named in its header is compiled against that copy. The
+//! named property must then be violated in the named number of steps. The unmodified core must pass a complete search of
+//! the same scope.
+
+mod patch;
+mod record;
+mod select;
+#[cfg(all(test, unix))]
+mod tests;
+mod workspace;
+
+use crate::job::{Job, fail_on, print};
+use crate::tree::Files;
+use anyhow::{Context, Result, ensure};
+use patch::Mutant;
+use record::{Record, Records, Searched};
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::time::Instant;
+use workspace::{Report, Workspace, search};
+
+/// Runs the named mutants, or all. With `write` it records the results, and otherwise compares them with the records.
+pub(crate) fn run(root: &Path, ids: &[String], trace: bool, write: bool) -> Result<()> {
+    let (mutants, mut records) = (patch::read_all(root)?, record::read(root)?);
+    let (found, mut problems) = search_all(root, named(&mutants, ids)?, trace)?;
+    if write {
+        records.extend(found);
+        record::write(root, &mutants, &records)?;
+    } else {
+        problems.extend(compare(&mutants, &records, &found));
+    }
+    fail_on(&problems)
+}
+
+/// The step of the fast gate: runs some of the mutants that changed, and names the others.
+pub(crate) fn run_changed(job: &mut Job<'_>) -> Result<()> {
+    let (mutants, records) = (patch::read_all(job.root)?, record::read(job.root)?);
+    let (now, later) = select::changed(&mutants, &records);
+    job.notes.push(format!(
+        "{} of {} changed since their recorded search",
+        now.len() + later.len(),
+        mutants.len()
+    ));
+    if !later.is_empty() {
+        let ids: Vec<&str> = later.iter().map(|mutant| mutant.id.as_str()).collect();
+        job.notes.push(format!("left to `quorate-ci deep`: {}", ids.join(" ")));
+    }
+    let (found, mut problems) = search_all(job.root, now, false)?;
+    problems.extend(compare(&mutants, &records, &found));
+    fail_on(&problems)
+}
+
+/// Updates the fields of the records that come from the patches, and drops the records of deleted patches.
+pub(crate) fn refresh(root: &Path) -> Result<()> {
+    let mutants = patch::read_all(root)?;
+    record::write(root, &mutants, &record::read(root)?)?;
+    fail_on(&record::differences(&mutants, &record::read(root)?))
+}
+
+/// Prints the named mutants, or all, as a Markdown table.
+pub(crate) fn list(root: &Path, ids: &[String]) -> Result<()> {
+    let (mutants, records) = (patch::read_all(root)?, record::read(root)?);
+    let mutants = named(&mutants, ids)?;
+    print(
+        "| mutant | defect | endangers | search | violates | steps | states |\n|---|---|---|---|---|--:|--:|",
+    );
+    for Mutant { id, what, rule, program, scope, property, steps, .. } in mutants {
+        let states = records.get(id).map(|record| record.searched.states.to_string()).unwrap_or_default();
+        let rule = rule.as_ref().unwrap_or(property);
+        print(&format!("| {id} | {what} | {rule} | {program} {scope} | {property} | {steps} | {states} |"));
+    }
+    Ok(())
+}
+
+fn named<'a>(mutants: &'a [Mutant], ids: &[String]) -> Result<Vec<&'a Mutant>> {
+    let find = |id: &String| {
+        mutants.iter().find(|mutant| mutant.id == *id).with_context(|| format!("there is no mutant {id}"))
+    };
+    if ids.is_empty() { Ok(mutants.iter().collect()) } else { ids.iter().map(find).collect() }
+}
+
+/// The differences between the records and the patches, and between the recorded and the present state counts.
+fn compare(mutants: &[Mutant], records: &Records, found: &Records) -> Vec<String> {
+    let mut problems = record::differences(mutants, records);
+    for (id, new) in found {
+        if let Some(old) = records.get(id).filter(|old| old.searched.states != new.searched.states) {
+            let (old, new) = (old.searched.states, new.searched.states);
+            problems.push(format!(
+                "{id}: expected {old} states, got {new}; if intended, run `quorate-ci mutants --write {id}`"
+            ));
+        }
+    }
+    problems
+}
+
+/// Returns the records of the mutants that were detected, and a problem for each of the others.
+fn search_all(root: &Path, mut mutants: Vec<&Mutant>, trace: bool) -> Result<(Records, Vec<String>)> {
+    let workspace = Workspace::open(root)?;
+    let (mut found, mut problems) = (Records::new(), Vec::new());
+    // Consecutive mutants of one file leave the least to compile again.
+    mutants.sort_by_key(|&mutant| (&mutant.program, mutant.files.keys().next()));
+    for group in mutants.chunk_by(|one, other| one.program == other.program) {
+        let baselines = baselines(&workspace, group);
+        for mutant in group {
+            let baseline = baselines.as_ref().map_err(|error| anyhow::anyhow!("{error:#}"));
+            match baseline.and_then(|baselines| detect(&workspace, mutant, &baselines[&mutant.scope], trace))
+            {
+                Ok(searched) => drop(found.insert(mutant.id.clone(), Record::new(mutant, searched))),
+                Err(error) => problems.push(format!("{}: {error:#}", mutant.id)),
+            }
+        }
+    }
+    Ok((found, problems))
+}
+
+/// Searches the scopes of the mutants of one program with the unmodified core.
+fn baselines(workspace: &Workspace, group: &[&Mutant]) -> Result<BTreeMap<String, Report>> {
+    let (start, name) = (Instant::now(), &group[0].program);
+    let program = workspace.build(name, &Files::new())?;
+    let mut reports = BTreeMap::new();
+    for Mutant { scope, .. } in group {
+        if !reports.contains_key(scope) {
+            reports.insert(scope.clone(), search(&program, scope, false)?);
+        }
+    }
+    print(&format!(
+        "baseline{:>7.1} s  mutant-{name} with the unmodified core",
+        start.elapsed().as_secs_f64()
+    ));
+    Ok(reports)
+}
+
+/// Checks that a mutant is detected as its header says.
+fn detect(workspace: &Workspace, mutant: &Mutant, baseline: &Report, trace: bool) -> Result<Searched> {
+    let Mutant { id, program, scope, property, steps, .. } = mutant;
+    let passes = baseline.ended == "complete" && baseline.violated.is_empty();
+    ensure!(passes, "the unmodified core does not pass {program} {scope}: {baseline:?}");
+    ensure!(!baseline.vacuous.contains(property), "{property} is never triggered in {program} {scope}");
+    let start = Instant::now();
+    let report = search(&workspace.build(program, &mutant.files)?, scope, trace)?;
+    let is_detected =
+        report.violated.iter().any(|found| found.property == *property && found.steps == *steps);
+    ensure!(is_detected, "expected {program} {scope} to violate {property} in {steps} steps, got {report:?}");
+    print(&format!(
+        "detected{:>7.1} s  mutant {id}: violates {property} in {steps} steps",
+        start.elapsed().as_secs_f64()
+    ));
+    Ok(Searched {
+        bounds: baseline.bounds.clone(),
+        states: baseline.states,
+        fingerprint: mutant.fingerprint.clone(),
+    })
+}

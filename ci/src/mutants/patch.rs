@@ -1,0 +1,103 @@
+//! Reads a mutant: a unified diff of the core, below a header that names the search that must detect it.
+//!
+//! `checks/mutants/README.md` describes the header.
+
+use crate::job::fail_on;
+use crate::tree::Files;
+use anyhow::{Context, Result, bail, ensure};
+use diffy::{Line, Patch};
+use std::fs;
+use std::path::Path;
+
+pub(super) const DIRECTORY: &str = "checks/mutants/patches";
+
+#[derive(Default)]
+pub(super) struct Mutant {
+    /// The name of its patch file, without `.patch`.
+    pub id: String,
+    pub what: String,
+    /// The program that runs the search, without the prefix `mutant-`.
+    pub program: String,
+    pub scope: String,
+    /// The property that the search must find violated.
+    pub property: String,
+    /// The property that the defect endangers, if another one is violated first.
+    pub rule: Option<String>,
+    /// The length of the shortest counterexample.
+    pub steps: u64,
+    /// The first line that the patch removes, or the line above the first one that it adds.
+    pub line: String,
+    /// The patched files.
+    pub files: Files,
+    /// A checksum of the expected result and of the files before and after patching. Comment lines do not count.
+    pub fingerprint: String,
+}
+
+/// Reads and applies every patch, in the order of their ids. Fails if any is invalid or no longer applies.
+pub(super) fn read_all(root: &Path) -> Result<Vec<Mutant>> {
+    let (mut mutants, mut problems) = (Vec::new(), Vec::new());
+    for entry in fs::read_dir(root.join(DIRECTORY)).with_context(|| format!("cannot read {DIRECTORY}"))? {
+        let entry = entry?;
+        let name = entry.file_name().to_string_lossy().into_owned();
+        let Some(id) = name.strip_suffix(".patch") else { continue };
+        match parse(root, id, &fs::read_to_string(entry.path())?) {
+            Ok(mutant) => mutants.push(mutant),
+            Err(error) => problems.push(format!("{DIRECTORY}/{name}: {error:#}")),
+        }
+    }
+    problems.sort();
+    fail_on(&problems)?;
+    mutants.sort_by(|one, other| one.id.cmp(&other.id));
+    Ok(mutants)
+}
+
+fn parse(root: &Path, id: &str, text: &str) -> Result<Mutant> {
+    let mut sections = text.split("\n--- a/");
+    let header = sections.next().unwrap_or_default();
+    let field = |name: &str| {
+        let value = header.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(": "));
+        value
+            .map(|value| value.trim().to_owned())
+            .with_context(|| format!("the header has no line `{name}: …`"))
+    };
+    let search = field("scope")?;
+    let (program, scope) = search.split_once(' ').context("expected `scope: PROGRAM SCOPE`")?;
+    let mut mutant = Mutant {
+        id: id.to_owned(),
+        what: field("what")?,
+        program: program.to_owned(),
+        scope: scope.to_owned(),
+        property: field("property")?,
+        rule: field("rule").ok(),
+        steps: field("steps")?.parse().context("expected `steps: NUMBER`")?,
+        ..Mutant::default()
+    };
+    let mut checksum = crc32fast::Hasher::new();
+    checksum.update(format!("{search} {} {}", mutant.property, mutant.steps).as_bytes());
+    for section in sections {
+        let diff = format!("--- a/{}\n", section.strip_suffix('\n').unwrap_or(section));
+        let patch = Patch::from_str(&diff)?;
+        let file = section.lines().next().unwrap_or_default();
+        ensure!(file.starts_with("impl/core/src/"), "{file} is not in impl/core/src");
+        let before = fs::read_to_string(root.join(file)).with_context(|| format!("cannot read {file}"))?;
+        let Ok(after) = diffy::apply(&before, &patch) else { bail!("the patch no longer applies to {file}") };
+        ensure!(before != after, "the patch does not change {file}");
+        let lines = before.lines().chain(after.lines()).map(str::trim);
+        lines.filter(|line| !line.starts_with("//")).for_each(|line| checksum.update(line.as_bytes()));
+        if mutant.files.keys().all(|other| file < other.as_str()) {
+            mutant.line = first_changed_line(&patch).trim().to_owned();
+        }
+        mutant.files.insert(file.to_owned(), after);
+    }
+    ensure!(!mutant.files.is_empty(), "the patch has no diff");
+    Ok(Mutant { fingerprint: format!("{:08x}", checksum.finalize()), ..mutant })
+}
+
+/// See [`Mutant::line`]. Comments and lines of punctuation do not count.
+fn first_changed_line<'a>(patch: &'a Patch<'a, str>) -> &'a str {
+    let text = |(Line::Context(text) | Line::Delete(text) | Line::Insert(text)): &Line<'a, str>| *text;
+    let is_code = |text: &str| text.contains(char::is_alphanumeric) && !text.trim().starts_with("//");
+    let lines = || patch.hunks().iter().flat_map(|hunk| hunk.lines()).filter(|line| is_code(text(line)));
+    let removed = lines().find(|line| matches!(line, Line::Delete(_)));
+    removed.or_else(|| lines().take_while(|line| matches!(line, Line::Context(_))).last()).map_or("", text)
+}

@@ -1,0 +1,105 @@
+use super::{patch, record, refresh, run};
+use crate::fixture::{Fixture, assert_fails, repository};
+use crate::job::Job;
+
+const CORE: &str = "pub fn limit() -> u32 {\n    1\n}\n";
+const PATCH_FILE: &str = "checks/mutants/patches/wrong-limit.patch";
+const PATCH: &str = "\
+what: the limit is wrong
+scope: limit small
+property: S1
+steps: 2
+--- a/impl/core/src/lib.rs
++++ b/impl/core/src/lib.rs
+@@ -1,3 +1,3 @@
+ pub fn limit() -> u32 {
+-    1
++    2
+ }
+";
+
+/// A search that reports a violation unless the limit is 1.
+const PROGRAM: &str = r##"fn main() {
+    let steps = quorate_core::limit();
+    let violated = if steps == 1 { String::new() } else { format!(r#"{{"property":"S1","steps":{steps}}}"#) };
+    println!(r#"{{"bounds":"small","ended":"complete","states":9,"violated":[{violated}]}}"#);
+}"##;
+
+fn fixture() -> Fixture {
+    let mut fixture = Fixture::new();
+    let dependency = "[dependencies]\nquorate-core.path = 'ROOT/impl/core'";
+    fixture.package("impl/core", "quorate-core", "").package("checks/mutants", "quorate-mutants", dependency);
+    fixture.write("impl/core/src/lib.rs", CORE).write("checks/mutants/src/bin/mutant-limit.rs", PROGRAM);
+    fixture.write(PATCH_FILE, PATCH).write(record::FILE, "[]");
+    fixture
+}
+
+#[test]
+fn every_patch_of_this_repository_applies_and_matches_its_record() {
+    let mutants = patch::read_all(repository()).unwrap();
+    assert_eq!(record::differences(&mutants, &record::read(repository()).unwrap()), [""; 0]);
+    assert!(mutants.len() >= 160, "a mutant was deleted: {} are left", mutants.len());
+}
+
+#[test]
+fn a_mutant_must_be_detected_as_its_header_and_its_record_say() {
+    let fixture = fixture();
+    let run = |write| run(&fixture.root, &[], false, write);
+    assert_fails(run(false), "wrong-limit: has no record");
+    run(true).unwrap();
+    run(false).unwrap();
+    let real = Job::new(&fixture.root, "real").run("cargo run --quiet --bin mutant-limit").unwrap();
+    assert!(real.contains(r#""violated":[]"#), "the patch leaked into the build of the real core: {real}");
+
+    fixture.write(record::FILE, &fixture.read(record::FILE).replace("\"states\": 9", "\"states\": 8"));
+    assert_fails(run(false), "expected 8 states, got 9");
+    fixture.write(PATCH_FILE, &PATCH.replace("+    2", "+    3"));
+    assert_fails(run(true), "expected limit small to violate S1 in 2 steps");
+    fixture.write(PATCH_FILE, &PATCH.replace("+    2", "+    2 - 1"));
+    assert_fails(run(true), "violated: []");
+    fixture
+        .write(PATCH_FILE, PATCH)
+        .write("checks/mutants/src/bin/mutant-limit.rs", &PROGRAM.replace("complete", "cut"));
+    assert_fails(run(true), "the unmodified core does not pass");
+}
+
+#[test]
+fn invalid_patches_are_rejected() {
+    let fixture = fixture();
+    let read = |text: &str| patch::read_all(&fixture.write(PATCH_FILE, text).root);
+    assert_fails(read(&PATCH.replace("-    1", "-    7")), "wrong-limit.patch: the patch no longer applies");
+    assert_fails(read(&PATCH.replace("steps: 2\n", "")), "no line `steps: …`");
+    assert_fails(read(&PATCH.replace("impl/core", "checks")), "is not in impl/core/src");
+    assert_fails(read(&PATCH.replace("+    2", "+    1")), "does not change");
+    assert_fails(read(PATCH.split("---").next().unwrap()), "has no diff");
+}
+
+#[test]
+fn the_fingerprint_changes_with_code_but_not_with_comments() {
+    let fixture = fixture();
+    let fingerprint = |rest: &str| {
+        fixture.write("impl/core/src/lib.rs", &format!("{CORE}{rest}"));
+        patch::read_all(&fixture.root).unwrap().remove(0).fingerprint
+    };
+    assert_eq!(fingerprint(""), fingerprint("\n// A comment.\n"));
+    assert_ne!(fingerprint(""), fingerprint("fn other() {}\n"));
+}
+
+#[test]
+fn refresh_updates_the_fields_of_the_patch_and_keeps_those_of_the_search() {
+    let fixture = fixture();
+    let stale = r#"[{"id":"wrong-limit","what":"","scope":"","property":"","steps":0,"file":"","line":"","patch":"",
+        "bounds":"as searched","states":5,"fingerprint":"old"}]"#;
+    fixture.write(record::FILE, stale);
+    let mutants = patch::read_all(&fixture.root).unwrap();
+    assert!(
+        record::differences(&mutants, &record::read(&fixture.root).unwrap())[0]
+            .contains("differs from its patch")
+    );
+    refresh(&fixture.root).unwrap();
+    let text = fixture.read(record::FILE);
+    for field in [r#""scope": "limit small""#, r#""line": "1""#, r#""states": 5"#, r#""fingerprint": "old""#]
+    {
+        assert!(text.contains(field), "expected {field} in {text}");
+    }
+}

@@ -1,0 +1,155 @@
+//! A mirror of the workspace below `target/`, with a private copy of the core to which patches are applied.
+//!
+//! Everything else in the mirror is a symbolic link, and it builds into the same target directory. Cargo identifies a
+//! package by its path relative to the workspace root, so it reuses the harness and the models that the tests built. The
+//! patched packages get other profile settings, which keeps their artifacts apart from those of the real core.
+
+use crate::tree::{self, Files};
+use anyhow::{Context, Result, ensure};
+use cargo_metadata::Metadata;
+use serde::Deserialize;
+use std::fs::{self, File};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+const DIRECTORY: &str = "target/quorate/mutants";
+
+/// The directories that are copied. The loom build is among them because it reaches the core's files by a relative path.
+const COPIED: [&str; 2] = ["impl/core", "checks/loom"];
+
+/// The packages that are compiled again for each mutant. With incremental builds in small units, only the functions that
+/// the patch affects are optimised again.
+const REBUILT: [&str; 4] =
+    ["quorate-core", "quorate-core-loom", "quorate-mutants", "quorate-mutants-threads"];
+
+/// The line of JSON that a search program prints.
+#[derive(Deserialize, Debug)]
+pub(super) struct Report {
+    pub bounds: String,
+    pub ended: String,
+    pub states: u64,
+    pub violated: Vec<Violation>,
+    /// The properties that were never triggered.
+    #[serde(default)]
+    pub vacuous: Vec<String>,
+}
+
+#[derive(Deserialize, Debug)]
+pub(super) struct Violation {
+    pub property: String,
+    pub steps: u64,
+}
+
+pub(super) struct Workspace {
+    root: PathBuf,
+    metadata: Metadata,
+    _lock: File,
+}
+
+impl Workspace {
+    /// Waits until no other process uses the mirror.
+    pub(super) fn open(root: &Path) -> Result<Workspace> {
+        fs::create_dir_all(root.join(DIRECTORY))?;
+        let lock = File::create(root.join(DIRECTORY).with_extension("lock"))?;
+        lock.lock()?;
+        Ok(Workspace { root: root.to_owned(), metadata: tree::metadata(root)?, _lock: lock })
+    }
+
+    /// Compiles a search program against the core with these files replaced, and returns its path.
+    pub(super) fn build(&self, program: &str, patched: &Files) -> Result<PathBuf> {
+        self.mirror("", patched)?;
+        let (name, packages) = (format!("mutant-{program}"), self.metadata.workspace_packages());
+        let mut targets =
+            packages.iter().flat_map(|package| package.targets.iter().map(move |target| (package, target)));
+        let (package, target) = targets
+            .find(|(_, target)| target.name == name)
+            .with_context(|| format!("there is no program {name}"))?;
+        let (flag, directory) =
+            if target.is_example() { ("--example", "debug/examples") } else { ("--bin", "debug") };
+        let mut cargo = Command::new("cargo");
+        // `--workspace` gives dependencies the features that they have in `cargo test`.
+        cargo.args(["build", "--quiet", "--locked", "--workspace", "--message-format", "short", flag, &name]);
+        cargo.arg("--target-dir").arg(&self.metadata.target_directory).current_dir(self.root.join(DIRECTORY));
+        cargo.args(
+            target.required_features.iter().map(|feature| format!("--features={}/{feature}", package.name)),
+        );
+        let protocols = target.required_features.iter().map(|feature| format!("quorate-checks-{feature}"));
+        for package in REBUILT.map(String::from).into_iter().chain(protocols) {
+            if packages.iter().any(|member| member.name == package) {
+                let settings = ["incremental=true", "codegen-units=256"];
+                cargo.args(
+                    settings.map(|setting| format!("--config=profile.dev.package.{package}.{setting}")),
+                );
+            }
+        }
+        let output = cargo.output().context("cannot run cargo")?;
+        ensure!(
+            output.status.success(),
+            "{name} does not compile:\n{}",
+            String::from_utf8_lossy(&output.stderr)
+        );
+        Ok(self.metadata.target_directory.join(directory).join(name).into())
+    }
+
+    /// Brings one directory of the mirror up to date. `prefix` is its path with a final `/`, or empty for the root.
+    fn mirror(&self, prefix: &str, patched: &Files) -> Result<()> {
+        let (from, to) = (self.root.join(prefix), self.root.join(DIRECTORY).join(prefix));
+        fs::create_dir_all(&to)?;
+        for entry in fs::read_dir(&to)? {
+            let entry = entry?;
+            if !from.join(entry.file_name()).exists() {
+                if entry.file_type()?.is_dir() {
+                    fs::remove_dir_all(entry.path())
+                } else {
+                    fs::remove_file(entry.path())
+                }?;
+            }
+        }
+        for entry in fs::read_dir(&from)? {
+            let name = entry?.file_name();
+            let (path, source, copy) =
+                (format!("{prefix}{}", name.display()), from.join(&name), to.join(&name));
+            let is_copied = COPIED.iter().any(|directory| Path::new(&path).starts_with(directory));
+            let contains_copy = COPIED.iter().any(|directory| Path::new(directory).starts_with(&path));
+            if source.is_dir() && (is_copied || contains_copy) {
+                self.mirror(&format!("{path}/"), patched)?;
+            } else if is_copied {
+                let bytes = patched
+                    .get(&path)
+                    .map_or_else(|| fs::read(&source), |text| Ok(text.clone().into_bytes()))?;
+                // Cargo compiles every file that is newer than the last build, so an unchanged one is not written.
+                if !fs::read(&copy).is_ok_and(|old| old == bytes) {
+                    fs::write(&copy, bytes)?;
+                }
+            } else if !["target", ".git", ".cargo"].contains(&path.as_str())
+                && !fs::read_link(&copy).is_ok_and(|link| link == source)
+            {
+                drop(fs::remove_file(&copy));
+                symlink(&source, &copy)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+#[cfg(unix)]
+use std::os::unix::fs::symlink;
+
+#[cfg(not(unix))]
+fn symlink(_: &Path, _: &Path) -> Result<()> {
+    anyhow::bail!("the mutants run only on Unix")
+}
+
+/// Searches a scope. With `trace`, prints the counterexample.
+pub(super) fn search(program: &Path, scope: &str, trace: bool) -> Result<Report> {
+    let mut command = Command::new(program);
+    // A mutant may panic thousands of times in one search.
+    command.arg(scope).args(trace.then_some("--trace")).env("RUST_BACKTRACE", "0");
+    let output = command.output().with_context(|| format!("cannot run {}", program.display()))?;
+    let errors = String::from_utf8_lossy(&output.stderr);
+    if trace {
+        crate::job::print(errors.trim_end());
+    }
+    serde_json::from_slice(&output.stdout)
+        .with_context(|| format!("the search printed no result ({}): {errors}", output.status))
+}

@@ -1,0 +1,124 @@
+//! Pins the verdicts and state counts of the full tier, so that a check cannot disappear or shrink unnoticed.
+
+use crate::job::{fail_on, print};
+use anyhow::{Context, Result, ensure};
+use serde::Deserialize;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::Path;
+
+const FILE: &str = "ci/expected-results.tsv";
+const HEADER: &str = "\
+# The results of `quorate check`. After an intended change, rewrite this file with `quorate-ci pin`.
+# protocol/kind/model/scope\tstates (0 for random runs)\tverdict=properties
+";
+
+/// One line of `quorate check --json`.
+#[derive(Deserialize)]
+struct PropertyResult {
+    protocol: String,
+    check: String,
+    model: String,
+    scope: String,
+    property: String,
+    verdict: String,
+    unique_states: u64,
+}
+
+/// The state count and verdicts of each check as text, by the identity of the check.
+type Table = BTreeMap<String, String>;
+
+/// Fails if the results in the file `json` differ from the pinned ones.
+pub(crate) fn compare(root: &Path, json: &Path) -> Result<()> {
+    let pinned = fs::read_to_string(root.join(FILE)).with_context(|| format!("cannot read {FILE}"))?;
+    let mut problems = differences(&parse(&pinned), &summarise(&root.join(json))?);
+    if !problems.is_empty() {
+        problems.push(format!("if this is intended, rewrite {FILE}: cargo run --bin quorate-ci -- pin"));
+    }
+    fail_on(&problems)
+}
+
+/// Replaces the pinned results by those in the file `json`, and prints the differences.
+pub(crate) fn pin(root: &Path, json: &Path) -> Result<()> {
+    let found = summarise(&root.join(json))?;
+    let pinned = parse(&fs::read_to_string(root.join(FILE)).unwrap_or_default());
+    differences(&pinned, &found).iter().for_each(|line| print(line));
+    let lines: String = found.iter().map(|(check, result)| format!("{check}\t{result}\n")).collect();
+    fs::write(root.join(FILE), format!("{HEADER}{lines}"))?;
+    print(&format!("{FILE}: {} checks", found.len()));
+    Ok(())
+}
+
+fn parse(text: &str) -> Table {
+    let rows = text.lines().filter(|line| !line.starts_with('#')).filter_map(|line| line.split_once('\t'));
+    rows.map(|(check, result)| (check.to_owned(), result.to_owned())).collect()
+}
+
+fn summarise(json: &Path) -> Result<Table> {
+    let text = fs::read_to_string(json).with_context(|| format!("cannot read {}", json.display()))?;
+    let mut checks: BTreeMap<String, Vec<PropertyResult>> = BTreeMap::new();
+    for line in text.lines() {
+        let result: PropertyResult =
+            serde_json::from_str(line).with_context(|| format!("invalid result {line}"))?;
+        let identity = format!("{}/{}/{}/{}", result.protocol, result.check, result.model, result.scope);
+        checks.entry(identity).or_default().push(result);
+    }
+    ensure!(!checks.is_empty(), "{} contains no result", json.display());
+    Ok(checks.into_iter().map(|(identity, results)| (identity, row(&results))).collect())
+}
+
+fn row(results: &[PropertyResult]) -> String {
+    let states: BTreeSet<String> = results.iter().map(|result| result.unique_states.to_string()).collect();
+    let mut verdicts: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
+    for result in results {
+        verdicts.entry(&result.verdict).or_default().insert(&result.property);
+    }
+    let verdicts =
+        verdicts.into_iter().map(|(verdict, ids)| format!("{verdict}={}", Vec::from_iter(ids).join(",")));
+    format!("{}\t{}", Vec::from_iter(states).join(","), Vec::from_iter(verdicts).join(" "))
+}
+
+fn differences(pinned: &Table, found: &Table) -> Vec<String> {
+    let checks: BTreeSet<&String> = pinned.keys().chain(found.keys()).collect();
+    let difference = |check: &String| match (pinned.get(check), found.get(check)) {
+        (Some(_), None) => Some(format!("{check}: is pinned, but did not run")),
+        (None, Some(_)) => Some(format!("{check}: is new")),
+        (Some(old), Some(new)) if old != new => {
+            Some(format!("{check}: expected {old}, got {new}").replace('\t', " states, "))
+        }
+        _ => None,
+    };
+    checks.into_iter().filter_map(difference).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{FILE, compare, pin};
+    use crate::fixture::{Fixture, assert_fails};
+
+    fn result(scope: &str, property: &str, verdict: &str) -> String {
+        let line = serde_json::json!({
+            "protocol": "lock", "check": "exhaustive", "model": "data tree", "scope": scope,
+            "property": property, "verdict": verdict, "unique_states": 120,
+        });
+        format!("{line}\n")
+    }
+
+    #[test]
+    fn every_difference_from_the_pinned_results_fails() {
+        let (first, second, other) =
+            (result("a", "S1", "complete"), result("a", "R1", "reached"), result("b", "S1", "violated"));
+        let all = format!("{first}{second}{other}");
+        let fixture = Fixture::new();
+        pin(&fixture.write(FILE, "").write("run.json", &all).root, "run.json".as_ref()).unwrap();
+        assert!(fixture.read(FILE).contains("\nlock/exhaustive/data tree/a\t120\tcomplete=S1 reached=R1\n"));
+        let check = |json: &str| compare(&fixture.write("run.json", json).root, "run.json".as_ref());
+        check(&format!("{other}{second}{first}")).unwrap();
+        assert_fails(check(&format!("{first}{second}")), "tree/b: is pinned, but did not run");
+        assert_fails(check(&format!("{first}{other}")), "got 120 states, complete=S1\n");
+        assert_fails(check(&all.replace("120", "119")), "expected 120 states, violated=S1, got 119 states");
+        assert_fails(check(&all.replace("complete", "bounded")), "got 120 states, bounded=S1");
+        assert_fails(check(&(all + &result("c", "S1", "complete"))), "tree/c: is new");
+        assert_fails(check(""), "contains no result");
+    }
+}

@@ -1,0 +1,166 @@
+//! Rules about which file may import what.
+
+use super::workspace::{Crate, Findings, Workspace};
+use anyhow::Result;
+use std::collections::BTreeMap;
+
+const PROTOCOLS: [&str; 3] = ["paxos", "lock", "balance"];
+
+/// The crates with a top-level module for each protocol.
+const BY_PROTOCOL: [&str; 5] =
+    ["quorate_model", "quorate_core", "quorate_core_loom", "quorate_checks", "quorate_model_checks"];
+
+/// In `checks/`, only a module `refine` uses both the model and the core.
+pub(super) fn model_meets_core(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
+    let is_mapping = |path: &str| path.contains("/src/refine/") || path.ends_with("/src/refine.rs");
+    for (path, source) in
+        workspace.sources.iter().filter(|(path, _)| path.starts_with("checks/") && !is_mapping(path))
+    {
+        let core =
+            ["quorate_core", "quorate_core_loom"].iter().find_map(|name| source.identifiers.get(*name));
+        if let Some(line) = core.filter(|_| source.identifiers.contains_key("quorate_model")) {
+            findings.add(path, *line, "uses both the core and the model, which only src/refine may do");
+        }
+    }
+    Ok(())
+}
+
+/// Whether the file `path` may use a protocol.
+fn may_use(path: &str, protocol: &str) -> bool {
+    let directories = ["model/src/", "impl/core/src/", "checks/models/src/", "checks/tests/", "checks/"];
+    let Some((directory, rest)) =
+        directories.iter().find_map(|directory| Some((directory, path.strip_prefix(directory)?)))
+    else {
+        return true;
+    };
+    match rest.split(['/', '.']).next().unwrap_or_default() {
+        // Random runs of a service on top of Paxos.
+        _ if protocol == "paxos" && path.starts_with("checks/") && path.ends_with("_on_paxos.rs") => true,
+        own if PROTOCOLS.contains(&own) => own == protocol,
+        // `node` joins the protocols. Other shared modules of the model and the core use none.
+        module => directory.starts_with("checks/") || ["lib", "node", "renamed"].contains(&module),
+    }
+}
+
+/// No protocol imports another.
+pub(super) fn protocols(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
+    for krate in workspace.crates() {
+        for (module, (path, source)) in &krate.modules {
+            for reference in &source.references {
+                let used = match (krate.absolute(module, reference), &reference.segments[..]) {
+                    (Some(absolute), _) => absolute.into_iter().next(),
+                    (None, [name, second, ..]) if BY_PROTOCOL.contains(&name.as_str()) => {
+                        Some(second.clone())
+                    }
+                    (None, segments) => segments[0].strip_prefix("quorate_checks_").map(String::from),
+                };
+                if let Some(used) =
+                    used.filter(|used| PROTOCOLS.contains(&used.as_str()) && !may_use(path, used))
+                {
+                    findings.add(
+                        path,
+                        reference.at.line,
+                        format!("uses the protocol {used}, to which it does not belong"),
+                    );
+                }
+            }
+        }
+    }
+    Ok(())
+}
+
+/// The first line on which one module imports another, for each pair in a crate. A module and its descendants may use each
+/// other freely, and a re-export is not an import.
+fn edges<'a>(krate: &'a Crate<'_>) -> BTreeMap<(&'a [String], &'a [String]), usize> {
+    let mut edges = BTreeMap::new();
+    for (from, (_, source)) in krate.modules.iter().filter(|(module, _)| **module != ["renamed"]) {
+        for reference in source.references.iter().filter(|reference| !reference.is_reexport) {
+            let to = krate.absolute(from, reference).and_then(|path| krate.definition(&path, 8));
+            if let Some(to) = to.filter(|to| !to.starts_with(from) && !from.starts_with(to)) {
+                edges.entry((&from[..], to)).or_insert(reference.at.line);
+            }
+        }
+    }
+    edges
+}
+
+/// No two files import each other, so one of them can be read first.
+pub(super) fn mutual(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
+    for krate in workspace.crates() {
+        let edges = edges(&krate);
+        for (&(from, to), line) in edges.iter().filter(|((from, to), _)| from < to) {
+            if let Some(back) = edges.get(&(to, from)) {
+                let message =
+                    format!("imports {}, which imports this file on line {back}", krate.modules[to].0);
+                findings.add(krate.modules[from].0, *line, message);
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Within a core, imports run from `step` over the roles and `state` to `message`. Within a model, `state` and `action`
+/// import neither `step` nor `property`, and those two do not import each other.
+pub(super) fn layers(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
+    let height = |module: &str| match module {
+        "message" | "error" | "log" | "quorum" => 0,
+        "state" => 1,
+        "step" => 3,
+        _ => 2,
+    };
+    for krate in workspace.crates() {
+        for ((from, to), line) in edges(&krate) {
+            let depth = from.iter().zip(to).take_while(|(one, other)| one == other).count();
+            let (own, other) = (from[depth].as_str(), to[depth].as_str());
+            let is_upward = match krate.target.name.as_str() {
+                "quorate_core" => {
+                    depth == 1 && PROTOCOLS.contains(&from[0].as_str()) && height(other) > height(own)
+                }
+                "quorate_model" => {
+                    ["state", "action", "step", "property"].contains(&own)
+                        && ["step", "property"].contains(&other)
+                }
+                _ => false,
+            };
+            if is_upward {
+                findings.add(
+                    krate.modules[from].0,
+                    line,
+                    format!("the layer `{own}` imports the layer `{other}`"),
+                );
+            }
+        }
+    }
+    Ok(())
+}
+
+/// The core gets its synchronisation primitives from `sync.rs`, which switches between `std` and loom. Loom would not see
+/// any others. `Arc` is exempt, because it is the same type in both builds.
+pub(super) fn synchronisation(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
+    let is_restricted = |path: &str| path.starts_with("impl/core/src/") && path != "impl/core/src/sync.rs";
+    for (path, source) in workspace.sources.iter().filter(|(path, _)| is_restricted(path)) {
+        for reference in &source.references {
+            let segments: Vec<&str> = reference.segments.iter().map(String::as_str).collect();
+            if matches!(segments[..], ["std" | "core", "sync", ..] | ["loom", _, ..])
+                && segments.get(2) != Some(&"Arc")
+            {
+                findings.add(
+                    path,
+                    reference.at.line,
+                    format!("uses {} instead of crate::sync", segments.join("::")),
+                );
+            }
+        }
+        for attribute in source.attributes.iter().filter(|attribute| attribute.text.contains("feature=")) {
+            // These two leave the lock service, which shares nothing between threads, out of the loom build.
+            if !["impl/core/src/lib.rs", "impl/core/src/renamed.rs"].contains(&path.as_str()) {
+                findings.add(
+                    path,
+                    attribute.line,
+                    "depends on a feature, so loom would not check the code that ships",
+                );
+            }
+        }
+    }
+    Ok(())
+}

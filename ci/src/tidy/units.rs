@@ -1,0 +1,91 @@
+//! Rules about what cargo compiles, checked on its unit graph.
+
+use super::workspace::{Findings, Workspace};
+use anyhow::{Result, ensure};
+use serde::Deserialize;
+use serde_json::Value;
+use std::collections::BTreeSet;
+use std::process::Command;
+
+/// The libraries whose code runs in every search.
+const SEARCH_LIBRARIES: [&str; 3] = ["quorate", "quorate_core", "quorate_model"];
+
+#[derive(Deserialize)]
+struct Graph {
+    units: Vec<Unit>,
+}
+
+/// One invocation of the compiler or of a build script.
+#[derive(Deserialize)]
+struct Unit {
+    pkg_id: String,
+    target: cargo_metadata::Target,
+    mode: String,
+    features: Vec<String>,
+    profile: Value,
+    dependencies: Vec<Dependency>,
+}
+
+#[derive(Deserialize)]
+struct Dependency {
+    index: usize,
+}
+
+/// The units of a cargo command. This compiles nothing, so `RUSTC_BOOTSTRAP` does not invalidate any build.
+fn units(workspace: &Workspace, command: &str) -> Result<Vec<Unit>> {
+    let mut cargo = Command::new("cargo");
+    cargo.args(command.split(' ')).args(["-Zunstable-options", "--unit-graph"]).env("RUSTC_BOOTSTRAP", "1");
+    let output = cargo.current_dir(&workspace.root).output()?;
+    ensure!(
+        output.status.success(),
+        "cargo {command} --unit-graph: {}",
+        String::from_utf8_lossy(&output.stderr)
+    );
+    let mut units = serde_json::from_slice::<Graph>(&output.stdout)?.units;
+    // The profiles `dev` and `test` share their artifacts if their settings agree.
+    units.iter_mut().for_each(|unit| unit.profile["name"] = Value::Null);
+    Ok(units)
+}
+
+/// `cargo test` reuses everything that `cargo run` and `cargo run --bin quorate` build. `ci/features` explains how.
+pub(super) fn shared_build(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
+    let tested = units(workspace, "test")?;
+    for command in ["build --bin tour", "build --bin quorate"] {
+        for unit in units(workspace, command)?.iter().filter(|unit| unit.mode == "build") {
+            let is_same = |other: &Unit| {
+                (&other.pkg_id, &other.target, &other.mode) == (&unit.pkg_id, &unit.target, &unit.mode)
+                    && (&other.features, &other.profile) == (&unit.features, &unit.profile)
+            };
+            if !tested.iter().any(is_same) {
+                let (name, features) = (&unit.target.name, &unit.features);
+                let message = format!(
+                    "`cargo {command}` builds {name} with the features {features:?}, but `cargo test` does not"
+                );
+                findings.add("ci/features/Cargo.toml", 1, message);
+            }
+        }
+    }
+    Ok(())
+}
+
+/// No library that a search links is unoptimised. The search would reuse its generic instances, and run several times as long.
+pub(super) fn optimised_dependencies(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
+    let units = units(workspace, "build")?;
+    let is_linked = |index: &usize| units[*index].mode == "build" && units[*index].target.is_lib();
+    let is_root = |index: &usize| SEARCH_LIBRARIES.contains(&units[*index].target.name.as_str());
+    let mut pending: Vec<usize> = (0..units.len()).filter(is_linked).filter(is_root).collect();
+    let mut seen = BTreeSet::new();
+    while let Some(index) = pending.pop() {
+        let unit = &units[index];
+        if unit.profile["opt_level"] == "0" {
+            findings.add(
+                "Cargo.toml",
+                1,
+                format!("{} has opt-level 0, but the searches link it", unit.target.name),
+            );
+        }
+        let dependencies = unit.dependencies.iter().map(|dependency| dependency.index);
+        pending.extend(dependencies.filter(is_linked).filter(|index| seen.insert(*index)));
+    }
+    Ok(())
+}
