@@ -13,10 +13,6 @@ use quorate::registry::{Recorded, Registry};
 /// The recorded results of the source mutants, written by `quorate-ci mutants --write`.
 const MUTANTS: &str = include_str!("../mutants.json");
 
-#[cfg(doctest)]
-#[doc = include_str!("../../README.md")]
-struct FirstPage;
-
 /// Everything that `quorate check` runs, in the order in which a newcomer should see it.
 pub fn registry() -> Registry {
     let mut registry = Registry::new(

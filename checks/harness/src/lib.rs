@@ -87,13 +87,5 @@ pub mod verdict;
 pub mod world;
 pub mod wrapper;
 
-#[cfg(doctest)]
-#[doc = include_str!("../README.md")]
-struct Guide;
-
-#[cfg(doctest)]
-#[doc = include_str!("../MIGRATING.md")]
-struct Migrating;
-
 #[doc(hidden)]
 pub use crate::renamed::root::*;

@@ -75,10 +75,6 @@ use quorate_core::balance::requests;
 use std::time::Duration;
 use tower::discover::Discover;
 
-#[cfg(doctest)]
-#[doc = include_str!("../README.md")]
-struct Readme;
-
 /// The configuration of a balancer.
 ///
 /// ```

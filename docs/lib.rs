@@ -1,0 +1,69 @@
+//! Runs the Rust examples of the README and the manual as doc tests.
+//!
+//! They need a package of their own, because a published crate cannot include a file from outside its directory.
+
+// The crates that the examples use.
+#[cfg(doctest)]
+use {
+    http as _, http_body_util as _, hyper as _, hyper_util as _, quorate as _, quorate_core as _,
+    quorate_machine as _, quorate_tower as _, serde as _, tokio as _, tower as _,
+};
+
+#[cfg(doctest)]
+#[doc = include_str!("../README.md")]
+struct Readme;
+
+#[cfg(doctest)]
+#[doc = include_str!("balancing.md")]
+struct Balancing;
+
+#[cfg(doctest)]
+#[doc = include_str!("concepts.md")]
+struct Concepts;
+
+#[cfg(doctest)]
+#[doc = include_str!("locks.md")]
+struct Locks;
+
+#[cfg(doctest)]
+#[doc = include_str!("paxos.md")]
+struct Paxos;
+
+#[cfg(doctest)]
+#[doc = include_str!("scopes.md")]
+struct Scopes;
+
+#[cfg(doctest)]
+#[doc = include_str!("third-party.md")]
+struct ThirdParty;
+
+#[cfg(doctest)]
+#[doc = include_str!("tutorial.md")]
+struct Tutorial;
+
+#[cfg(test)]
+mod tests {
+    use std::{fs, path::Path};
+
+    #[test]
+    fn every_page_with_a_rust_example_is_a_doc_test() {
+        for entry in fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR"))).unwrap() {
+            let path = entry.unwrap().path();
+            let name = path.file_name().unwrap().to_string_lossy();
+            if name.ends_with(".md") && fs::read_to_string(&path).unwrap().contains("```rust") {
+                let line = format!("#[doc = include_str!(\"{name}\")]");
+                assert!(include_str!("lib.rs").contains(&line), "expected {line} in docs/lib.rs");
+            }
+        }
+    }
+
+    /// The tutorial prints this code once, and its later steps include the file.
+    #[test]
+    fn the_tutorial_shows_the_server_that_its_examples_include() {
+        let server = include_str!("../checks/harness/snippets/tickets.rs");
+        assert!(
+            include_str!("tutorial.md").contains(server),
+            "expected a copy of tickets.rs in the tutorial"
+        );
+    }
+}
