@@ -370,7 +370,7 @@ fn clippy_finds_the_violations_that_are_left_to_it() {
     let planted = format!(
         "pub fn f(_: std::collections::HashMap<u8, u8>, _: std::net::TcpStream) {{\n{}\
          let _ = (std::time::Instant::now(), std::thread::spawn(|| ()), std::fs::read(\"a\"));\nunsafe {{ todo!() }}\n}}",
-        "drop(1);\n".repeat(70)
+        "drop(1);\n".repeat(71)
     );
     let (mut fixture, directories) =
         (Fixture::new(), ["impl/server", "model", "impl/core", "impl/machine", "impl/wire"]);
