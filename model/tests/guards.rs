@@ -2,6 +2,8 @@
 //! allowed. These tests check that it refuses every action that `actions` does not list. To bound a search,
 //! `actions` lists some kinds of actions only in part; those kinds are named below.
 
+#![allow(clippy::disallowed_types, reason = "the states have no order, and the test only asks whether it has seen one")]
+
 use quorate_model::{Scope, balance, lock, paxos};
 use quorate_spec::Spec;
 use std::{

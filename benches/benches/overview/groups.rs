@@ -24,6 +24,6 @@ pub(super) const GROUPS: [(&str, &str); 8] = [
 /// The name prefixes of benches that measure other projects.
 pub(super) const PEERS: [&str; 4] = ["omnipaxos", "raft-rs", "stateright", "tower"];
 
-/// The panels of `peers.svg`, the plot in `docs/performance.md`.
+/// The panels of `peers.svg`, the overview plot of `cargo bench`.
 pub(super) const FIRST_PAGE: [&str; 5] =
     ["balance/pick, 1000", "engine/2pc-7", "engine/paxos-3", "paxos/decided, 1", "paxos/decided, 64"];

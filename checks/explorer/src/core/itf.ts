@@ -397,8 +397,3 @@ export function unexplained(t: Trace, i: number): boolean {
   if (t.steps[i]?.refines === undefined) return false;
   return (t.expected[i]?.mismatch.length ?? 0) > 0 || t.properties.some((p) => p.name === "refines" && p.values[i] === "F");
 }
-
-/** The value a property has at a state, in words. */
-export function truth(c: string | undefined): "holds" | "fails" | "does not apply" | "not evaluated" {
-  return c === "T" ? "holds" : c === "F" ? "fails" : c === "." ? "does not apply" : "not evaluated";
-}

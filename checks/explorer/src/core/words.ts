@@ -1,7 +1,6 @@
 // Text for verdicts and steps. The page, the slider and the Markdown export share it, so that they agree.
 
 import type { Check, Message, Property, Step, Trace } from "./itf.ts";
-import { truth } from "./itf.ts";
 
 /** A verdict as the page shows it: a word, a glyph and a colour. */
 export interface Verdict {
@@ -191,3 +190,8 @@ export function duration(ns: number): string {
 }
 
 const round = (x: number): string => (x >= 100 ? x.toFixed(0) : x.toFixed(1).replace(/\.0$/, ""));
+
+/** The value a property has at a state, in words. */
+export function truth(c: string | undefined): "holds" | "fails" | "does not apply" | "not evaluated" {
+  return c === "T" ? "holds" : c === "F" ? "fails" : c === "." ? "does not apply" : "not evaluated";
+}

@@ -3,7 +3,8 @@
 
 import { memo } from "./memo.ts";
 import type { Property, Trace } from "../core/itf.ts";
-import { truth, unexplained } from "../core/itf.ts";
+import { unexplained } from "../core/itf.ts";
+import { truth } from "../core/words.ts";
 import { box, clip, DENSE, point, type Window } from "./drawing.tsx";
 import { largestChange, pinRuns, type Row, type Scene } from "./scene.ts";
 import { changeSize, hits } from "./store.ts";

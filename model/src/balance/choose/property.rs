@@ -56,6 +56,11 @@ pub(super) fn claims(model: &Choose, claims: &mut Claims<Choose>) {
             .when_step(a_pick_begins)
             .sometimes("RB-R3", "a host that was down is readmitted", admitted_again);
     }
+    admission_claims(model, claims);
+}
+
+/// Adds the claims on slow start, panic mode and ejection.
+fn admission_claims(model: &Choose, claims: &mut Claims<Choose>) {
     if model.slow_start > 0 {
         claims
             .always_step(

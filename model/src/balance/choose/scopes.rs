@@ -12,12 +12,12 @@ pub fn all() -> Vec<Scope<Choose>> {
 
 /// The same list as [`all`], with the tier of each element.
 pub fn tiered() -> Vec<(Tier, Scope<Choose>)> {
-    let changing = |weights: &[u8]| Choose {
-        changes: 4,
-        threshold: 60,
-        slow_start: 1,
-        ..Choose::new(Policy::Random, weights, 2)
-    };
+    let mut scopes = of_loads();
+    scopes.extend(of_snapshots());
+    scopes
+}
+
+fn of_loads() -> Vec<(Tier, Scope<Choose>)> {
     vec![
         (
             Quick,
@@ -44,6 +44,17 @@ pub fn tiered() -> Vec<(Tier, Scope<Choose>)> {
                 Choose::new(Policy::LeastRequests, &[1, 1, 2], 3),
             ),
         ),
+    ]
+}
+
+fn of_snapshots() -> Vec<(Tier, Scope<Choose>)> {
+    let changing = |weights: &[u8]| Choose {
+        changes: 4,
+        threshold: 60,
+        slow_start: 1,
+        ..Choose::new(Policy::Random, weights, 2)
+    };
+    vec![
         (
             Full,
             scope(

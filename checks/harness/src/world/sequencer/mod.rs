@@ -19,9 +19,8 @@
 //! arrive, so the messages in flight to a server amount to a single log position. On a lossy network a server
 //! that misses an entry waits for a snapshot.
 //!
-//! Server 0 is always up to date and responds immediately. So only clients of the other servers see commands
-//! in flight, lost responses and lagging state. To check a single-server service, use two servers and send no
-//! requests to server 0.
+//! Server 0 is always up to date and responds immediately, so only clients of other servers see commands in flight,
+//! lost responses and lag. To check a single-server service, use two servers and send no requests to server 0.
 
 mod agreed;
 mod message;
