@@ -11,7 +11,7 @@ use quorate::registry::{Registry, Search};
 use quorate::trace::Form;
 use std::process::ExitCode;
 
-/// Threads that each add 1 to a counter, which they read and write.
+/// A model of threads that each add 1 to a shared counter, by reading it and then writing it.
 struct Counting {
     threads: usize,
     /// Whether the increment is one step. If not, two threads may read the same value: the planted defect.

@@ -43,7 +43,7 @@ enum Event {
     DeliverHalf,
 }
 
-/// The part of the system that counts as its state.
+/// The projection: the part of the running system that a search compares and hashes as its state.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 struct Seen {
     received: String,

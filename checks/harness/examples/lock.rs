@@ -18,7 +18,7 @@ use std::process::ExitCode;
 
 const SERVER: NodeId = NodeId(0);
 
-/// A fencing token: each grant has a greater one than the last.
+/// A fencing token. Each grant carries a greater token than the previous grant.
 type Token = u8;
 
 /// The server, or one of its clients.
@@ -41,7 +41,8 @@ enum Phase {
 struct Disk {
     holder: Option<NodeId>,
     token: Token,
-    /// Each client's last granted request number. The network may duplicate a request long after the release.
+    /// The number of each client's last granted request. It identifies duplicates of a request, which the
+    /// network may deliver long after the lock was released.
     granted: BTreeMap<NodeId, u8>,
 }
 
@@ -176,8 +177,8 @@ impl Ghost<Party> for Holders {
     }
 }
 
-/// A server and two clients, which use the lock `uses` times in all. The server crashes once, and loses what
-/// was not synced.
+/// A scope with one server and two clients. The clients acquire the lock `uses` times in total. The server
+/// crashes once, and loses its unsynced writes.
 fn scope<G: Default>(is_hasty: bool, uses: u8) -> Scope<Party, G> {
     World::of::<Party>(3)
         .ghost()

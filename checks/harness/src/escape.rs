@@ -34,9 +34,9 @@ fn is_harmful(c: char) -> bool {
 /// The longest name, in bytes, that is kept unchanged.
 const MAX_NAME_BYTES: usize = 160;
 
-/// Joins `parts` with `-` into a file name, without an extension, that cannot escape its folder. Letters, digits, `-`,
-/// `_` and `.` are kept, and every other character becomes `-`. If that or the length limit changes the name, a hash
-/// is appended to avoid collisions.
+/// Joins `parts` with `-` into a file name without an extension. The name is safe against path traversal:
+/// letters, digits, `-`, `_` and `.` are kept, and every other character becomes `-`. If a character is
+/// replaced or the name is truncated, a hash is appended to avoid collisions.
 ///
 /// ```
 /// use quorate::escape::file_name;

@@ -36,8 +36,8 @@ pub(crate) fn quietly<T>(act: impl FnOnce() -> T) -> Result<T, String> {
     seen
 }
 
-/// Wraps the process's panic hook so that it is silent inside [`quietly`]. Tests need this, because they do not run
-/// the hook that `cli::main` installs.
+/// Wraps the process's panic hook so that it prints nothing inside [`quietly`]. Tests need this wrapper,
+/// because only `cli::main` installs the program's own hook.
 pub(crate) fn hush() {
     static ONCE: Once = Once::new();
     ONCE.call_once(|| {

@@ -1,4 +1,5 @@
-//! A replicated state machine as a model that applies every sequence of commands up to a length.
+//! Turns a replicated state machine into a model that applies every sequence of commands up to a maximum
+//! length.
 //!
 //! A service on a log is a function of its commands, so it can be searched without a world. [`Sequences`] applies up
 //! to [`Sequences::longest`] commands, each chosen from [`Sequences::offer`]. In every state, the claim `snapshot`

@@ -1,5 +1,5 @@
-//! The definitions of an initial state, a step, the boundary and an end. Searches, random runs, lockstep, shrinking,
-//! replay, the explorer and exported tests all use them.
+//! Defines what counts as an initial state, a step, the boundary and a terminal state (an *end*). Searches,
+//! random runs, lockstep, shrinking, replay, the explorer and exported tests all share these definitions.
 //!
 //! * An initial state is one that [`Model::init_states`] lists and that lies within the boundary. Its number is its
 //!   index in that list; states outside the boundary are counted.
@@ -75,7 +75,7 @@ pub fn attempt<M: Model>(model: &M, state: &M::State, action: M::Action) -> Atte
     }
 }
 
-/// The state after `action`, if it is a step.
+/// The state after `action`; `None` if the model ignores the action or the state is outside the boundary.
 #[inline]
 pub fn take<M: Model>(model: &M, state: &M::State, action: M::Action) -> Option<M::State> {
     match attempt(model, state, action) {
@@ -91,7 +91,7 @@ pub fn offers<M: Model>(model: &M, state: &M::State) -> Vec<M::Action> {
     actions
 }
 
-/// Whether `state` is an end.
+/// Whether `state` is terminal: it has no successors, apart from faults and stutters.
 pub fn is_end<M: Spec>(model: &M, state: &M::State) -> bool {
     let offers = offers(model, state).into_iter().filter(|action| !model.is_fault(action));
     let changes =

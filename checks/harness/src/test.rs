@@ -1,4 +1,4 @@
-//! Functions that run a check as one line of a `#[test]`.
+//! Helpers that run a check from a `#[test]` function in one line, and panic if it fails.
 //!
 //! ```should_panic
 //! use quorate::prelude::*;
@@ -32,10 +32,10 @@ use std::path::{Path, PathBuf};
 pub const LIMITS: Limits =
     Limits { states: Some(5_000_000), depth: None, seconds: None, bytes: Some(4 << 30), process: None };
 
-/// The check kind recorded in the trace of a test that has no [`Check`].
+/// The check kind stored in a trace that a test wrote directly, without a [`Check`].
 pub(crate) const KIND: &str = "test";
 
-/// How many final steps are printed with their changes. The run of a [`Check`] may be a long random one.
+/// State changes are printed only for this many final steps, because a random run can be very long.
 const DETAILED: usize = 20;
 
 /// The tier that tests should search: [`Tier::Quick`], unless the environment variable `QUORATE_TIER` is `full`
@@ -153,7 +153,8 @@ pub fn check(check: impl Into<Check>) -> Outcome {
     let check = check.into();
     let own = check.identity();
     let stem = file_name(&[&own.protocol, &own.model, &own.kind, &own.scope]);
-    // No program name: the check may exist only in this test, so no command could repeat it.
+    // Leave the program name empty, so that no reproduce command is printed: the check may exist only in this
+    // test.
     let program = String::new();
     let context = Context {
         traces: Some(folder()),
@@ -216,7 +217,7 @@ fn searched(outcome: &Outcome) -> String {
     parts.join(" · ")
 }
 
-/// Formats the states on which an assumption of the search failed: purity, hashing or symmetry.
+/// Formats the states that disprove an assumption of the search: determinism, a correct `Hash`, or symmetry.
 fn failed_assumptions<M: Spec>(report: &Report<M>) -> String
 where
     M::State: Debug,

@@ -1,8 +1,8 @@
 //! Threads for the searches.
 //!
-//! A lone search uses every thread that it is allowed. Concurrent searches get one thread each, which avoids
-//! synchronization, and the last ones borrow the threads of those that have finished. A [`ThreadBudget`] counts the
-//! idle threads.
+//! A search that runs alone uses all of its allowed threads. Concurrent searches get one thread each, which
+//! avoids synchronization. When a search finishes, the remaining searches borrow its thread. A [`ThreadBudget`]
+//! counts the idle threads.
 //!
 //! `std` instantiates its thread code for each closure type. Boxing the closures gives one instance for all models.
 

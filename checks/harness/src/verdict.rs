@@ -96,7 +96,8 @@ where
     }
 }
 
-/// The prefix of the `limit` of a search that ended in a panic; the panic message may follow.
+/// If a search ends in a panic, the `limit` text of its bounded verdicts starts with this prefix. The panic
+/// message may follow.
 pub(crate) const PANIC: &str = "a panic";
 
 /// The result of one search for one claim.
@@ -120,14 +121,14 @@ pub enum Verdict<M: Model> {
     },
     /// The claim is false, and this run shows it.
     Violated(Run<M>),
-    /// The state that the claim asks for is reachable, and this run leads to it.
+    /// A `sometimes` claim is satisfied in a reachable state, and this run leads there.
     Reached(Run<M>),
-    /// Every reachable state was examined, and none is the state that the claim asks for.
+    /// Every reachable state was examined, and none satisfies the `sometimes` claim.
     Unreached,
     /// The claim was never tested: its trigger never fired.
     Vacuous,
-    /// Nothing is known, because the examined states may not be those of the model: the model is not deterministic,
-    /// its `Hash` omits something, or a canonical form merges different states.
+    /// The result is unreliable, because the search may have missed states. Either the model is
+    /// nondeterministic, or its `Hash` omits part of the state, or a canonical form merges inequivalent states.
     Unsound {
         /// The defect found, in one sentence.
         why: String,

@@ -1,4 +1,5 @@
-//! Wraps a machine in a layer that intercepts its inputs and effects: to plant a defect, or to stub the layer above.
+//! Wraps a machine in a layer that intercepts its inputs and effects. Use it to plant a defect, or to stub the
+//! component that embeds the machine.
 //!
 //! The inner machine is the unchanged production code, with its own types. The driver, the network and the disk see
 //! only the wrapper.

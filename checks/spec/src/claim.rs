@@ -1,4 +1,4 @@
-//! Claims: what must hold in every state, over every step, at every end, and what must be reachable.
+//! Claims: invariants of states, invariants of steps, conditions on terminal states, and reachability goals.
 
 use crate::predicate::{Answer, OfState, OfStep, StateFn, StepFn};
 use crate::reason::Reason;
@@ -10,7 +10,7 @@ use std::panic::Location;
 pub enum Shape<M: Model> {
     /// Holds in every reachable state.
     Always(OfState<M>),
-    /// Holds over every step from a reachable state, also over one that leads to a state already seen.
+    /// Holds for every step from a reachable state, including steps that lead to an already visited state.
     AlwaysStep(OfStep<M>),
     /// Holds in every reachable state whose only successors are faults ([`Spec::is_fault`](crate::Spec::is_fault)).
     /// It states what a finished run must have achieved.
@@ -21,17 +21,19 @@ pub enum Shape<M: Model> {
 
 /// When a claim applies. A claim whose trigger never fires is vacuous, and fails its check.
 pub enum Trigger<M: Model> {
-    /// Everywhere that the claim is evaluated: in every state, over every step, or at every end.
+    /// The claim always applies: to every state, every step or every terminal state, depending on its
+    /// [`Shape`].
     Everywhere,
-    /// In states for which the predicate holds; for a step claim, the state after the step counts.
+    /// The claim applies to states that satisfy the predicate. For a step claim, the predicate is evaluated on
+    /// the state after the step.
     State(OfState<M>),
-    /// Over steps for which the predicate holds. Only for [`Shape::AlwaysStep`].
+    /// The claim applies to steps that satisfy the predicate. Only for [`Shape::AlwaysStep`].
     Step(OfStep<M>),
 }
 
 crate::predicate::copied!(Shape, Trigger, Claim);
 
-/// One claim: a property, as one model states it.
+/// A claim: a named property of one model, with its predicate and its trigger.
 pub struct Claim<M: Model> {
     id: &'static str,
     text: &'static str,
@@ -84,12 +86,12 @@ impl<M: Model> Claim<M> {
 /// claims through the methods below, so a trigger means the same in each of them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Truth {
-    /// The claim does not apply: its trigger does not hold, it has another [`Shape`], or it is a `sometimes` claim
-    /// that is not reached here.
+    /// The claim does not apply here. Either its trigger does not hold, or it has a different [`Shape`] than
+    /// the one being evaluated, or it is a `sometimes` claim that this state does not satisfy.
     Silent,
-    /// The claim applies and holds. For [`Shape::Sometimes`]: the state is reached here.
+    /// The claim applies and holds. For [`Shape::Sometimes`], this state satisfies the claim.
     Holds,
-    /// The claim applies and does not hold. Never for [`Shape::Sometimes`].
+    /// The claim applies and is violated. A [`Shape::Sometimes`] claim never has this value.
     Broken,
 }
 

@@ -31,7 +31,7 @@ pub struct DiagramMessage {
     pub key: String,
     /// The kind: `Promise`.
     pub kind: String,
-    /// The kind with the one field that varies: `Promise 2.1`.
+    /// A short label: the message's kind and its most relevant field, such as `Promise 2.1`.
     pub label: String,
     /// The id of the actor that sent it.
     pub from: String,
@@ -50,12 +50,13 @@ pub struct Diagram {
     pub label: String,
     /// The message that the step consumes.
     pub receives: Option<DiagramMessage>,
-    /// Further messages that the step reads, such as a quorum of promises. Those still in flight are drawn as arriving
-    /// now; the others were read before, or never sent.
+    /// Other messages that the step uses besides `receives`, such as a quorum of promises. Those still in
+    /// flight are drawn as arriving in this step. The rest were delivered earlier or never sent, and get no new
+    /// arrow.
     pub reads: Vec<DiagramMessage>,
     /// The messages that the step sends.
     pub sends: Vec<DiagramMessage>,
-    /// The messages that the step loses.
+    /// The messages that are lost in this step.
     pub drops: Vec<DiagramMessage>,
     /// The kind of fault, if the step is one: `crash`, `restart`, `loss`.
     pub fault: Option<String>,

@@ -49,7 +49,8 @@ pub use reason::Reason;
 pub use step::{Observable, Step};
 pub use tier::Tier;
 
-/// A kind of action: the word the paper uses for it. Coverage is counted per kind.
+/// A category of actions, usually named as in the protocol's paper, such as `Prepare`. Coverage is counted per
+/// kind.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Kind(pub &'static str);
 
@@ -59,10 +60,11 @@ impl std::fmt::Display for Kind {
     }
 }
 
-/// The result of [`Spec::again`]: what an action from another run corresponds to in a given state.
+/// The result of [`Spec::again`], which translates an action from another run to the equivalent action in a
+/// given state.
 #[derive(Clone, Debug)]
 pub enum Counterpart<A> {
-    /// Unknown: the caller must look for it among the enabled actions.
+    /// The model cannot tell, so the caller must search the enabled actions for an equivalent one.
     Look,
     /// The action is not enabled.
     Gone,
@@ -70,18 +72,18 @@ pub enum Counterpart<A> {
     Here(A),
 }
 
-/// A model's additions to the report of a search: the reductions in force, the behaviour that the search exercised,
-/// and any reason to fail the check.
+/// Information that a model adds to the report of a search: the active state-space reductions, coverage notes,
+/// and any reasons to fail the check.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Remarks {
-    /// The reductions in force, one phrase each. Verdicts name them.
+    /// The active state-space reductions, one phrase each. They are printed with the verdicts.
     pub reductions: Vec<String>,
     /// Further facts, one line each.
     pub lines: Vec<String>,
     /// Reasons to fail the check, one sentence each.
     pub failures: Vec<String>,
-    /// Whether the search disproved an assumption that it relied on. Its result is then void, and the search is
-    /// repeated with what the model has learned.
+    /// Whether the search disproved one of its own assumptions. If so, its result is discarded, and the search
+    /// restarts with the model's corrected assumptions.
     pub again: bool,
 }
 
@@ -93,8 +95,9 @@ pub trait Spec: Model + Sized {
     /// The kind of one action.
     fn kind(&self, action: &Self::Action) -> Kind;
 
-    /// Finds the counterpart of `action`, taken in another run, in `state`. Shortening a run calls this; override it
-    /// if the model can tell whether an action is enabled without listing all actions.
+    /// Translates `action`, which was taken in another run, to the equivalent action in `state`. This is called
+    /// when a run is shortened. Override it if the model can tell whether an action is enabled without listing
+    /// all actions.
     fn again(&self, _state: &Self::State, _action: &Self::Action) -> Counterpart<Self::Action> {
         Counterpart::Look
     }
@@ -102,8 +105,8 @@ pub trait Spec: Model + Sized {
     /// Adds every property that must hold and every state that must be reachable.
     fn claims(&self, claims: &mut Claims<Self>);
 
-    /// The bounds of the configured model in one line: `3 threads, 2 writes each`. Tests print them with the
-    /// result. Empty if the model has none to name.
+    /// The bounds of the configured model in one line, such as `3 threads, 2 writes each`. Tests print them
+    /// with the result. Empty if the model has no bounds to report.
     fn bounds(&self) -> String {
         String::new()
     }
@@ -111,8 +114,8 @@ pub trait Spec: Model + Sized {
     /// Called before each search of the model. A world prepares its reductions here.
     fn before_search(&self) {}
 
-    /// Called after each search of the model; `complete` says whether every reachable state was examined. A model
-    /// reports here what its claims do not express, so that tests and the command line both show it.
+    /// Called after each search of the model; `complete` says whether every reachable state was examined. Use
+    /// it to report findings that claims cannot express. Both tests and the command line show them.
     fn after_search(&self, _complete: bool) -> Remarks {
         Remarks::default()
     }
@@ -130,9 +133,9 @@ pub trait Spec: Model + Sized {
         Remarks::default()
     }
 
-    /// Clears the model's caches; their contents are computed again on demand. Random runs call this after each run: a
-    /// search meets the same pair of state and input very often, another run hardly ever does, so the caches would only
-    /// grow with the number of runs.
+    /// Clears the model's caches; their contents are recomputed on demand. This is called after each random
+    /// run. Unlike a search, random runs rarely repeat a pair of state and input, so the caches would grow
+    /// without being useful.
     fn forget(&self) {}
 
     /// Whether the steps execute production code, as in a world of machines, rather than a model. The output labels
@@ -141,14 +144,14 @@ pub trait Spec: Model + Sized {
         false
     }
 
-    /// Whether the running search has become void, so that continuing it is pointless. [`Spec::after_search`] then asks
-    /// for another search.
+    /// Whether the running search has disproved one of its assumptions, so that continuing it is pointless.
+    /// [`Spec::after_search`] should then request a restart.
     fn is_void(&self) -> bool {
         false
     }
 
-    /// Whether the action is a fault, such as a crash, which need not happen. A state in which only faults are enabled
-    /// is an end, and `at_end` claims are evaluated there.
+    /// Whether the action is a fault, such as a crash. Faults are optional, so a state in which only faults are
+    /// enabled is terminal, and `at_end` claims are evaluated there.
     fn is_fault(&self, _action: &Self::Action) -> bool {
         false
     }
@@ -162,14 +165,16 @@ pub trait Spec: Model + Sized {
         false
     }
 
-    /// Whether `after` is cheaply known to equal `before`. A search then needs neither a fingerprint nor a table lookup
-    /// for the step. If this returns `false` for a step that changes nothing, `before` does not count as an end.
+    /// Whether a cheap test shows that `after` equals `before`. If so, a search skips hashing and looking up
+    /// the successor. If this returns `false` for a step that changes nothing, `before` does not count as a
+    /// terminal state.
     fn is_stutter(&self, _before: &Self::State, _after: &Self::State) -> bool {
         false
     }
 
-    /// An extra remark on a run whose last step violates the given claim, for instance which earlier step made it wrong.
-    /// The slice holds all states of the run, so the last two are before and after that step.
+    /// Explains a violation of the given claim by the last step of a run, for instance by naming the earlier
+    /// step that caused it. The slice holds all states of the run; the last two are the states before and after
+    /// the violating step.
     fn hindsight(&self, _claim: &str, _states: &[&Self::State], _action: &Self::Action) -> Option<String> {
         None
     }

@@ -1,4 +1,5 @@
-//! Predicates of claims: on a state or on a step, with or without a reason, and with or without an index.
+//! The predicates of claims. A predicate tests a state or a step. It may give a reason when it fails, and may
+//! take an index that selects one of several claims.
 
 use crate::reason::Reason;
 use crate::step::Step;
@@ -10,9 +11,9 @@ pub type StateFn<M> = fn(&M, &<M as Model>::State) -> bool;
 /// A predicate on one step: the state before, the action, the state after.
 pub type StepFn<M> = fn(&M, &<M as Model>::State, &<M as Model>::Action, &<M as Model>::State) -> bool;
 
-/// The result type of a predicate: `bool`, or a `Result` with the reason why it does not hold, as a `String` or as a
-/// [`Reason`]. The reason must be a function of the state (or step), like the answer: a trace records it, and a
-/// replay that gives another reason fails.
+/// The return type of a predicate: `bool`, or a `Result` whose error is the reason for the failure, as a
+/// `String` or a [`Reason`]. Like the truth value, the reason must be a deterministic function of the state or
+/// step. A trace records it, and a replay that gives a different reason fails.
 ///
 /// ```
 /// use quorate_spec::Claims;
@@ -113,11 +114,11 @@ enum InStep<M: Model> {
     At(usize, StepAtFn<M>),
 }
 
-/// A step predicate that gives the reason why it does not hold.
+/// A step predicate that returns a reason when it fails.
 type StepWhyFn<M, R> =
     fn(&M, &<M as Model>::State, &<M as Model>::Action, &<M as Model>::State) -> Result<(), R>;
 
-/// The reason why a step predicate does not hold.
+/// A function that computes the reason why a step predicate fails.
 type ExplainFn<M> =
     fn(&M, &<M as Model>::State, &<M as Model>::Action, &<M as Model>::State) -> Option<Reason>;
 
@@ -161,7 +162,7 @@ impl<M: Model> OfState<M> {
         }
     }
 
-    /// The plain function, if the predicate was made from one.
+    /// The underlying function pointer, if the predicate is a plain function that returns `bool`.
     pub fn as_fn(&self) -> Option<StateFn<M>> {
         match self.0 {
             InState::Plain(holds) => Some(holds),
@@ -171,8 +172,8 @@ impl<M: Model> OfState<M> {
 }
 
 impl<M: Model> OfStep<M> {
-    /// A predicate with a separate function for its reason, for reasons that are expensive to compute. A search calls
-    /// only `holds`.
+    /// Creates a predicate whose failure reason is computed by a separate function, `why`. Use it if the reason
+    /// is expensive to compute: a search calls only `holds`.
     pub fn explained(holds: StepFn<M>, why: ExplainFn<M>) -> Self {
         OfStep(InStep::Explained(holds, why))
     }

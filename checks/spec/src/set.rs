@@ -18,7 +18,8 @@ use serde::de::{Deserialize, Deserializer, SeqAccess, Visitor};
 use serde::ser::{Serialize, Serializer};
 use std::marker::PhantomData;
 
-/// The name of the serde newtype that marks a set. Formats that do not know it write the sequence inside.
+/// The name of the serde newtype that marks a set. Serializers that do not recognize the name write a plain
+/// sequence.
 pub const NAME: &str = "#set";
 
 struct Elements<'a, C>(&'a C);
@@ -64,7 +65,7 @@ impl<'de, C: FromIterator<T>, T: Deserialize<'de>> Visitor<'de> for Collect<C, T
     }
 }
 
-/// Reads what [`serialize`] wrote.
+/// Deserializes a collection that [`serialize`] wrote.
 ///
 /// # Errors
 /// Errors of the format, and elements of the wrong type.

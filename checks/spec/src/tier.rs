@@ -21,7 +21,7 @@ pub enum Tier {
 }
 
 impl Tier {
-    /// The items of this tier and of those before it, in their order.
+    /// Keeps the items that belong to this tier or a cheaper one, in their original order.
     pub fn select<T>(self, items: impl IntoIterator<Item = (Tier, T)>) -> Vec<T> {
         items.into_iter().filter(|(tier, _)| *tier <= self).map(|(_, item)| item).collect()
     }

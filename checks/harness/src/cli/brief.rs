@@ -1,18 +1,18 @@
-//! The summary table for many checks: a heading per protocol, then one row per model and one per piece of
-//! production code.
+//! The summary table that `check` prints when it runs many checks. Each protocol has a heading, then one row
+//! per model and one row per checked component of the production code.
 
 use super::paint::Paint;
 use super::text::{grouped, seconds};
 use crate::registry::{Check, Conclusion, Judgement, PropertyResult, Registry};
 use std::collections::BTreeMap;
 
-/// The protocol, the model, and whether the checks run production code.
+/// The key of a row: the protocol, the model, and whether the row's checks run production code.
 type Name = (String, String, bool);
 
 /// The running totals of one row.
 #[derive(Default)]
 struct Sum {
-    /// The number of checks that have not reported yet.
+    /// The number of this row's checks that have not reported their results yet.
     left: usize,
     /// The number of properties in each column of [`HEADS`].
     counts: [usize; 4],
@@ -34,7 +34,7 @@ const CODE: &str = "production code";
 pub(super) struct Brief {
     sums: BTreeMap<Name, Sum>,
     width: usize,
-    /// The protocol of the last heading.
+    /// The protocol whose heading was printed last.
     protocol: Option<String>,
 }
 
@@ -66,7 +66,7 @@ impl Brief {
         ))
     }
 
-    /// The heading of the check's protocol, if this is its first check.
+    /// The heading for the protocol of `check`; `None` unless `check` is the first check of that protocol.
     pub(super) fn protocol(&mut self, registry: &Registry, check: &Check, paint: Paint) -> Option<String> {
         let name = &check.identity().protocol;
         if self.protocol.replace(name.clone()).as_ref() == Some(name) {
@@ -77,7 +77,8 @@ impl Brief {
         Some(paint.strong(name) + &says.map_or_else(String::new, |says| paint.faint(&format!(": {says}"))))
     }
 
-    /// Adds the results of a check to its row. Returns the formatted row once all of its checks have reported.
+    /// Adds the results of a check to its row. Returns the formatted row once all checks of that row have
+    /// reported.
     pub(super) fn take(&mut self, check: &Check, results: &[PropertyResult], paint: Paint) -> Option<String> {
         let name = name(check);
         let sum = self.sums.get_mut(&name)?;
@@ -116,7 +117,7 @@ fn line((_, model, runs_code): &Name, sum: &Sum, width: usize, paint: Paint) -> 
     let counts: String = sum.counts.iter().map(count).collect();
     let name = format!("{model:<width$}");
     let label = format!("{:<w$}", if *runs_code { CODE } else { MODEL }, w = CODE.len());
-    // Random runs count no states.
+    // Randomized checks do not count states, so their cell stays empty.
     let states = if sum.states == 0 { String::new() } else { grouped(sum.states) };
     let effort = format!("{states:>13}{:>9}", seconds(sum.seconds));
     format!("{mark} {}  {label}{counts}{}", paint.strong(&name), paint.faint(&effort))

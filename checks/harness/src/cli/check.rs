@@ -56,7 +56,8 @@ pub(super) fn check(
     Ok(totals.exit_code())
 }
 
-/// The lines under "Not run:": one per skipped tier, then those of [`Registry::omits`], each with its command.
+/// The lines printed under "Not run:". There is one line per skipped tier, followed by the lines added with
+/// [`Registry::omits`]. Each line gives the command that runs the skipped checks.
 fn left_out_lines(registry: &Registry, left_out: &[&Check]) -> Vec<String> {
     let of_tier = |(tier, flag): (Tier, &str)| {
         let count = left_out.iter().filter(|check| check.tier() == tier).count();
@@ -92,7 +93,7 @@ fn run_and_print(
         totals.checks += 1;
         totals.collision_odds += outcome.collision_odds;
         for result in &outcome.results {
-            // The summary table covers expected results, except those of a search that was cut short.
+            // An expected result appears only in the summary table, unless a limit cut its search short.
             let is_plain = result.judgement == Judgement::Met
                 && !matches!(result.conclusion, Conclusion::Bounded { .. });
             if brief.is_none() || !is_plain {
@@ -104,7 +105,8 @@ fn run_and_print(
                 written.map_err(|error| fail(format!("--json: {error}")))?;
             }
         }
-        // Print the remarks of a failed check even in a summary: they include the command that reproduces it.
+        // Print a failed check's remarks even in summary mode, because they include the command that reproduces
+        // the failure.
         if brief.is_none() || outcome.results.iter().any(|result| result.judgement != Judgement::Met) {
             let remarks = outcome.lines.iter().flat_map(|text| text.lines());
             remarks.for_each(|text| out.line(paint.faint(&format!("      {text}"))));
@@ -154,7 +156,7 @@ fn select<'a>(registry: &'a Registry, args: &CheckArgs) -> Result<(Vec<&'a Check
     Ok((selected, left_out))
 }
 
-/// The checks of the selected scope; if seeds are given, only those that make random runs.
+/// Keeps the checks of the selected scope. If `--seeds` is given, keeps only the randomized checks.
 fn in_scope<'a>(
     registry: &Registry,
     named: Vec<&'a Check>,
@@ -213,8 +215,8 @@ fn context(registry: &Registry, args: &CheckArgs) -> Context {
     }
 }
 
-/// The memory use, in bytes, at which checks are stopped. It is below `gigabytes`, because the process still
-/// has to finish the current states and write its traces.
+/// The memory use, in bytes, at which checks are stopped. It leaves headroom below the limit `gigabytes`,
+/// because a stopped search still finishes the states in progress and writes its traces.
 fn cut_at(gigabytes: f64) -> u64 {
     (gigabytes * 1e9) as u64 / 8 * 7
 }

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, atomic::AtomicBool};
 
-/// The column for models that are wrong as written, without a planted defect.
+/// The name of the column for models that violate a property even without a planted defect.
 const AS_WRITTEN: &str = "as written";
 
 /// The column for mutants: defects patched into source code and checked in separate runs.
@@ -27,21 +27,22 @@ struct Matrix {
     defects: Vec<Defect>,
 }
 
-/// One defect, with its results in every layer.
+/// One row of the table: a defect, with its results in every column.
 #[derive(Serialize)]
 struct Defect {
     id: String,
     what: String,
-    /// The results of each layer's checks.
+    /// The check results for this defect, keyed by column name.
     found: BTreeMap<String, Vec<Found>>,
 }
 
 /// The result of one check for one defect.
 #[derive(Serialize)]
 struct Found {
-    /// `caught`, `missed`, or `escapes` if the check is not expected to detect the defect.
+    /// `caught` or `missed`; or `escapes` if the check is not expected to detect the defect.
     verdict: &'static str,
-    /// The violated properties, shortest counterexample first. If there are none, the properties that hold.
+    /// The violated properties, shortest counterexample first. If no property is violated, lists the properties
+    /// that hold.
     properties: Vec<String>,
     scope: String,
     /// The bounds of the scope. Set only for mutants, whose checks are not part of this run.
@@ -60,7 +61,7 @@ pub(super) fn file(traces: &Path) -> PathBuf {
     traces.with_file_name("defects.json")
 }
 
-/// Runs every check of a known defect, prints the matrix and writes it.
+/// Runs every check that has a known defect, then prints the table of defects and writes it to a file.
 pub(super) fn defects(
     registry: &Registry,
     args: &DefectsArgs,
@@ -100,7 +101,7 @@ pub(super) fn defects(
     Ok(Totals { results, ..Totals::default() }.exit_code())
 }
 
-/// Writes the matrix next to the traces, after a run of all checks.
+/// Writes the table of defects next to the traces folder. Called after all checks have run.
 ///
 /// # Errors
 /// If the file cannot be written.
@@ -139,7 +140,7 @@ fn matrix(registry: &Registry, results: &[PropertyResult]) -> Matrix {
             continue;
         }
         let layer = if own.defect.is_some() { own.model.clone() } else { AS_WRITTEN.to_owned() };
-        // Without a planted defect, the model itself is the defect, so the row takes its name.
+        // If no defect is planted, the model itself is flawed, so the row is named after the model.
         let id = own.defect.as_ref().unwrap_or(&own.model).clone();
         if !matrix.layers.contains(&layer) {
             matrix.layers.push(layer.clone());
@@ -168,7 +169,7 @@ fn add_recorded(recorded: &[Recorded], matrix: &mut Matrix) {
     }
 }
 
-/// The result of one check: whether the defect was detected.
+/// Sums up whether one check detected its defect.
 fn found(results: &[&PropertyResult], scope: &str) -> Option<Found> {
     let is_violated = |result: &&&PropertyResult| result.conclusion == Conclusion::Violated;
     let expects = |result: &&&PropertyResult| matches!(result.expect, Expect::Violated { .. });
@@ -247,7 +248,7 @@ mod tests {
     }
 
     #[test]
-    fn an_interrupted_run_leaves_the_table_as_it_was() {
+    fn an_interrupted_run_leaves_the_defects_table_unchanged() {
         let folder = tempfile::tempdir().unwrap();
         let args = DefectsArgs { traces: folder.path().join("traces") };
         let table = file(&args.traces);

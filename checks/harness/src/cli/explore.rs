@@ -15,7 +15,7 @@ enum Subject<'r> {
     Folder(PathBuf),
     /// One trace file, and its id.
     File(PathBuf, String),
-    /// A model, and the name by which it was selected.
+    /// A registered model, and the name by which the user selected it.
     Model(&'r Arc<dyn LiveModel>, String),
 }
 

@@ -60,7 +60,7 @@ pub fn main(registry: Registry) -> ExitCode {
     main_or(registry, &[])
 }
 
-/// Like [`main`], but uses the `default` arguments, such as `&["check", "--quick"]`, if the process has none.
+/// Like [`main`], but if the process has no arguments, uses `default`, such as `&["check", "--quick"]`.
 pub fn main_or(mut registry: Registry, default: &[&str]) -> ExitCode {
     let mut arguments: Vec<OsString> = std::env::args_os().collect();
     if let Some(program) = arguments.first() {
@@ -116,12 +116,12 @@ fn painted(registry: &Registry, arguments: Vec<OsString>, stdout: &mut dyn Write
     let cli = match parsed {
         Ok(cli) => cli,
         Err(error) => {
-            // This includes requests for help, which are not errors. A failure to print it is ignored.
+            // clap reports `--help` as an error too. If the message cannot be printed, that failure is ignored.
             drop(error.print());
             return u8::try_from(error.exit_code()).unwrap_or(2);
         }
     };
-    // Checks catch panics themselves. This catches a model that panics while one of its traces is shown.
+    // Checks catch their own panics. This guard is for a model that panics while one of its traces is shown.
     match caught(|| execute(registry, &cli.command, stdout, paint)) {
         Ok(Ok(code)) => code,
         Ok(Err(Failure(message))) => {
@@ -159,7 +159,7 @@ fn execute(
     }
 }
 
-/// The error for a property that none of these checks has.
+/// The error for a property `id` that none of the `checks` has.
 fn unknown_property<'c>(checks: impl IntoIterator<Item = &'c Check>, id: &str) -> Failure {
     let properties = checks.into_iter().flat_map(Check::properties);
     let known: BTreeSet<&str> = properties.map(|property| property.id.as_str()).collect();

@@ -1,4 +1,4 @@
-//! Colours for terminals: never in a pipe, and never if NO_COLOR is set.
+//! Terminal colours. They are off if the output is a pipe, or if `NO_COLOR` is set.
 
 use crate::escape::visible;
 use anstyle::{AnsiColor, Style};
@@ -13,7 +13,8 @@ const FAINT: char = '\u{fdd3}';
 const STRONG: char = '\u{fdd4}';
 const RESET: char = '\u{fdd5}';
 
-/// The style that `mark` starts. [`RESET`] maps to an arbitrary style, because all share one reset sequence.
+/// The style that the marker `mark` turns on. Any style will do for [`RESET`], because all styles end with the
+/// same escape sequence.
 fn style(mark: char) -> Option<Style> {
     Some(match mark {
         GOOD => AnsiColor::Green.on_default(),
@@ -32,17 +33,17 @@ pub(super) struct Paint {
 }
 
 impl Paint {
-    /// Never colours.
+    /// A painter that never colours text.
     pub(super) fn off() -> Self {
         Paint { on: false }
     }
 
-    /// Always colours.
+    /// A painter that always colours text.
     pub(super) fn on() -> Self {
         Paint { on: true }
     }
 
-    /// Colours if standard output and the environment allow it.
+    /// A painter that colours text if standard output and the environment allow colours.
     pub(super) fn for_stdout() -> Self {
         let refused = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
         let dumb = std::env::var_os("TERM").is_some_and(|term| term == "dumb");
@@ -50,7 +51,7 @@ impl Paint {
     }
 
     fn with(self, style: char, text: &str) -> String {
-        // The text is escaped, so that it can neither end its colour nor begin another.
+        // Escape the text, so that a marker inside it cannot end this colour or start another.
         if self.on { format!("{style}{}{RESET}", visible(text)) } else { text.to_owned() }
     }
 
@@ -69,27 +70,27 @@ impl Paint {
         shown + &visible(&line[from..])
     }
 
-    /// For expected results.
+    /// Styles `text` as an expected result.
     pub(super) fn good(self, text: &str) -> String {
         self.with(GOOD, text)
     }
 
-    /// For unexpected results.
+    /// Styles `text` as an unexpected result.
     pub(super) fn bad(self, text: &str) -> String {
         self.with(BAD, text)
     }
 
-    /// For cut searches and other warnings.
+    /// Styles `text` as a warning, such as a search that was cut short.
     pub(super) fn warn(self, text: &str) -> String {
         self.with(WARN, text)
     }
 
-    /// For less important text.
+    /// Dims `text`.
     pub(super) fn faint(self, text: &str) -> String {
         self.with(FAINT, text)
     }
 
-    /// For more important text.
+    /// Emphasizes `text`.
     pub(super) fn strong(self, text: &str) -> String {
         self.with(STRONG, text)
     }

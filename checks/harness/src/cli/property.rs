@@ -1,5 +1,6 @@
-//! `list --property`: describes one property. For each wording of the property, it prints where that is
-//! defined, how to see it violated, and which lines of production code it depends on.
+//! `list --property`: describes one property. Models may word the same property differently. For each wording,
+//! the command prints its definition site, a command that shows a violation, and the lines of production code
+//! that the property depends on.
 
 use super::Failure;
 use super::out::Out;
@@ -10,20 +11,22 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-/// What is known about one wording of a property.
+/// The information collected for one wording (description text) of a property.
 #[derive(Default)]
 struct Stated {
-    /// The scopes of each model.
+    /// For each model that uses this wording, the scopes in which the property is checked.
     scopes: BTreeMap<String, BTreeSet<String>>,
-    /// The names of those models, without their protocol.
+    /// The names of the models that use this wording, without the protocol name.
     models: BTreeSet<String>,
-    /// The source locations that define the property; `true` for a model's, `false` for one on production code.
+    /// The source locations that define the property. The value is `true` for a definition in a model, and
+    /// `false` for a definition in a check of production code.
     places: BTreeMap<String, bool>,
-    /// The source locations of the refinement mappings to models with this property.
+    /// The source locations of the refinement mappings whose specification has this property.
     mappings: BTreeSet<String>,
     /// Whether the property is checked on production code.
     runs_code: bool,
-    /// The first check whose planted defect violates the property: its protocol, scope and source location.
+    /// The protocol, scope and source location of the first check with a planted defect that violates the
+    /// property.
     broken: Option<(String, String, Option<String>)>,
 }
 
@@ -98,7 +101,8 @@ pub(super) fn list_property(
     Ok(0)
 }
 
-/// The notice that no description contains every word of the query. It names the words that `id` lacks.
+/// The notice printed if no property description contains every word of the query. It lists the query words
+/// that are missing from the closest match, `id`.
 fn partial_match_notice(properties: &[(&Check, Property)], wanted: &str, id: &str) -> String {
     let own = properties.iter().filter(|(_, own)| own.id == id);
     let known: Vec<String> = own.map(|(_, own)| own.text.to_lowercase()).collect();
@@ -113,10 +117,10 @@ fn partial_match_notice(properties: &[(&Check, Property)], wanted: &str, id: &st
     }
 }
 
-/// The claim that production code does nothing that its specification forbids.
+/// The id of the claim that production code does nothing that its specification forbids.
 const REFINES: &str = "refines";
 
-/// The properties that a check reports. Random runs also evaluate the other claims of their model.
+/// The properties that `check` evaluates. For a randomized check, these include all claims of its model.
 fn properties(check: &Check) -> Vec<Property> {
     let mut own = check.properties().to_vec();
     let claims = check.live().filter(|_| check.is_sampled()).map(|live| live.claims());
@@ -128,7 +132,8 @@ fn properties(check: &Check) -> Vec<Property> {
     own
 }
 
-/// The id that equals `wanted`, or else the ids of the properties whose description contains all of its words.
+/// The property ids that match `wanted`: an exact id, or else every property whose description contains all
+/// words of `wanted`.
 fn named(properties: &[(&Check, Property)], wanted: &str) -> BTreeSet<String> {
     let ids = |is_wanted: &dyn Fn(&Property) -> bool| -> BTreeSet<String> {
         properties.iter().filter(|(_, own)| is_wanted(own)).map(|(_, own)| own.id.clone()).collect()
@@ -167,12 +172,12 @@ impl Stated {
         self.mappings.extend(stated(check, REFINES).filter(|_| property.id != REFINES));
     }
 
-    /// Whether a model of the protocol of `own` has this wording.
+    /// Whether any model in the protocol `own.protocol` uses this wording.
     fn is_of(&self, own: &crate::registry::Identity) -> bool {
         self.scopes.keys().any(|model| model.starts_with(&format!("{} ", own.protocol)))
     }
 
-    /// Whether the mutant was caught by a check of production code that has this wording.
+    /// Whether the mutant `defect` was caught by a production-code check that uses this wording.
     fn decides(&self, defect: &Recorded) -> bool {
         self.runs_code && self.models.iter().any(|model| defect.scope.starts_with(&format!("{model} ")))
     }
@@ -208,15 +213,17 @@ fn stated(check: &Check, id: &str) -> Option<String> {
     check.live()?.claims().into_iter().find(|claim| claim.id == id).map(|claim| claim.place)
 }
 
-/// Looks for the file `name` in the folder of `place` and in its parent, where a model keeps its `mod.rs` and
-/// `planted.rs`. Returns `None` if the file does not exist, as when the program runs outside the repository.
+/// Looks for the file `name` in the folder of the source location `place`, then in the parent folder. A model
+/// keeps its `mod.rs` and `planted.rs` in one of the two. Returns `None` if the file does not exist, for
+/// example because the program runs outside the repository.
 fn beside(place: &str, name: &str) -> Option<String> {
     let folders = Path::new(place).ancestors().skip(1).take(2);
     let mut files = folders.map(|folder| folder.join(name));
     files.find(|file| file.is_file()).map(|file| file.display().to_string())
 }
 
-/// The error for a `--property` that is free text: it lists the closest matches, or all ids if there are none.
+/// The error for a `--property` value that is not an id. It lists the closest matches, or all ids if nothing
+/// matches.
 pub(super) fn nearest(registry: &Registry, wanted: &str) -> Failure {
     let near = closest(registry.checks().iter().flat_map(Check::properties), wanted);
     let Some((first, _)) = near.first() else { return super::unknown_property(registry.checks(), wanted) };
@@ -228,7 +235,8 @@ pub(super) fn nearest(registry: &Registry, wanted: &str) -> Failure {
     ))
 }
 
-/// The ids and descriptions that share words with `wanted`, best match first. Empty for a single word.
+/// The id and description of each property that shares words with `wanted`, best match first. Empty if `wanted`
+/// is a single word.
 fn closest<'r>(properties: impl Iterator<Item = &'r Property>, wanted: &str) -> Vec<(&'r str, &'r str)> {
     let words = wanted.to_lowercase();
     let words: Vec<&str> = words.split_whitespace().filter(|word| word.len() > 3).collect();
@@ -245,7 +253,8 @@ fn closest<'r>(properties: impl Iterator<Item = &'r Property>, wanted: &str) -> 
     near.into_iter().map(|(_, id, text)| (id, text)).collect()
 }
 
-/// Formats `file` with the numbers of the lines that equal `line`, or alone if it has none or cannot be read.
+/// Formats `file:N`, listing the number of every line that equals `line`. Returns only `file` if no line
+/// matches or the file cannot be read.
 fn place(file: &str, line: &str) -> String {
     let text = std::fs::read_to_string(file).unwrap_or_default();
     let same = text.lines().enumerate().filter(|(_, other)| !line.is_empty() && other.trim() == line);
@@ -265,7 +274,7 @@ fn scope(check: &Check) -> String {
     if marks.is_empty() { own.scope.clone() } else { format!("{} ({})", own.scope, marks.join(", ")) }
 }
 
-/// The maximum number of mutants shown per wording.
+/// The maximum number of mutants shown for each wording of a property.
 const MAX_SHOWN: usize = 4;
 
 /// The number of words of `one` that occur in `other`.
@@ -274,7 +283,7 @@ fn alike(one: &str, other: &str) -> usize {
     one.to_lowercase().split_whitespace().filter(|word| other.contains(word)).count()
 }
 
-/// Formats `file` with the number of the first line that contains `text`, or alone if no line does.
+/// Formats `file:N`, where line N is the first that contains `text`. Returns only `file` if no line matches.
 fn line_with(file: &str, text: &str) -> String {
     let source = std::fs::read_to_string(file).unwrap_or_default();
     let at = source.lines().position(|line| line.contains(text));
@@ -286,7 +295,8 @@ fn rule(defect: &Recorded) -> &str {
     defect.rule.as_deref().unwrap_or(&defect.property)
 }
 
-/// Prints mutants of production code. Each points to a line on which the property `says` depends.
+/// Prints the mutants in `defects`. Each mutant points to a line of production code that the property depends
+/// on. `says` is the property's description.
 fn describe_defects(title: &str, says: &str, mut defects: Vec<&Recorded>, out: &mut Out<'_>, paint: Paint) {
     // Rank by relevance: direct violations first, then short counterexamples, then similar descriptions.
     let order = |defect: &&Recorded| {

@@ -1,17 +1,18 @@
-//! Runs one check for the command line, and replaces the files of its previous run: its traces, and its list
-//! of failures without a trace.
+//! Runs one check for the command line, and replaces the files that the check wrote last time: the traces, and
+//! the list of failures that have no trace.
 
 use crate::registry::{Check, Context, Expect, Outcome, PropertyResult, Untraced};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-/// Runs the check. The names of its files begin with `stem`.
+/// Runs `check`. The names of the files that it writes begin with `stem`.
 pub(super) fn run(check: &Check, context: &Context, stem: &str) -> Outcome {
     let before = set_aside(check, context, stem);
     let mut outcome = check.run(context, stem);
     for (file, old) in before {
-        // An interrupted check gets its old trace back unless it wrote a new one, because the finding may still exist.
-        // Errors are ignored: the old file then keeps the ending `.before`, and the explorer does not list it.
+        // If the check was interrupted before it wrote a new trace, restore the old trace: its finding may
+        // still be valid. I/O errors are ignored; the old file then keeps the suffix `.before`, and the
+        // explorer skips it.
         let stays = context.is_interrupted() && !file.exists();
         drop(if stays { std::fs::rename(&old, &file) } else { std::fs::remove_file(&old) });
     }
@@ -28,7 +29,8 @@ pub(super) fn run(check: &Check, context: &Context, stem: &str) -> Outcome {
 
 /// Renames the traces that this run may overwrite. Returns pairs of the original and the temporary path.
 fn set_aside(check: &Check, context: &Context, stem: &str) -> Vec<(PathBuf, PathBuf)> {
-    // A violated claim gets a trace even if the check does not list it.
+    // Include all claims of the model: a violated claim gets a trace even if it is not among the check's listed
+    // properties.
     let claims = check.live().map(|live| live.claims()).unwrap_or_default();
     let claims = claims.iter().map(|claim| claim.id.as_str());
     let ids: BTreeSet<&str> = check.properties().iter().map(|own| own.id.as_str()).chain(claims).collect();
@@ -44,7 +46,7 @@ fn set_aside(check: &Check, context: &Context, stem: &str) -> Vec<(PathBuf, Path
 /// Updates the list of failures without a trace. Entries for properties that this run did not select are kept.
 fn list_untraced(context: &Context, stem: &str, outcome: &Outcome) -> std::io::Result<()> {
     let Some(file) = context.untraced_file(stem) else { return Ok(()) };
-    // A list that cannot be read is replaced.
+    // If the existing list cannot be read, start with an empty one.
     let mut failures = Untraced::load(&file).unwrap_or_default();
     failures.retain(|failure| !context.wants(&failure.property));
     failures.extend(outcome.results.iter().filter_map(Untraced::of));

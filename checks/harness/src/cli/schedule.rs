@@ -50,12 +50,13 @@ pub(super) fn run<'c>(
             },
         )?;
     }
-    // After an interrupt the sequence has gaps, so flush the outcomes that are still buffered.
+    // An interrupt leaves gaps in the sequence of outcomes, so flush those that still wait in the reorder
+    // buffer.
     results.deliver(true, context, &mut |at, outcome| take(checks[at], outcome))?;
     Ok(not_run)
 }
 
-/// A reorder buffer: it holds each outcome until those of all earlier checks have been delivered.
+/// A reorder buffer: it holds a check's outcome until the outcomes of all earlier checks have been delivered.
 struct Results {
     buffered: BTreeMap<usize, Outcome>,
     next_index: usize,
@@ -131,7 +132,7 @@ mod tests {
         time::Duration,
     };
 
-    /// A check that only calls `act`.
+    /// A stub check that calls `act` and does nothing else.
     fn small(name: &str, act: impl Fn() + Send + Sync + 'static) -> Check {
         let identity = Identity::new("schedule", "custom", name);
         let listed = Property { id: "done".to_owned(), text: "it ends".to_owned(), expect: Expect::Holds };
@@ -143,7 +144,7 @@ mod tests {
         })
     }
 
-    /// The names of the checks, in the order of their outcomes.
+    /// Runs `checks`, and returns their names in the order in which their outcomes were delivered.
     fn order(threads: usize, checks: [Check; 2]) -> Vec<String> {
         let mut registry = Registry::new("schedule", "schedule");
         for check in checks {

@@ -19,12 +19,13 @@ pub(super) const MANY: usize = 20;
 /// The width of the verdict's column; it fits most verdicts.
 const VERDICT: usize = 32;
 
-/// The protocol, the model, and the kind of check unless it is the default.
+/// The display name of a check: its protocol, its model, and its kind unless that is `exhaustive`.
 pub(super) fn name(protocol: &str, model: &str, kind: &str) -> String {
     if kind == "exhaustive" { format!("{protocol} {model}") } else { format!("{protocol} {model} {kind}") }
 }
 
-/// The lines above a check's results: its name and its bounds. `seeds`, if given, override the check's own.
+/// The lines above a check's results: its name and its bounds. `seeds`, if given, replace the check's default
+/// seeds.
 pub(super) fn heading(check: &Check, seeds: Option<&Range<u64>>, paint: Paint) -> Vec<String> {
     let own = check.identity();
     let says = if own.says.is_empty() { &own.scope } else { &own.says };
@@ -41,7 +42,7 @@ pub(super) fn heading(check: &Check, seeds: Option<&Range<u64>>, paint: Paint) -
     lines
 }
 
-/// The line of one result.
+/// Formats one result as a line of output.
 pub(super) fn line(result: &PropertyResult, widths: &Widths, paint: Paint) -> String {
     let verdict = format!("{:<VERDICT$}", verdict(result));
     let (mark, verdict) = match &result.judgement {
@@ -82,7 +83,7 @@ pub(super) fn below(result: &PropertyResult, paint: Paint) -> Vec<String> {
     lines
 }
 
-/// The first line of a reason; the other lines are printed below the result.
+/// The first line of a failure reason. The remaining lines are printed below the result.
 fn first(reason: &str) -> &str {
     reason.lines().next().unwrap_or_default()
 }
@@ -154,7 +155,7 @@ impl Totals {
         self.results.iter().filter(|result| test(result)).count()
     }
 
-    /// The summary.
+    /// The summary lines that are printed after all checks.
     pub(super) fn summary(&self, program: &str, traces: &str, paint: Paint) -> Vec<String> {
         let met = |result: &PropertyResult| result.judgement == Judgement::Met;
         let came =
@@ -213,7 +214,8 @@ impl Totals {
             ));
             let refuted = |result: &&PropertyResult| met(result) && result.conclusion == Conclusion::Violated;
             let unmet = self.results.iter().filter(|result| matches!(result.judgement, Judgement::Unmet(_)));
-            // If a result is unexpected, do not point the reader at a known defect.
+            // If any result is unexpected, do not suggest the trace of a known defect: it would distract from
+            // the failure.
             let known = self.results.iter().filter(refuted).filter(|_| self.exit_code() != 1);
             let first = unmet.chain(known).find_map(|result| result.trace.as_ref());
             if let Some(file) = first {

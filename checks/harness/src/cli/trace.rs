@@ -9,7 +9,8 @@ use crate::trace::{Trace, changes, export, plain_steps};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// Prints a run step by step, with the changes of each step and the properties that fail, and replays it.
+/// Prints a trace step by step, with each step's changes and violated properties. Then replays the trace
+/// against its model.
 pub(super) fn replay(
     registry: &Registry,
     named: &str,
@@ -74,7 +75,7 @@ fn print_steps(trace: &Trace, out: &mut Out<'_>, paint: Paint) {
             violated.map(|row| paint.bad(&format!("  ✗ {} ({})", row.name, row.text))).collect();
         let label = if step.label.is_empty() { &step.kind } else { &step.label };
         let actor = harness.actors.iter().find(|actor| Some(&actor.id) == step.actor.as_ref());
-        // Some labels begin with the actor.
+        // Omit the actor's name if the label already begins with it.
         let actor = actor.filter(|actor| !label.starts_with(&actor.name));
         let actor = actor.map_or_else(String::new, |actor| format!("{}: ", actor.name));
         out.line(format!("{index:>4}  {actor}{label}{}", violated.concat()));
@@ -87,7 +88,7 @@ fn print_steps(trace: &Trace, out: &mut Out<'_>, paint: Paint) {
     }
 }
 
-/// Verifies files. Returns the highest exit code.
+/// Verifies each trace file against its model. Returns the highest exit code among the files.
 pub(super) fn verify(
     registry: &Registry,
     paths: &[PathBuf],
@@ -145,7 +146,7 @@ pub(super) fn export(registry: &Registry, path: &Path, output: &Path) -> Result<
     Ok(0)
 }
 
-/// Writes the trace without the steps that its finding does not need.
+/// Writes a shortened trace, without the steps that are not needed to reproduce its finding.
 pub(super) fn minimise(
     registry: &Registry,
     path: &Path,

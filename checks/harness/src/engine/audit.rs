@@ -1,10 +1,10 @@
-//! Disagreements between `Hash` and `Eq` of a state.
+//! Reports cases in which the `Hash` and `Eq` implementations of a state type disagree.
 
 use crate::plural::plural;
 use stateright::Model;
 use std::fmt;
 
-/// The result of comparing whole states.
+/// The result of an audit, which compares whole states by `Eq` to detect a faulty `Hash`.
 pub struct Audit<M: Model> {
     /// The name of the state type.
     pub of: &'static str,
@@ -13,8 +13,8 @@ pub struct Audit<M: Model> {
     pub hash_broken: u64,
     /// Two different states with the same hash.
     pub alike: Option<(M::State, M::State)>,
-    /// The number of states that equal (`Eq`) a recent state, or their own clone, but hash differently. Only
-    /// the 32 most recent states are compared, so 0 is not a proof.
+    /// The number of states that are equal (`Eq`) to a recent state or to their own clone, but have a different
+    /// hash. Each state is compared with only the 32 most recent states, so a count of 0 proves nothing.
     pub eq_broken: u64,
     /// Two equal states with different hashes.
     pub apart: Option<(M::State, M::State)>,
@@ -30,12 +30,12 @@ impl<M: Model> Default for Audit<M> {
 }
 
 impl<M: Model> Audit<M> {
-    /// Whether no disagreement was seen.
+    /// Whether `Hash` and `Eq` agreed on all compared states.
     pub fn is_clean(&self) -> bool {
         self.hash_broken == 0 && self.eq_broken == 0
     }
 
-    /// The disagreements, one sentence each.
+    /// One sentence for each way in which `Hash` and `Eq` disagreed.
     pub fn failures(&self) -> Vec<String> {
         let of = self.of;
         let mut list = Vec::new();

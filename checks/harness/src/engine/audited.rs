@@ -16,7 +16,7 @@ const SHARDS: usize = 64;
 /// The number of recent states that a new state is compared with, even if their fingerprints differ.
 const RECENT: usize = 32;
 
-/// The states by hash, and the number of lookups in this shard.
+/// One shard of the store: its states, grouped by hash, and the number of lookups in the shard.
 type Shard<S> = Mutex<(HashMap<u128, Vec<S>>, u64)>;
 
 /// Stores every visited state in full.
@@ -56,7 +56,7 @@ where
         }
     }
 
-    /// The index of this state among those with the same hash.
+    /// The index of `state` among the stored states with the same hash. A new state is stored first.
     fn number(&self, print: u128, state: &(impl Like<M::State> + ?Sized)) -> usize {
         let mut shard = lock(&self.shards[print as usize % SHARDS]);
         shard.1 += 1;

@@ -29,7 +29,7 @@ impl Clone for Action {
     }
 }
 
-/// The operations that a search needs of a state.
+/// The operations on a type-erased state that a search needs.
 pub(super) trait AnyState: Any + Send + Sync {
     fn print(&self) -> u128;
     fn equals(&self, other: &State) -> bool;
@@ -91,7 +91,7 @@ impl State {
         State(Box::new(state))
     }
 
-    /// The fingerprint of the model's own state.
+    /// The fingerprint of the concrete state inside the box.
     pub(super) fn print(&self) -> u128 {
         (*self.0).print()
     }

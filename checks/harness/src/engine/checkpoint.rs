@@ -97,7 +97,8 @@ where
         return Err(error);
     }
     match report.ended {
-        // States at the depth limit are not expanded and not kept, so there is nothing to resume from.
+        // States at the depth limit are neither expanded nor stored, so a search that stopped there cannot
+        // resume.
         Ended::Bounded { .. } if progress.begun.is_some() && !report.is_deep() && !report.remarks.again => {
             stored::write(path, (&identity, &flaws), &progress)?;
         }
@@ -115,7 +116,8 @@ fn remove(path: &Path) -> Result<(), CheckpointError> {
     }
 }
 
-/// A description of the search that a checkpoint belongs to, readable in an error message.
+/// A readable description of a search. It is stored in the checkpoint, so that a different search rejects the
+/// file.
 fn identity<M: Spec>(model: &M, configuration: &str) -> String
 where
     M::State: Hash,
@@ -123,7 +125,7 @@ where
     let claims: Vec<&str> = BySpec.claims(model).iter().map(|claim| claim.id()).collect();
     let kinds: Vec<&str> = model.kinds().iter().map(|kind| kind.0).collect();
     let initial = super::fingerprint(&model.init_states());
-    // Claim predicates and transitions are code, so they are compared by hashing the executable.
+    // Claims and transitions are code, so a hash of the executable stands in for them.
     let program = std::env::current_exe().and_then(std::fs::read).map(|bytes| blake3::hash(&bytes));
     let program = program.map_or_else(|_| "unknown".to_owned(), |hash| hash.to_hex()[..16].to_owned());
     format!(

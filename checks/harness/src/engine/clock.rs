@@ -34,7 +34,7 @@ pub(crate) fn full(limits: &Limits, held: u64) -> Option<String> {
         .or_else(|| whole.map(|max| format!("{} of memory in this process", HumanBytes(max))))
 }
 
-/// The progress line on stderr; it may be switched off.
+/// The progress line on stderr, which may be disabled.
 pub(super) struct Meter {
     bar: Option<ProgressBar>,
     label: String,
@@ -55,7 +55,7 @@ impl Meter {
         Meter { bar, label: options.label.clone(), has_line: AtomicBool::new(false) }
     }
 
-    /// Updates the progress line. A short search shows none.
+    /// Updates the progress line. Nothing is shown for a short search.
     pub(super) fn show(&self, found: u64, level: u32, open: u64, seconds: f64) {
         let Some(bar) = self.bar.as_ref().filter(|_| seconds >= 0.5) else { return };
         if !self.has_line.load(Relaxed) {

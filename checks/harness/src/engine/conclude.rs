@@ -18,10 +18,12 @@ use quorate_spec::{Claim, Shape, Truth};
 use stateright::Model;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-/// The maximum number of searches if the model keeps declaring the result void.
+/// The maximum number of attempts at a search. A search restarts whenever the model reports that its reduction
+/// was unsound.
 const MAX_SEARCHES: usize = 20;
 
-/// Searches from the initial states, and restarts as long as the model declares the result void.
+/// Searches from the initial states. Restarts the search whenever the model reports that its reduction was
+/// unsound.
 pub(super) fn conclude<M, K, S>(model: &M, keep: &K, subject: S, options: &Options) -> Report<M>
 where
     M: Model + Sync,
@@ -32,7 +34,8 @@ where
 {
     let mut searches = 1;
     loop {
-        // Purity samples of a void search are invalid too, so each search starts with new ones.
+        // A restart also invalidates the states sampled for the determinism test, so each attempt takes a new
+        // sample.
         let claims = subject.claims(model);
         let search = Search { model, keep, subject, claims, options, purity: Purity::new() };
         let mut report = once(&search);
@@ -135,8 +138,9 @@ where
     report
 }
 
-/// Replays every reported run on the model without its reduction, so that the report shows real runs. If a run cannot
-/// be replayed, or no longer shows its finding, the reduction is at fault.
+/// Replays every reported run with the model's state-space reduction disabled, so that the report shows real
+/// runs. Returns an error message for each run that then fails to replay or loses its finding; either means
+/// that the reduction is unsound.
 fn without_reduction<M: Model>(model: &M, findings: &mut [Finding<M>], ended: &mut Ended<M>) -> Vec<String>
 where
     M::State: Clone,
@@ -181,7 +185,8 @@ where
     K: Keep<M>,
     S: Subject<M>,
 {
-    /// The verdict of a decided claim, with its run. The run is replayed first and must decide the claim again.
+    /// The verdict for a claim that the search violated or reached, with the run that shows it. The run is
+    /// replayed first, and the replay must give the same result.
     fn decided(&self, retracer: &Retracer<'_, M, K>, claim: &Claim<M>, decision: Decision) -> Verdict<M> {
         let Retraced { run, difference, whole } = retracer.run(decision.at.id, decision.at.action);
         let shown = run.filter(|_| whole).filter(|run| {
@@ -212,7 +217,7 @@ where
     }
 }
 
-/// Whether the last state or step of the run decides the claim.
+/// Whether the last state or step of `run` violates `claim` or, for a `sometimes` claim, satisfies it.
 fn shows<M: Model>(model: &M, claim: &Claim<M>, run: &Run<M>) -> bool
 where
     M::State: Clone,
@@ -229,7 +234,7 @@ where
     }
 }
 
-/// An upper bound on the probability that two of `states` random 128-bit numbers are equal.
+/// An upper bound on the probability of a collision among `states` random 128-bit fingerprints.
 fn collision_odds(states: u64) -> f64 {
     (states as f64).powi(2) / 2f64.powi(129)
 }
@@ -241,7 +246,7 @@ struct Facts<'a, M: Model> {
     odds: f64,
 }
 
-/// The verdict of a claim for which the search found no run.
+/// The verdict of a claim for which the search found neither a counterexample nor a witness.
 fn undecided<M: Model>(claim: &Claim<M>, triggers: u64, facts: &Facts<'_, M>) -> Verdict<M> {
     let asked_for = matches!(claim.shape(), Shape::Sometimes(_));
     let bounded = |limit: &str, frontier| Verdict::Bounded { limit: limit.to_owned(), frontier };

@@ -7,16 +7,16 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering::*};
 use std::time::Instant;
 
-/// The number of states between two checks of the clock.
+/// A thread polls the clock once per this many states.
 pub(super) const POLL: u32 = 64;
-/// The number of checks of the clock between two checks of the memory.
+/// Memory use is polled once per this many polls of the clock.
 const MEMORY: u64 = 32;
 
 /// A panic in the model's code.
 pub(super) struct Caught {
-    /// The rank, in its level, of the state being examined.
+    /// The rank of the state that was being examined: its position within its breadth-first level.
     pub(super) rank: u32,
-    /// The id of that state.
+    /// The id of the state that was being examined.
     pub(super) id: u32,
     /// The index of the action being taken, if the panic came from an action.
     pub(super) action: Option<u32>,
@@ -28,21 +28,21 @@ pub(super) struct Caught {
 pub(super) struct Control<'a> {
     options: &'a Options,
     started: Instant,
-    /// The resident set size when the search began. It may include memory left by earlier searches.
+    /// The resident set size when the search began. It may include memory retained from earlier searches.
     held: u64,
     /// The number of states found so far; threads report theirs in batches.
     found: AtomicU64,
-    /// The current level, for the progress line.
+    /// The current breadth-first level, shown in the progress line.
     pub(super) level: AtomicU32,
     /// The approximate number of states of this level that are still to be examined.
     pub(super) open: AtomicU64,
     polls: AtomicU64,
     halted: AtomicBool,
     reason: Mutex<Option<String>>,
-    /// Set after the first violation if the search is to stop there: examine the rest of the level, but expand no
-    /// state.
+    /// Set after the first violation, if the search is to stop at one. The threads then evaluate claims on the
+    /// rest of the level, but generate no more successors.
     pub(super) only_examine: AtomicBool,
-    /// The lowest rank of a state in which the model panicked. States of higher rank are skipped.
+    /// The lowest rank (position within the level) at which the model panicked. Later states are skipped.
     pub(super) panicked_at: AtomicU32,
     panic: Mutex<Option<Caught>>,
     meter: Meter,
@@ -81,7 +81,7 @@ impl<'a> Control<'a> {
         self.halted.load(Relaxed)
     }
 
-    /// Stops the search with a bounded result. Only the first reason is kept.
+    /// Stops the search, which then counts as bounded (incomplete). Only the first reason is kept.
     pub(super) fn halt(&self, reason: String) {
         self.reason.lock().expect("the lock is not poisoned").get_or_insert(reason);
         self.halted.store(true, Relaxed);
@@ -91,7 +91,7 @@ impl<'a> Control<'a> {
         self.reason.lock().expect("the lock is not poisoned").clone()
     }
 
-    /// Records a panic. Of several, the one with the lowest rank is kept.
+    /// Records a panic of the model. If there are several, keeps the one that comes first in the level.
     pub(super) fn panicked(&self, caught: Caught) {
         self.panicked_at.fetch_min(caught.rank, Relaxed);
         let mut panic = self.panic.lock().expect("the lock is not poisoned");

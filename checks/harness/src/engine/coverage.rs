@@ -9,7 +9,7 @@ const CACHE: usize = 64;
 #[derive(Clone)]
 pub(super) struct Coverage {
     counts: Vec<(Kind, u64)>,
-    /// Address and length of a name, and its index in `counts`.
+    /// The cache. Each entry holds the address and length of a kind's name, and the kind's index in `counts`.
     cache: [(usize, usize, usize); CACHE],
 }
 

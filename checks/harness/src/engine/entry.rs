@@ -33,8 +33,8 @@ where
     model.report(search_erased, options, (identity, identity), model.claims())
 }
 
-/// Like [`search`], but returns the report in the types of model `N`, which must have the same `claims`. `to`
-/// converts states and actions.
+/// Like [`search`], but converts the report to the types of model `N`, using `to` for states and actions.
+/// `claims` are the claims of `N`, and must match those of `model`.
 pub(crate) fn search_as<M, N>(model: &M, options: &Options, to: Casts<M, N>, claims: &[Claim<N>]) -> Report<N>
 where
     M: Spec + Sync,

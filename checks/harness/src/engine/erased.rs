@@ -18,13 +18,14 @@ use quorate_spec::{Claim, Claims, Kind, OfState, OfStep, Reason, Remarks, Shape,
 use stateright::Model;
 use std::hash::Hash;
 
-/// Any model, with its claims and kinds.
+/// A type-erased model, including its claims and its kinds of action.
 pub(super) struct Erased<'m>(pub(super) &'m dyn Object);
 
-/// How whole states are compared: every state in an audit, otherwise a sample.
+/// The settings for comparing states by `Eq`. An audit compares every state; any other search compares a
+/// sample.
 pub(super) struct Comparison<'a> {
     pub(super) is_audit: bool,
-    /// Compares a state with those that have the same hash, and returns its fingerprint.
+    /// Compares a state with the stored states that have the same hash, and returns the state's fingerprint.
     pub(super) compare: &'a dyn Fn(u128, &dyn AnyState) -> u128,
 }
 
@@ -87,8 +88,8 @@ where
         &self.claims
     }
 
-    /// Runs `search` on the type-erased model, and converts its report to the types of `N`. `N` is this
-    /// model, or another one with the same claims.
+    /// Runs `search` on the type-erased model, and converts the report to the types of `N`. `N` is either this
+    /// model or another model with the same claims.
     pub(super) fn report<N: Model>(
         &self,
         search: Search,
@@ -227,7 +228,8 @@ where
     }
 }
 
-/// The shape of the claim with the index `at`, evaluated by the model.
+/// Converts the predicate of the claim at index `at` for the erased model. The result has the same [`Shape`]
+/// variant, and delegates to the typed model.
 fn shape<'m, M: Model>(at: usize, shape: Shape<M>) -> Shape<Erased<'m>> {
     let says = OfState::at(at, |model: &Erased<'m>, state, at| silently(model.0.holds(at, state)));
     match shape {
@@ -257,7 +259,8 @@ fn trigger<'m, M: Model>(at: usize, shape: Shape<M>) -> Trigger<Erased<'m>> {
     }
 }
 
-/// Converts a claim's result without a reason. Reports get the reason from the typed model.
+/// Converts a claim's truth value to a result with no failure reason. Reports get the reason from the typed
+/// model instead.
 fn silently(holds: bool) -> Result<(), Option<Reason>> {
     if holds { Ok(()) } else { Err(None) }
 }
@@ -283,7 +286,7 @@ impl Model for Erased<'_> {
     }
 }
 
-/// Takes claims and kinds from the erased model.
+/// Gets the claims and the kinds of action from the type-erased model.
 #[derive(Clone, Copy)]
 pub(super) struct ByObject;
 

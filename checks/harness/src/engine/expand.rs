@@ -18,13 +18,13 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 /// The position of a state in the search, and the work to do for it.
 pub(super) struct Visit<'a> {
     pub(super) at: Position,
-    /// The number that stands for this state in its successors' parent links.
+    /// The number that this state's successors record as their parent.
     pub(super) from: u32,
-    /// Whether a claim is about steps, so that each action must be cloned for its evaluation.
+    /// Whether the model has a step claim. If so, each action is cloned so that the claim can be evaluated.
     pub(super) has_step_claims: bool,
     /// Whether steps are recorded, to find the states that can reach a terminal state.
     pub(super) records_steps: bool,
-    /// Whether the states of this level are expanded, or only examined.
+    /// Whether to generate successors in this level. If not, only the claims are evaluated.
     pub(super) expands: bool,
     /// Whether a violation ends the expansion of this level.
     pub(super) stops_at_violation: bool,
@@ -45,7 +45,8 @@ pub(super) struct Notes {
     pub(super) batch: Vec<(u128, u64)>,
     /// The index of the action being taken, for the panic report.
     pub(super) doing: Option<u32>,
-    /// The number of states that are still compared in full before sampling begins.
+    /// The number of successors left in the initial phase, in which every state is compared by `Eq`. Later
+    /// states are only sampled.
     early: u32,
 }
 
@@ -61,14 +62,14 @@ impl Notes {
         }
     }
 
-    /// Whether a state with this fingerprint is compared in full.
+    /// Whether a state with this fingerprint belongs to the sample that is compared by `Eq`.
     #[inline]
     pub(super) fn is_sampled(&self, fingerprint: u128) -> bool {
         self.early > 0 || sample::is_chosen(fingerprint)
     }
 
-    /// Records a step. Returns whether the successor joins the batch; it is left out if it is in the
-    /// recent-state cache.
+    /// Records a step, and adds its successor to the batch unless the successor is in the recent-state cache.
+    /// Returns whether it was added.
     #[inline(always)]
     fn admit(&mut self, visit: &Visit<'_>, action: u32, fingerprint: u128) -> bool {
         self.early = self.early.saturating_sub(1);
@@ -82,8 +83,8 @@ impl Notes {
     }
 }
 
-/// Pushes `item` if `is_wanted`. The branch is unpredictable, so a small item without a destructor is always
-/// pushed and then truncated away if unwanted.
+/// Pushes `item` if `is_wanted`. To avoid an unpredictable branch, a small item without a destructor is always
+/// pushed, and is truncated away again if it is unwanted.
 #[inline(always)]
 fn push_if<T>(list: &mut Vec<T>, item: T, is_wanted: bool) {
     if size_of::<T>() <= 32 && !std::mem::needs_drop::<T>() {
@@ -132,7 +133,7 @@ impl<State, Action> Lists<State, Action> {
     }
 }
 
-/// A model with its kinds and claims.
+/// A model, together with its claims and its kinds of action.
 pub(super) struct Rules<'a, M: Model, S> {
     pub(super) model: &'a M,
     pub(super) subject: S,
@@ -165,8 +166,8 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
         visit.is_repeated
     }
 
-    /// Takes every step from `state` and evaluates the step claims. Returns whether the state is terminal,
-    /// meaning that only a fault can change it.
+    /// Takes every step from `state` and evaluates the step claims. Returns whether the state is terminal, that
+    /// is, whether only a fault can change it.
     #[inline]
     fn expand(
         &self,
@@ -205,7 +206,8 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
                 continue;
             }
             tally.coverage.count(kind);
-            // Known states are dropped at once, while their memory is still at the top of the allocator's free lists.
+            // Drop an already seen state at once, so that the allocator reuses its memory while it is still
+            // hot.
             let joins = notes.admit(visit, number, identify(notes, &next));
             push_if(batch, next, joins);
         }

@@ -22,8 +22,8 @@ const SEEDS: [u64; 4] =
 /// The marker before a word that does not fit into one byte, which keeps the encoding unambiguous.
 const WIDE: u8 = u8::MAX;
 
-/// A kind of value that can share a word with its neighbours. No part is numbered 0, so a shape also determines the
-/// number of parts.
+/// The type tag of a small value that is packed into a 64-bit word with other values. No tag is 0, so the
+/// sequence of tags (the word's *shape*) also determines the number of values.
 #[derive(Clone, Copy)]
 enum Part {
     U8 = 1,
@@ -37,7 +37,8 @@ enum Part {
     Byte,
 }
 
-/// The shapes of the second half of a `u128`, and of a block of eight bytes. No sequence of parts has these shapes.
+/// The shape tags for the second half of a `u128` and for a block of eight bytes. They differ from the shape of
+/// every packed word.
 const HALF: u32 = 1 << 24;
 const BYTES: u32 = 2 << 24;
 
@@ -58,8 +59,8 @@ pub fn fingerprint<T: Hash + ?Sized>(value: &T) -> u128 {
     hasher.both()
 }
 
-/// Permutes 128-bit values, so that the high bits of the result depend on all bits of `packed`. Used for states that
-/// are their own fingerprint: different states keep different fingerprints.
+/// A bijection on 128-bit values whose high output bits depend on all bits of `packed`. It turns a packed state
+/// into a well-distributed fingerprint without collisions.
 pub(super) fn scatter(packed: u128) -> u128 {
     let folded = packed ^ (packed >> 67);
     let spread = folded.wrapping_mul(0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835);
@@ -74,7 +75,7 @@ struct Fingerprinter {
     right: u64,
     word: u64,
     filled: u32,
-    /// The parts of `word`, three bits each: at most eight, so 24 bits.
+    /// The type tags of the values packed into `word`. Each of the at most eight tags takes three bits.
     shape: u32,
 }
 
@@ -96,7 +97,7 @@ impl Fingerprinter {
         self.right = fold(word ^ self.right, SEEDS[3] ^ u64::from(shape));
     }
 
-    /// Adds a value of less than 64 bits, which shares a word with its neighbours.
+    /// Packs a value of less than 64 bits into the current word.
     #[inline(always)]
     fn pack(&mut self, part: Part, value: u64) {
         let bits = part.bits();
@@ -112,8 +113,8 @@ impl Fingerprinter {
         }
     }
 
-    /// Adds a value of 64 bits as a word of its own. Its shape is one that no sequence of parts has; a `u64` has shape
-    /// 0.
+    /// Absorbs a 64-bit value as a whole word. `shape` must differ from the shape of every packed word; it is 0
+    /// for a `u64`.
     #[inline(always)]
     fn whole(&mut self, value: u64, shape: u32) {
         if self.filled > 0 {
@@ -127,7 +128,8 @@ impl Fingerprinter {
 
     #[inline]
     fn both(&self) -> u128 {
-        // The last word may be empty, but its shape counts. Both halves of the result depend on both lanes.
+        // Mix in the last word and its type tags, even if the word is empty. Both halves of the result depend
+        // on both lanes.
         let left = fold(self.word ^ self.left, SEEDS[2] ^ u64::from(self.shape));
         let right = fold(self.word ^ self.right, SEEDS[3] ^ u64::from(self.shape));
         let left_last = fold(left ^ SEEDS[1], SEEDS[2]) ^ right;
@@ -138,7 +140,7 @@ impl Fingerprinter {
 
 impl Hasher for Fingerprinter {
     fn write(&mut self, bytes: &[u8]) {
-        // The length is not part of the stream: `Hash` writes it where it matters.
+        // Do not hash the length here: `Hash` implementations write it themselves where it is needed.
         let (blocks, rest) = bytes.as_chunks::<8>();
         for block in blocks {
             self.whole(u64::from_le_bytes(*block), BYTES);

@@ -1,9 +1,11 @@
-//! The states of one level, in chunks. Threads take chunks one by one, and free them when done.
+//! The states of one breadth-first level, stored in chunks. A thread takes one chunk at a time, and frees it
+//! after processing it.
 
 use super::table::Table;
 use std::collections::VecDeque;
 
-/// States per chunk: enough to amortize taking one, few enough that memory is freed as the level is consumed.
+/// The number of states per chunk. It is large enough to amortize the cost of taking a chunk, and small enough
+/// that memory is freed steadily while a level is processed.
 pub(super) const CHUNK: usize = 256;
 
 /// The states of a chunk, first in, first out.
@@ -32,13 +34,14 @@ impl<T: Send> Queue for VecDeque<T> {
     }
 }
 
-/// Some states of a level.
+/// A batch of states from one level; the unit of work for a thread.
 pub(super) struct Chunk<K> {
     /// The states, in the form in which the search stores them.
     pub(super) kept: K,
     /// The ids of the states.
     pub(super) ids: Vec<u32>,
-    /// The ranks of the states in the level: the order in which a single thread would have found them.
+    /// The rank of each state: its position in the order in which a single thread would have found the level's
+    /// states.
     pub(super) ranks: Vec<u32>,
     /// The number of the thread that produced the chunk. The same thread should free it, which is faster with most
     /// allocators.
@@ -86,18 +89,20 @@ impl<K: Queue> Frontier<K> {
         Frontier { chunks, order, in_order: true }
     }
 
-    /// Builds a level that several threads produced, with ids from `fresh` on. Each state's link holds
-    /// (parent's rank, action), which does not depend on thread timing, so ranks are derived from the links.
-    /// Each link is then rewritten to its final form, (parent's id, action).
+    /// Builds a level from chunks that several threads produced; the level's ids start at `fresh`. On entry,
+    /// each state's parent link holds (parent's rank, action index). That pair does not depend on thread
+    /// timing, so sorting by it gives deterministic ranks. Each link is then rewritten to its final form,
+    /// (parent's id, action index).
     pub(super) fn ranked(mut chunks: Vec<Chunk<K>>, table: &Table, parents: &[u32], fresh: u32) -> Self {
-        // A counting sort by parent. Links arrive almost in that order, so memory is read nearly in sequence.
+        // A counting sort by parent. The states are almost sorted by parent already, so memory is read nearly
+        // sequentially.
         let mut ends = vec![0_u32; parents.len()];
         let ids = || chunks.iter().flat_map(|chunk| chunk.ids.iter().copied());
         ids().for_each(|id| ends[unlink(table.link(id)).0 as usize] += 1);
         let mut size = 0;
         for end in &mut ends {
-            // Replaces the number of children of a parent by the index of its first child. The loop below advances it
-            // to the end of its last child.
+            // Prefix sum: replace each parent's child count by the index of its first child. The next loop
+            // advances that index past the parent's last child.
             size += std::mem::replace(end, size);
         }
         let mut children = vec![0_u64; size as usize];
@@ -124,7 +129,7 @@ impl<K: Queue> Frontier<K> {
         Frontier { chunks, order, in_order: false }
     }
 
-    /// The same level with its chunks in order, so that a single thread can process it.
+    /// Sorts the level's states by rank, so that a single thread can process them in order.
     pub(super) fn sorted(self) -> Self {
         if self.in_order {
             return self;
@@ -148,12 +153,12 @@ impl<K: Queue> Frontier<K> {
     }
 }
 
-/// Packs a parent link: the parent state, and the index of the action taken there.
+/// Packs a parent link: the number of the parent state, and the index of the action taken in the parent.
 pub(super) fn link(from: u32, action: u32) -> u64 {
     u64::from(from) << 32 | u64::from(action)
 }
 
-/// Unpacks a link into its parent and its action index.
+/// Unpacks a parent link into the number of the parent state and the action index.
 pub(super) fn unlink(link: u64) -> (u32, u32) {
     ((link >> 32) as u32, link as u32)
 }

@@ -1,4 +1,4 @@
-//! The whole state graph, for display and for properties of cycles.
+//! Builds the explicit state graph of a model, for display and for checking properties of cycles.
 
 use super::fingerprint::fingerprint;
 use crate::steps;
@@ -27,7 +27,8 @@ pub struct Graph<M: Model> {
     pub depths: Vec<u32>,
     /// Every step between two states of the graph, ordered by source state.
     pub edges: Vec<Edge<M::Action>>,
-    /// The number of states that were not expanded because the graph was full. 0: the graph is complete.
+    /// The number of states that were not expanded because the size limit was reached. If it is 0, the graph is
+    /// complete.
     pub open: usize,
 }
 
@@ -53,7 +54,8 @@ where
             let Some(next) = steps::take(model, &state, action.clone()) else { continue };
             let depth = graph.depths[from] + 1;
             let Some(to) = number(&mut graph, &mut known, next, depth, max) else {
-                // If not all successors of a state fit, the state counts as open, and none of its steps is kept.
+                // If a state's successors do not all fit, count the state as unexpanded and drop all of its
+                // edges.
                 graph.edges.truncate(before);
                 graph.open += 1;
                 break;

@@ -27,7 +27,7 @@ pub enum Induction<M: Model> {
         states: u64,
         /// States that satisfy the invariant.
         satisfying: u64,
-        /// Steps from these states.
+        /// The number of steps taken from the states that satisfy the invariant.
         steps: u64,
     },
     /// The invariant fails in this initial state.
@@ -35,17 +35,17 @@ pub enum Induction<M: Model> {
     /// A counterexample to induction: a step from a state that satisfies the invariant to one that does not. The first
     /// state may be unreachable; then the invariant may still hold, but it is too weak to be inductive.
     NotPreserved {
-        /// The state before: the first such state in the order of enumeration.
+        /// The state before the step. It is the first state, in enumeration order, that has such a step.
         before: M::State,
         /// The action taken.
         action: M::Action,
         /// The state after.
         after: M::State,
     },
-    /// This state was not enumerated, although it is an initial state or a successor of a state that
-    /// satisfies the invariant. Nothing was proved.
+    /// The enumeration is incomplete, so nothing was proved. It omits this state, which is an initial state or
+    /// a successor of a state that satisfies the invariant.
     NotClosed(M::State),
-    /// No enumerated state satisfies the invariant, or no such state has a step. Nothing was proved.
+    /// Nothing was proved: no enumerated state satisfies the invariant, or none that does has a successor.
     Vacuous,
 }
 
@@ -95,8 +95,9 @@ struct Counts {
     steps: u64,
 }
 
-/// Checks whether `invariant` is inductive. `states` enumerates the type-correct states, and `typed` says whether a
-/// state is type-correct. A step that leads out of these states is reported, because nothing was checked beyond it.
+/// Checks whether `invariant` is inductive. `states` enumerates the type-correct states, and `typed` says
+/// whether a state is type-correct. A step to a state outside the enumeration is reported as a failure, because
+/// that state was not checked.
 pub fn inductive<M>(
     model: &M,
     invariant: StateFn<M>,
@@ -145,7 +146,8 @@ where
     missing.map_or(Induction::Inductive { states, satisfying, steps }, Induction::NotClosed)
 }
 
-/// Tracks closure: the states enumerated so far, and the successors that have not been enumerated yet.
+/// Checks that the enumeration is closed under steps. Tracks the states enumerated so far, and the successors
+/// that have not been enumerated yet.
 struct Reached<S> {
     enumerated: HashSet<u128>,
     others: HashMap<u128, S>,
@@ -174,13 +176,15 @@ impl<S: Hash> Reached<S> {
         }
     }
 
-    /// A reached state that was never enumerated. The choice does not depend on the number of threads.
+    /// A state that was reached but never enumerated, if any. Which one is returned does not depend on the
+    /// number of threads.
     fn missing(self) -> Option<S> {
         self.others.into_iter().min_by_key(|(print, _)| *print).map(|(_, state)| state)
     }
 }
 
-/// The work of one thread: takes states until none is left, or an earlier state has failed.
+/// The loop of one worker thread. It checks batches of states until none is left, or a failure is known at an
+/// earlier index.
 fn work<M: Model>(
     (model, invariant, typed): (&M, StateFn<M>, StateFn<M>),
     source: &Mutex<(u64, impl Iterator<Item = M::State>)>,

@@ -26,7 +26,7 @@ pub trait Packed: Sized {
     fn unpack(packed: u128) -> Self;
 }
 
-/// How one search identifies and stores states.
+/// The strategy by which a search identifies states and stores them in the frontier.
 pub(super) trait Keep<M: Model>: Sync {
     /// The stored form of a state in the frontier.
     type Kept: Send;
@@ -36,10 +36,10 @@ pub(super) trait Keep<M: Model>: Sync {
     /// 128 bits that identify the state. Called once for every successor that the model generates.
     fn fingerprint(&self, model: &M, state: &M::State) -> u128;
 
-    /// Converts a state for the frontier.
+    /// Converts a state to the form in which the frontier stores it.
     fn keep(&self, state: M::State) -> Self::Kept;
 
-    /// Converts a state back from the frontier.
+    /// Restores a state from its stored form.
     fn open(&self, kept: Self::Kept) -> M::State;
 
     /// Whether different states always have different fingerprints.
@@ -48,7 +48,8 @@ pub(super) trait Keep<M: Model>: Sync {
     /// Compares a state with the first state that had the same fingerprint. Called for a sample of states.
     fn arrive(&self, model: &M, print: u128, state: &M::State);
 
-    /// Takes the flaws that `arrive` has found, so that the next search starts with none.
+    /// Returns and clears the inconsistencies that `arrive` has found, so that the next search starts with
+    /// none.
     fn flaws(&self) -> Flaws<M>;
 
     /// Whether states are identified only up to an equivalence, so that two states with one fingerprint may differ.
@@ -80,21 +81,21 @@ pub(super) trait Keep<M: Model>: Sync {
         rules.visit((&state, visit), notes, buffers, identify).then_some(state)
     }
 
-    /// Drains the batch into `chunk`, keeping only new states. `seen` holds the table's result for each
-    /// state.
+    /// Drains the batch, and moves the new states into `chunk`. For each state, `seen` says whether the table
+    /// of visited states already had it.
     #[inline]
     fn store(&self, _: &M, buffers: &mut Buffers<M>, seen: &[Seen], chunk: &mut Chunk<Self::Queue>) {
         buffers.keep_new(seen, |state, id| chunk.push(self.keep(state), id));
     }
 }
 
-/// Flaws in the way states are identified.
+/// Evidence that the search identifies states incorrectly, through a faulty `Hash` or canonical form.
 pub(super) struct Flaws<M: Model> {
     /// Disagreements between `Hash` and `Eq`.
     pub(super) audit: Audit<M>,
-    /// Cases in which a canonical form merges states that differ, one line each.
+    /// One message for each case in which the canonical form wrongly merges inequivalent states.
     pub(super) merged: Vec<String>,
-    /// Two states that the canonical form merges and should not.
+    /// An example of two states that the canonical form wrongly merges.
     pub(super) pair: Option<(M::State, M::State)>,
 }
 
@@ -104,12 +105,12 @@ impl<M: Model> Default for Flaws<M> {
     }
 }
 
-/// Identifies states by hash and stores them unchanged; an audit also compares them by `Eq`. Both modes share one type,
-/// because the compiler builds the whole search once for each type.
+/// Identifies states by hash and stores them unchanged. In audit mode it also compares them by `Eq`. One type
+/// serves both modes, because the whole search is compiled again for each [`Keep`] type.
 pub(super) struct Plain<M: Model> {
     sample: Sample<M>,
     audited: Option<Audited<M>>,
-    /// Hashes a state; used on the clones that are compared.
+    /// The hash function for states. It is used to rehash the clones of sampled states.
     hash: fn(&M::State) -> u128,
 }
 
@@ -130,8 +131,8 @@ impl<M: Model> Plain<M> {
         }
     }
 
-    /// Compares a state by `Eq` in the audit, or else in the sample. `print` is its hash. Returns its
-    /// fingerprint.
+    /// Passes `state`, whose hash is `print`, to the `Eq` comparison: to the audit store in audit mode,
+    /// otherwise to the sample. Returns the state's fingerprint.
     pub(super) fn compare(&self, print: u128, state: &(impl Like<M::State> + ?Sized)) -> u128
     where
         M::State: Clone + Eq,
@@ -229,7 +230,8 @@ where
     }
 }
 
-/// The number of states that are decoded right after encoding, to test the encoding. Later states are sampled.
+/// The first this many states are decoded right after encoding, to test the round trip. Later states are only
+/// sampled.
 const TRIED: u32 = 256;
 
 /// Identifies states by hash and stores them as bytes, which shrinks large states with many small allocations.
@@ -243,7 +245,7 @@ impl<M: Model> Encoded<M> {
         Encoded { tried: AtomicU32::new(0), sample: Sample::new() }
     }
 
-    /// The flaws found so far, one sentence each.
+    /// One sentence for each disagreement between `Hash` and `Eq` found so far.
     pub(super) fn failures(&self) -> Vec<String> {
         self.sample.failures()
     }
@@ -253,7 +255,7 @@ thread_local! {
     static SCRATCH: RefCell<Vec<u8>> = const { RefCell::new(Vec::new()) };
 }
 
-/// The bytes of a state.
+/// Serializes a state with postcard.
 pub(super) fn encode<S: Serialize>(state: &S) -> Box<[u8]> {
     SCRATCH.with_borrow_mut(|scratch| {
         scratch.clear();

@@ -17,11 +17,12 @@ pub enum Store {
 /// passes.
 #[derive(Clone, Copy, PartialEq, Debug, Default)]
 pub struct Limits {
-    /// Distinct states. The search may overshoot by the states that its threads are working on.
+    /// The maximum number of distinct states. The search may overshoot by the states that its threads are
+    /// working on.
     pub states: Option<u64>,
-    /// Steps from an initial state. States at this distance are examined, but not expanded.
+    /// The maximum number of steps from an initial state. States at this depth are checked, but not expanded.
     pub depth: Option<u32>,
-    /// Wall-clock seconds.
+    /// The maximum duration, in wall-clock seconds.
     pub seconds: Option<f64>,
     /// Bytes by which the memory of this process (its resident set) may grow during the search. Linux only.
     pub bytes: Option<u64>,
@@ -47,12 +48,12 @@ impl Limits {
 /// When to end a search early.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Stop {
-    /// Only when every reachable state was examined.
+    /// Do not end early: examine every reachable state.
     #[default]
     Exhausted,
-    /// Also when every claim is violated or reached.
+    /// End as soon as every claim is either violated or, for a `sometimes` claim, reached.
     AllDecided,
-    /// Also at the first violation, which has a shortest counterexample.
+    /// End at the first violation. Its counterexample is a shortest one.
     FirstViolation,
 }
 
@@ -67,7 +68,7 @@ pub struct Options {
     pub store: Store,
     /// Limits that stop the search early.
     pub limits: Limits,
-    /// When to end early.
+    /// The condition under which the search ends early.
     pub stop: Stop,
     /// Show a progress line on stderr: states per second, depth, frontier, memory.
     pub progress: bool,
@@ -93,7 +94,7 @@ impl Default for Options {
 }
 
 impl Options {
-    /// The defaults on one thread, for tests that run in parallel.
+    /// The default options, but with one thread. Use them in tests, which already run in parallel.
     pub fn single() -> Self {
         Options { threads: 1, ..Options::default() }
     }

@@ -16,7 +16,7 @@ use crate::verdict::Run;
 use stateright::Model;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-/// The parent in the link of an initial state.
+/// The parent id recorded for an initial state, which has no parent.
 pub(super) const ROOT: u32 = u32::MAX;
 
 /// A replayed run.
@@ -29,7 +29,7 @@ pub(super) struct Retraced<M: Model> {
     pub(super) whole: bool,
 }
 
-/// Replays runs.
+/// Reconstructs runs by following the recorded parent ids and replaying the actions.
 pub(super) struct Retracer<'a, M, K> {
     pub(super) model: &'a M,
     pub(super) keep: &'a K,
@@ -83,7 +83,8 @@ where
             retraced.whole = true;
             return;
         };
-        // The claim is evaluated on the last step, so the target of that step is not compared with the table.
+        // The claim is evaluated on this last step itself, so its target state need not be looked up in the
+        // table.
         let last = action(self.model, run.last(), number)
             .and_then(|action| Some((action.clone(), self.model.next_state(run.last(), action)?)));
         match last {
@@ -107,7 +108,8 @@ where
         actions.into_iter().map(next).collect()
     }
 
-    /// The alternative with the index `number`, if it leads to the state `id`; otherwise any alternative that does.
+    /// Picks the (action, successor) pair that leads to the state `id`. The search recorded index `number` for
+    /// it. If that pair leads elsewhere, records the difference and tries the other pairs.
     fn pick<A: Clone>(
         &self,
         alternatives: &mut Vec<(A, Option<M::State>)>,

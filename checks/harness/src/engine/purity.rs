@@ -16,13 +16,13 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 
-/// The number of states that each thread samples at the start. Later states are sampled by id.
+/// Each thread samples its first this many states for the determinism test. Later states are sampled by id.
 pub(super) const EARLY: u32 = 500;
 /// The maximum number of states kept for a second examination.
 const MAX_KEPT: u32 = 4_000;
 /// The number of initial states whose fingerprints are recorded.
 const INITIAL: usize = 1_000;
-/// How often a nondeterministic step is repeated to reproduce both of its results.
+/// How often a nondeterministic step is retried in order to observe both of its results.
 const TRIES: usize = 16;
 /// The maximum number of differences reported.
 const MAX_LINES: usize = 10;
@@ -37,7 +37,7 @@ pub struct Impurity<M: Model> {
     pub values: Option<(M::State, M::State)>,
 }
 
-/// The effect of one action.
+/// The recorded result of one action, which a second examination must reproduce.
 #[derive(Clone, PartialEq)]
 struct Seen {
     kind: Kind,
@@ -48,13 +48,13 @@ struct Seen {
     truths: Vec<Truth>,
 }
 
-/// Everything that is compared about one state.
+/// The model's results for one state. A second examination of the state must reproduce them.
 struct Examination {
     actions: Vec<Seen>,
     truths: Vec<Truth>,
 }
 
-/// The parts of a search that an examination needs.
+/// The model, claims and settings that are needed to examine a state for determinism.
 pub(super) struct Examiner<'a, M: Model, K, S> {
     pub(super) model: &'a M,
     pub(super) keep: &'a K,
@@ -138,7 +138,7 @@ where
         })
     }
 
-    /// The two states to which one action led, if repeating it produces both.
+    /// Repeats the action with index `number`, and returns its two different successors if both occur again.
     fn both(&self, state: &M::State, number: usize, one: u128, other: u128) -> Option<(M::State, M::State)> {
         let (mut first, mut second) = (None, None);
         for _ in 0..TRIES {
@@ -175,7 +175,7 @@ fn word(truth: Truth) -> &'static str {
 pub(super) struct Purity<M: Model> {
     seen: Mutex<Vec<(M::State, Examination)>>,
     count: AtomicU32,
-    /// Differences found elsewhere, for example when a run was replayed.
+    /// Evidence of nondeterminism from other parts of the search, such as the replay of a run.
     difference: Mutex<Vec<String>>,
 }
 
@@ -201,7 +201,7 @@ where
         }
     }
 
-    /// Records a difference that was found elsewhere.
+    /// Records evidence of nondeterminism that another part of the search found.
     pub(super) fn note(&self, says: String) {
         lock(&self.difference).push(says);
     }
@@ -233,7 +233,7 @@ where
     }
 }
 
-/// The initial states as the model listed them first.
+/// The count and fingerprints of the initial states, recorded when the model first listed them.
 #[derive(Default)]
 pub(super) struct Initial {
     prints: Vec<u128>,
@@ -249,8 +249,8 @@ impl Initial {
         self.count += 1;
     }
 
-    /// Lists the initial states again and compares them. A search resumed from a checkpoint has recorded none, and
-    /// compares nothing.
+    /// Lists the initial states again, and compares them with the recorded ones. After a resume from a
+    /// checkpoint, none are recorded, so nothing is compared.
     pub(super) fn again<M: Model, K: Keep<M>>(&self, model: &M, keep: &K) -> Option<Impurity<M>> {
         if self.count == 0 {
             return None;

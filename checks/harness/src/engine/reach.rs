@@ -9,8 +9,8 @@ use super::table::Table;
 /// The maximum number of steps recorded (64 MB).
 const MAX_STEPS: usize = 8_000_000;
 
-/// The steps of one level, as recorded by one thread. A step leads from an id to a fingerprint, because the
-/// successor may not have an id yet.
+/// The steps that one thread recorded in one level. A step is stored as (source id, target fingerprint),
+/// because the target may not have an id yet.
 #[derive(Default)]
 pub(super) struct Steps {
     steps: Vec<(u32, u128)>,
@@ -65,7 +65,8 @@ impl Reach {
         }
     }
 
-    /// How many of the `states` states cannot reach a terminal state. All ids are below `ids`.
+    /// The number of states that cannot reach a terminal state. `states` is the total number of states, and
+    /// `ids` is an exclusive upper bound on their ids.
     pub(super) fn endless(&self, states: u64, ids: u32) -> Option<u64> {
         if self.overflow {
             return None;

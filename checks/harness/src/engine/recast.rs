@@ -1,5 +1,5 @@
-//! Converts a search report to the types of another model. The code that evaluates and prints reports is then
-//! compiled only for that model, instead of once per searched model.
+//! Converts a search report to the types of another model. If all reports are converted to one model type, the
+//! code that evaluates and prints them is compiled only once.
 
 use super::{
     audit::Audit,

@@ -4,20 +4,22 @@
 //! changes nothing leads back to its origin. Each thread has a small direct-mapped cache, which fits into the cache of
 //! its core.
 
-/// The minimum and maximum size, as powers of two. 2^14 entries take 256 KiB.
+/// The base-2 logarithms of the minimum and maximum number of cache entries. 2^14 entries take 256 KiB.
 const MIN_BITS: u32 = 8;
 const MAX_BITS: u32 = 14;
-/// The number of states found per cache entry; the cache grows with the search.
+/// The cache grows with the search: it has one entry per this many states found.
 const STATES_PER_ENTRY: u64 = 4;
 
 pub(super) struct Recent {
     prints: Vec<u128>,
-    /// The links of the cached states, used if links are compared.
+    /// The parent link of each cached state. Used only if `compare` is set, so that the smallest link to a
+    /// state wins.
     links: Vec<u64>,
     compare: bool,
 }
 
-/// Empty entries. Each holds a fingerprint that belongs at another index, so a lookup never matches it.
+/// Creates empty cache entries. Each holds a fingerprint that maps to another index, so it never produces a
+/// hit.
 fn vacant(entries: usize) -> Vec<u128> {
     (0..entries as u128).map(|index| !index).collect()
 }
@@ -27,13 +29,14 @@ impl Recent {
         Recent { prints: vacant(1 << MIN_BITS), links: Vec::new(), compare: false }
     }
 
-    /// Whether this state is in the cache (and, if links are compared, with a link that is not greater). Otherwise it
-    /// is added, and the caller must look it up in the table: `false` does not mean that the state is new.
+    /// Returns `true` on a cache hit. If `compare` is set, a hit also requires that the cached parent link is
+    /// at most `link`. On a miss the state is cached, and the caller must look it up in the table: a miss does
+    /// not mean that the state is new.
     ///
     /// A link in the cache may be greater than the current one in the table, never less.
     #[inline]
     pub(super) fn knew(&mut self, fingerprint: u128, link: u64) -> bool {
-        // Indexed by the low bits, because the table uses the high ones.
+        // Index by the low bits of the fingerprint, because the state table uses the high bits.
         let index = fingerprint as usize & (self.prints.len() - 1);
         let mut knew = std::mem::replace(&mut self.prints[index], fingerprint) == fingerprint;
         if self.compare {
@@ -43,8 +46,9 @@ impl Recent {
         knew
     }
 
-    /// Prepares the cache for a level. It grows with the search, so that small searches do not pay for a large cache.
-    /// Links are only valid if they were compared in the level before, so they are cleared.
+    /// Prepares the cache for a new level. The cache grows with the search, so that small searches stay cheap.
+    /// The cached parent links are cleared, because they are stale unless the previous level also compared
+    /// links.
     pub(super) fn prepare(&mut self, found: u64, compare: bool) {
         let wanted = 1 << (found / STATES_PER_ENTRY).max(1).ilog2().clamp(MIN_BITS, MAX_BITS);
         if wanted > self.prints.len() {

@@ -83,10 +83,11 @@ pub struct Report<M: Model> {
     pub collision_odds: f64,
     /// The result of comparing whole states, with [`Store::Audit`](super::Store::Audit).
     pub audit: Option<Audit<M>>,
-    /// The result of comparing a sample of states, in every search that identifies states by a hash: the first 10,000
-    /// states that each thread reaches, and later one in 256.
+    /// The result of comparing a sample of states by `Eq`, which every hash-based search does. The sample holds
+    /// the first 10,000 states that each thread reaches, and one in 256 after that.
     pub sample: Audit<M>,
-    /// Differences within a symmetry class, or between states merged by a canonical form, one line each.
+    /// Evidence that the symmetry reduction is unsound, one line each: states that it treats as equivalent
+    /// behave differently.
     pub asymmetries: Vec<String>,
     /// Two states that a canonical form merges although their successors or the values of their claims differ.
     pub merged: Option<(M::State, M::State)>,
@@ -98,7 +99,7 @@ pub struct Report<M: Model> {
     /// `at_end` claims do not cover them. Counted only if there is an `at_end` claim, and the search is
     /// complete, was not resumed, and took at most 8 million steps.
     pub endless: Option<u64>,
-    /// Remarks of the model about the search.
+    /// The notes and failures that the model itself reported about the search.
     pub remarks: Remarks,
     pub(super) declared: usize,
 }
@@ -115,7 +116,7 @@ impl<M: Model> Report<M> {
         self.findings.iter().find(|finding| finding.claim.id() == id)
     }
 
-    /// Declared kinds of action that were never taken.
+    /// The declared kinds of action that were never taken.
     pub fn unhit(&self) -> Vec<Kind> {
         unhit(&self.coverage[..self.declared])
     }
@@ -201,8 +202,8 @@ impl<M: Model> Report<M> {
         parts.join(" · ")
     }
 
-    /// Marks verdicts as unsound if an assumption of the search failed, because the search may then have
-    /// missed states. Verdicts with a replayed run are kept.
+    /// Marks verdicts as unsound if an assumption of the search failed, because the search may then have missed
+    /// states. A verdict that comes with a replayed run is kept, because the run proves it.
     pub(super) fn mark_unsound(&mut self) {
         let impure = self.impure.iter().map(|impurity| format!("{IMPURE}: {}", impurity.says));
         let reasons = impure.chain(self.sample.failures()).chain(self.asymmetries.iter().cloned());
@@ -240,7 +241,7 @@ fn unhit(coverage: &[(Kind, u64)]) -> Vec<Kind> {
     coverage.iter().filter(|(_, count)| *count == 0).map(|(kind, _)| *kind).collect()
 }
 
-/// The declared kinds that were never taken, and the kinds that were taken without being declared: one sentence each.
+/// One sentence for each kind of action that was declared but never taken, or taken but never declared.
 fn uncovered(coverage: &[(Kind, u64)], declared: usize) -> Vec<String> {
     let (declared, others) = coverage.split_at(declared);
     let unhit = unhit(declared).into_iter().map(|kind| format!("no step of kind {kind} was ever taken"));

@@ -10,7 +10,7 @@ use stateright::Model;
 use std::collections::VecDeque;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// The number of states that each thread compares before it samples by fingerprint.
+/// Each thread compares all of its first this many states by `Eq`. After that it samples states by fingerprint.
 pub(super) const EARLY: u32 = 10_000;
 /// The maximum number of states stored. It is twice `EARLY`, so that the later part of a large search is
 /// covered too.
@@ -18,14 +18,14 @@ const MAX_KEPT: usize = 20_000;
 /// The number of recent states that a new state is compared with, even if their fingerprints differ.
 const RECENT: usize = 16;
 
-/// Whether a state with this fingerprint is always in the sample. One in 256 is.
+/// Whether a state with this fingerprint is always sampled. That is true for one fingerprint in 256.
 #[inline(always)]
 pub(super) fn is_chosen(print: u128) -> bool {
-    // Bits that neither the table nor the cache uses as an index.
+    // Use bits that neither the state table nor the recent-state cache uses as an index.
     (print >> 40) as u8 == 0
 }
 
-/// A state that can be compared with stored states of the type `S`, and copied to become one.
+/// A state that can be compared with a stored state of type `S`, and cloned into an `S`.
 pub(super) trait Like<S> {
     fn is(&self, other: &S) -> bool;
     fn stored(&self) -> S;
@@ -41,7 +41,7 @@ impl<S: Clone + Eq> Like<S> for S {
     }
 }
 
-/// Values by fingerprint, up to a limit.
+/// A map from fingerprints to values, with a maximum size.
 pub(super) struct Store<T> {
     by_print: HashMap<u128, T>,
 }
@@ -92,12 +92,12 @@ impl<M: Model> Sample<M> {
         }))
     }
 
-    /// The disagreements so far.
+    /// One sentence for each disagreement between `Hash` and `Eq` found so far.
     pub(super) fn failures(&self) -> Vec<String> {
         lock(&self.0).result.failures()
     }
 
-    /// The result since the last call; clears the sample.
+    /// Returns the result of the comparisons since the last call, and clears the sample.
     pub(super) fn take(&self) -> Audit<M> {
         let mut kept = lock(&self.0);
         kept.states.clear();
@@ -110,8 +110,8 @@ impl<M: Model> Sample<M>
 where
     M::State: Clone + Eq,
 {
-    /// Compares a state with the stored state of the same fingerprint, or stores it if there is none. `again` computes
-    /// the fingerprint of a copy.
+    /// Compares `state` with the stored state that has the same fingerprint. If there is no such state, stores
+    /// `state`. `again` recomputes the fingerprint from a clone.
     pub(super) fn arrive(
         &self,
         print: u128,
@@ -146,8 +146,8 @@ where
     }
 }
 
-/// Locks a mutex, ignoring poison. The search reports a panic in an `Eq` or `Clone` of the model, and the locked data
-/// is valid after it.
+/// Locks a mutex, ignoring poison. A panic in the model's `Eq` or `Clone` leaves the locked data valid, and the
+/// search reports that panic elsewhere.
 pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

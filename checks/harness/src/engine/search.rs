@@ -22,25 +22,25 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Mutex, RwLock};
 
-/// The number of chunks in a level that justifies one thread.
+/// A level gets one thread per this many chunks.
 const CHUNKS_PER_THREAD: usize = 4;
 
-/// The point at which a claim was decided. If there are several, the earliest one is kept.
+/// The point in the search at which a claim was first violated or, for a `sometimes` claim, reached.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) struct Decision {
-    /// The level, from 1.
+    /// The breadth-first level, counted from 1.
     pub(super) level: u32,
-    /// The state at which it was decided, or the step from that state.
+    /// The state within the level, and for a step claim the action taken from that state.
     pub(super) at: Position,
 }
 
-/// The progress of a search between two levels, or halted within one: everything needed to continue.
+/// Everything needed to continue a search, either between two levels or after a halt within a level.
 pub(super) struct Progress<T> {
     pub(super) table: RwLock<Table>,
     /// The level that is being examined.
     pub(super) frontier: Frontier<T>,
-    /// The part of the next level that a halted search had already produced, and its rule for choosing parent
-    /// links.
+    /// If the search was halted within a level: the chunks of the next level produced so far, and the rule that
+    /// was used to choose their parent links.
     pub(super) begun: Option<(Vec<Chunk<T>>, Keeping)>,
     pub(super) total: Tally,
     pub(super) decisions: Vec<Option<Decision>>,
@@ -52,7 +52,7 @@ pub(super) struct Progress<T> {
 }
 
 impl<T: Queue> Progress<T> {
-    /// The result of a search that `limit` stops here.
+    /// The result of the search if it is stopped now by `limit`.
     fn cut<M: Model>(&self, limit: String) -> Ended<M> {
         let produced = self.begun.as_ref().map_or(0, |(chunks, _)| chunks.iter().map(Chunk::len).sum());
         Ended::Bounded { limit, frontier: (self.frontier.len() + produced) as u64 }
@@ -168,8 +168,8 @@ where
         if keeping == Keeping::First {
             team = 1;
         } else {
-            // Discards leftover ids: a new state with one of them would look like a state of an earlier
-            // level.
+            // Discard unused reserved ids. A new state with such a low id would be mistaken for a state of an
+            // earlier level.
             workers.iter_mut().for_each(|worker| worker.ids.discard());
         }
         let chunks = std::mem::take(&mut progress.frontier.chunks);
@@ -192,8 +192,9 @@ where
         seconds
     }
 
-    /// The rule for choosing parent links. A single thread processes a level in order, so the first link that
-    /// it finds is the smallest. Several threads must compare links.
+    /// Chooses which parent link to keep when a state is reached more than once. A single thread processes a
+    /// level in order, so it keeps the first link, which is also the smallest. Several threads must compare
+    /// links to find the smallest.
     fn keeping(&self, progress: &mut Progress<K::Queue>, team: usize) -> Keeping {
         if team == 1 {
             let empty = Frontier { chunks: Vec::new(), order: Vec::new(), in_order: true };
@@ -235,14 +236,14 @@ where
                 spent.fetch_add(clock::thread_nanoseconds().unwrap_or(0), Relaxed);
             })
         });
-        // The calling thread is a worker too, so that in every level the same OS threads do the same part of
-        // the work.
+        // The calling thread is a worker too, so that each share of the work stays on the same OS thread in
+        // every level.
         at_once(Some(Box::new(|| first.work(context, level))), others.collect());
         nanoseconds.into_inner() as f64 / 1e9
     }
 
-    /// For symmetry reduction: if the smallest link leads to another member of the class, that member is
-    /// expanded instead.
+    /// With symmetry reduction, one fingerprint stands for several states. Replaces each stored state by the
+    /// one that its final (smallest) parent link leads to.
     fn replace(&self, produced: &mut [Chunk<K::Queue>], replaced: Vec<(u32, u64, M::State)>, table: &Table) {
         if replaced.is_empty() {
             return;
@@ -257,8 +258,8 @@ where
         }
     }
 
-    /// Records the decisions of a finished level. Returns how the search ends, if it ends here; otherwise
-    /// prepares the next level.
+    /// Records the claims that the finished level violated or reached. Returns the result if the search ends
+    /// here; otherwise prepares the next level.
     fn end_level(
         &self,
         progress: &mut Progress<K::Queue>,
@@ -275,7 +276,7 @@ where
             // The run to the panic cannot be replayed if the model is nondeterministic.
             let Some(run) = run else { return Some(progress.cut(format!("{PANIC}: {message}"))) };
             let at = |number| path::action(self.model, run.last(), number);
-            // Listing the actions may be what panicked.
+            // Guard this call, because listing the actions may be what caused the panic.
             let during =
                 caught.action.and_then(|number| catch_unwind(AssertUnwindSafe(|| at(number))).ok()?);
             return Some(Ended::Panicked { message, run, during });
@@ -306,12 +307,13 @@ where
         (stop && (is_partial || progress.frontier.len() > 0)).then_some(Ended::Stopped)
     }
 
-    /// Turns the positions recorded in a level into decisions. Returns whether any claim has been violated so
-    /// far.
+    /// Updates `decisions` with the claims that this level violated or reached. Returns whether any claim has
+    /// been violated so far.
     fn decide(&self, level: u32, total: &mut Tally, decisions: &mut [Option<Decision>]) -> bool {
         let positions: Vec<Option<Position>> = total.positions.iter_mut().map(Option::take).collect();
-        // A search that stops at the first violation must report a shortest one. A violation at a state comes before
-        // one over a step from the same level, because the rest of that level was not expanded.
+        // A search that stops at the first violation must report a shortest counterexample. If a state of this
+        // level violates a claim, ignore violations by steps: the rest of the level was not expanded, so they
+        // may not be the first.
         let at_state = |(claim, position): (&Claim<M>, &Option<Position>)| {
             position.is_some() && matches!(claim.shape(), Shape::Always(_))
         };
@@ -332,7 +334,7 @@ where
     }
 }
 
-/// Makes the produced level the current one.
+/// Makes the newly generated level the current frontier.
 fn settle<T: Queue>(frontier: &mut Frontier<T>, begun: &mut Option<(Vec<Chunk<T>>, Keeping)>, table: &Table) {
     let Some((produced, keeping)) = begun.take() else { return };
     *frontier = match keeping {

@@ -1,4 +1,4 @@
-//! The search that all models share. It is compiled once, for the type-erased model.
+//! The one instance of the search code that all models share. It is compiled for the type-erased model.
 
 use super::audit::Audit;
 use super::boxed::{AnyState, State, States};

@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 use std::sync::RwLock;
 
 const MAGIC: &[u8; 16] = b"quorate search 3";
-/// Encodes "none" for an optional number.
+/// The word that encodes `None` for an optional number.
 const NONE: u64 = u64::MAX;
 
 /// The encoded states of a chunk.
@@ -70,7 +70,7 @@ pub(super) fn write(
     std::fs::rename(&beside, path).map_err(file)
 }
 
-/// Reads the progress of a search, and the flaws that it had found.
+/// Reads a checkpoint: the progress of a search, and the `Hash` flaws that the search had found.
 pub(super) fn read(
     path: &Path,
     identity: &str,
@@ -157,7 +157,7 @@ impl<R: Read> In<R> {
     fn bytes(&mut self) -> io::Result<Vec<u8>> {
         let length = self.word()?;
         let mut bytes = Vec::new();
-        // Not allocated in advance: a damaged length must not exhaust the memory.
+        // Do not preallocate `length` bytes: a corrupt length could exhaust the memory.
         (&mut self.from).take(length).read_to_end(&mut bytes)?;
         if bytes.len() as u64 != length {
             return Err(io::ErrorKind::UnexpectedEof.into());
@@ -245,7 +245,8 @@ fn get<R: Read>(from: &mut In<R>, kinds: &[Kind]) -> io::Result<Progress<Bytes>>
     from.list(|from| {
         let name =
             String::from_utf8(from.bytes()?).map_err(|_| invalid("the name of a kind is not UTF-8"))?;
-        // The name of an undeclared kind is leaked, because `Kind` needs a static one. There are few of them, if any.
+        // Leak the name of an undeclared kind, because `Kind` needs a `&'static str`. Undeclared kinds are
+        // rare.
         let known = kinds.iter().find(|kind| kind.0 == name).copied();
         coverage.put(known.unwrap_or_else(|| Kind(name.leak())), from.word()?);
         Ok(())

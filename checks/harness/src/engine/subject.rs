@@ -3,7 +3,7 @@
 use quorate_spec::{Claim, Claims, Kind, Remarks, Spec};
 use stateright::{Expectation, Model};
 
-/// The source of claims and kinds.
+/// Supplies a search with a model's claims and kinds of action.
 pub(super) trait Subject<M: Model>: Copy + Sync {
     /// Every claim, in the order of reports.
     fn claims(self, model: &M) -> Vec<Claim<M>>;
@@ -21,11 +21,11 @@ pub(super) trait Subject<M: Model>: Copy + Sync {
     fn after(self, _model: &M, _complete: bool) -> Remarks {
         Remarks::default()
     }
-    /// Whether the model has declared the running search void, because its reduction was unsound.
+    /// Whether the model has found its reduction unsound, which invalidates the running search.
     fn is_void(self, _model: &M) -> bool {
         false
     }
-    /// Whether the action is a fault, which a run need not take.
+    /// Whether the action is a fault. A run is never forced to take a fault.
     fn is_fault(self, _model: &M, _action: &M::Action) -> bool {
         false
     }
@@ -35,7 +35,7 @@ pub(super) trait Subject<M: Model>: Copy + Sync {
     }
 }
 
-/// Claims and kinds from the model's [`Spec`].
+/// Gets the claims and the kinds of action from the model's [`Spec`].
 #[derive(Clone, Copy)]
 pub(super) struct BySpec;
 
@@ -78,8 +78,8 @@ impl<M: Spec> Subject<M> for BySpec {
     }
 }
 
-/// Like [`BySpec`], for a search that may have been resumed from a checkpoint. The model's own counts then
-/// cover only the resumed part, and its failure messages say so.
+/// Like [`BySpec`], for a search that may have been resumed from a checkpoint. After a resume, the model's own
+/// counters cover only the work since then, so a note is appended to the model's failure messages.
 #[derive(Clone, Copy)]
 pub(super) struct ByPart {
     pub(super) resumed: bool,
@@ -102,8 +102,8 @@ impl<M: Spec> Subject<M> for ByPart {
     fn after(self, model: &M, complete: bool) -> Remarks {
         let mut remarks = model.after_search(complete);
         if self.resumed {
-            // The part before the checkpoint might have prevented a failure. A false alarm is better than a
-            // missed failure.
+            // The model may report a failure only because it did not see the work before the checkpoint. Report
+            // the failure anyway: a false alarm is better than a missed failure.
             let failures = remarks.failures.iter_mut();
             failures.for_each(|failure| failure.push_str(" (since the search was resumed)"));
         }

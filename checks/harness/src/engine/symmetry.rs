@@ -30,15 +30,16 @@ const MAX_MEMBERS: usize = 24;
 /// The maximum number of differences recorded.
 const MAX_LINES: usize = 20;
 
-/// The interchangeable parts of a model.
+/// A symmetry of a model: describes which components of its state, such as replicas, are interchangeable.
 pub struct Symmetry<M: Model, C> {
-    /// The state without the names of interchangeable parts: equal for two states only if a permutation turns one into
-    /// the other. If it is equal for *all* such states, orbits are merged completely; otherwise the search is still
-    /// sound, but larger. Sort the interchangeable parts; do not try all permutations.
+    /// Computes the canonical form of a state. Two states may have the same form only if one is a permutation
+    /// of the other. Ideally all permutations of a state have the same form; if not, the search is still sound,
+    /// but larger. Compute the form by sorting the interchangeable components, not by trying all permutations.
     pub canonical: fn(&M, &M::State) -> C,
-    /// Images of a state under permutations that generate the symmetry group. List every swap of two parts. A
-    /// state is compared with all of these images, but with images of images only up to 24 states in total.
-    /// With swaps of neighbours alone, an asymmetric claim about a distant part could be missed.
+    /// Returns the images (permuted copies) of a state under a set of permutations that generates the symmetry
+    /// group. Include every swap of two components, not only swaps of neighbours, or an asymmetric claim about
+    /// a distant component could be missed. A state is compared with all of these images, and with images of
+    /// images up to 24 states in total.
     pub images: fn(&M, &M::State) -> Vec<M::State>,
 }
 
@@ -53,26 +54,27 @@ pub(super) struct Quotient<'a, M: Model, C> {
     pair: Mutex<Option<(M::State, M::State)>>,
 }
 
-/// The facts that must be equal for all merged states.
+/// The observable behaviour of a state. It must be equal for all states with the same canonical form.
 #[derive(PartialEq)]
 struct Facts {
     /// The value of each claim in the state.
     truths: Vec<Truth>,
-    /// The classes of the successors, with the values of the step claims on the way there.
+    /// A hash of the successors' symmetry classes, and of the values of the step claims on the steps to them.
     successors: u128,
 }
 
-/// A step, without the names of interchangeable parts.
+/// The effect of a step, in a form that permutations do not change.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Move {
-    /// The class of the successor; `None` outside the boundary.
+    /// The symmetry class of the successor; `None` if the successor is outside the model's boundary.
     class: Option<u128>,
-    /// The value of each claim over the step; empty outside the boundary.
+    /// The value of each claim over the step; empty if the successor is outside the model's boundary.
     truths: Vec<u8>,
     is_fault: bool,
 }
 
-/// The classes that the steps lead to, each with the value of the claim at index `claim` if one is given.
+/// The symmetry class of each step's successor. If `claim` is an index, each class is paired with the value of
+/// that claim over the step.
 fn successors(moves: &[Move], claim: Option<usize>) -> Vec<(u128, Option<u8>)> {
     let reached = |step: &Move| Some((step.class?, claim.map(|at| step.truths[at])));
     let mut all: Vec<_> = moves.iter().filter_map(reached).collect();
@@ -166,7 +168,7 @@ where
         let is_end = moves.iter().all(|step| step.is_fault);
         let mut successors: Vec<_> =
             moves.iter().filter_map(|step| Some((step.class?, &step.truths))).collect();
-        // A set, because the number of steps to a class does not affect what is reachable.
+        // Deduplicate: the number of steps that lead to a class does not affect what is reachable.
         successors.dedup();
         let truth = |claim: &Claim<M>| match claim.shape() {
             Shape::AtEnd(_) if is_end => claim.at_end(self.model, state),
@@ -178,7 +180,7 @@ where
         }
     }
 
-    /// Compares a state with the first state of its class.
+    /// Compares a state with the first state that the search found in the same symmetry class.
     fn compare_with_first(&self, print: u128, state: &M::State) {
         let mut classes = lock(&self.classes);
         let Some((facts, first)) = classes.get(print) else {

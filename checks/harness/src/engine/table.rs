@@ -15,20 +15,22 @@ use std::sync::atomic::{AtomicU32, AtomicU64, Ordering::*};
 
 /// Slots per bucket: three slots of 8 + 8 + 4 bytes fit into a 64-byte cache line.
 const SLOTS: usize = 3;
-/// Buckets per piece. A piece (256 KiB) is the unit in which the table allocates and frees memory.
+/// The number of buckets per piece. The table allocates and frees memory in pieces of 256 KiB.
 const PIECE: usize = 4096;
-/// Links per piece of the link list (64 KiB).
+/// The number of parent links in one allocation (64 KiB).
 const LOG_PIECE: usize = 8192;
 /// The load factor at which the table grows. Above it, many lookups overflow into further buckets.
 const FULL: (u64, u64) = (11, 16);
-/// A table of up to this many pieces (48 MiB) grows when it is half full: that costs little memory, and saves lookups and moves.
+/// A table of up to this many pieces (48 MiB) already grows when it is half full. At this size the extra memory
+/// is cheap, and it saves probes and moves.
 const SMALL: usize = 192;
 /// The number of ids that a thread reserves at a time from the shared counter, to reduce contention.
 const BLOCK: u32 = 256;
 
 const EMPTY: u32 = 0;
 const BUSY: u32 = 1;
-/// A slot's mark is its state's id plus `BASE`, so that it differs from `EMPTY` and `BUSY`.
+/// An occupied slot stores a *mark*: the state's id plus `BASE`. The offset keeps marks distinct from `EMPTY`
+/// and `BUSY`.
 const BASE: u32 = 2;
 /// The maximum number of states, given 32-bit ids.
 pub(super) const MAX_STATES: u32 = u32::MAX - 1024 * BLOCK;
@@ -42,8 +44,9 @@ struct Bucket {
 }
 
 impl Bucket {
-    /// Returns the mark of a fingerprint (or [`EMPTY`]), and the number of leading slots that are published.
-    /// The scan is branch-free, because the matching slot is unpredictable.
+    /// Scans the bucket for a fingerprint. Returns its mark (the state id plus [`BASE`]), or [`EMPTY`] if it is
+    /// absent. Also returns the number of leading slots that are completely written. The scan is branch-free,
+    /// because the matching slot is unpredictable.
     #[inline(always)]
     fn scan(&self, low: u64, high: u64) -> (u32, usize) {
         let (mut found, mut filled, mut is_published) = (EMPTY, 0, true);
@@ -62,14 +65,14 @@ fn piece() -> Box<[Bucket]> {
     std::iter::repeat_with(Bucket::default).take(PIECE).collect()
 }
 
-/// The rule that selects one of several links to a new state.
+/// The rule that selects which parent link to keep when a new state is reached more than once.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Keeping {
-    /// The first one found. For a single thread that processes a level in order.
+    /// Keep the first link found. Used by a single thread, which processes a level in order.
     First,
-    /// The smallest one. For several threads, whose order varies.
+    /// Keep the smallest link. Used by several threads, so that the result does not depend on their timing.
     Least {
-        /// The first id of the level being generated; links of older states no longer change.
+        /// The first id of the level being generated. The parent links of states with lower ids are final.
         fresh: u32,
     },
 }
@@ -81,7 +84,7 @@ pub(super) enum Seen {
     New(u32),
     /// A state seen before.
     Known,
-    /// The state was seen before, and the given link replaced a greater one.
+    /// The state was seen before, and its parent link was replaced by the given, smaller link.
     Lowered(u32),
 }
 
@@ -148,8 +151,8 @@ impl Table {
         let grab = |next: u32| next.checked_add(size).filter(|end| *end <= self.capacity);
         let Ok(start) = self.next.fetch_update(Relaxed, Relaxed, grab) else { return false };
         if ids.0.end == start {
-            // No other thread reserved any in between. A single thread thus numbers states in the order of discovery,
-            // without gaps.
+            // The new block directly follows this thread's previous one, so extend the range. A single thread
+            // thus numbers states in the order of discovery, without gaps.
             ids.0.end = start + size;
         } else {
             ids.0 = start..start + size;
@@ -177,7 +180,7 @@ impl Table {
         piece[home % PIECE].mark[0].load(Relaxed) ^ piece[(home + 1) % PIECE].mark[0].load(Relaxed)
     }
 
-    /// Inserts a fingerprint. A new one gets an id from `ids` and the given link.
+    /// Inserts a fingerprint. If it is new, it gets an id from `ids`, and `link` becomes its parent link.
     #[inline(always)]
     pub(super) fn insert(&self, fingerprint: u128, link: u64, ids: &mut Ids, keeping: Keeping) -> Seen {
         let (low, high) = (fingerprint as u64, (fingerprint >> 64) as u64);
@@ -188,7 +191,7 @@ impl Table {
             if found != EMPTY {
                 return self.seen_again(found - BASE, link, keeping);
             }
-            // A single thread need not claim the slot.
+            // A single thread can write the slot directly, without compare-and-swap.
             if keeping == Keeping::First && filled < SLOTS {
                 return self.publish(bucket, filled, (low, high), link, ids);
             }
@@ -261,13 +264,13 @@ impl Table {
         if before > link { Seen::Lowered(id) } else { Seen::Known }
     }
 
-    /// The link of a state: its parent, and the action taken there.
+    /// The parent link of a state: its parent, and the index of the action taken in the parent.
     #[inline]
     pub(super) fn link(&self, id: u32) -> u64 {
         self.links[id as usize / LOG_PIECE][id as usize % LOG_PIECE].load(Relaxed)
     }
 
-    /// Sets the link of a state.
+    /// Sets the parent link of a state.
     #[inline]
     pub(super) fn set_link(&self, id: u32, link: u64) {
         self.links[id as usize / LOG_PIECE][id as usize % LOG_PIECE].store(link, Relaxed);
@@ -278,7 +281,7 @@ impl Table {
         self.capacity == MAX_STATES
     }
 
-    /// Grows by half. Emptied pieces of the old table are reused in the new one.
+    /// Grows the table by 50 %. Memory pieces emptied in the old table are reused in the new one.
     pub(super) fn grow(&mut self) {
         let old = std::mem::take(&mut self.pieces);
         self.set_size(old.len() + old.len().div_ceil(2));
@@ -318,7 +321,7 @@ impl Table {
         }
     }
 
-    /// Every entry, for a checkpoint: the low and high half of the fingerprint, and the mark.
+    /// Every entry, for a checkpoint: the low and high half of the fingerprint, and the state id plus [`BASE`].
     pub(super) fn entries(&self) -> impl Iterator<Item = (u64, u64, u32)> + '_ {
         self.pieces.iter().flat_map(|piece| piece.iter()).flat_map(|bucket| {
             (0..SLOTS).filter_map(move |slot| {

@@ -7,13 +7,13 @@ use super::coverage::Coverage;
 use quorate_spec::{Claim, Kind, Shape, Truth};
 use stateright::Model;
 
-/// The position within one level at which a claim was decided. Positions are ordered as a single thread would
-/// visit them.
+/// The state or step, within one level, at which a claim was violated or reached. Positions are ordered as a
+/// single thread would visit them.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) struct Position {
     /// The state's rank in its level.
     pub(super) rank: u32,
-    /// The index of the action taken there, if the claim is about a step.
+    /// The index of the action taken from the state, if the claim is about a step.
     pub(super) action: Option<u32>,
     /// The state's id in the table of states.
     pub(super) id: u32,
@@ -24,7 +24,8 @@ pub(super) struct Position {
 pub(super) struct Tally {
     /// For every claim: how often it was triggered (`sometimes`: how often it held).
     pub(super) triggers: Vec<u64>,
-    /// For every claim: the first position in this level that decides it.
+    /// For every claim: the first position in this level that violates it or, for a `sometimes` claim,
+    /// satisfies it.
     pub(super) positions: Vec<Option<Position>>,
     /// How often each kind of action was taken.
     pub(super) coverage: Coverage,
@@ -51,7 +52,7 @@ impl Tally {
         }
     }
 
-    /// Moves another thread's counts here.
+    /// Adds the counts of `other` to this tally, and resets them in `other`.
     pub(super) fn absorb(&mut self, other: &mut Tally) {
         for (mine, theirs) in self.triggers.iter_mut().zip(&mut other.triggers) {
             *mine += std::mem::take(theirs);

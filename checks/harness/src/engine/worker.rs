@@ -23,17 +23,17 @@ pub(super) struct WorkerContext<'a, M: Model, K, S> {
     pub(super) keep: &'a K,
     pub(super) subject: S,
     pub(super) claims: &'a [Claim<M>],
-    /// Whether a claim is about steps, so that each action must be cloned for its evaluation.
+    /// Whether the model has a step claim. If so, each action is cloned so that the claim can be evaluated.
     pub(super) steps: bool,
     /// Whether steps and terminal states are recorded, to find the states that can reach a terminal state.
     pub(super) reach: bool,
-    /// The states that are examined twice.
+    /// The sample of states that are examined twice, to test that the model is deterministic.
     pub(super) purity: &'a Purity<M>,
     pub(super) stop: Stop,
     pub(super) table: &'a RwLock<Table>,
-    /// Held by the thread that grows the table. Other threads that need capacity wait for this lock instead
-    /// of the table's write lock. Otherwise each of them would also wait for all readers, which may hold the
-    /// table until the end of the level.
+    /// Held by the thread that grows the table. Other threads that need capacity wait on this mutex, not on the
+    /// table's write lock. Waiting on the write lock would also mean waiting for all readers, and a reader may
+    /// hold the table until the end of the level.
     pub(super) growing: &'a Mutex<()>,
     pub(super) control: &'a Control<'a>,
 }
@@ -56,9 +56,9 @@ where
 pub(super) struct Level<T> {
     /// For every thread, the chunks assigned to it that no thread has taken yet.
     pub(super) queues: Vec<Mutex<VecDeque<Chunk<T>>>>,
-    /// The rule that selects one of several links to a new state.
+    /// The rule that selects which parent link to keep when a new state is reached more than once.
     pub(super) keeping: Keeping,
-    /// Whether the states of this level are expanded, or only examined.
+    /// Whether to generate successors in this level. If not, only the claims are evaluated.
     pub(super) expand: bool,
 }
 
@@ -66,7 +66,7 @@ pub(super) struct Level<T> {
 const BATCH: usize = 32;
 
 impl<T> Level<T> {
-    /// Distributes the chunks among `team` threads. A thread gets the chunks that it produced.
+    /// Distributes the chunks among `team` threads. Each chunk goes to the thread that produced it.
     pub(super) fn new(chunks: Vec<Chunk<T>>, team: usize, keeping: Keeping, expand: bool) -> Self {
         let mut queues: Vec<VecDeque<Chunk<T>>> = std::iter::repeat_with(VecDeque::new).take(team).collect();
         for chunk in chunks {
@@ -95,14 +95,16 @@ impl<T> Level<T> {
 pub(super) struct Worker<M: Model, T> {
     number: usize,
     pub(super) notes: Notes,
-    /// New states. All chunks but the last are about full.
+    /// The new states that this thread found. All chunks except the last are nearly full.
     pub(super) produced: Vec<Chunk<T>>,
     /// States that were taken but not examined, because the search was halted.
     pub(super) left: Vec<Chunk<T>>,
-    /// States whose link replaced that of another state with the same fingerprint (only with a symmetry).
+    /// With symmetry reduction: states that were reached by a smaller parent link than the stored member of
+    /// their class, and must replace that member.
     pub(super) replaced: Vec<(u32, u64, M::State)>,
     pub(super) ids: Ids,
-    /// The number of states that are still examined twice before sampling begins.
+    /// The number of states left in the initial phase, in which every state is examined twice. Later states are
+    /// only sampled.
     early: u32,
     buffers: Buffers<M>,
     /// The result of inserting each state of the batch into the table.
@@ -186,7 +188,8 @@ impl<M: Model, T: Queue> Worker<M, T> {
                 self.report(control);
             }
         }
-        // Inserts the rest of the batch. This may encode or compare states, which runs code of the model.
+        // Insert the rest of the batch. Catch panics, because encoding or comparing states runs the model's
+        // code.
         if let Err(panic) = catch_unwind(AssertUnwindSafe(|| self.insert(context, level, table))) {
             control.panicked(Caught {
                 rank: last.rank,
@@ -251,7 +254,7 @@ impl<M: Model, T: Queue> Worker<M, T> {
         if self.reserve(context, guard) {
             let table = guard.as_ref().expect("the table is locked unless it is growing");
             let batch = &self.notes.batch;
-            // Touches all home buckets first, so that the memory accesses overlap.
+            // Prefetch the bucket of every fingerprint first, so that the memory accesses overlap.
             std::hint::black_box(batch.iter().fold(0, |sum, (print, _)| sum ^ table.touch(*print)));
             self.seen.extend(
                 batch.iter().map(|(print, link)| table.insert(*print, *link, &mut self.ids, level.keeping)),

@@ -51,7 +51,8 @@ pub(super) fn named<'r>(site: &Site<'r>, name: &str) -> Option<&'r Arc<dyn LiveM
     full.or_else(|| site.registry.model_named(name))
 }
 
-/// Follows the request's tokens, and returns the path with the enabled actions in every state.
+/// Replays the request's tokens, each of which names one action. Returns the resulting path, with the enabled
+/// actions in every state.
 pub(super) fn path(live: &dyn LiveModel, body: &str) -> HttpResponse {
     let Ok(request) = serde_json::from_str::<PathRequest>(body) else {
         return HttpResponse::wrong("expected a body of the form {\"tokens\": [...]}");
@@ -71,8 +72,8 @@ pub(super) fn path(live: &dyn LiveModel, body: &str) -> HttpResponse {
     HttpResponse::json(trace.to_json())
 }
 
-/// Searches from the end of a path for the nearest state that violates any property, or that violates or
-/// reaches the requested one.
+/// Searches from the end of a path for the nearest violation. If the request names a property, searches only
+/// for a violation of that property or, for a `sometimes` claim, for a state that satisfies it.
 pub(super) fn search(live: &dyn LiveModel, body: &str) -> HttpResponse {
     let Ok(request) = serde_json::from_str::<PathRequest>(body) else {
         return HttpResponse::wrong("expected a body of the form {\"tokens\": [...], \"depth\": n}");
@@ -133,7 +134,7 @@ fn nothing(reach: bool, depth: usize, states: u64, exhausted: bool, ended: bool)
     }
 }
 
-/// The first states, level by level.
+/// Responds with the state graph of the first `cap` states in breadth-first order.
 pub(super) fn graph(live: &dyn LiveModel, cap: usize) -> HttpResponse {
     let graph = live.graph(cap.clamp(1, MAX_GRAPH_STATES));
     let claims: Vec<Value> = live

@@ -86,7 +86,7 @@ fn base64(bytes: &[u8]) -> String {
     out
 }
 
-/// The run from state `from` on, as a trace of its own.
+/// The suffix of `trace` that starts at state `from`, as a separate trace.
 fn tail(trace: &Trace, from: usize) -> Trace {
     let mut short = Trace { states: trace.states.iter().skip(from).collect(), ..trace.clone() };
     short.loop_start = trace.loop_start.and_then(|start| start.checked_sub(from));
@@ -152,7 +152,7 @@ fn tail(trace: &Trace, from: usize) -> Trace {
         expected.drain(..from);
     }
     evidence.iter_mut().for_each(|one| one.since = one.since.saturating_sub(from));
-    // Unknown parts may refer to steps by number, and cannot be renumbered, so they are removed.
+    // Remove unknown JSON fields: they may contain step numbers, which cannot be renumbered here.
     extra.clear();
     short
 }

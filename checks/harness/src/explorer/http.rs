@@ -21,7 +21,8 @@ const MAX_BODY_BYTES: usize = 1 << 20;
 /// The time limit for receiving a request, and for sending a response.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The maximum number of unread input bytes that are drained after a response, so that the client receives it.
+/// The maximum number of unread request bytes that are drained after a response. Draining prevents a connection
+/// reset from discarding the response.
 const MAX_DRAIN_BYTES: usize = 1 << 20;
 
 /// Why reading a request failed.
@@ -109,7 +110,7 @@ impl Head {
         {
             return Err(refused(400, "Content-Length is not a number."));
         }
-        // A number that does not fit is also too long.
+        // A length that overflows the integer type counts as too long.
         match length.parse() {
             Ok(length) if length <= MAX_BODY_BYTES => Ok(length),
             _ => Err(refused(413, "The body is too long.")),

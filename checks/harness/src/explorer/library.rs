@@ -1,5 +1,5 @@
-//! The explorer's index of traces: those in a folder that may change at any time (or in one file), and those that
-//! exist only in memory. It also holds the folder's lists of failures without a trace.
+//! The explorer's index of traces. It covers either one file or a folder that may change at any time, plus
+//! traces that exist only in memory. It also holds the folder's lists of failures that have no trace.
 
 use super::listed::{ListedRun, listed, unreadable};
 use crate::registry::Untraced;
@@ -34,7 +34,8 @@ pub struct Library {
 }
 
 impl Library {
-    /// The traces under `place`: a folder, which need not exist yet, or one file.
+    /// Creates an index of the traces at `place`, which is a single file or a folder. The folder need not exist
+    /// yet.
     pub fn new(place: impl Into<PathBuf>) -> Self {
         let mut library = Library {
             place: place.into(),
@@ -47,7 +48,7 @@ impl Library {
         library
     }
 
-    /// The folder or file.
+    /// The folder or file that this library indexes.
     pub fn place(&self) -> &Path {
         &self.place
     }
@@ -107,7 +108,7 @@ impl Library {
         failures.flatten().collect()
     }
 
-    /// The id of the only run, if there is only one.
+    /// If the library holds exactly one run, the id of that run.
     pub fn only(&self) -> Option<&str> {
         match self.runs().as_slice() {
             [one] => Some(&one.id),

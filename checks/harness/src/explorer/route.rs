@@ -1,4 +1,4 @@
-//! Routes requests. It is a plain function from request to response, so that tests need no socket.
+//! Routes HTTP requests. Routing is a plain function from request to response, so that tests need no socket.
 
 use super::drive;
 use super::export::{MAX_PAGE_BYTES, PAGE, page, with_test};
@@ -120,7 +120,8 @@ impl Site<'_> {
         self.registry.model_of(&trace.harness.as_ref()?.check)
     }
 
-    /// Verifies a trace. The result is unknown if the trace cannot be replayed here.
+    /// Replays a trace and compares it with its model. Responds with "unknown" if this program cannot replay
+    /// the trace.
     fn verify(&self, id: &str) -> HttpResponse {
         let Some(text) = self.trace_text(id) else { return no_trace(id) };
         let unknown = |sentence: &str| {

@@ -69,7 +69,7 @@ impl<'r> Server<'r> {
         &self.site
     }
 
-    /// The id of the only run, if there is only one.
+    /// If the server has exactly one run, the id of that run.
     pub fn only(&self) -> Option<String> {
         self.site.runs().only().map(str::to_owned)
     }
@@ -103,7 +103,8 @@ impl<'r> Server<'r> {
     /// Makes [`Server::run`] return once the responses in progress are sent.
     pub fn stop(&self) {
         self.stopped.store(true, Ordering::Relaxed);
-        // Connect to each listener to wake its blocked `accept`. A failure means that it no longer listens.
+        // Connect to each listener to wake its blocked `accept`. If connecting fails, that listener has already
+        // stopped.
         for address in self.listeners.iter().filter_map(|listener| listener.local_addr().ok()) {
             drop(TcpStream::connect(address));
         }
@@ -149,7 +150,8 @@ impl<'r> Server<'r> {
     }
 }
 
-/// Serves `start` until the process ends. `ready` is called first, for example to print the address.
+/// Runs a server with the settings `start` until the process ends. Calls `ready` before serving, for example to
+/// print the address.
 ///
 /// # Errors
 /// If the port is taken.

@@ -17,7 +17,7 @@ pub struct Site<'r> {
     pub defects: Option<PathBuf>,
 }
 
-/// The relevant parts of a request.
+/// The parts of an HTTP request that routing needs.
 #[derive(Clone, Debug, Default)]
 pub struct HttpRequest {
     /// Whether it is a `POST`. Any other method is treated as a `GET`.

@@ -1,14 +1,16 @@
-//! Caches running systems at the states that they are in, so that a fork need not replay from the start.
+//! Caches a running instance of the foreign system with each state. Computing a successor (a *fork*) then need
+//! not replay the events from the start.
 
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// The maximum number of running systems in the cache. Beyond this limit, a state caches a copy, if the
-/// system can be copied.
+/// The maximum number of original running systems in the cache. Once it is reached, a state caches a copy of
+/// its system instead, if the system can be copied.
 const MAX_RUNNING: usize = 4_096;
 
-/// The maximum number of copies in the cache. Beyond this limit, a state caches nothing and a fork replays.
-/// That is slower, but keeps the memory of a search proportional to its states.
+/// The maximum number of copies in the cache. Once it is reached, new states cache nothing, and their
+/// successors are computed by replay. Replay is slower, but keeps a search's memory proportional to its number
+/// of states.
 const MAX_COPIES: usize = 200_000;
 
 /// The number of systems cached over all states of one model.
@@ -27,7 +29,7 @@ impl Counts {
     }
 }
 
-/// Shared by all states of one model.
+/// The cache counters, shared by all states of one model.
 pub(super) type Count = Arc<Counts>;
 
 #[derive(Clone, Copy)]
@@ -46,7 +48,7 @@ impl Reservation {
     /// Reserves an entry, unless the cache is full.
     fn take(counts: &Count, sort: Sort) -> Option<Reservation> {
         let (taken, max) = counts.of(sort);
-        // If the cache was full, dropping the reservation undoes the increment.
+        // Increment first. If the cache turns out to be full, dropping the reservation undoes the increment.
         let had = taken.fetch_add(1, Relaxed);
         let reservation = Reservation { counts: Arc::clone(counts), sort };
         (had < max).then_some(reservation)
@@ -60,11 +62,11 @@ impl Drop for Reservation {
 }
 
 enum Slot<L> {
-    /// Nothing: a fork must replay.
+    /// Nothing is cached, so the system must be rebuilt by replay.
     Empty,
-    /// The system that was driven to this state. The first fork takes it.
+    /// The original system that reached this state. The first successor takes ownership of it.
     Running(L, Reservation),
-    /// A copy, which every fork copies again.
+    /// A copy of the system. It stays cached, and each successor gets its own copy of it.
     Copied(L, Reservation),
 }
 
@@ -72,7 +74,8 @@ enum Slot<L> {
 pub(super) struct Cached<L>(Mutex<Slot<L>>);
 
 impl<L> Cached<L> {
-    /// Caches `live`, or a copy of it if too many are cached already, or nothing.
+    /// Caches the system `live`. If the limit on original systems is reached, caches a copy instead, or nothing
+    /// if that is impossible too.
     pub(super) fn new(live: L, counts: &Count, copy: impl Fn(&L) -> Option<L>) -> Self {
         Cached(Mutex::new(match Reservation::take(counts, Sort::Running) {
             Some(reservation) => Slot::Running(live, reservation),
@@ -85,7 +88,7 @@ impl<L> Cached<L> {
         copy(live).map_or(Slot::Empty, |copy| Slot::Copied(copy, reservation))
     }
 
-    /// A system in this state; `None` if it must be replayed.
+    /// Returns a running system in this state; `None` if the caller must rebuild one by replay.
     pub(super) fn fork(&self, copy: impl Fn(&L) -> Option<L>) -> Option<L> {
         let mut slot = self.open();
         match std::mem::replace(&mut *slot, Slot::Empty) {
@@ -102,7 +105,7 @@ impl<L> Cached<L> {
         }
     }
 
-    /// Ignores poison: a panic inside `copy` leaves the slot empty, which is a valid state.
+    /// Locks the cache entry, ignoring poison: a panic inside `copy` leaves the entry empty, which is valid.
     fn open(&self) -> MutexGuard<'_, Slot<L>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -113,7 +116,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_first_fork_takes_the_system_and_the_others_take_copies() {
+    fn the_first_fork_gets_the_cached_system_and_later_forks_get_copies() {
         let count = Count::default();
         let cached = Cached::new("live".to_owned(), &count, |live| Some(format!("copy of {live}")));
         assert_eq!(counts_of(&count), (1, 0));

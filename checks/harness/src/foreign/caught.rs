@@ -47,8 +47,8 @@ fn origin(location: &Location<'_>) -> String {
     format!("{}:{}", inside(location.file()), location.line())
 }
 
-/// The path of a file relative to the parent of its package, wherever the package is stored: in a registry, in a git
-/// checkout, or in the folder of a patch.
+/// Shortens an absolute source path so that it starts at the package's folder. The result is the same whether
+/// the package comes from a registry, a git checkout or a local patch.
 fn inside(file: &str) -> String {
     let file = file.replace('\\', "/");
     let is_absolute = file.starts_with('/') || file.get(1..3) == Some(":/");

@@ -5,8 +5,8 @@ use std::fmt::Debug;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Mutex, PoisonError};
 
-/// The events are listed twice in this many states at the start, and in one of every [`SAMPLE_INTERVAL`]
-/// states after that.
+/// In the first this many states, the enabled events are listed twice and compared. After that, only one state
+/// in [`SAMPLE_INTERVAL`] is checked.
 const EARLY: u64 = 1_000;
 const SAMPLE_INTERVAL: u64 = 64;
 

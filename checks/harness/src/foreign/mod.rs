@@ -73,7 +73,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::{fmt, fmt::Debug, hash::Hash};
 
-/// A system that is driven by replay.
+/// A third-party system whose states are reached by replaying events from the start.
 ///
 /// It must be deterministic: the same events from the start must give the same projection. [`Replayed`]
 /// checks this on every replay, and panics if it fails. In one state, [`Foreign::events`] must always return
@@ -84,8 +84,9 @@ pub trait Foreign: Sync + Sized {
     type Live: Send;
     /// An event.
     type Event: Clone + Debug + PartialEq + Send + Sync;
-    /// The part of the system that counts as its state. Two systems with equal projections must behave alike from then
-    /// on. Anything left out is not explored, and the scope should say so.
+    /// The part of the system that a search compares and hashes as its state. Two systems with equal
+    /// projections must behave identically from then on. Differences that the projection omits are not
+    /// explored; say so in the scope's description.
     type Projection: Clone + Eq + Hash + Debug + Serialize + Send + Sync;
 
     /// Starts the system.
@@ -97,7 +98,7 @@ pub trait Foreign: Sync + Sized {
     /// Applies `event`.
     fn apply(&self, live: &mut Self::Live, event: &Self::Event);
 
-    /// The system's projection.
+    /// Extracts the projection (the state that a search compares) from the running system.
     fn project(&self, live: &Self::Live) -> Self::Projection;
 
     /// Every kind of event.
@@ -106,7 +107,7 @@ pub trait Foreign: Sync + Sized {
     /// The kind of one event.
     fn kind(&self, event: &Self::Event) -> Kind;
 
-    /// The claims about projections.
+    /// Adds the claims to check. They are evaluated on projections.
     fn claims(&self, claims: &mut Claims<Replayed<Self>>);
 
     /// A copy of the running system that shares nothing with it; `None` if it cannot be copied. A search caches up to
@@ -115,7 +116,7 @@ pub trait Foreign: Sync + Sized {
         None
     }
 
-    /// The lanes of a run's diagram, in order.
+    /// The actors of the system, in order. Each gets one lane in a run's sequence diagram.
     fn actors(&self) -> Vec<Actor> {
         Vec::new()
     }
@@ -126,12 +127,12 @@ pub trait Foreign: Sync + Sized {
     }
 }
 
-/// The cost of driving a system so far.
+/// Counts the work spent so far on bringing the foreign system into the searched states.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Cost {
-    /// How often a system was started and replayed to a state.
+    /// How often a new system was started and brought to a state by replaying events.
     pub replays: u64,
-    /// How often a cached system, or a copy of one, was used instead.
+    /// How often a cached system, or a copy of one, made a replay unnecessary.
     pub cached: u64,
     /// The number of events applied.
     pub events: u64,
@@ -162,7 +163,7 @@ pub struct Replayed<F: Foreign> {
     consistency: Consistency,
 }
 
-/// One in this many forks is audited: it is made both from a cached system and by replay, and the results are
+/// One successor in this many is computed twice, from a cached system and by replay, and the two results are
 /// compared.
 pub const AUDITED: u64 = 64;
 
@@ -187,7 +188,7 @@ impl<F: Foreign> Replayed<F> {
         &self.foreign
     }
 
-    /// The cost so far, in all threads.
+    /// The replays, cache hits and events so far, summed over all threads.
     pub fn cost(&self) -> Cost {
         let [replays, cached, events] =
             [&self.replays, &self.cached, &self.events].map(|count| count.load(Relaxed));
@@ -208,7 +209,7 @@ impl<F: Foreign> Replayed<F> {
         ReplayedState { history, projection: Arc::new(projection), next, cached: Arc::new(cached) }
     }
 
-    /// Replays a new system to the state `past`.
+    /// Starts a new system, and replays the events that lead to `state`.
     fn replayed(&self, state: &ReplayedState<F>) -> F::Live {
         let events = state.events();
         let live = replay(&self.foreign, &events);
@@ -230,7 +231,7 @@ impl<F: Foreign> Replayed<F> {
 }
 
 impl<F: Foreign + Clone> Clone for Replayed<F> {
-    /// The same system, with its cost reset.
+    /// Clones the model, and resets the cost counters in the clone.
     fn clone(&self) -> Self {
         Replayed::new(self.foreign.clone())
     }

@@ -27,9 +27,9 @@ pub trait Part: Sized + Send {
     fn view(&self) -> Self::View;
 }
 
-/// A [`Part`] that can be copied. A copy shares the list of inputs with the original, and does not run until it gets an
-/// input itself: then a new part is started and the inputs are replayed. So a fork of a system only replays the inputs
-/// of the part that the next event affects, not the events of the whole system.
+/// Makes a [`Part`] copyable. A copy shares the input history with the original, and is lazy: on its first new
+/// input, it starts a new part and replays the history. Forking a system therefore replays only the part that
+/// the next event affects.
 pub struct Rebuilt<P: Part> {
     start: Arc<P::Start>,
     inputs: Option<Arc<History<Arc<P::Input>>>>,
@@ -59,8 +59,8 @@ impl<P: Part> Rebuilt<P> {
         output
     }
 
-    /// The part itself. If it is not running, it is started and its inputs are replayed. Do not change it: copies would
-    /// miss the change.
+    /// The running part. If necessary, it is started first and its inputs are replayed. Do not mutate it:
+    /// copies are rebuilt from the inputs, and would miss the change.
     pub fn part(&mut self) -> &mut P {
         let Rebuilt { start, inputs, running, .. } = self;
         running.get_or_insert_with(|| {
@@ -77,13 +77,13 @@ impl<P: Part> Rebuilt<P> {
         &self.view
     }
 
-    /// A fingerprint of the start and of all inputs since. Two parts with the same identity are in the same state, so a
-    /// projection that contains it leaves nothing out.
+    /// A fingerprint of the start data and of all inputs so far. Two parts with the same fingerprint are in the
+    /// same state, so a projection that includes the fingerprint covers the part's whole state.
     pub fn identity(&self) -> u128 {
         self.identity
     }
 
-    /// A copy, which does not run yet.
+    /// A lazy copy: its inputs are replayed only when it is needed.
     pub fn copy(&self) -> Self {
         Rebuilt {
             start: Arc::clone(&self.start),
@@ -99,7 +99,7 @@ impl<P: Part> Rebuilt<P> {
 mod tests {
     use super::*;
 
-    /// Adds its inputs up, and counts them.
+    /// A test part that keeps the sum and the count of its inputs.
     struct Sum(u64, u64);
 
     impl Part for Sum {
@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn order_and_start_are_part_of_the_identity() {
+    fn the_identity_depends_on_the_start_data_and_the_order_of_inputs() {
         let inputs = |start: u64, inputs: [u64; 2]| {
             let mut sum: Rebuilt<Sum> = Rebuilt::new(start);
             inputs.into_iter().for_each(|input| assert!(sum.step(input) > 0));

@@ -1,4 +1,4 @@
-//! Tests on a sample whether a projection leaves out relevant state.
+//! Uses random walks to test whether a projection omits state that affects the system's behaviour.
 
 use super::Foreign;
 use super::consistency::differs;
@@ -16,7 +16,8 @@ pub struct Difference<E> {
     pub one: Vec<E>,
     /// The other list.
     pub other: Vec<E>,
-    /// The event after which the projections differ; `None` if the enabled events already differ.
+    /// The next event that gives different projections after the two lists; `None` if the two lists already
+    /// enable different events.
     pub event: Option<E>,
 }
 
@@ -28,11 +29,12 @@ pub struct ProjectionSample<E> {
     pub states: u64,
     /// The number of pairs compared: different event lists that lead to the same projection.
     pub pairs: u64,
-    /// The number of events applied after both lists of a pair.
+    /// The number of next events that were compared, each by applying it after both lists of a pair.
     pub successors: u64,
     /// The first pair that behaves differently.
     pub difference: Option<Difference<E>>,
-    /// The first event list after which two calls of `events` disagreed, and the difference.
+    /// The first event list after which two calls of `events` returned different results, with a description of
+    /// the difference.
     pub inconsistent: Option<(Vec<E>, String)>,
     /// The first panic of the system: the events before it, and its message.
     pub panicked: Option<(Vec<E>, String)>,
@@ -45,7 +47,7 @@ impl<E> ProjectionSample<E> {
         !self.is_over() && self.successors > 0
     }
 
-    /// Whether something was found that ends the sampling.
+    /// Whether a failure has been found, which ends the sampling.
     fn is_over(&self) -> bool {
         self.difference.is_some() || self.inconsistent.is_some() || self.panicked.is_some()
     }
@@ -64,10 +66,10 @@ impl<E> fmt::Display for ProjectionSample<E> {
     }
 }
 
-/// Makes `walks` random walks of up to `steps` events. Whenever a new event list reaches a known projection,
-/// its enabled events and their resulting projections are compared with those of the first list. If no two
-/// lists to the same projection ever differed, then by induction no run could distinguish them. A sample is
-/// evidence for this, not proof.
+/// Makes `walks` random walks of up to `steps` events. Whenever a new event list reaches a known projection, it
+/// is compared with the first list that reached this projection. Both must enable the same events, and each
+/// event must lead to the same projection. If that held for all such pairs, the projection would be sound, by
+/// induction. A sample is evidence for this, not proof.
 pub fn sample_projection<F: Foreign>(
     foreign: &F,
     seed: u64,
@@ -98,7 +100,7 @@ pub fn sample_projection<F: Foreign>(
     sample
 }
 
-/// The known event lists to each projection.
+/// For each projection, the event lists that are known to reach it.
 type Paths<F> = HashMap<<F as Foreign>::Projection, Vec<Vec<<F as Foreign>::Event>>, FixedState>;
 
 /// Makes one random walk. `path` holds its events so far, including the one being applied.
@@ -145,7 +147,8 @@ fn compare<F: Foreign>(
     let offered = |path: &[F::Event]| foreign.events(&replay(foreign, path));
     let (events, others) = (offered(one), offered(other));
     if events != others {
-        // The projection is only at fault if each list gives the same events when replayed again.
+        // Blame the projection only if the system is deterministic: replaying each list must enable the same
+        // events as before.
         let inconsistent = [(one, &events), (other, &others)]
             .into_iter()
             .find_map(|(path, before)| Some((path.to_vec(), differs(before, &offered(path))?)));

@@ -32,7 +32,7 @@ impl<E: Clone> History<E> {
 }
 
 impl<E> Drop for History<E> {
-    /// Drops the list link by link. The default would recurse once for each event, and could overflow the stack.
+    /// Drops the list iteratively. The default drop would recurse once per event, and could overflow the stack.
     fn drop(&mut self) {
         let mut before = self.before.take();
         while let Some(mut link) = before.and_then(Arc::into_inner) {
@@ -112,7 +112,7 @@ mod tests {
         drop(trunk);
         let [one, other] = branches;
         drop(one);
-        // The shared part is dropped with the last branch, here in another thread.
+        // The shared prefix is freed when its last branch is dropped, which here happens on another thread.
         std::thread::spawn(move || drop(other)).join().expect("no overflow of the stack");
     }
 }

@@ -10,7 +10,7 @@ mod read;
 pub struct OperationId(u32);
 
 impl OperationId {
-    /// Its index in its history, from 0.
+    /// The operation's index in its history, from 0.
     pub fn index(self) -> usize {
         self.0 as usize
     }
@@ -69,7 +69,7 @@ impl<O, R> Operation<O, R> {
     }
 }
 
-/// An event that contradicts the history.
+/// An error for an event that cannot be recorded, because it contradicts the history so far.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum HistoryError {
     /// The operation does not belong to this history.
@@ -80,8 +80,8 @@ pub enum HistoryError {
     Answered(OperationId),
 }
 
-/// The operations and responses of clients. Record events in the order in which they happen, because this order is the
-/// history's time.
+/// A history of client operations and their responses. Record events in the order in which they happen, because
+/// the recording order defines the history's logical time.
 ///
 /// A history serializes as its operations and the number of its events. Deserialization validates the input,
 /// because a checker could call an impossible history linearizable. A history is rejected if an operation
@@ -173,7 +173,7 @@ impl<O, R> History<O, R> {
         self.operations.is_empty()
     }
 
-    /// A history of only these operations, with the same times and new ids.
+    /// The sub-history that contains only the operations `ids`. They keep their times, but get new ids.
     ///
     /// # Panics
     /// If an operation does not belong to this history.

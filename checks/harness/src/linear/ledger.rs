@@ -13,7 +13,7 @@ use super::Sequential;
 use quorate_machine::Replicated;
 use serde::{Deserialize, Serialize};
 
-/// A list of amounts. A command adds one and returns the sum before it.
+/// A list of amounts. A command appends an amount, and returns the sum of the earlier amounts.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Ledger {
     /// Every amount, in the order of execution.
@@ -26,7 +26,7 @@ const CHUNK: usize = 12;
 
 impl Replicated for Ledger {
     type Command = u32;
-    /// The sum before the command.
+    /// The sum of all amounts before the command was applied.
     type Output = u64;
     type Query = ();
     /// The sum.

@@ -9,19 +9,19 @@ use std::fmt::{Debug, Write};
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[must_use]
 pub enum Linearizability<Key> {
-    /// It is linearizable: this order explains every response.
+    /// The history is linearizable: executing the operations in `order` gives every observed response.
     Linearizable {
         /// The operations in the order in which they took effect. An operation of unknown outcome is listed
-        /// only if the order needs it.
+        /// only if it is needed to explain the responses.
         order: Vec<OperationId>,
     },
     /// It is not linearizable.
     NotLinearizable(Box<Refutation<Key>>),
     /// Undecided: the search ran out of budget.
     Unknown {
-        /// The number of configurations examined.
+        /// The number of search states (configurations) examined.
         budget: u64,
-        /// The key whose operations are undecided, if the operations have keys.
+        /// If the history is partitioned by key: the key for which the budget ran out.
         key: Option<Key>,
     },
     /// No operation was answered, so there was nothing to check.
@@ -31,21 +31,21 @@ pub enum Linearizability<Key> {
 /// The reason why a history is not linearizable.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Refutation<Key> {
-    /// The key whose operations cannot be ordered, if the operations have keys. All other fields are about these
-    /// operations alone.
+    /// If the history is partitioned by key: the key whose operations cannot be linearized. The other fields
+    /// then refer only to that key's operations.
     pub key: Option<Key>,
-    /// The earliest response that contradicts the responses before it: no contradiction was found in the history up to
-    /// there.
+    /// The operation with the earliest response that contradicts the responses before it. No contradiction was
+    /// found in the history before that response.
     pub first: OperationId,
-    /// Operations whose responses contradict each other even if the outcomes of all others were unknown. A definite
-    /// failure counts as a response.
+    /// A set of operations whose responses contradict each other, regardless of the outcomes of all other
+    /// operations. A definite failure counts as a response.
     pub core: Vec<OperationId>,
-    /// The longest order that real time and the specification allow.
+    /// The longest partial linearization: it respects real-time order and the specification.
     pub longest: Vec<OperationId>,
     /// The answered operations that do not fit into `longest`.
     pub unplaced: Vec<OperationId>,
-    /// Whether each response in `core` is needed for the contradiction. False if the budget ran out before that was
-    /// known.
+    /// Whether `core` is known to be minimal, so that each of its responses is needed for the contradiction.
+    /// False if the budget ran out during minimization.
     pub minimal: bool,
 }
 

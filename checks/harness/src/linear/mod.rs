@@ -76,8 +76,9 @@ pub trait Sequential {
     /// The state before any operation; with keys, the initial state of each object.
     fn init(&self) -> Self::State;
 
-    /// The possible states after `operation` takes effect in `state` and returns `response`: none if it cannot return
-    /// that, one if the object is deterministic. Without a response: the possible states for any response.
+    /// The possible states after `operation` takes effect in `state` and returns `response`. The result is
+    /// empty if that response is impossible, and has at most one state if the object is deterministic. If
+    /// `response` is `None`, returns the possible states for any response.
     ///
     /// This is also called for unreachable states, because the search that explains a refutation repeats
     /// operations of unknown outcome. Keep the state space small: an unbounded counter makes that search
@@ -89,8 +90,9 @@ pub trait Sequential {
         response: Option<&Self::Response>,
     ) -> impl IntoIterator<Item = Self::State>;
 
-    /// The object that `operation` affects, if it is a single one: the operation must neither read nor write the object
-    /// of another key. If any operation has no key, the whole history is checked at once.
+    /// The key of the single object that `operation` affects, if there is one. An operation with a key must
+    /// neither read nor write the object of another key. If any operation has no key, the history is checked as
+    /// a whole.
     fn key(&self, _operation: &Self::Operation) -> Option<Self::Key> {
         None
     }
@@ -137,7 +139,7 @@ pub fn check<S: Sequential>(
     }
 }
 
-/// The operations by key; all of them without a key if any operation has none.
+/// Groups the operations by key. If any operation has no key, all operations form a single group.
 fn keys<S: Sequential>(
     object: &S,
     history: &History<S::Operation, S::Response>,
@@ -152,8 +154,9 @@ fn keys<S: Sequential>(
     by_key.into_iter().map(|(key, ids)| (Some(key), ids)).collect()
 }
 
-/// Merges the orders of all keys into one. Each operation takes effect as early as its key's order and its
-/// invocation allow. That is before its response, because its key's order respects real time.
+/// Merges the per-key linearizations into one. Each operation takes effect as early as possible: after its
+/// invocation, and after its predecessor with the same key. That point precedes its response, because each
+/// per-key order respects real time.
 fn merge<O, R>(history: &History<O, R>, orders: Vec<Vec<OperationId>>) -> Vec<OperationId> {
     let mut points = Vec::new();
     for order in orders {

@@ -19,8 +19,8 @@ pub(super) struct Maybe<'h, O> {
     pub(super) id: OperationId,
     pub(super) asked: &'h O,
     pub(super) invoked: u64,
-    /// The index of the last earlier operation that equals this one. The search takes that one first, which loses
-    /// nothing: it can take effect wherever this one can.
+    /// The index of the nearest earlier operation that is equal to this one. The search linearizes the earlier
+    /// one first. No solution is lost, because the earlier one can take effect wherever this one can.
     pub(super) twin: Option<usize>,
 }
 
@@ -36,10 +36,10 @@ impl<'h, O: Eq + Hash, R> Part<'h, O, R> {
         Part::weakened(history, ids, u64::MAX, |_| true)
     }
 
-    /// The operations `ids` as known at the time `until`, using only the outcomes of the `believed`
-    /// operations. All other outcomes count as unknown. Less knowledge excludes fewer orders, so if this part
-    /// is not linearizable, neither is the whole history. An operation that is known to have failed took no
-    /// effect, and is left out.
+    /// A weakened view of the operations `ids` at time `until`. Only the `believed` operations keep their
+    /// outcomes; all other outcomes become unknown. Weakening only allows more orders, so if the result is not
+    /// linearizable, neither is the whole history. An operation that is known to have failed took no effect,
+    /// and is left out.
     pub(super) fn weakened(
         history: &'h History<O, R>,
         ids: &[OperationId],

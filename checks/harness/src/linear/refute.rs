@@ -8,13 +8,14 @@ use super::search::{Found, Unknowns, search, search_fast};
 use crate::trace::minimise;
 use quorate_flat::Set;
 
-/// The maximum budget of an attempt with the faster search.
+/// The maximum number of configurations that one call of `search_fast` may examine.
 const MAX_ATTEMPT: u64 = 2_000;
-/// One attempt may use at most this fraction of the budget.
+/// One call of the exact search may use at most the total budget divided by this number.
 const SHARE: u64 = 16;
 
-/// The budget of an attempt with the faster search. That search may repeat an operation without end, and a state such as a queue grows
-/// with each step. So a short history gets a small budget: the exact search is quick there.
+/// The budget for one call of `search_fast`. That search may repeat an operation indefinitely, and a state such
+/// as a queue grows with each step. A short history therefore gets a small budget; the exact search handles it
+/// quickly anyway.
 fn attempt<O, R>(part: &Part<'_, O, R>) -> u64 {
     let operations = (part.answered.len() + part.maybe.len()) as u64;
     MAX_ATTEMPT.min(operations.saturating_pow(2).saturating_mul(2))
@@ -38,7 +39,7 @@ pub(super) fn refute<S: Sequential>(
         let until = believed.iter().filter_map(|id| returned(*id)).max().unwrap_or(0);
         let set: Set<OperationId> = believed.iter().copied().collect();
         let part = Part::weakened(history, ids, until, |id| set.contains(&id));
-        // The faster search often suffices, but only the other one is exact.
+        // Try the fast search first. It can only refute, so fall back to the exact search if it does not.
         let (found, examined) = search_fast(object, &part, left.min(attempt(&part)));
         left -= examined;
         if matches!(found, Found::Nothing { .. }) {
@@ -57,7 +58,8 @@ pub(super) fn refute<S: Sequential>(
         let middle = few + (many - few) / 2;
         if contradict(&responses[..middle]) { many = middle } else { few = middle }
     }
-    // The last response is needed. The responses that it contradicts often come shortly before it.
+    // The last response is part of the contradiction. The responses that it contradicts often come shortly
+    // before it, so try growing windows of recent responses.
     let recent = |count: &usize| &responses[many - count..many];
     let mut counts =
         std::iter::successors(Some(1), |count| Some(count * 2)).take_while(|count| *count < many);

@@ -1,4 +1,5 @@
-//! Searches for an order of operations, examining each configuration once.
+//! Searches for a linearization. Each configuration (a set of linearized operations and the resulting state) is
+//! examined only once.
 
 use super::Sequential;
 use super::history::OperationId;
@@ -9,27 +10,28 @@ use hashbrown::HashMap;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-/// The maximum number of consecutive operations of unknown outcome in the faster search, unless the history
-/// has more.
+/// The fast search linearizes at most this many operations of unknown outcome in a row. The limit is raised if
+/// the history has more such operations.
 const MAX_UNKNOWN_IN_A_ROW: usize = 1_000;
 
 /// The result of a search.
 pub(super) enum Found {
     /// An order that explains every response. It contains the operations of unknown outcome that took effect.
     Order(Vec<OperationId>),
-    /// There is no order.
+    /// No linearization exists.
     Nothing {
-        /// The longest order found that real time and the specification allow.
+        /// The longest partial linearization found.
         longest: Vec<OperationId>,
     },
     /// The budget ran out.
     Cut {
-        /// The longest order found.
+        /// The longest partial linearization found.
         longest: Vec<OperationId>,
     },
 }
 
-/// A set of answered operations: a number of full words, then a bit set. Equal sets are equal values.
+/// A bit set of answered operations. Its leading all-ones words are stored as a count. The representation is
+/// canonical, so equal sets compare equal.
 #[derive(Clone, PartialEq, Eq, Hash, Default)]
 struct Done {
     /// The number of leading words that are all ones, and not stored.
@@ -77,11 +79,12 @@ struct Configuration<State> {
     done: Done,
     taken: Taken,
     state: State,
-    /// Its index in [`Search::trail`]; 0 at the start.
+    /// The index in [`Search::trail`] of the last operation that took effect; 0 in the initial configuration.
     at: usize,
     /// The number of operations of unknown outcome since the last answered one.
     row: usize,
-    /// Whether the next answered operations were already tried from here.
+    /// Whether the successors by answered operations have already been generated, so that only operations of
+    /// unknown outcome remain to be tried.
     answered: bool,
 }
 
@@ -91,7 +94,8 @@ type Priority = (usize, Reverse<u32>);
 impl<State> Configuration<State> {
     fn priority(&self) -> Priority {
         let taken: u32 = self.taken.iter().map(|bits| bits.count_ones()).sum();
-        // After the answered operations, this configuration only adds unknown ones, so it counts as having one more.
+        // If only unknown operations remain to be tried, every successor has one more of them, so count that
+        // one already.
         (self.done.count, Reverse(taken + u32::from(self.answered)))
     }
 }
@@ -101,8 +105,8 @@ impl<State> Configuration<State> {
 pub(super) enum Unknowns {
     /// At most once: the exact search.
     Once,
-    /// Any number of times: the faster search. It need not remember which ones took effect. If it finds no order, there
-    /// is none.
+    /// Any number of times: the fast, over-approximating search. It need not remember which operations took
+    /// effect. If it finds no linearization, none exists.
     Often,
 }
 
@@ -110,28 +114,31 @@ struct Search<'a, 'h, S: Sequential> {
     object: &'a S,
     part: &'a Part<'h, S::Operation, S::Response>,
     unknowns: Unknowns,
-    /// For each set of answered operations and state: the sets of unknown operations with which it was reached.
+    /// The visited configurations. Maps (answered operations, state) to the sets of unknown operations with
+    /// which that pair was reached.
     seen: HashMap<(Done, S::State), Vec<Taken>, FixedState>,
-    /// Each operation that was taken, with the index of the one before it.
+    /// A tree of the explored orders: each entry holds the index of its predecessor entry, and the operation
+    /// taken.
     trail: Vec<(usize, OperationId)>,
-    /// The most answered operations in any configuration, and the end of its trail.
+    /// The greatest number of answered operations in any configuration so far, and that configuration's index
+    /// in `trail`.
     longest: (usize, usize),
     examined: u64,
     /// Configurations to examine, by priority. Among equals, the last one added comes first.
     open: BTreeMap<Priority, Vec<Configuration<S::State>>>,
 }
 
-/// The faster search, which lets operations of unknown outcome take effect any number of times. Its
-/// refutations are sound. It visits unreachable states, so a panic of the specification is not an error here
-/// and yields [`Found::Cut`]. It also gives up after [`MAX_UNKNOWN_IN_A_ROW`] such operations in a row,
-/// because a queue would grow without bound.
+/// The fast search, which lets operations of unknown outcome take effect any number of times. Its refutations
+/// are sound. It may visit unreachable states, so a panic of the specification yields [`Found::Cut`] instead of
+/// an error. It also gives up after [`MAX_UNKNOWN_IN_A_ROW`] unknown operations in a row, because a state such
+/// as a queue would grow without bound.
 pub(super) fn search_fast<S: Sequential>(
     object: &S,
     part: &Part<'_, S::Operation, S::Response>,
     budget: u64,
 ) -> (Found, u64) {
-    // After a panic the number of configurations examined is unknown. There are few attempts, so 1 is close
-    // enough.
+    // After a panic, the number of configurations examined is unknown. Report 1: this function is called
+    // rarely, so the error in the budget is small.
     let cut = |_| (Found::Cut { longest: Vec::new() }, 1);
     quietly(|| search(object, part, Unknowns::Often, budget)).unwrap_or_else(cut)
 }
@@ -191,8 +198,8 @@ impl<S: Sequential> Search<'_, '_, S> {
         configuration
     }
 
-    /// The answered operations that may come next: those invoked before any other remaining one returned.
-    /// Also returns the time of the first such return.
+    /// The answered operations that may be linearized next: those that were invoked before the earliest
+    /// response among the remaining operations. Also returns the time of that response.
     fn minimal(&self, done: &Done) -> (Vec<usize>, u64) {
         let (mut next, mut first_return) = (Vec::new(), u64::MAX);
         for (index, operation) in self.part.answered.iter().enumerate().skip(done.first_missing()) {
@@ -208,8 +215,8 @@ impl<S: Sequential> Search<'_, '_, S> {
     }
 
     fn take_answered(&mut self, from: &Configuration<S::State>) {
-        // The configuration that is added last is examined first, so the operation that was invoked first comes last
-        // here.
+        // Iterate in reverse. The configuration added last is examined first, and that should be the one for
+        // the earliest invocation.
         for index in self.minimal(&from.done).0.into_iter().rev() {
             let operation = &self.part.answered[index];
             for state in self.object.step(&from.state, operation.asked, Some(operation.response)) {

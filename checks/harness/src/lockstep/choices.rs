@@ -9,7 +9,7 @@ use quorate_spec::{Claim, Claims, Spec, Truth};
 use std::cell::{Cell, RefCell};
 use std::fmt;
 
-/// The number and length of the lists of choices.
+/// The settings for proptest. Each test case is a list of numbers, and each number selects one step of a run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Choices {
     /// The number of lists to try.
@@ -20,8 +20,8 @@ pub struct Choices {
     pub seed: u64,
 }
 
-/// Runs `model` by `choices`: each number is scaled to an index into the possible steps. Returns the run, and
-/// the first claim that it violated.
+/// Runs `model`, using each number in `choices` to select one of the possible steps. Returns the run, and the
+/// first claim that the run violated.
 ///
 /// # Panics
 /// If the model has no initial state within its boundary.
@@ -46,7 +46,8 @@ fn begin<S: Clone>(initial: &[(usize, S)], choices: &[u16]) -> Option<S> {
     initial.get(sum.checked_rem(initial.len())?).map(|(_, state)| state.clone())
 }
 
-/// Continues `run` by `choices`. `triggers` counts how often each claim was triggered, or reached.
+/// Extends `run` by one step for each number in `choices`. `triggers` counts how often each claim was triggered
+/// or reached.
 fn walk<M: Spec>(
     model: &M,
     claims: &[Claim<M>],
@@ -134,7 +135,7 @@ where
 pub(crate) struct Failure<M: Spec> {
     /// The reason, ready to print.
     pub(crate) text: String,
-    /// The violated claim and the shrunk run, if that is the reason.
+    /// The violated claim and the shrunk run, if the failure is a violation.
     pub(crate) broken: Option<(&'static str, Run<M>)>,
 }
 
@@ -214,7 +215,7 @@ fn nothing_missing(seed: u64, untested: &[&str], mut missing: Vec<String>) -> Re
     if missing.is_empty() { Ok(()) } else { Err(format!("seed {seed}: {}", missing.join("; "))) }
 }
 
-/// The claim that a list of choices violates, if any; or the message of a panic.
+/// The result of running one list of choices: the violated claim, if any, or the message of a panic.
 type Walked = Result<Option<&'static str>, String>;
 
 /// Tries random lists, and shrinks one that fails. Not generic over the model, so that proptest's runner is

@@ -18,7 +18,8 @@ type AbstractAction<R> = <<R as Mapping>::Abstract as Model>::Action;
 /// Limits on the search for events that make the code perform one action of the specification.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Reach {
-    /// The maximum number of concrete events for one action; all but the last are stutters.
+    /// The maximum number of code events for one action. All but the last must leave the specification's state
+    /// unchanged.
     pub events: usize,
     /// The maximum number of concrete states that are tried for one action.
     pub states: usize,
@@ -30,24 +31,28 @@ pub struct Reach {
 pub struct Lockstep {
     /// The number of walks through the specification.
     pub walks: u64,
-    /// For each kind of action: how often the code followed, and how often it could not within the limits.
+    /// For each kind of specification action: how often the code performed it when asked, and how often the
+    /// code failed to within the search limits.
     pub followed: Map<Kind, (u64, u64)>,
     /// The counts of `followed` for each action with its arguments, keyed by its `Debug` text.
     pub actions: Map<String, (u64, u64)>,
     /// The number of concrete events taken.
     pub events: u64,
-    /// The first disagreement: the seed, and the reason.
+    /// The first disagreement between code and specification: the seed, and the reason.
     pub broken: Option<(u64, String)>,
-    /// The events that lead to that disagreement, each with the actions of the specification that it performs.
+    /// The events that lead to the disagreement in `broken`, each with the specification actions that it
+    /// performs.
     pub steps: Vec<String>,
-    /// Whether `broken` is a panic of the model or the mapping, which says nothing about the code.
+    /// Whether `broken` describes a panic of the model or the mapping. Such a panic is no evidence against the
+    /// code.
     pub panicked: bool,
-    /// The kinds of action that the code never followed and that the mapping does not waive.
+    /// The kinds of specification action that the code never performed when asked, except those that the
+    /// mapping waives.
     pub never: Vec<Kind>,
-    /// The kinds of action that the code performed after another action in the same step. Only a step's first
-    /// action counts as followed.
+    /// The kinds of action that the code performed as the second or later action of one step. These do not
+    /// count in `followed`, which considers only the first action of a step.
     pub behind: Set<Kind>,
-    /// Errors in the scope, as random runs report them: for example, a timer without a budget.
+    /// Errors in the scope's configuration, such as a timer without a budget.
     pub premises: Vec<String>,
 }
 
@@ -66,10 +71,10 @@ impl Lockstep {
     }
 }
 
-/// Walks through the specification at random by `plan`, and makes the code perform each action. For this it searches,
-/// within `reach`, for a sequence of stutters followed by one event whose witness begins with the action. The code may
-/// decide some choices that the specification leaves open, so it need not follow every action; an action that it does
-/// not follow is counted, and another is picked.
+/// Takes random walks through the specification, as set by `plan`, and makes the code perform each action. For
+/// each action, it searches within `reach` for a sequence of stutters followed by one event that maps to this
+/// action first. The code need not follow every action, because it may be more deterministic than the
+/// specification. If the code does not follow an action, the miss is counted and another action is picked.
 pub fn model_driven<R>(refinement: &Refinement<R>, plan: &Plan, reach: Reach) -> Lockstep
 where
     R: Mapping,
@@ -133,7 +138,7 @@ where
     Ok(())
 }
 
-/// A line for each event of a run.
+/// Describes each event of a run in one line.
 fn described<R: Mapping>(refinement: &Refinement<R>, init: State<R>, events: Vec<Event<R>>) -> Vec<String>
 where
     Event<R>: std::fmt::Debug,
@@ -184,8 +189,9 @@ where
     Ok(None)
 }
 
-/// Searches breadth-first for events that perform `wanted`. Returns the state after them. These events, or those that lead
-/// to a disagreement, are appended to `events`.
+/// Searches breadth-first for events that make the code perform `wanted`, and returns the state after them. The
+/// events are appended to `events`. If the search finds a disagreement instead, the events that lead to it are
+/// appended.
 fn realise<R>(
     refinement: &Refinement<R>,
     (from, events): (&State<R>, &mut Vec<Event<R>>),

@@ -1,4 +1,5 @@
-//! Adequacy: counts how much of the specification the code performs.
+//! Adequacy is the coverage of a refinement check: it counts which actions of the specification the code
+//! performs.
 
 use crate::plural::plural;
 use quorate_spec::Kind;
@@ -8,27 +9,28 @@ use std::{
     sync::atomic::{AtomicU64, AtomicUsize, Ordering},
 };
 
-/// An action of the specification that a scope need not reach, and why.
+/// Exempts one kind of specification action from the rule that the code must perform every kind, and gives the
+/// reason.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Waiver {
     /// The kind of action.
     pub kind: Kind,
-    /// Why the scope cannot reach it.
+    /// Why the code cannot perform this kind of action in the scope.
     pub reason: &'static str,
 }
 
 /// The part of the specification that a refinement check exercised.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Adequacy {
-    /// How often a concrete step performed each kind of action of the specification.
+    /// For each kind of specification action, how often a step of the code performed it.
     pub hits: Vec<(Kind, u64)>,
-    /// Concrete steps that perform no action of the specification.
+    /// The number of code steps that performed no action of the specification.
     pub stutters: u64,
     /// The total number of concrete steps.
     pub steps: u64,
     /// The number of different abstract states reached.
     pub image: u64,
-    /// Kinds that were waived, with the reason.
+    /// The kinds of action that the code is not required to perform, each with the reason.
     pub waived: Vec<Waiver>,
 }
 

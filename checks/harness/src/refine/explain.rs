@@ -30,7 +30,8 @@ impl<A: Debug, S: Debug> fmt::Display for Mismatch<A, S> {
     }
 }
 
-/// Describes how the state that `actions` lead to differs from the abstraction of the code's state.
+/// Describes the mismatch between the state that the specification reaches by `actions` and the abstraction of
+/// the code's state.
 fn differs(actions: &[String], expected: &dyn Debug, found: &dyn Debug) -> String {
     let differences = changes(&from_debug(&expected), &from_debug(&found));
     let described: Vec<String> = match actions {
@@ -48,7 +49,8 @@ fn differs(actions: &[String], expected: &dyn Debug, found: &dyn Debug) -> Strin
     }
 }
 
-/// The action in words: `Accept {acceptor: 0, ballot: 1}` for `Accept { acceptor: Acceptor(0), ballot: Ballot(1) }`.
+/// Formats an action without the type names of its fields. For example, `Accept { acceptor: Acceptor(0),
+/// ballot: Ballot(1) }` becomes `Accept {acceptor: 0, ballot: 1}`.
 fn action_of(action: &dyn Debug) -> String {
     let text = show(&from_debug(&action));
     let part = |part: &str| match part.split_once(": ") {
@@ -70,7 +72,7 @@ fn action_of(action: &dyn Debug) -> String {
     }
 }
 
-/// Describes how the allowed action differs from the `refused` one: `it would allow value 2`.
+/// Describes how the `allowed` action differs from the `refused` one, for example `it would allow value 2`.
 fn instead(refused: &dyn Debug, allowed: &dyn Debug) -> String {
     let differences = changes(&from_debug(&refused), &from_debug(&allowed));
     // The fields of a tuple have no names, so the whole action is shown.
@@ -86,9 +88,9 @@ fn instead(refused: &dyn Debug, allowed: &dyn Debug) -> String {
     }
 }
 
-/// Describes the state changes after which the specification stopped allowing the refused action. Normally
-/// these are the changes of `step`, from `before` to `after`. If later steps undid one of them, all changes
-/// from `before` to `now` are used.
+/// Describes the state changes that disabled the refused action in the specification. Normally these are the
+/// changes of `step`, from `before` to `after`. If a later step undid one of those changes, describes all
+/// changes from `before` to `now` instead.
 pub(super) fn disabling_changes(step: usize, [before, after, now]: [Value; 3]) -> String {
     let (of_step, since) = (changes(&before, &after), changes(&before, &now));
     let (mut differences, when) = match of_step.iter().all(|change| lasts(change, &since)) {
@@ -104,7 +106,8 @@ pub(super) fn disabling_changes(step: usize, [before, after, now]: [Value; 3]) -
     format!("this action was allowed until step {step}, {when} {}", described.join(" and "))
 }
 
-/// Whether `change` is still in effect in `lasting`. A replaced value counts even if it was replaced again.
+/// Whether `change` is among the `lasting` changes. A change that replaced a value also counts if the value was
+/// later replaced again.
 fn lasts(change: &Change, lasting: &[Change]) -> bool {
     let is_replaced = change.before.is_some() && change.after.is_some();
     lasting.iter().any(|other| other == change || (is_replaced && other.path == change.path))

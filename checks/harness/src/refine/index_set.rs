@@ -7,7 +7,7 @@ pub(super) struct IndexSet(Box<[u64]>);
 const BITS: usize = u64::BITS as usize;
 
 impl IndexSet {
-    /// The indices of the `items` for which `are` holds.
+    /// The indices of the `items` that satisfy `predicate`.
     pub(super) fn of<T>(items: &[T], mut predicate: impl FnMut(&T) -> bool) -> IndexSet {
         IndexSet::below(items.len(), &mut |at| predicate(&items[at]))
     }

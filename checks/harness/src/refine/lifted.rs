@@ -1,5 +1,5 @@
-//! The state claims of the specification, evaluated on the abstract state of every concrete state, and the claims of
-//! the concrete model.
+//! Lifts claims to a refinement check. The specification's state claims are evaluated on the abstraction of
+//! every concrete state, and the concrete model's own claims are evaluated unchanged.
 //!
 //! The claims are not known at compile time, so one function evaluates all claims of a shape; it gets the index of the
 //! claim.
@@ -11,7 +11,7 @@ use stateright::Model;
 type State<R> = <<R as Mapping>::Concrete as Model>::State;
 type Action<R> = <<R as Mapping>::Concrete as Model>::Action;
 
-/// Whether a claim holds; if not, with the reason if the claim gives one.
+/// The result of a claim: `Ok` if it holds, otherwise `Err` with an optional reason.
 type Says = Result<(), Option<Reason>>;
 
 fn or_silent(holds: bool) -> Says {

@@ -29,8 +29,8 @@ pub trait Mapping: Sync {
     /// the same abstraction.
     fn view(&self, concrete: &Self::Concrete, state: &<Self::Concrete as Model>::State) -> u128;
 
-    /// Names the specification's actions that the step performs, in order, by taking them on `walk`. A stutter takes
-    /// none.
+    /// Declares which actions of the specification this concrete step performs, by taking them on `walk` in
+    /// order. For a stuttering step, take no action.
     fn witness(
         &self,
         concrete: &Self::Concrete,
@@ -40,8 +40,8 @@ pub trait Mapping: Sync {
         walk: &mut Walk<'_, Self::Abstract>,
     );
 
-    /// For lockstep driven by the specification: whether the action `named` by the code counts as the action
-    /// `wanted`.
+    /// Used by lockstep tests: whether the action `named`, which the code performed, is accepted in place of
+    /// the action `wanted`, which the test picked.
     fn same(
         &self,
         wanted: &<Self::Abstract as Model>::Action,

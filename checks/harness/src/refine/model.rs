@@ -1,4 +1,4 @@
-//! The concrete model, with the claim that it refines the specification.
+//! [`Refinement`]: wraps a concrete model, and adds the claim that it refines the specification.
 
 use super::{Adequacy, Mapping, Walk, adequacy::Tally, index_set::IndexSet};
 use crate::{engine::fingerprint, world::Memo};
@@ -13,8 +13,8 @@ use std::{
     },
 };
 
-/// The view is checked against the abstraction in the first this many steps. After that, one view in 256 is
-/// checked.
+/// The first this many steps all check that [`Mapping::view`] covers everything that the abstraction reads.
+/// After that, one view in 256 is checked.
 const TRIED: u64 = 10_000;
 
 type Abstract<R> = <R as Mapping>::Abstract;
@@ -22,27 +22,28 @@ type AbstractState<R> = <Abstract<R> as Model>::State;
 type State<R> = <<R as Mapping>::Concrete as Model>::State;
 type Action<R> = <<R as Mapping>::Concrete as Model>::Action;
 
-/// The reason why a concrete step is not a step of the specification. Its text names only what differs.
+/// The reason why a concrete step is not a step of the specification. `Display` prints only the parts that
+/// differ.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Mismatch<A, S> {
-    /// The step names an action that the specification does not allow there.
+    /// The step maps to an action that the specification does not allow in its current state.
     Refused {
-        /// The named actions that were allowed before it.
+        /// The earlier actions of the same step, which were allowed.
         taken: Vec<A>,
         /// The action that was not allowed.
         action: A,
         /// Why the action was not allowed.
         why: String,
-        /// An action that is allowed there and differs in one field.
+        /// A similar action that is allowed, if any. It differs from `action` in one field.
         allowed: Option<A>,
     },
-    /// The named actions lead to one abstract state, but the concrete state corresponds to another.
+    /// The step's actions lead to one abstract state, but the new concrete state maps to another.
     Differs {
-        /// The named actions.
+        /// The specification actions that the step maps to.
         taken: Vec<A>,
-        /// The state to which they lead.
+        /// The abstract state that the actions lead to.
         expected: S,
-        /// The state to which the concrete state corresponds.
+        /// The abstraction of the concrete state after the step.
         found: S,
     },
 }
@@ -52,7 +53,7 @@ pub(super) struct Image<S> {
     pub(super) state: S,
     /// The indices of the specification's state claims that do not hold here.
     pub(super) broken: IndexSet,
-    /// The indices of those that are triggered here.
+    /// The indices of the specification's state claims that are triggered in this state.
     pub(super) triggered: IndexSet,
 }
 
@@ -70,16 +71,17 @@ pub struct Refinement<R: Mapping> {
     concrete_claims: Claims<R::Concrete>,
     kinds: Vec<Kind>,
     images: Memo<Image<AbstractState<R>>>,
-    /// The fingerprints of the abstract states in the cache. Several views may have the same one.
+    /// The fingerprints of the distinct abstract states in `images`. Several cache entries may hold the same
+    /// state.
     different: Memo<()>,
     /// The number of different abstract states reached before the cache was last cleared.
     met: AtomicU64,
-    /// One counter for each kind, then stutters, then steps.
+    /// One counter for each kind of specification action, then one for stutters, then one for all steps.
     tally: Tally,
-    /// The number of steps in which the view was checked against the abstraction.
+    /// The number of steps that checked a cached abstract state by recomputing the abstraction.
     tried: AtomicU64,
-    /// Whether a step was found that the specification does not allow. A run ends there, so later actions were not
-    /// counted.
+    /// Whether a step was found that the specification does not allow. A run ends at such a step, so the action
+    /// counts are then incomplete.
     refuted: AtomicBool,
     /// The source location of the call to `Refinement::new`, which is reported as the location of the claim
     /// `refines`.
@@ -170,7 +172,7 @@ impl<R: Mapping> Refinement<R> {
         missed.into_iter().map(|kind| format!("the code never performs {kind}")).collect()
     }
 
-    /// The counts of the most recent search or random runs.
+    /// The coverage of the specification's actions in the most recent search or random runs.
     pub fn adequacy(&self) -> Adequacy {
         let hits = self.kinds.iter().enumerate().map(|(at, kind)| (*kind, self.tally.total(at)));
         Adequacy {
@@ -204,9 +206,10 @@ impl<R: Mapping> Refinement<R> {
         (*walk.state() != found).then(|| Mismatch::Differs { taken, expected: walk.state().clone(), found })
     }
 
-    /// Finds the step of the run after which the specification stopped allowing the refused last action.
-    /// Returns its number and three abstract states: before that step, after it, and before the last step.
-    /// `None` if the action was never allowed, or if the last step fails for another reason.
+    /// If the specification refuses the last action of the run, finds the earlier step that disabled that
+    /// action. Returns the step's number and three abstract states: before that step, after it, and before the
+    /// run's last step. Returns `None` if the action was never allowed, or if the last step fails for another
+    /// reason.
     pub(super) fn allowed_until(
         &self,
         states: &[&State<R>],
@@ -231,7 +234,7 @@ impl<R: Mapping> Refinement<R> {
         Some((last + 1, [earlier[last], next, before].map(|state| self.abstraction(state))))
     }
 
-    /// The specification's actions that the step names, up to the first that is not allowed.
+    /// The specification actions that the step maps to, up to the first one that is not allowed.
     pub fn witness(
         &self,
         before: &State<R>,
@@ -270,7 +273,8 @@ impl<R: Mapping> Refinement<R> {
         self.cached_image(self.mapping.view(&self.concrete, state), state).0
     }
 
-    /// The image of a state with this view, and whether it came from the cache.
+    /// The abstract state of `state` with its claim values, cached under the digest `view`. Also returns
+    /// whether it was a cache hit.
     fn cached_image(&self, view: u128, state: &State<R>) -> (Arc<Image<AbstractState<R>>>, bool) {
         self.images.get_or_with_hit(view, || {
             let model = self.mapping.specification();
@@ -307,7 +311,8 @@ impl<R: Mapping> Refinement<R> {
         refines
     }
 
-    /// Whether the step performs the actions that it names, or is a stutter. Counts the named actions.
+    /// Whether the step refines the specification: it is a stutter, or matches the actions that the mapping
+    /// gives for it. Also counts those actions.
     fn performs(&self, before: &State<R>, action: &Action<R>, after: &State<R>) -> bool {
         let image = self.image(before);
         let mut walk =
@@ -332,14 +337,14 @@ impl<R: Mapping> Refinement<R> {
         walk.refused().is_none() && self.looks_like(after, view, walk.state())
     }
 
-    /// Whether the state, with this view, corresponds to `wanted`.
+    /// Whether the abstraction of `state` equals `wanted`. `view` is the cache key of `state`.
     fn looks_like(&self, state: &State<R>, view: u128, wanted: &AbstractState<R>) -> bool {
         let (image, is_cached) = self.cached_image(view, state);
         image.state == *wanted && (!is_cached || self.view_is_complete(state, view, &image))
     }
 
-    /// Checks that the view covers everything that the abstraction reads, since states with the same view
-    /// share a cached image. The check runs on every early call, and on a sample after that.
+    /// Checks that the cache key `view` covers everything that the abstraction reads, by recomputing the
+    /// abstraction and comparing it with the cached `image`. Every early call checks; later only a sample does.
     fn view_is_complete(&self, state: &State<R>, view: u128, image: &Image<AbstractState<R>>) -> bool {
         let is_early = self.tried.load(Relaxed) < TRIED && self.tried.fetch_add(1, Relaxed) < TRIED;
         let is_tried = is_early || view.is_multiple_of(256);

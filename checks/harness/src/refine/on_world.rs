@@ -1,4 +1,4 @@
-//! Mappings for replicas in a world.
+//! Refinement mappings for replicas that run in a world.
 
 use super::{Mapping, Waiver, Walk};
 use crate::world::{Checkable, Event, Ghost, Observation, World, WorldModel, mix};
@@ -30,9 +30,9 @@ pub trait Refines: Sync {
         ghost: &Self::Ghost,
     ) -> <Self::Abstract as Model>::State;
 
-    /// Names the action, if any, that replica `at` performs by the observation `seen`. Write it as an exhaustive match,
-    /// so that a new kind of observation, write, message or notice does not compile until it is mapped. `ghost` is the
-    /// history before `seen`.
+    /// Declares which specification action, if any, corresponds to the observation `seen` at replica `at`.
+    /// `ghost` is the history before `seen`. Write this as an exhaustive match, so that a new kind of
+    /// observation, write, message or notice does not compile until it is mapped.
     fn witness(
         &self,
         at: NodeId,
@@ -41,8 +41,8 @@ pub trait Refines: Sync {
         walk: &mut Walk<'_, Self::Abstract>,
     );
 
-    /// For lockstep driven by the specification: whether the action `named` by the code counts as the action
-    /// `wanted`.
+    /// Used by lockstep tests: whether the action `named`, which the code performed, is accepted in place of
+    /// the action `wanted`, which the test picked.
     fn same(
         &self,
         wanted: &<Self::Abstract as Model>::Action,
@@ -88,8 +88,8 @@ impl<R: Refines> Mapping for OnWorld<R> {
         walk: &mut Walk<'_, R::Abstract>,
     ) {
         let Some(node) = event.node() else { return };
-        // Each observation sees a history that includes the earlier observations of the same step. Most steps
-        // have only one, so the ghost is cloned lazily.
+        // The ghost passed with each observation must include the earlier observations of the same step. Most
+        // steps have only one observation, so the ghost is cloned lazily.
         let mut ghost: Option<R::Ghost> = None;
         concrete.with_observations(before, event, |all| {
             for (at, seen) in all.iter().enumerate() {

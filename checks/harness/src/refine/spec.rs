@@ -1,4 +1,5 @@
-//! The refinement as a [`Spec`]: its claims, and its remarks on searches and runs.
+//! Implements [`Spec`] for a refinement: its claims, and the remarks that it adds after searches and random
+//! runs.
 
 use super::model::Refinement;
 use super::{Mapping, explain::disabling_changes, lifted};
@@ -68,11 +69,11 @@ impl<R: Mapping> Spec for Refinement<R> {
         if remarks.again {
             return remarks;
         }
-        // An incomplete search might have performed the missing actions later.
+        // Report unperformed actions only after a complete search: a longer search might still perform them.
         if complete {
             remarks.failures.extend(self.missed());
         }
-        // Replaying this search's traces needs little of the cache.
+        // Free the cache: replaying this search's traces needs only a small part of it.
         Spec::forget(self);
         remarks
     }

@@ -1,4 +1,4 @@
-//! Takes actions of the specification that correspond to one concrete step.
+//! [`Walk`]: executes the specification actions that correspond to one concrete step.
 
 use crate::guard::quietly;
 use crate::steps;
@@ -12,11 +12,11 @@ fn name<T>() -> &'static str {
     name.split_once('<').map_or(name, |(name, _)| name)
 }
 
-/// The specification's state while the actions of one concrete step are taken.
+/// Tracks the specification's state while a mapping takes the actions that correspond to one concrete step.
 pub struct Walk<'m, S: Spec<State: Clone>> {
     model: &'m S,
     claims: &'m [Claim<S>],
-    /// Borrowed until the first action: most steps take none.
+    /// Borrowed until the first action is taken, because most steps take no action.
     state: Cow<'m, S::State>,
     taken: Vec<S::Action>,
     refused: Option<(S::Action, String)>,
@@ -81,8 +81,8 @@ where
         self.refused.as_ref()
     }
 
-    /// A currently allowed action that has the kind and the actor of `refused`, and differs from it in one
-    /// field.
+    /// Finds an enabled action that has the same kind and actor as `refused`, and differs from it in exactly
+    /// one field.
     pub(super) fn nearest_to(&self, refused: &S::Action) -> Option<S::Action> {
         let mut offers = steps::offers(self.model, &*self.state);
         let is_allowed = |action: &S::Action| {
@@ -90,7 +90,7 @@ where
             walk.take(action.clone());
             walk.refused.is_none()
         };
-        // The model may panic when it draws a step that was never taken.
+        // Catch panics: the model may panic when it builds the diagram of a step that was never taken.
         let draw =
             |action: &S::Action| quietly(|| self.model.picture(&self.state, action, &self.state).actor).ok();
         let actor = draw(refused)?;

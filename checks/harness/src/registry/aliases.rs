@@ -7,7 +7,7 @@ struct Alias {
     new: String,
 }
 
-/// The aliases of one kind of name.
+/// A table of aliases, either for model names or for scope names.
 #[derive(Default)]
 pub(super) struct Aliases(Vec<Alias>);
 
@@ -17,7 +17,7 @@ impl Aliases {
         self.0.push(Alias { protocol, old, new });
     }
 
-    /// `name` itself, then the names that it has replaced.
+    /// Yields `name`, followed by its earlier names.
     pub(super) fn of<'a>(&'a self, protocol: &'a str, name: &'a str) -> impl Iterator<Item = &'a str> {
         let own = self.0.iter().filter(move |alias| alias.protocol == protocol && alias.new == name);
         std::iter::once(name).chain(own.map(|alias| alias.old.as_str()))

@@ -196,12 +196,12 @@ impl LiveModel for AnyLive {
     }
 }
 
-/// The check that a trace names as its origin.
+/// The description of the check that produced `trace`.
 fn check_of(trace: &Trace) -> CheckInfo {
     trace.harness.as_ref().map(|harness| harness.check.clone()).unwrap_or_default()
 }
 
-/// Returns the path for a trace, and adds the command that replays that file to `about`.
+/// Returns the path of the trace file. Also stores in `about` the command that replays that file.
 fn destination(about: &mut CheckInfo, context: &Context, stem: &str, name: &str) -> Option<PathBuf> {
     let file = context.trace_file(stem, name)?;
     if !context.program.is_empty() {

@@ -21,8 +21,8 @@ pub struct Property {
 }
 
 impl Property {
-    /// The property under which a check that evaluates all `claims` reports its one result: `chosen`, or else
-    /// `refines`, or else the first claim that is not a `sometimes` claim.
+    /// Selects the property under which a check reports its single result, if that result covers all `claims`.
+    /// It is `chosen` if given, otherwise `refines`, otherwise the first claim that is not a `sometimes` claim.
     pub(super) fn representative(claims: &[ClaimInfo], chosen: Option<&str>, expect: Expect) -> Property {
         let named = |id: &str| claims.iter().find(|claim| claim.id == id);
         let breakable = claims.iter().find(|claim| claim.kind != "sometimes");
@@ -45,7 +45,7 @@ pub struct Outcome {
 }
 
 impl Outcome {
-    /// Adds a sentence to the first result that the search left undecided.
+    /// Attaches `sentence` to the first result that is undecided because the search was cut short.
     pub(super) fn add_to_cut(&mut self, sentence: Option<String>) {
         let is_cut =
             |result: &&mut PropertyResult| matches!(result.judgement, super::result::Judgement::Cut(_));
@@ -68,8 +68,8 @@ pub struct Check {
 }
 
 impl Check {
-    /// A check with custom code, for cases that no builder of this module covers. `run` receives the context
-    /// and the prefix for the names of the files that it writes.
+    /// Creates a check that runs custom code, for cases that this module's builders do not cover. `run`
+    /// receives the context, and the prefix to use for the names of its output files.
     pub fn custom(
         identity: Identity,
         properties: Vec<Property>,
@@ -95,7 +95,7 @@ impl Check {
         self
     }
 
-    /// Sets the model in which traces of this check replay.
+    /// Sets the model against which this check's traces are replayed.
     pub fn replays_in(mut self, live: Arc<dyn LiveModel>) -> Self {
         self.live = Some(live);
         self
@@ -126,7 +126,7 @@ impl Check {
         self.sampled
     }
 
-    /// The model in which its traces replay, if any.
+    /// The model against which this check's traces are replayed, if any.
     pub fn live(&self) -> Option<&Arc<dyn LiveModel>> {
         self.live.as_ref()
     }

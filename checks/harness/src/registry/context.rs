@@ -28,7 +28,7 @@ pub struct Context {
     pub program: String,
     /// Overrides the seeds of randomized checks.
     pub seeds: Option<Range<u64>>,
-    /// Limits for searches that have none of their own. Random runs only use the memory limits.
+    /// Default limits for searches that set no limits themselves. Random runs use only the memory limits.
     pub limits: Limits,
     /// A flag that stops the checks when it is set.
     pub interrupt: Option<Arc<AtomicBool>>,
@@ -54,14 +54,15 @@ impl Default for Context {
 }
 
 impl Context {
-    /// The path of the trace for property `name` of the check whose files begin with `stem`; `None` if no traces
-    /// are written. The names are sanitized, so the path is always inside the traces folder.
+    /// The path of the trace file for property `name`; `stem` is the check's file name prefix. Returns `None`
+    /// if traces are disabled. The names are sanitized, so the path is always inside the traces folder.
     pub fn trace_file(&self, stem: &str, name: &str) -> Option<PathBuf> {
         let folder = self.traces.as_ref()?;
         Some(folder.join(format!("{}.itf.json", file_name(&[stem, name]))))
     }
 
-    /// The path of the [`Untraced`] list of the check whose files begin with `stem`; `None` if no traces are written.
+    /// The path of a check's [`Untraced`] list; `stem` is the check's file name prefix. Returns `None` if
+    /// traces are disabled.
     pub fn untraced_file(&self, stem: &str) -> Option<PathBuf> {
         let folder = self.traces.as_ref()?;
         Some(folder.join(file_name(&[stem]) + Untraced::ENDING))

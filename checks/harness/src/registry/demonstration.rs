@@ -1,5 +1,5 @@
-//! A check that produces an example run. It finds the run at random, in a scope too large to search, and
-//! shrinks it until every remaining event is needed.
+//! A check that produces an example run in a scope that is too large to search. It finds the run by random
+//! simulation, and shrinks it until every remaining event is needed.
 
 use super::check::{Check, Outcome, Property};
 use super::context::Context;
@@ -19,8 +19,8 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Instant;
 
-/// A random search for a run that reaches a claim. Converting it to a [`Check`] panics if the model has no
-/// such claim.
+/// A check that uses random runs to find an example of a `sometimes` claim. Converting it to a [`Check`] panics
+/// if the model has no such claim.
 #[must_use = "a check runs only in a registry, or in `quorate::test::check`"]
 pub struct Demonstration<M: Spec> {
     identity: Identity,
@@ -33,9 +33,9 @@ pub struct Demonstration<M: Spec> {
 }
 
 impl<M: Spec> Demonstration<M> {
-    /// Looks for a run of `model` that reaches its `sometimes` claim `reaches`, in at most 2,000 runs of 200
-    /// steps. The model belongs to `protocol` and is registered as `name`. `form` defines the format of the
-    /// trace.
+    /// Creates a check that looks for a run of `model` that satisfies the `sometimes` claim with the id
+    /// `reaches`. By default it tries at most 2,000 runs of 200 steps. The model belongs to `protocol` and is
+    /// registered as `name`. `form` defines the format of the trace.
     pub fn new(protocol: &str, name: &str, model: M, form: Form<M>, reaches: &'static str) -> Self {
         let identity = Identity::of(protocol, "demonstration", name, &model);
         let plan = Plan { seeds: 0..2_000, steps: 200 };
@@ -106,7 +106,8 @@ fn claim<M: Spec>(model: &M, id: &str) -> Claim<M> {
     claim.unwrap_or_else(|| panic!("the model has no property {id}"))
 }
 
-/// Shortens the first `compared` runs that reach the claim `id`, and returns the shortest; `None` if no seed reaches it.
+/// Finds random runs that reach the claim `id`, shrinks the first `compared` of them, and returns the shortest
+/// result. Returns `None` if no seed reaches the claim.
 ///
 /// # Panics
 /// If the model has no such claim.
@@ -127,7 +128,8 @@ where
     found.take(compared).min_by_key(|kept| kept.run.len())
 }
 
-/// A random run that ends as soon as `shows` accepts it; `None` if that never happens.
+/// Makes a random run, and returns it as soon as the predicate `shows` holds for it; `None` if that never
+/// happens.
 fn random_run<M>(model: &M, seed: u64, steps: usize, shows: &impl Fn(&Run<M>) -> bool) -> Option<Run<M>>
 where
     M: Spec,
@@ -180,7 +182,7 @@ where
     run
 }
 
-/// The result of the property, and the remarks.
+/// Turns the selected run into the property's result, and the remarks printed below it.
 fn describe<M>(
     live: &Live<M>,
     kept: Option<SelectedRun<M>>,

@@ -47,13 +47,14 @@ impl<M: Spec> Inductive<M> {
 
     naming_methods!();
 
-    /// Lists the result under this property: its id, and the property in one sentence.
+    /// Sets the id and the one-sentence description of the property under which the result is reported.
     pub fn property(mut self, id: &'static str, text: &'static str) -> Self {
         self.property = (id, text);
         self
     }
 
-    /// Sets the type invariant; by default every state satisfies it. The check fails on a state that does not.
+    /// Sets the type invariant, which every state satisfies by default. The check fails on a state that
+    /// violates it.
     pub fn typed(mut self, typed: StateFn<M>) -> Self {
         self.typed = typed;
         self

@@ -46,8 +46,9 @@ where
         Arc::<AnyLive>::clone(&self.untyped)
     }
 
-    /// Writes the trace of a run into the traces folder, as `STEM-NAME.itf.json`. Returns its file, if one was written,
-    /// and the finding in one sentence. `about` describes the check; start from [`Live::about`].
+    /// Writes the trace of a run into the traces folder, as `STEM-NAME.itf.json`. Returns the file's path, if
+    /// it was written, and the finding in one sentence. `about` describes the check; start from
+    /// [`Live::about`].
     pub fn save(
         &self,
         run: &Run<M>,
@@ -73,7 +74,7 @@ where
         self.untyped.save_shortened((&|| Untyped::run(run), run.len()), about, context, stem, name)
     }
 
-    /// The description of the check in traces of this model.
+    /// The description of the check, as it is stored in this model's traces.
     pub fn about(&self) -> CheckInfo {
         self.untyped.about()
     }

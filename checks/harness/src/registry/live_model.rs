@@ -1,4 +1,5 @@
-//! The operations of a registered model that the command line and the explorer need, whatever its type: [`LiveModel`].
+//! [`LiveModel`]: the type-erased interface through which the command line and the explorer use a registered
+//! model.
 
 use super::identity::Identity;
 use super::small_search::{self, Goal, Graph};
@@ -20,10 +21,10 @@ pub struct ClaimInfo {
     pub place: String,
 }
 
-/// A path through a model, found by following tokens.
+/// A path through a model, obtained by following tokens. Each token names one action.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Walk {
-    /// The path, with the alternatives in every state, including the last.
+    /// The path, with the enabled actions of every state, including the last state.
     pub trace: Trace,
     /// The number of tokens that were followed.
     pub followed: usize,
@@ -79,10 +80,11 @@ pub trait LiveModel: Send + Sync {
     /// If the trace does not replay.
     fn risk(&self, trace: &Trace) -> Result<Trace, Divergence>;
 
-    /// Searches from the end of the path along `tokens`, through at most `states` states.
+    /// Follows the actions named by `tokens`, then searches from there for `goal`. Examines at most `states`
+    /// states.
     fn find(&self, tokens: &[String], goal: &Goal, states: u64) -> small_search::Found;
 
-    /// The first `cap` states, level by level, with the steps between them.
+    /// The state graph of the first `cap` states in breadth-first order.
     fn graph(&self, cap: usize) -> Graph;
 
     /// The Rust expression that builds the model, if one was registered.
@@ -91,7 +93,7 @@ pub trait LiveModel: Send + Sync {
     /// Serves stateright's own Explorer for the model until the process ends.
     fn serve_stateright(&self, address: SocketAddr);
 
-    /// A Rust test of the trace.
+    /// Generates a Rust regression test that replays the trace.
     ///
     /// # Errors
     /// [`ExportError`] says what is missing.
@@ -99,8 +101,8 @@ pub trait LiveModel: Send + Sync {
         to_rust(trace, self.rust())
     }
 
-    /// Returns and clears the panics that occurred while recording traces, for example in formatting an action.
-    /// The affected traces have gaps.
+    /// Returns and clears the messages of panics that occurred while traces were recorded, for example in an
+    /// action's `Debug`. The affected traces lack the data that could not be computed.
     fn take_panics(&self) -> Vec<String> {
         Vec::new()
     }

@@ -20,7 +20,8 @@ const ID: &str = "follows";
 const TEXT: &str =
     "the code can take every kind of step of the specification, and agrees with it at each step";
 
-/// Random walks of a specification that the code must follow. Unlike refinement, this detects missing behaviour.
+/// A check that takes random walks through a specification, and requires the code to perform the same actions.
+/// Unlike refinement, it detects behaviour that is missing from the code.
 ///
 /// `examples/lock.rs` registers one. With a planted defect, the code is expected not to follow.
 #[must_use = "a check runs only in a registry, or in `quorate::test::check`"]
@@ -41,8 +42,8 @@ where
     <R::Abstract as Model>::Action: Debug,
     <R::Abstract as Model>::State: Debug,
 {
-    /// 30 walks of 14 steps through the specification of `refinement`, which belongs to `protocol` and is
-    /// registered as `name`.
+    /// Creates a lockstep test for `refinement`, which belongs to `protocol` and is registered as `name`. By
+    /// default it takes 30 walks of 14 steps through the specification.
     pub fn new(protocol: &str, name: &str, refinement: Refinement<R>) -> Self {
         let identity = Identity::of(protocol, "lockstep", name, &refinement);
         let (walks, reach) = (Plan { seeds: 0..30, steps: 14 }, Reach { events: 6, states: 10_000 });
@@ -107,7 +108,8 @@ fn outcome(lockstep: &Lockstep, mut result: PropertyResult) -> Outcome {
         let steps: String = steps.filter(|_| result.expect == Expect::Holds).collect();
         result.sentence = Some(failures.join("; ") + &steps);
     }
-    // A planted defect counts as caught only if the code disagrees, or never follows a kind of step that was tried.
+    // A planted defect counts as caught in only two cases: the code disagrees with the specification, or the
+    // walks tried a kind of action that the code never performed.
     let is_refused = lockstep.never.iter().any(|kind| lockstep.followed.contains_key(kind));
     let never_began = lockstep.broken.is_some() && lockstep.followed.is_empty();
     if lockstep.panicked || never_began || !lockstep.premises.is_empty() {
@@ -140,8 +142,8 @@ fn advice(lockstep: &Lockstep) -> impl Iterator<Item = String> {
     rare.chain(behind).chain(is_unsent.then(|| "raise `.steps(…)`, or shorten `.requests(…)`".to_owned()))
 }
 
-/// Lists the actions that the code never followed, most frequent first. Returns `None` after a disagreement,
-/// because the walks then stopped too early to tell.
+/// Lists the actions that the walks tried and the code never performed, most often tried first. Returns `None`
+/// if code and specification disagreed, because the walks then stopped too early for the list to be meaningful.
 fn unfollowed(lockstep: &Lockstep) -> Option<String> {
     const SHOWN: usize = 4;
     let mut all: Vec<_> = lockstep.actions.iter().filter(|(_, (yes, _))| *yes == 0).collect();
@@ -165,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unfollowed_action_is_reported_even_if_its_kind_is_followed() {
+    fn an_action_never_performed_is_reported_even_if_others_of_its_kind_are() {
         let actions = [("Lead(0)".to_owned(), (9, 2)), ("Lead(1)".to_owned(), (0, 7))].into_iter().collect();
         let lockstep = Lockstep { actions, ..Lockstep::default() };
         assert_eq!(unfollowed(&lockstep).as_deref(), Some("never followed: Lead(1) 0 of 7"));
@@ -187,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn neither_a_panic_nor_an_empty_walk_catches_a_planted_defect() {
+    fn a_planted_defect_is_not_counted_as_caught_by_a_panic_or_an_empty_walk() {
         let mut lockstep = Lockstep { never: vec![Kind("Grant")], ..Lockstep::default() };
         assert!(!catches(&lockstep));
         lockstep.followed.insert(Kind("Grant"), (0, 1));

@@ -185,8 +185,8 @@ impl Registry {
         self
     }
 
-    /// Describes checks that this program does not contain, and the command that runs them. `check` prints both
-    /// under "Not run:".
+    /// Declares a group of `checks` that this program does not contain, and the `command` that runs them. The
+    /// `check` command prints both under "Not run:".
     pub fn omits(&mut self, checks: &str, command: &str) -> &mut Self {
         self.omitted.push(format!("{checks}: `{command}`"));
         self
@@ -213,7 +213,8 @@ impl Registry {
         &self.recorded
     }
 
-    /// The program's name as it appears in printed commands. It includes the path if the program was started by one.
+    /// The program's name as it appears in printed commands. If the program was started by a path, this is that
+    /// path.
     pub fn program(&self) -> &'static str {
         self.program
     }
@@ -248,7 +249,8 @@ impl Registry {
         &self.checks
     }
 
-    /// The prefix of a check's file names: its protocol and model, plus whatever is needed to make it unique.
+    /// The prefix for the names of a check's files: its protocol and model, plus further names if needed for
+    /// uniqueness.
     pub fn stem(&self, check: &Check) -> String {
         let stem = self.short_stem(check);
         let is_other = |other: &&Check| other.identity != check.identity;
@@ -280,7 +282,7 @@ impl Registry {
         self.checks.iter().filter_map(Check::live)
     }
 
-    /// The model in which a trace replays.
+    /// The registered model that can replay a trace with the origin `about`.
     pub fn model_of(&self, about: &CheckInfo) -> Option<&Arc<dyn LiveModel>> {
         let CheckInfo { protocol, kind, model, scope, .. } = about;
         let had_these_names = |live: &&Arc<dyn LiveModel>| {
@@ -293,8 +295,9 @@ impl Registry {
         self.models().find(has_these_names).or_else(|| self.models().find(had_these_names))
     }
 
-    /// The model with this name: `naive-n1`, `paxos/naive-n3/one-crash`, `paxos/exhaustive/naive-n3/one-crash`, or a
-    /// protocol, for its first model. If several fit, the first one.
+    /// Looks up a model by a short or full name: `naive-n1`, `paxos/naive-n3/one-crash` or
+    /// `paxos/exhaustive/naive-n3/one-crash`. A protocol's name selects its first model. If several models
+    /// match, returns the first.
     pub fn model_named(&self, name: &str) -> Option<&Arc<dyn LiveModel>> {
         let fits = |live: &&Arc<dyn LiveModel>| {
             let own @ Identity { protocol, kind, .. } = live.identity();

@@ -2,7 +2,8 @@
 
 use quorate_spec::Spec;
 
-/// Panics unless `model` has this kind of action, because a misspelt name would silently weaken a check.
+/// Panics unless `model` declares the action kind `kind`. Otherwise a misspelt name would silently weaken a
+/// check.
 pub(super) fn must_declare(model: &impl Spec, kind: &str) {
     let known: Vec<&str> = model.kinds().iter().map(|kind| kind.0).collect();
     assert!(known.contains(&kind), "the model has no kind of action {kind}; it has {}", known.join(", "));

@@ -10,10 +10,11 @@ use std::collections::VecDeque;
 /// A search for a similar run takes at most this many steps.
 const STEPS: usize = 30_000;
 
-/// The maximum number of steps examined in search of a continuation that triggers the property.
+/// The maximum total number of steps examined while searching for a continuation that triggers the property.
 const FURTHER: usize = 10_000;
 
-/// The maximum number of steps examined for such a continuation from any one state of the failing run.
+/// The maximum number of steps examined from any one state of the failing run, while searching for a
+/// continuation that triggers the property.
 const FROM_EACH: usize = 2_000;
 
 /// A search for a run in which `property` holds.
@@ -58,7 +59,8 @@ impl AnyLive {
 }
 
 impl Search<'_> {
-    /// The alternatives to the failing run's action after the prefix `shared`. `None` stands for dropping the step.
+    /// The enabled actions after the prefix `shared`, except the one that the failing run takes there. The list
+    /// also contains `None`, which means skipping that step.
     fn others(&self, shared: &Run<Untyped>, fork: usize) -> Vec<Option<Action>> {
         let (offers, texts) = self.recorder.on_offer(shared.last());
         let own = self.recorder.text(&self.actions[fork]);
@@ -67,9 +69,10 @@ impl Search<'_> {
         [None].into_iter().chain(others).collect()
     }
 
-    /// Takes `other` after `shared`, then each remaining step of the failing run that is enabled and keeps the
-    /// property. Returns that run, and whether it ends with the same action as the failing run. Returns `None` if
-    /// `other` is disabled or violates the property, or if the property is never triggered.
+    /// Builds a variant of the failing run: the prefix `shared`, then the action `other`, then each remaining
+    /// action that is enabled and does not violate the property. Returns the variant, and whether it ends with
+    /// the same action as the failing run. Returns `None` if `other` is disabled or violates the property, or
+    /// if the variant never triggers the property.
     fn passing(
         &mut self,
         shared: &Run<Untyped>,
@@ -98,7 +101,7 @@ impl Search<'_> {
         is_tested.then_some((run, ends_alike))
     }
 
-    /// The number of steps that `run` has in common with the failing run.
+    /// The length of the common prefix of `run` and the failing run.
     fn shared_by(&self, run: &Run<Untyped>) -> usize {
         let text = |action: &Action| self.recorder.text(action);
         run.actions().zip(&self.actions).take_while(|(own, failing)| text(own) == text(failing)).count()
@@ -129,7 +132,8 @@ impl Search<'_> {
         None
     }
 
-    /// The value of the property over a step; `None` if the step violates it or, for `sometimes`, reaches it.
+    /// The property's value over a step, as a trace character. Returns `None` if the step violates the property
+    /// or, for a `sometimes` claim, reaches it.
     fn value(&mut self, before: &State, action: &Action, after: &State) -> Option<char> {
         self.taken += 1;
         if self.recorder.shows(self.property, Some((before, action)), after) {

@@ -1,4 +1,4 @@
-//! A check whose runs proptest generates and shrinks.
+//! A check that uses proptest to generate and shrink runs.
 
 use super::check::{Check, Outcome, Property};
 use super::context::Context;
@@ -33,8 +33,8 @@ pub struct ProptestCheck<M: Spec> {
 }
 
 impl<M: Spec> ProptestCheck<M> {
-    /// 200 runs of at most 100 steps of `model`, which belongs to `protocol` and is registered as `name`.
-    /// `form` defines the format of its traces.
+    /// Creates a proptest check of `model`, which belongs to `protocol` and is registered as `name`. By default
+    /// it makes 200 runs of at most 100 steps. `form` defines the format of its traces.
     pub fn new(protocol: &str, name: &str, model: M, form: Form<M>) -> Self {
         let identity = Identity::of(protocol, "choices", name, &model);
         let choices = Choices { cases: 200, longest: 100, seed: 0 };
@@ -70,7 +70,8 @@ impl<M: Spec> ProptestCheck<M> {
         self
     }
 
-    /// Lists the result under this claim. The default is `refines`, or else the first claim that can be broken.
+    /// Sets the claim under which the check's single result is reported. The default is `refines`, or else the
+    /// first claim that is not a `sometimes` claim.
     pub fn property(mut self, id: &'static str) -> Self {
         self.property = Some(id);
         self
@@ -82,7 +83,8 @@ impl<M: Spec> ProptestCheck<M> {
         self.property(id)
     }
 
-    /// Claims that the runs need not trigger, each with the reason.
+    /// Exempts these claims from the rule that the runs must trigger every claim. Each entry is a claim id and
+    /// a reason.
     pub fn untested(mut self, claims: &'static [(&'static str, &'static str)]) -> Self {
         self.untested = claims;
         self
@@ -129,7 +131,8 @@ where
     }
 }
 
-/// Turns a proptest failure into a result. Only a violation of the listed claim can be the expected result.
+/// Turns a proptest failure into a result. The failure counts as expected only if it violates the claim that
+/// the check reports on.
 fn failed<M>(
     live: &Live<M>,
     failure: Failure<M>,

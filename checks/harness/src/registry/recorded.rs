@@ -10,16 +10,16 @@ pub struct Recorded {
     pub id: String,
     /// The defect in one phrase.
     pub what: String,
-    /// The scope that finds it.
+    /// The scope of the check that catches the mutant.
     pub scope: String,
     /// The bounds of the scope.
     pub bounds: String,
-    /// The property that it breaks.
+    /// The property that the mutant violates.
     pub property: String,
-    /// The claim that the defect targets, if another property is violated first.
+    /// The claim that the mutant is meant to violate. Set only if a different property is violated first.
     #[serde(default)]
     pub rule: Option<String>,
-    /// The length of the shortest run that shows it.
+    /// The length of the shortest counterexample.
     pub steps: usize,
     /// The source file in which it is planted.
     #[serde(default)]

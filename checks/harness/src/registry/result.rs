@@ -71,7 +71,8 @@ pub enum Conclusion {
     Reached,
     /// Every reachable state was examined, and none reaches the property.
     Unreached,
-    /// The property was never triggered. Also used for a fault of the check itself, which the [`Judgement`] then names.
+    /// The property was never triggered. This value is also used if the check itself is faulty; the
+    /// [`Judgement`] then gives the reason.
     Vacuous,
     /// Nothing is known, because an assumption of the search does not hold.
     Unsound {
@@ -150,7 +151,8 @@ pub struct PropertyResult {
 }
 
 impl PropertyResult {
-    /// The result of a property that was never triggered, in the check with this `identity`.
+    /// Creates the initial result of a property in the check `identity`. Its conclusion starts as vacuous
+    /// (never triggered).
     pub fn new(identity: &Identity, property: &str, text: &str, expect: Expect) -> PropertyResult {
         let Identity { protocol, kind, model, scope, bounds, .. } = identity.clone();
         PropertyResult {
@@ -205,7 +207,7 @@ impl PropertyResult {
         serde_json::to_string(&line).expect("a result is plain data")
     }
 
-    /// The reason why the result so far is not the expected one, if it is not.
+    /// The reason why the current result is not the expected one; `None` if it is as expected.
     pub(super) fn unmet(&self, deep: bool) -> Option<String> {
         match self.clone().judge(deep).judgement {
             Judgement::Met => None,
@@ -303,7 +305,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_expected_result_meets_an_expectation() {
+    fn an_expectation_is_met_only_by_the_matching_conclusion() {
         let broken = |steps| Expect::Violated { steps };
         let reachable = Expect::Reachable { steps: None };
         let met = |expect, conclusion, steps| judge(expect, &conclusion, steps, false) == Judgement::Met;

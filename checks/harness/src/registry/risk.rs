@@ -1,4 +1,4 @@
-//! Estimates for each state of a run how often a random continuation breaks the property.
+//! For each state of a run, estimates the probability that a random continuation violates the property.
 
 use crate::simulate::Random;
 use crate::steps;
@@ -14,7 +14,7 @@ const WALKS: u32 = 200;
 /// The maximum number of steps per continuation.
 const DEPTH: usize = 30;
 
-/// The method behind the numbers of [`risk`], as text.
+/// A description of how [`risk`] computes its estimates, for display.
 pub(super) fn method() -> String {
     format!("{WALKS} random continuations of each state, at most {DEPTH} steps each, seed 1")
 }

@@ -75,7 +75,7 @@ fn check(typed: Typed, live: Arc<AnyLive>, terms: Terms, (stop, limits): (Stop, 
     Check { identity, properties, tier, sampled: false, live: Some(replays), run: Box::new(run) }
 }
 
-/// One run of the check. The model is type-erased, so that this code is compiled once.
+/// One execution of a search check. The model is type-erased, so that this code is compiled once.
 struct Running<'a> {
     terms: &'a Terms,
     /// The type-erased model, which records the traces.
@@ -146,7 +146,8 @@ impl Running<'_> {
         }
     }
 
-    /// The judged result of one claim. If the verdict has a run, this also writes its trace.
+    /// The result of one claim, compared with its expectation. If the verdict has a run, this also writes the
+    /// run's trace.
     fn finding(&self, report: &Report<Untyped>, finding: &Finding<Untyped>) -> PropertyResult {
         let claim = &finding.claim;
         let listed = self.live.claims().into_iter().find(|info| info.id == claim.id());
@@ -183,8 +184,9 @@ impl Running<'_> {
         result.judge(self.terms.is_deep())
     }
 
-    /// Whether a known defect explains violations of claims that the check does not list. That is so if an
-    /// expected violation was found or, where none is expected, if a defect is planted.
+    /// Whether a known defect accounts for violations of claims that the check does not list. If the check
+    /// expects violations, this is true when one of them was found. Otherwise it is true when a defect is
+    /// planted.
     fn is_flawed(&self, report: &Report<Untyped>) -> bool {
         let expected = |id: &str| matches!(self.terms.expect.get(id), Some(Expect::Violated { .. }));
         let mut broken = report
@@ -208,7 +210,8 @@ impl Running<'_> {
         (file, Some(sentence))
     }
 
-    /// Reports whether every kind of action was taken. Searches that ended early on purpose are not judged.
+    /// Reports whether every kind of action was taken. This is not required of a search that stopped early on
+    /// purpose.
     fn coverage(&self, report: &Report<Untyped>) -> Option<PropertyResult> {
         if matches!(report.ended, Ended::Stopped | Ended::Panicked { .. }) || !self.terms.only.is_empty() {
             return None;
@@ -251,8 +254,8 @@ impl Running<'_> {
         Some(result)
     }
 
-    /// Reports whether `Hash` agrees with `Eq`, if the whole search was an audit, or if the sample shows a
-    /// disagreement.
+    /// Reports whether `Hash` agrees with `Eq`. There is a result only if the search ran in audit mode, or if
+    /// the sampled states revealed a disagreement.
     fn audit(&self, report: &Report<Untyped>) -> Option<PropertyResult> {
         let audit = report.audit.as_ref().or((!report.sample.is_clean()).then_some(&report.sample))?;
         let expect = if self.terms.hash_broken { Expect::Violated { steps: None } } else { Expect::Holds };
@@ -273,8 +276,8 @@ impl Running<'_> {
         Some(result.judge(self.terms.is_deep()))
     }
 
-    /// Reports violations of the search's other assumptions: that the model is a pure function of its state, and
-    /// that a canonical form merges only equivalent states.
+    /// Reports a failure if one of these assumptions of the search is false: the model is deterministic, and
+    /// the canonical form merges only equivalent states.
     fn premises(&self, report: &Report<Untyped>) -> Vec<PropertyResult> {
         let mut results = Vec::new();
         for impurity in &report.impure {

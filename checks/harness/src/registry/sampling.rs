@@ -1,5 +1,5 @@
-//! A check by random runs with seeds, for scopes that are too large to search. A run that breaks a claim is shortened,
-//! and saved as a trace that replays and names its seed.
+//! A check that makes seeded random runs, for scopes that are too large to search. A run that violates a claim
+//! is shortened, and saved as a replayable trace that records its seed.
 
 mod counts;
 mod runs;
@@ -74,8 +74,8 @@ pub struct Sampling<M: Spec> {
 }
 
 impl<M: Spec> Sampling<M> {
-    /// 200 runs of 200 steps of `model`, which belongs to `protocol` and is registered as `name`. `form`
-    /// defines the format of its traces.
+    /// Creates a random-run check of `model`, which belongs to `protocol` and is registered as `name`. By
+    /// default it makes 200 runs of 200 steps. `form` defines the format of its traces.
     pub fn new(protocol: &str, name: &str, model: M, form: Form<M>) -> Self {
         Sampling {
             identity: Identity::of(protocol, "random", name, &model),
@@ -113,7 +113,8 @@ impl<M: Spec> Sampling<M> {
         self
     }
 
-    /// Lists the result under this claim. The default is `refines`, or else the first claim that can be broken.
+    /// Sets the claim under which the check's single result is reported. The default is `refines`, or else the
+    /// first claim that is not a `sometimes` claim.
     pub fn property(mut self, id: &'static str) -> Self {
         self.property = Some(id);
         self
@@ -125,8 +126,9 @@ impl<M: Spec> Sampling<M> {
         self.property(id)
     }
 
-    /// Sets the kinds of action that count as faults. Faults are counted and chosen rarely, so that their budgets
-    /// last for the whole run. The default is every fault that a world has a budget for.
+    /// Sets the kinds of action that count as faults. Faults are counted in the result, and are chosen rarely
+    /// so that their budgets last for the whole run. The default is every kind of fault that a world can have a
+    /// budget for.
     ///
     /// Add `timer` if timers use up their budgets before messages arrive. Add `request` if the requests are used
     /// up before the service is ready.
@@ -139,7 +141,7 @@ impl<M: Spec> Sampling<M> {
         self
     }
 
-    /// Only these kinds of action must be taken, instead of all.
+    /// Requires the runs to take only these kinds of action. By default they must take every kind.
     pub fn exercised(mut self, kinds: &'static [&'static str]) -> Self {
         self.exercised = Some(kinds);
         self
@@ -156,7 +158,8 @@ impl<M: Spec> Sampling<M> {
         self
     }
 
-    /// Claims that the runs need not trigger, each with the reason.
+    /// Exempts these claims from the rule that the runs must trigger every claim. Each entry is a claim id and
+    /// a reason.
     pub fn untested(mut self, claims: &'static [(&'static str, &'static str)]) -> Self {
         self.steering.untested = claims;
         self
@@ -168,7 +171,8 @@ impl<M: Spec> Sampling<M> {
         self
     }
 
-    /// Counts events at the end of each run. A count that is 0 over all runs fails the check.
+    /// Sets a function that counts named events from the last state of each run. The check fails if a count is
+    /// 0 in all runs.
     pub fn tally(mut self, tally: Tally<M>) -> Self {
         self.steering.tally = Some(tally);
         self
@@ -211,7 +215,7 @@ where
     }
 }
 
-/// The fault kinds among `kinds`. The list is leaked, once per check.
+/// Keeps those of `kinds` that are faults. The returned list is leaked, which happens once per check.
 fn faults_among(kinds: &[&str]) -> &'static [&'static str] {
     FAULTS.into_iter().filter(|fault| kinds.contains(fault)).collect::<Vec<_>>().leak()
 }

@@ -80,7 +80,8 @@ where
 
     naming_methods!(terms);
 
-    /// Adds intervals to the traces. `marks` derives their starts and ends from each step.
+    /// Adds intervals, such as leader terms and pending requests, to the traces. `marks` returns the intervals
+    /// that start or end in a step.
     pub fn marked(mut self, marks: MarksFn<M>) -> Self {
         self.form = self.form.marked(marks);
         self
@@ -100,8 +101,8 @@ where
         self.terms.must_have(&claims_of(&*self.model), property);
     }
 
-    /// Expects the planted defect to violate no reported claim, because this scope is too small to expose it. Without
-    /// this call, a search with a planted defect must expect a violation.
+    /// Declares that the planted defect is expected to go undetected, because this scope is too small to expose
+    /// it. Without this call, a search with a planted defect must expect a violation.
     pub fn survives(mut self) -> Self {
         self.terms.survives = true;
         self
@@ -118,8 +119,9 @@ where
         self.expect(property, Expect::Reachable { steps: steps.into() })
     }
 
-    /// Reports only these properties, and does not require every kind of action to be taken. Two more are still
-    /// reported: a property that is expected to be violated, and a violation that no known defect explains.
+    /// Reports only these properties, and does not require every kind of action to be taken. An unlisted
+    /// property is still reported if it is expected to be violated, or if it is violated and no known defect
+    /// explains that.
     ///
     /// # Panics
     /// If the model lacks one of them.
@@ -138,19 +140,20 @@ where
         self
     }
 
-    /// Sets when the search ends early.
+    /// Sets the condition under which the search ends early.
     pub fn stop(mut self, stop: Stop) -> Self {
         self.stop = stop;
         self
     }
 
-    /// Limits that cut the search.
+    /// Sets limits on states, depth, time or memory that stop the search early.
     pub fn limits(mut self, limits: Limits) -> Self {
         self.limits = limits;
         self
     }
 
-    /// Allows this kind of action never to be taken. The output repeats the `reason`.
+    /// Exempts `kind` from the rule that every kind of action must be taken. The `reason` is printed with the
+    /// results.
     ///
     /// # Panics
     /// If the model has no such kind.
@@ -229,7 +232,8 @@ impl Terms {
         self.expect.get(&claim.id).copied().unwrap_or_else(plain)
     }
 
-    /// Whether a defect is planted, and the check could pass without finding it.
+    /// Whether the check has a planted defect but expects no violation, so that it could pass without finding
+    /// the defect.
     pub(super) fn overlooks_its_defect(&self) -> bool {
         let is_refuted = self.hash_broken || self.expect.keys().any(|id| self.must_break(id));
         self.identity.defect.is_some() && !self.survives && !is_refuted

@@ -8,8 +8,8 @@ use crate::trace::{CheckInfo, Recorder, verify};
 use crate::verdict::Run;
 
 impl AnyLive {
-    /// `run` without the steps that its finding does not need, or a shorter run if a search of at most `states` states
-    /// finds one. If the shorter run does not show the finding, or its trace does not replay, the run stays unchanged.
+    /// Shortens `run` by removing the steps that its finding does not need. Also searches up to `states` states
+    /// for an even shorter run. Keeps the original run if the shorter one loses the finding or does not replay.
     pub(super) fn shortened(&self, about: CheckInfo, run: &Run<Untyped>, states: u64) -> Shortened {
         let property = about.property.clone();
         let is_panic = about.panic.is_some();

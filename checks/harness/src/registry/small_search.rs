@@ -1,4 +1,4 @@
-//! Small searches: from any state of a model, up to a limit, on one thread.
+//! Small, bounded, single-threaded searches that can start from any state of a model.
 //!
 //! The engine answers questions about a whole model. These searches serve a user who steps through a model in the
 //! explorer: where a link leads, whether a property can be violated from here, and what the first states are.
@@ -28,7 +28,7 @@ pub struct Goal {
 pub struct Found {
     /// The shortest run to the goal, from an initial state.
     pub trace: Option<Trace>,
-    /// The property that it breaks or reaches.
+    /// The property that the run violates or reaches.
     pub property: Option<String>,
     /// States examined.
     pub states: u64,
@@ -38,7 +38,7 @@ pub struct Found {
     pub ended: bool,
 }
 
-/// The first states of a model.
+/// A partial state graph: the first states of a model in breadth-first order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Graph {
     /// The states, level by level.
@@ -58,7 +58,8 @@ pub struct Node {
     pub level: u32,
     /// The previous state on a shortest path; `None` for an initial one.
     pub parent: Option<u32>,
-    /// The token of the step from the parent, or of the initial state.
+    /// The token (short hash) of the action that leads here from the parent; for an initial state, its `init`
+    /// token.
     pub token: String,
     /// The properties that fail here.
     pub breaks: Vec<String>,
@@ -87,7 +88,7 @@ where
     (actions, texts)
 }
 
-/// The run along `tokens`, and the number of tokens that it could follow.
+/// Follows the actions named by `tokens`. Returns the run, and the number of tokens that could be followed.
 ///
 /// # Panics
 /// If the model has no initial state within its boundary.
@@ -200,7 +201,7 @@ where
     run
 }
 
-/// The first `cap` states, level by level.
+/// The state graph of the first `cap` states in breadth-first order.
 pub(crate) fn graph<M>(model: &M, form: &Form<M>, cap: usize) -> Graph
 where
     M: Spec,

@@ -107,7 +107,7 @@ fn is_sometimes(claim: &Claim<Untyped>) -> bool {
     matches!(claim.shape(), Shape::Sometimes(_))
 }
 
-/// The property that stands for the `always` claims beyond [`CONDITIONS`].
+/// The name of the one property that combines all `always` claims that do not fit into [`CONDITIONS`].
 const REST: &str = "all other claims";
 
 /// Generates one function per index, because a stateright property is a function pointer and cannot capture one.

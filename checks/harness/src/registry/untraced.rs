@@ -30,7 +30,7 @@ impl Untraced {
     /// The suffix of the files that hold these lists.
     pub const ENDING: &str = ".untraced.json";
 
-    /// The failure, if `result` is one and has no trace.
+    /// Converts `result` to an entry of the list; `None` if the result is as expected or has a trace.
     pub fn of(result: &PropertyResult) -> Option<Untraced> {
         let (reason, cut) = match &result.judgement {
             Judgement::Unmet(reason) if result.trace.is_none() => (reason, false),
@@ -62,7 +62,7 @@ impl Untraced {
         }
     }
 
-    /// Writes the file of a check, or removes it if there are no failures.
+    /// Writes a check's list of failures to `file`, or removes the file if the list is empty.
     ///
     /// # Errors
     /// If the file cannot be written or removed.

@@ -77,13 +77,13 @@ impl Action {
     }
 }
 
-/// Whether a claim holds; if not, with the reason if the claim gives one.
+/// The result of a claim: `Ok` if it holds, otherwise `Err` with an optional reason.
 type Says = Result<(), Option<Reason>>;
 
 /// The source location that defines a claim.
 type SourceLocation = &'static std::panic::Location<'static>;
 
-/// A claim, converted for the untyped model.
+/// A claim of the type-erased model: its id, description, predicate, trigger and source location.
 type Listed = (&'static str, &'static str, Shape<Untyped>, Trigger<Untyped>, SourceLocation);
 
 /// The object-safe interface of a model and its [`Form`].
@@ -341,7 +341,7 @@ impl Untyped {
     }
 }
 
-/// A form that delegates every call to the typed model's form.
+/// A [`Form`] (trace format) that delegates every call to the typed model's [`Form`].
 fn untyped_form(has_marks: bool, has_beside: bool, fidelity: &'static str) -> Form<Untyped> {
     Form {
         names: |model: &Untyped| model.0.names(),

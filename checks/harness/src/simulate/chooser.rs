@@ -5,15 +5,15 @@ use crate::steps::{self, Attempt};
 use quorate_spec::{Claim, Spec, Truth};
 use stateright::Model;
 
-/// Proposes a random action, for models in which a uniform choice among all enabled actions would be slow or
-/// unproductive. The proposal must be enabled. If it is `None` or the model ignores it, the function is
-/// called again.
+/// A function that proposes a random action. Use one if a uniform choice among all enabled actions would be
+/// slow or unproductive. The proposed action must be enabled. The function is called again if it returns `None`
+/// or the model ignores the action.
 pub type Pick<M> = fn(&M, &<M as Model>::State, &mut Random) -> Option<<M as Model>::Action>;
 
 /// After this many failed proposals, the step is chosen among all enabled actions instead.
 const TRIES: usize = 200;
 
-/// One step in this many is of a rare kind, if one is possible.
+/// On average, one step in this many takes an action of a rare kind, such as a fault, if one is enabled.
 pub const ONE_IN: usize = 8;
 
 /// The next step of a run.
@@ -30,9 +30,9 @@ pub(super) enum Next<M: Model> {
 pub(super) struct Chooser<M: Model> {
     pub(super) random: Random,
     pub(super) propose: Option<Pick<M>>,
-    /// The rare kinds.
+    /// The kinds of action that are chosen only rarely.
     pub(super) rare: &'static [&'static str],
-    /// The claims, each with the number of discarded steps over which it held.
+    /// The claims, each with the number of skipped stuttering steps on which it was triggered and held.
     pub(super) claims: Vec<(Claim<M>, u64)>,
 }
 
@@ -47,7 +47,8 @@ where
         }
     }
 
-    /// The first proposal that is a valid step; `None` if there are no proposals, or too many of them fail.
+    /// Calls the `Pick` function until it proposes a valid step. Returns `None` if there is no such function,
+    /// or too many proposals fail.
     fn proposed_step(&mut self, model: &M, state: &M::State) -> Option<(M::Action, M::State)> {
         let propose = self.propose?;
         (0..TRIES).find_map(|_| {
@@ -57,7 +58,8 @@ where
         })
     }
 
-    /// Picks a step at random. Actions that turn out not to be steps are discarded.
+    /// Picks a step at random. Skips actions that the model ignores, that leave the boundary, or that only
+    /// stutter.
     fn pick(&mut self, model: &M, state: &M::State, mut actions: Vec<M::Action>) -> Next<M> {
         let mut preferred = self.preferred(model, &mut actions);
         let mut nothing = Next::End;
@@ -76,8 +78,8 @@ where
         }
     }
 
-    /// Whether a step is a stutter that violates no step claim. Such a step is skipped, because it would
-    /// waste the run's length.
+    /// Whether a step is a stutter that violates no step claim. Such a step is skipped, so that it does not
+    /// count towards the run's step limit.
     fn is_useless(&mut self, model: &M, state: &M::State, (action, next): (&M::Action, &M::State)) -> bool {
         if !model.is_stutter(state, next) {
             return false;
@@ -93,8 +95,8 @@ where
         !is_broken
     }
 
-    /// Removes from `actions` those to try first, and returns them: in a rare step the actions of one rare kind,
-    /// otherwise all actions that are not rare.
+    /// Removes the actions to try first from `actions`, and returns them. Occasionally these are the actions of
+    /// one rare kind; usually they are all actions that are not rare.
     fn preferred(&mut self, model: &M, actions: &mut Vec<M::Action>) -> Vec<M::Action> {
         if self.rare.is_empty() {
             return Vec::new();

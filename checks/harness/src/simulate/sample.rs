@@ -22,22 +22,24 @@ pub struct Plan {
     pub steps: usize,
 }
 
-/// Counts events of a run, by name, from its last state. Must always return the same names in the same order.
+/// A function that derives named event counts from the last state of a run. It must always return the same
+/// names in the same order.
 pub type Tally<M> = fn(&M, &<M as Model>::State) -> Vec<(&'static str, u64)>;
 
 /// Settings that steer random runs, and define what is counted at the end of each.
 pub struct Steering<M: Model> {
     /// Proposes actions. If absent, actions are picked at random among all enabled ones.
     pub pick: Option<Pick<M>>,
-    /// Kinds of rare actions, used where `pick` does not decide. One step in [`ONE_IN`](super::ONE_IN) is of a rare kind, and each
-    /// rare kind is equally likely. If there are many possible faults with small budgets, this spreads them over the
-    /// run instead of using them up at its start.
+    /// The kinds of action that are chosen only rarely, unless `pick` proposes the action. One step in
+    /// [`ONE_IN`](super::ONE_IN) is of a rare kind, and each rare kind is equally likely. Listing faults here
+    /// spreads them over the run; otherwise their small budgets would be used up at its start.
     pub rare: &'static [&'static str],
     /// Counts events at the end of each run.
     pub tally: Option<Tally<M>>,
     /// Stops after the first run that violates this claim.
     pub until: Option<&'static str>,
-    /// Claims that the runs need not trigger, each with the reason.
+    /// Claims that are exempt from the rule that the runs must trigger every claim. Each entry is a claim id
+    /// and a reason.
     pub untested: &'static [(&'static str, &'static str)],
 }
 
@@ -60,11 +62,11 @@ pub struct Sampled<M: Model> {
     pub claim: Claim<M>,
     /// How often it was triggered.
     pub triggers: u64,
-    /// The number of runs that triggered it; for a `sometimes` claim, that reached it.
+    /// The number of runs that triggered the claim or, for a `sometimes` claim, reached it.
     pub runs: u64,
-    /// Whether the current run has triggered or reached it.
+    /// Whether the current run has triggered or reached the claim.
     is_triggered: bool,
-    /// The first run that violated the claim, or that reached it if it is a `sometimes` claim, with its seed.
+    /// The seed and the first run that violated the claim or, for a `sometimes` claim, reached it.
     pub found: Option<(u64, Run<M>)>,
 }
 
@@ -80,7 +82,7 @@ pub struct Sample<M: Model> {
     pub ended: u64,
     /// Runs that ended because every step would have left the boundary.
     pub cornered: u64,
-    /// The steps up to the last one of the kind `request`, summed over the runs.
+    /// The sum, over all runs, of the number of steps up to the run's last `request` action.
     pub until_last_request: u64,
     /// The limit or interrupt that ended the runs before the last seed, if any.
     pub cut: Option<String>,
@@ -231,7 +233,7 @@ where
         if let Err(message) = whole {
             return (sample, Some(Panicked { seed: Some(seed), run: Some(run), message }));
         }
-        // The caches of one run are useless for the next, and would fill the memory.
+        // Clear the model's caches: entries from one run are useless for the next, and would fill the memory.
         model.forget();
         if sample.cut.is_some() || sample.is_over(steering) {
             break;
@@ -262,8 +264,8 @@ fn walk<M>(
     for step in 1..=steps {
         let (action, next) = match chooser.next(model, run.last()) {
             Next::Step(action, next) => {
-                // A state that only faults can change is terminal, so check the `at_end` claims before the
-                // fault.
+                // If only faults are possible here, the state is terminal. Check the `at_end` claims before
+                // taking the fault.
                 let is_end = about_ends && model.is_fault(&action) && steps::is_end(model, run.last());
                 if is_end && judge(&|claim| claim.at_end(model, run.last()), (seed, run), sample) {
                     return;
@@ -299,7 +301,8 @@ fn walk<M>(
     }
 }
 
-/// Records the values of the claims at one point of the run. Returns whether one of them is violated there.
+/// Evaluates the claims on the current state or step, and records the results. Returns whether any claim is
+/// violated.
 fn judge<M: Model>(
     says: &dyn Fn(&Claim<M>) -> Truth,
     (seed, run): (u64, &Run<M>),

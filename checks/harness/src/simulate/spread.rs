@@ -24,8 +24,8 @@ pub(crate) struct Spread<M: Spec> {
     pub(crate) cpu_seconds: Option<f64>,
 }
 
-/// As [`runs_until`], on several threads, each of which takes a few seeds at a time. The result is that of a single
-/// thread: later seeds are ignored if a single thread would have stopped before them.
+/// Like [`runs_until`], but on several threads. Each thread takes a block of seeds at a time. The result equals
+/// that of a single thread, because seeds after the point where a single thread would have stopped are ignored.
 pub(crate) fn runs_on<M>(
     (threads, crew): (usize, Option<&ThreadBudget>),
     model: &M,
@@ -53,7 +53,7 @@ where
             let _slot = if is_first { None } else { ThreadBudget::wait(crew, &is_done) };
             let at = next.fetch_add(1, Relaxed);
             let start = plan.seeds.start.saturating_add(at.saturating_mul(BLOCK));
-            // Even without seeds, the first block is run, to find out whether the model can start at all.
+            // Run the first block even if the seed range is empty, to detect a model that cannot start at all.
             if is_over.load(Relaxed) || (at > 0 && start >= plan.seeds.end) {
                 let mut sum = nanoseconds.lock().unwrap_or_else(PoisonError::into_inner);
                 *sum = sum.zip(thread_nanoseconds()).map(|(sum, own): (u64, u64)| sum + own);
@@ -63,8 +63,8 @@ where
             let part = runs_until(model, &Plan { seeds, ..*plan }, steering, stop);
             let mut whole = whole.lock().unwrap_or_else(PoisonError::into_inner);
             whole.take(at, part, steering);
-            // A block that ends the runs counts only once all earlier blocks are complete; until then the other threads
-            // continue.
+            // Stop the other threads only once the block that ends the runs has been merged, which requires all
+            // earlier blocks to be complete.
             is_over.store(whole.is_over, Relaxed);
         }
     };
@@ -75,16 +75,17 @@ where
     Spread { sample, panicked, cpu_seconds: nanoseconds.map(|nanoseconds| nanoseconds as f64 / 1e9) }
 }
 
-/// The result for a block of seeds, and the panic that ended it.
+/// The result for a block of seeds, and the panic that ended the block, if any.
 type Part<M> = (Sample<M>, Option<Panicked<M>>);
 
-/// The merged results of all blocks, in order. Blocks that finish early wait until it is their turn.
+/// The results of all blocks of seeds, merged in seed order. A block that finishes early is buffered until all
+/// earlier blocks are merged.
 struct Whole<M: Model> {
     so_far: Option<Part<M>>,
     /// The next block to merge.
     next_block: u64,
     early: Map<u64, Part<M>>,
-    /// Whether a merged block has ended the runs.
+    /// Whether a merged block contains a reason to stop, so that all later blocks are ignored.
     is_over: bool,
 }
 
@@ -95,7 +96,7 @@ impl<M: Model> Default for Whole<M> {
 }
 
 impl<M: Model> Whole<M> {
-    /// Merges a block, if it is its turn, and the waiting ones that follow it.
+    /// Buffers the result of block `at`, then merges every buffered block that is next in seed order.
     fn take(&mut self, at: u64, part: Part<M>, steering: &Steering<M>) {
         self.early.insert(at, part);
         while let Some((sample, panicked)) = self.early.remove(&self.next_block).filter(|_| !self.is_over) {
@@ -145,7 +146,8 @@ mod tests {
     use super::*;
     use quorate_spec::{Claims, Kind};
 
-    /// Counts up by one or two. At a height that only some seeds reach, it panics or violates its claim.
+    /// A test model that counts up by one or two. It panics or violates its claim at a value that only some
+    /// seeds reach.
     #[derive(Debug)]
     struct Climb {
         panics_at: u32,
@@ -197,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn several_threads_give_the_result_of_one() {
+    fn several_threads_give_the_same_result_as_one_thread() {
         let tally: Option<super::super::Tally<Climb>> =
             Some(|_, height| vec![("height", u64::from(*height))]);
         let until = Steering { until: Some("low"), ..Steering::default() };
@@ -220,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn early_blocks_wait_and_blocks_after_the_end_are_ignored() {
+    fn seed_blocks_are_merged_in_order_and_ignored_after_a_violation() {
         let model = Climb { panics_at: u32::MAX, breaks_at: 33 };
         let steering = Steering { until: Some("low"), ..Steering::default() };
         let part = |seeds| runs_until(&model, &Plan { seeds, steps: STEPS }, &steering, &|| None);

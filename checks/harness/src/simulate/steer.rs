@@ -77,7 +77,7 @@ pub fn crash<M: Checkable, G: Ghost<M>>(
     Some(Event::Crash { node, keep })
 }
 
-/// Crashes the node that acts in `event` between two of its outputs.
+/// Performs `event`, but crashes the acting node between two of the event's outputs.
 pub fn crash_during<M: Checkable, G: Ghost<M>>(
     model: &WorldModel<M, G>,
     world: &World<M, G>,

@@ -1,4 +1,4 @@
-//! Adds the specification's states to the trace of code that is checked against a specification.
+//! For refinement checks: records the specification's state next to each state of the code in a trace.
 
 use super::diff::changes;
 use super::form::Form;
@@ -13,8 +13,8 @@ impl<R: Mapping> Form<Refinement<R>>
 where
     <R::Abstract as Model>::State: Serialize,
 {
-    /// Also writes the specification's state that corresponds to each state of the code. If a step is not allowed by
-    /// the specification, writes the state to which the named actions lead.
+    /// Makes traces also record the specification state that corresponds to each state of the code. If the
+    /// specification does not allow a step, the trace records the state that the step's mapped actions lead to.
     pub fn beside_specification(mut self) -> Self {
         self.beside = Some(beside);
         self

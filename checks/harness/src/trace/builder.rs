@@ -21,7 +21,7 @@ use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 
-/// The alternatives are recorded only for runs with at most this many steps.
+/// The enabled actions of each state are recorded only if the run has at most this many steps.
 const WITH_ALTERNATIVES: usize = 500;
 
 impl<M: Spec> Recorder<'_, M>
@@ -67,7 +67,7 @@ struct Written {
     annotations: Vec<Annotation>,
     intervals: Intervals,
     expected: Vec<Option<Expected>>,
-    /// The last step of each actor.
+    /// The index of each actor's most recent step.
     last_of: BTreeMap<String, usize>,
 }
 
@@ -112,7 +112,8 @@ where
         self.now = after.clone();
     }
 
-    /// The trace, with the results of the run filled into `about`. It is not explained yet, and has no description.
+    /// Finishes the trace, and stores the run's results in `about`. The explanation and the description are
+    /// added later.
     fn finish(mut self, mut about: CheckInfo) -> Trace {
         let recorder = self.recorder;
         if let Some(list) = &mut self.written.alternatives {
@@ -128,7 +129,8 @@ where
         self.written.finish(about, &claims, (recorder.form.names)(recorder.model)[0])
     }
 
-    /// The index of the initial state. If several have the same text, their fingerprints decide.
+    /// The index of `init` among the model's initial states. Fingerprints distinguish initial states that
+    /// serialize identically.
     fn init_position(&self, init: &M::State, fp: &str) -> usize {
         let recorder = self.recorder;
         let states =
@@ -149,7 +151,8 @@ where
         alike.first().map_or(0, |(index, _)| *index)
     }
 
-    /// The token of the action taken. Also records the alternatives.
+    /// Returns the token (short hash) that identifies `action`. Also records the other enabled actions, if the
+    /// trace keeps them.
     fn token(&mut self, action: &M::Action, text: &str) -> String {
         let recorder = self.recorder;
         let token = match &mut self.written.alternatives {
@@ -209,7 +212,8 @@ impl Written {
         }
     }
 
-    /// Adds a state, with the kind and the parts of the action that led to it. Returns its fingerprint.
+    /// Adds a state, with the kind and the arguments (`picks`) of the action that led to it. Returns the
+    /// state's fingerprint.
     fn state(&mut self, mut vars: Map<String, Value>, kind: Value, picks: Map<String, Value>) -> String {
         if self.steps.is_empty() {
             self.vars = vars.keys().cloned().chain([ACTION_TAKEN.to_owned(), PICKS.to_owned()]).collect();
@@ -245,7 +249,8 @@ impl Written {
         marks.into_iter().flatten().for_each(|mark| self.intervals.note(mark, index));
     }
 
-    /// Finishes the trace of the model named `source`. Each of the `claims` is an id, a text and a shape name.
+    /// Finishes the trace of the model named `source`. Each entry of `claims` holds a claim's id, description
+    /// and kind.
     fn finish(self, mut about: CheckInfo, claims: &[[&str; 3]], source: &str) -> Trace {
         let rows = claims.iter().zip(self.values.into_iter().zip(self.whys)).map(|(claim, (values, why))| {
             let [name, text, kind] = claim.map(str::to_owned);
@@ -284,7 +289,7 @@ impl Written {
     }
 }
 
-/// The name of a claim's shape in a trace.
+/// The name that traces use for this kind of claim, such as `always` or `sometimes`.
 pub(crate) fn shape_name<M: Spec>(shape: Shape<M>) -> &'static str {
     match shape {
         Shape::Always(_) => "always",
@@ -294,7 +299,7 @@ pub(crate) fn shape_name<M: Spec>(shape: Shape<M>) -> &'static str {
     }
 }
 
-/// Fills in the result for the property: whether it fails or is reached, and in which state.
+/// Stores the property's verdict in `about`: whether the property is violated or reached, and in which state.
 fn settle(about: &mut CheckInfo, properties: &[PropertyRow]) {
     if about.panic.is_some() {
         about.verdict = "panicked".to_owned();

@@ -6,8 +6,9 @@
 use serde::ser::{self, Serialize, Serializer};
 use std::fmt::Display;
 
-/// The deepest nesting that is captured. Each level takes at most three levels of JSON, so the reader accepts the
-/// result; and a linked list of a hundred thousand cells does not overflow the stack.
+/// The maximum nesting depth that is captured. The limit keeps a very deep value, such as a long linked list,
+/// from overflowing the stack. Each level becomes at most three levels of JSON, which stays within the trace
+/// reader's limit.
 pub(super) const LEVELS: usize = 300;
 
 /// The reason why a value cannot be written to a trace.
@@ -44,7 +45,7 @@ pub(super) struct Whole {
     pub(super) shape: Shape,
     /// The variant's name, if the value is an enum.
     pub(super) tag: Option<&'static str>,
-    /// The names of the parts, if it is a record. A map has an empty name for each key.
+    /// The field names, if the value is a struct. A map has an empty name for each key.
     pub(super) names: Vec<&'static str>,
     pub(super) parts: Vec<Captured>,
 }
@@ -52,9 +53,9 @@ pub(super) struct Whole {
 /// The kind of a compound value.
 #[derive(Clone, Copy)]
 pub(super) enum Shape {
-    /// One part.
+    /// `Some`, with one inner value.
     Some,
-    /// One part, in a type of this name.
+    /// A newtype with this name, and one inner value.
     Newtype(&'static str),
     List,
     Tuple,
@@ -74,12 +75,13 @@ fn capture_by(write: &dyn Fn(&mut Writer) -> Done) -> Result<Captured, CaptureEr
     writer.root.ok_or_else(unbalanced)
 }
 
-/// The error for a `Serialize` implementation that ignored the error of a part and continued.
+/// The error for a `Serialize` implementation that ignored an error from a nested value, and continued.
 fn unbalanced() -> CaptureError {
     CaptureError("a `Serialize` implementation left a compound value incomplete".to_owned())
 }
 
-/// The error is boxed, so that the generated code that propagates it stays small.
+/// The result of one serializer call. The error is boxed, so that the generated code that propagates it stays
+/// small.
 type Done = Result<(), Box<CaptureError>>;
 
 struct Writer {
@@ -104,7 +106,8 @@ impl Writer {
         self
     }
 
-    /// Begins a part. Returns `false` if the part is nested too deeply to be written.
+    /// Begins a field or element of the current compound value. Returns `false` if it is nested too deeply to
+    /// be captured.
     #[inline(never)]
     fn enters(&mut self, name: Option<&'static str>) -> bool {
         let is_shallow = self.open.len() < LEVELS;
@@ -127,7 +130,7 @@ impl Writer {
         self.put(Captured::Whole(whole))
     }
 
-    /// Writes a compound value with exactly one part.
+    /// Captures a compound value that has exactly one inner value.
     fn wrap<T: Serialize + ?Sized>(&mut self, shape: Shape, tag: Option<&'static str>, part: &T) -> Done {
         if self.begin(shape, tag).enters(None) {
             match part.serialize(&mut *self) {
@@ -292,7 +295,8 @@ impl ser::SerializeMap for &mut Writer {
     }
 }
 
-/// Preserves everything that JSON keeps of the original value, so not type names or variant indices.
+/// Serializes to the same JSON as the original value. Type names and variant indices are lost, but JSON does
+/// not use them.
 impl Serialize for Captured {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
         match self {
@@ -315,7 +319,7 @@ impl Serialize for Captured {
     }
 }
 
-/// Writes the parts, without the tag.
+/// Serializes the fields or elements, without the variant's name.
 impl Serialize for Whole {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
         match self.shape {

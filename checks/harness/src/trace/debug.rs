@@ -25,7 +25,7 @@ fn tree_of(value: &dyn Debug) -> Value {
     }
 }
 
-/// The tree described by a `Debug` text; `None` if the text is not regular.
+/// Parses `Debug` output into a tree; `None` if the text does not have the syntax of derived `Debug`.
 pub fn parse(text: &str) -> Option<Value> {
     let mut reader = Reader { rest: text, depth: 0 };
     let tree = reader.value()?;
@@ -94,7 +94,7 @@ impl<'a> Reader<'a> {
         Some(items)
     }
 
-    /// A map or a set.
+    /// Parses a map or a set in braces.
     fn braces(&mut self) -> Option<Value> {
         self.take("{");
         let (mut pairs, mut elements) = (Vec::new(), Vec::new());
@@ -142,7 +142,7 @@ impl<'a> Reader<'a> {
         Some(text)
     }
 
-    /// A name: on its own, before a brace (fields), or before a parenthesis (items).
+    /// Parses a value that starts with a name: `Name`, `Name { fields }` or `Name(items)`.
     fn named(&mut self) -> Option<Value> {
         let name = self.name()?;
         match (name, self.rest.trim_start().chars().next()) {

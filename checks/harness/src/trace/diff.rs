@@ -68,7 +68,8 @@ fn compare_fields(old: &Map<String, Value>, new: &Map<String, Value>, path: &str
     });
 }
 
-/// If the lists have different lengths, an equal beginning and an equal end are not reported as changes.
+/// Compares two lists element by element. If their lengths differ, their common prefix and suffix are skipped
+/// first.
 fn compare_lists(old: &[Value], new: &[Value], path: &str, all: &mut Vec<Change>) {
     let (mut front, mut back) = (0, 0);
     if old.len() != new.len() {
@@ -117,12 +118,13 @@ fn join(path: &str, name: &str) -> String {
     if path.is_empty() { name.to_owned() } else { format!("{path}.{name}") }
 }
 
-/// The value at `path`, as [`changes`] writes paths; `None` if there is none.
+/// The value at `path`, which has the syntax that [`changes`] produces; `None` if there is no such value.
 pub(super) fn value_at<'a>(tree: &'a Value, path: &str) -> Option<&'a Value> {
     if path.is_empty() {
         return Some(tree);
     }
-    // A name may contain dots, as a ballot does: the rest of the path begins after the whole name.
+    // A key may itself contain dots, such as the ballot `2.1`, so match whole keys instead of splitting the
+    // path.
     let rest = |name: &str| match path.strip_prefix(name)? {
         "" => Some(""),
         rest => rest.strip_prefix('.'),
@@ -147,7 +149,7 @@ pub(super) fn elements(tree: &Value) -> Option<&[Value]> {
     }
 }
 
-/// The form of a tree, with the wrappers of the trace format removed.
+/// The structure of a tree node, with ITF wrappers such as `#set` and `#map` removed.
 enum Form<'a> {
     Record(&'a Map<String, Value>),
     Variant(&'a str, &'a Value),

@@ -43,13 +43,13 @@ impl Location {
         self.path.strip_prefix(&whole.path).is_some_and(|rest| rest.starts_with('.'))
     }
 
-    /// Whether its value is a hash: at least 16 hex digits.
+    /// Whether the value at this location looks like a hash: at least 16 hex digits.
     pub(super) fn is_digest(&self, state: &Value) -> bool {
         self.read(state)
             .is_some_and(|text| text.len() >= 16 && text.bytes().all(|byte| byte.is_ascii_hexdigit()))
     }
 
-    /// Whether its value is a number that increases with every step.
+    /// Whether the value at this location is a step counter: a number that increases with every step.
     pub(super) fn counts_steps(&self, states: &[Value]) -> bool {
         let numbers: Option<Vec<i64>> =
             states.iter().map(|state| self.read(state).and_then(|text| text.parse().ok())).collect();
@@ -70,7 +70,8 @@ pub(super) fn in_states(locations: &[Location], trace: &Trace, at: usize) -> Vec
     if locations.is_empty() { Vec::new() } else { read(locations, trace.states.iter().take(at + 1)) }
 }
 
-/// The values in which the abstracted state at step `at` differs from the state that the specification expects.
+/// The values that differ, at step `at`, between the abstraction of the code's state and the specification's
+/// expected state.
 pub(super) fn in_specification(trace: &Trace, at: usize) -> Vec<Evidence> {
     let expected = trace.harness.as_ref().map_or(&[][..], |harness| &harness.expected);
     let Some(Some(last)) = expected.get(at) else { return Vec::new() };
@@ -102,7 +103,7 @@ fn read(locations: &[Location], states: impl Iterator<Item = Value>) -> Vec<Evid
         is_element: location.element.is_some(),
         since,
     });
-    // An absent value is evidence, but an absent set element is not.
+    // Keep absent values as evidence, but drop absent set elements.
     let mut evidence: Vec<Evidence> = evidence.filter(|one| one.value.is_some() || !one.is_element).collect();
     evidence.sort_by_key(|one| one.since);
     evidence

@@ -17,11 +17,11 @@ use quorate_spec::{Counterpart, Reason, Spec};
 use serde_json::{Map, Value};
 use std::fmt::Debug;
 
-/// A finding that occurs after more steps than this is explained only on request.
+/// Findings that take more steps than this are not explained automatically, only on request.
 pub(crate) const MAX_EXPLAINED_STEPS: usize = 200;
 
-/// The variables of a world that hold the nodes' environment. They differ after almost any step is left out, so
-/// they count as evidence only if nothing else differs.
+/// The variables of a world that describe the environment of the nodes. Omitting almost any step changes them,
+/// so they count as evidence only if no other variable differs.
 const ENVIRONMENT: [&str; 4] = ["network", "connections", "clocks", "left"];
 
 /// The run with some steps left out.
@@ -36,9 +36,9 @@ where
     M::Action: Clone + Debug,
     M::State: Clone,
 {
-    /// Marks the steps that the finding of `trace` needs, and names the values that cause a violation. Does nothing
-    /// if there is no finding within `max_steps` steps. Returns `true` if the claim gave no reason, in which case the
-    /// values are a guess.
+    /// Marks the steps that are needed to reproduce the finding of `trace`, and records the state values that
+    /// cause a violation. Does nothing if there is no finding within `max_steps` steps. Returns `true` if the
+    /// values were guessed because the claim gave no reason.
     pub(crate) fn explain(&self, run: &Run<M>, trace: &mut Trace, max_steps: usize) -> bool {
         let Some(check) = trace.harness.as_ref().map(|harness| harness.check.clone()) else { return false };
         let Some(at) = check.at.filter(|at| *at <= max_steps) else { return false };
@@ -112,7 +112,7 @@ where
         kept.iter().map(|skip| self.only(run, actions, &rest(skip), property)).collect()
     }
 
-    /// Replays those of `actions` that are `kept`, as far as they are possible.
+    /// Replays only the `actions` at the indices in `kept`, skipping any that are not enabled.
     fn only(&self, run: &Run<M>, actions: &[M::Action], kept: &[usize], property: &str) -> Without<M> {
         let kept: Vec<M::Action> = kept.iter().map(|index| actions[*index].clone()).collect();
         let replay = || {
@@ -126,8 +126,9 @@ where
         })
     }
 
-    /// The locations in which `least` differs from the states reached when one necessary step is left out. `least` is
-    /// the failing state of the run that has only the necessary steps. The smallest sets of differences are preferred.
+    /// Guesses which state values cause the violation. `least` is the failing state of the minimal run. It is
+    /// compared with the final states of the runs in `without`, each of which omits one necessary step. Small
+    /// sets of differences are preferred.
     fn differences(
         &self,
         trace: &Trace,
@@ -195,7 +196,8 @@ fn differing(failing: Map<String, Value>, others: Vec<Map<String, Value>>) -> Ve
         if locations.is_empty() || locations.len() + new.len() <= MAX_VALUES {
             locations.extend(new.into_iter().take(MAX_VALUES).cloned());
         } else if locations.len() < MAX_VALUES {
-            // If a set does not fit, keep its ghost variables: a claim most likely reads those.
+            // If the whole set exceeds the limit on values, keep only its ghost variables: claims most likely
+            // read those.
             let room = MAX_VALUES - locations.len();
             locations.extend(
                 new.into_iter().filter(|location| location.variable() == "ghost").take(room).cloned(),
@@ -218,8 +220,8 @@ fn mark(trace: &mut Trace, at: usize, needed: &[usize], reason: Option<Reason>, 
     harness.evidence = evidence;
 }
 
-/// The values that `reason` names, or else the mismatches with the specification. Unknown variables are reported
-/// to `problem`.
+/// The evidence for a violation: the values at the paths that `reason` lists, or else the mismatches with the
+/// specification. A path into an unknown variable is reported to `problem`.
 fn named(reason: Option<&Reason>, trace: &Trace, at: usize, problem: &dyn Fn(String)) -> Vec<Evidence> {
     let property = trace.harness.as_ref().map_or("", |harness| &harness.check.property);
     let reads = reason.iter().flat_map(|reason| &reason.reads);
@@ -235,8 +237,8 @@ fn named(reason: Option<&Reason>, trace: &Trace, at: usize, problem: &dyn Fn(Str
     if evidence.is_empty() { in_specification(trace, at) } else { evidence }
 }
 
-/// Drops uninformative locations, unless nothing else remains: a value of which a part is also listed, a step
-/// counter, and a digest.
+/// Drops uninformative locations: step counters, hashes, and values that contain another listed location. If
+/// all locations are uninformative, keeps them all.
 fn informative(locations: Vec<Location>, trace: &Trace, at: usize) -> Vec<Location> {
     let states: Vec<Value> = trace.states.iter().take(at + 1).collect();
     let says_more = |location: &&Location| {

@@ -19,12 +19,13 @@ use crate::escape::visible;
 use crate::plural::plural;
 use std::fmt::Write;
 
-/// The Rust source of a model, from which a generated test builds the same model.
+/// The Rust source code that constructs a model in a generated test.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RustModel {
     /// The `use` lines.
     pub uses: String,
-    /// An expression that builds the model. For a model with public fields, its `Debug` text is one.
+    /// An expression that builds the model. If all fields of the model are public, its `Debug` text works as
+    /// this expression.
     pub expression: String,
 }
 
@@ -42,7 +43,8 @@ pub enum ExportError {
     NoSource(String),
 }
 
-/// A complete test file that replays the run, and fails as long as the model has the defect.
+/// Generates a complete Rust test file that replays the run. The test fails as long as the model has the
+/// defect.
 ///
 /// # Errors
 /// [`ExportError`] says what is missing.

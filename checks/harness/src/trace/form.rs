@@ -69,13 +69,15 @@ impl<M: Model> Form<M> {
         }
     }
 
-    /// Adds intervals to the traces. `marks` derives their starts and ends from each step.
+    /// Adds intervals, such as leader terms and pending requests, to the traces. `marks` returns the intervals
+    /// that start or end in a step.
     pub fn marked(mut self, marks: MarksFn<M>) -> Self {
         self.marks = Some(marks);
         self
     }
 
-    /// The state as the variables of a trace: its fields, or the one variable `state`.
+    /// Converts a state to trace variables: one per field for a struct, otherwise a single variable named
+    /// `state`.
     pub fn vars(&self, model: &M, state: &M::State) -> Map<String, Value> {
         variables((self.state)(model, state))
     }
@@ -85,7 +87,7 @@ impl<M: Model> Form<M> {
         variables_or_panic(&|| self.vars(model, state))
     }
 
-    /// The parts of an action, by name, in the form that Quint's tools read.
+    /// The arguments of an action, by name, in the format that Quint's tools read.
     pub(crate) fn picks(&self, model: &M, action: &M::Action) -> Map<String, Value> {
         picks(&(self.action)(model, action))
     }
@@ -95,7 +97,8 @@ fn tree_or_debug(captured: Result<Captured, CaptureError>, value: &dyn Debug) ->
     captured.map_or_else(|_| from_debug(&value), tree_of)
 }
 
-/// Drops the name of a state's type: its fields are the variables.
+/// Removes the type name that wraps a state parsed from `Debug`, so that the state's fields become the trace
+/// variables.
 fn without_name(state: Value) -> Value {
     match state {
         Value::Object(mut whole) if whole.contains_key("tag") && whole["value"].is_object() => {
@@ -157,7 +160,7 @@ fn names<M: Model>(_: &M) -> [&'static str; 3] {
     [std::any::type_name::<M>(), std::any::type_name::<M::State>(), std::any::type_name::<M::Action>()]
 }
 
-/// Whether the fields form a record and not one of the format's own wrappers.
+/// Whether `fields` is an ordinary record, and not an ITF wrapper such as `#set` or `#map`.
 fn is_record(fields: &Map<String, Value>) -> bool {
     let variant = fields.len() == 2 && fields.contains_key("tag") && fields.contains_key("value");
     !variant && !fields.keys().any(|name| name.starts_with('#'))

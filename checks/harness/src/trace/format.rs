@@ -16,14 +16,14 @@ use std::collections::BTreeMap;
 /// The schema that this version writes: its name and major version.
 pub const SCHEMA: &str = "protocol-trace/1";
 
-/// The key in [`Harness::extra`] that versions the wording of labels and sentences, and its current value. Increase
-/// the value when the wording changes: `replay` then tolerates different descriptions in earlier files.
+/// The key in [`Harness::extra`] that holds the version of labels and sentences, and the current version.
+/// Increase the version whenever these texts change: `replay` then tolerates different texts in older files.
 pub(super) const WORDING: (&str, u64) = ("wording", 2);
 
 /// The variable that holds the kind of the action taken, as Quint names it.
 pub const ACTION_TAKEN: &str = "mbt::actionTaken";
 
-/// The variable that holds the parts of the action taken, as Quint names it.
+/// The variable that holds the arguments of the action taken, as Quint names it.
 pub const PICKS: &str = "mbt::nondetPicks";
 
 /// One run, with all findings about it.
@@ -35,7 +35,7 @@ pub struct Trace {
     pub status: String,
     /// The finding in one sentence.
     pub description: String,
-    /// The variables: those of the state, then the two of the action.
+    /// The variable names: the state's variables, then [`ACTION_TAKEN`] and [`PICKS`].
     pub vars: Vec<String>,
     /// For a run that repeats forever: the state to which the last one returns.
     pub loop_start: Option<usize>,
@@ -60,7 +60,7 @@ pub struct Harness {
     /// The messages, in the order in which they were sent.
     #[serde(default)]
     pub messages: Vec<Message>,
-    /// One entry per state: how it was reached. The first says which initial state it is.
+    /// One entry per state, with the step that led to it. The first entry identifies the initial state.
     #[serde(default)]
     pub steps: Vec<Step>,
     /// The value of each property at each state.
@@ -84,8 +84,8 @@ pub struct Harness {
     /// The state values that cause the violation, in the order in which they were written.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub evidence: Vec<Evidence>,
-    /// Unknown fields, preserved as read; the `wording` version; and the fields that the explorer adds on request:
-    /// `risk`, `risk_method`, `rust_test` and `notices`. None of them is verified.
+    /// Fields that are not verified: unknown fields (preserved as read), the `wording` version, and the fields
+    /// that the explorer adds on request (`risk`, `risk_method`, `rust_test` and `notices`).
     #[serde(flatten)]
     pub extra: Map<String, Value>,
 }
@@ -102,7 +102,7 @@ pub struct CheckInfo {
     pub model: String,
     /// The scope, as text.
     pub scope: String,
-    /// The subject of the check in one sentence; for a planted defect, the defect.
+    /// One sentence that says what is checked. For a planted defect, it describes the defect.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub says: String,
     /// The tool that found the run: `quorate search`.
@@ -140,7 +140,8 @@ pub struct CheckInfo {
     pub minimised: Option<Minimised>,
     /// Whether the whole state space was searched.
     pub exhaustive: bool,
-    /// A hash of the property and the causal skeleton, which groups the same failure found by several checks.
+    /// A hash of the property and of the kinds of steps that caused the finding. It identifies the same failure
+    /// across checks.
     pub signature: String,
     /// The message of a panic.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -175,7 +176,7 @@ pub struct Lane {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Delivery {
-    /// Received, once per copy sent.
+    /// Received exactly once for each time that it was sent.
     Delivered,
     /// Not received before the run ends.
     InFlight,
@@ -192,7 +193,7 @@ pub struct Message {
     pub id: String,
     /// Its kind.
     pub kind: String,
-    /// Its kind and the one field that varies.
+    /// A short label: the message's kind and its most relevant field, such as `Promise 2.1`.
     pub label: String,
     /// The sender's id.
     pub src: String,
@@ -225,13 +226,13 @@ pub struct Step {
     /// The actor whose lane the step is on.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub actor: Option<String>,
-    /// The message that it consumes.
+    /// The id of the message that the step receives.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub recv: Option<String>,
-    /// The messages that it sends.
+    /// The ids of the messages that the step sends.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub sends: Vec<String>,
-    /// The messages that it loses.
+    /// The ids of the messages that are lost in this step.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub drops: Vec<String>,
     /// The kind of fault, if the step is one.
@@ -310,7 +311,7 @@ pub struct Evidence {
     /// Whether the value is an element of the set at the path.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_element: bool,
-    /// The step that wrote it; 0 if it is there from the start.
+    /// The step that last wrote the value; 0 if the value is unchanged since the initial state.
     pub since: usize,
 }
 
@@ -374,10 +375,10 @@ pub struct Expected {
     /// The abstraction of the code's state, if it differs from `state`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub found: Option<Value>,
-    /// The paths at which the two differ.
+    /// The paths at which `state` and `found` differ.
     #[serde(default)]
     pub mismatch: Vec<String>,
-    /// The specification's action, if the step does not name it.
+    /// The specification's action, if the trace's step does not already record it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub action: Option<String>,
 }

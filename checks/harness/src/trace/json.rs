@@ -1,5 +1,5 @@
-//! Reads JSON from untrusted sources: with any nesting that our own traces use, integers of any size, in UTF-8 or
-//! UTF-16, with or without a byte order mark.
+//! A JSON parser for untrusted input. It accepts nesting as deep as any trace of this harness, integers of any
+//! size, and UTF-8 or UTF-16 with or without a byte order mark.
 //!
 //! The reader keeps a list of open values instead of recursing, so that no input overflows the stack. Its result is at
 //! most [`LEVELS`] deep, which is safe for all recursive code that processes traces.
@@ -10,7 +10,7 @@ use serde_json::{Map, Number, Value, json};
 /// The deepest nesting that is read.
 pub(super) const LEVELS: usize = 1_000;
 
-/// The text of a file.
+/// Decodes the bytes of a file as UTF-8 or UTF-16.
 pub(super) fn text(bytes: Vec<u8>) -> Result<String, TraceError> {
     let wide = |bytes: &[u8], to_unit: fn([u8; 2]) -> u16| {
         let units = bytes.chunks_exact(2).map(|pair| to_unit([pair[0], pair[1]]));
@@ -41,7 +41,7 @@ pub(super) fn parse(text: &str) -> Result<Value, TraceError> {
                 continue;
             }
         };
-        // The value is complete: add it to the enclosing value, which may complete that one too.
+        // The value is complete. Add it to the enclosing array or object, which may then be complete too.
         loop {
             let Some(outer) = open.pop() else { return reader.end(value) };
             match reader.put(outer, value)? {
@@ -111,7 +111,7 @@ impl Reader<'_> {
         }
     }
 
-    /// Adds `value` to `outer`, and reads whether `outer` ends there.
+    /// Adds `value` to the array or object `outer`, then reads the comma or closing bracket that follows.
     fn put(&mut self, outer: Open, value: Value) -> Result<Begun, TraceError> {
         let next = self.peek()?;
         self.at += 1;
@@ -179,8 +179,8 @@ impl Reader<'_> {
         let digits = word.strip_prefix('-').unwrap_or(word);
         let is_integer = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
         let value = match serde_json::from_str::<Value>(word) {
-            // An integer that does not fit into a number would be rounded, so it is written in the format's form for
-            // big integers.
+            // An integer that is too large for a JSON number would be rounded, so convert it to ITF's `#bigint`
+            // form.
             Ok(Value::Number(number)) if is_integer && is_rounded(&number) => json!({ "#bigint": word }),
             Ok(value) => value,
             Err(_) if is_integer && digits.len() > 19 && !digits.starts_with('0') => {
@@ -286,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn integers_keep_their_digits() {
+    fn large_integers_are_parsed_without_rounding() {
         let of = |text: &str| parse(text).unwrap();
         assert_eq!(of("18446744073709551615"), json!(u64::MAX));
         assert_eq!(of("18446744073709551616"), json!({ "#bigint": "18446744073709551616" }));

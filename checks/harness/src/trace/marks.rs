@@ -10,7 +10,7 @@ pub(crate) type Arrival<'a, M> = Option<(&'a <M as Model>::State, &'a <M as Mode
 /// Computes the specification's state for a state of the code, given the step that led to it.
 pub(crate) type BesideFn<M> = fn(&M, Arrival<'_, M>, &<M as Model>::State) -> Option<Expected>;
 
-/// Derives the beginnings and ends of intervals from the step between two states.
+/// A function that returns the intervals (roles and pending requests) that begin or end in one step.
 pub type MarksFn<M> = fn(&M, &<M as Model>::State, &<M as Model>::Action, &<M as Model>::State) -> Vec<Mark>;
 
 /// A beginning or end of an interval.
@@ -32,7 +32,8 @@ pub enum Mark {
         /// A short description of the request.
         label: String,
     },
-    /// The request takes effect (its linearization point). Only the first such mark counts.
+    /// The request takes effect: this is its linearization point. Later marks of this kind for the same request
+    /// are ignored.
     TakesEffect {
         /// The request's id.
         id: String,
@@ -56,7 +57,7 @@ pub(crate) struct Intervals {
 }
 
 impl Intervals {
-    /// Adds a beginning or end at `step`.
+    /// Records that an interval begins or ends at `step`.
     pub(crate) fn note(&mut self, mark: Mark, step: usize) {
         match mark {
             Mark::Becomes { actor, what } => {

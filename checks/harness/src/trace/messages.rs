@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 #[derive(Default)]
 pub(crate) struct Messages {
     messages: Vec<Message>,
-    /// The copies of each key, as indices into `messages`, oldest first.
+    /// For each message key, the copies that were sent, as indices into `messages`, oldest first.
     copies: BTreeMap<String, Vec<usize>>,
 }
 
@@ -18,8 +18,9 @@ impl Messages {
         self.add(message, step, Delivery::InFlight, None)
     }
 
-    /// Records that a message is received at `step`. This is the oldest copy in flight. If every copy has arrived, it
-    /// is a duplicate; if there never was a copy, the message was in flight from the start.
+    /// Records that a message is received at `step`, and matches it with the oldest copy in flight. If all
+    /// copies have already arrived, it counts as a duplicate. If no copy was ever sent, it counts as in flight
+    /// since the initial state.
     pub(crate) fn receive(&mut self, message: &DiagramMessage, step: usize) -> String {
         if let Some(index) = self.oldest(message, Delivery::InFlight) {
             let message = &mut self.messages[index];
@@ -35,8 +36,9 @@ impl Messages {
         }
     }
 
-    /// Records that `step` reads a message, such as one reply of a quorum. If a copy is in flight, marks it as
-    /// delivered and returns the step that sent it. Otherwise returns `None`.
+    /// Records that `step` uses a message besides the one that it receives, such as one reply of a quorum. If a
+    /// copy is in flight, marks the copy as delivered and returns the step that sent it. Otherwise returns
+    /// `None`.
     pub(crate) fn read(&mut self, message: &DiagramMessage, step: usize) -> Option<usize> {
         let index = self.oldest(message, Delivery::InFlight)?;
         let message = &mut self.messages[index];
@@ -103,7 +105,7 @@ mod tests {
     }
 
     #[test]
-    fn receives_and_losses_set_each_messages_delivery() {
+    fn receiving_or_losing_a_message_sets_its_delivery_status() {
         let mut messages = Messages::default();
         let (first, second) = (messages.send(&message("a"), 1), messages.send(&message("b"), 1));
         let third = messages.send(&message("c"), 2);
@@ -126,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn a_message_is_read_once_and_only_if_it_was_sent() {
+    fn reading_a_message_delivers_it_once_and_only_if_it_was_sent() {
         let mut messages = Messages::default();
         messages.send(&message("a"), 1);
         assert_eq!((messages.read(&message("a"), 3), messages.read(&message("a"), 4)), (Some(1), None));
@@ -136,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn a_message_sent_twice_is_two_copies() {
+    fn a_message_sent_twice_is_recorded_as_two_copies() {
         let mut messages = Messages::default();
         let (first, second) = (messages.send(&message("a"), 1), messages.send(&message("a"), 2));
         assert_eq!((messages.receive(&message("a"), 3), messages.receive(&message("a"), 4)), (first, second));

@@ -4,7 +4,7 @@ use super::diff::{changes, show};
 use super::format::{ACTION_TAKEN, PICKS, Trace};
 use serde_json::Value;
 
-/// Each step with its changes. The first one is the initial state.
+/// Yields a label and the variable changes for each step. The first item is the initial state.
 pub(crate) fn plain_steps(trace: &Trace) -> impl Iterator<Item = (String, Vec<String>)> + '_ {
     let mut before: Option<Value> = None;
     trace.states.iter().map(move |state| {

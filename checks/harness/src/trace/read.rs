@@ -65,7 +65,7 @@ impl Trace {
         Ok(trace)
     }
 
-    /// Checks that every number or id of a state, a step or a message refers to an existing one.
+    /// Checks that every reference in the trace points to an existing state, step or message.
     fn check_references(&self) -> Result<(), TraceError> {
         let count = self.states.len();
         if count == 0 {
@@ -137,19 +137,20 @@ fn same_length(at: &str, length: usize, count: usize) -> Result<(), TraceError> 
     Err(malformed(at, format!("expected {}, one per state, got {length}", plural(count, "entry"))))
 }
 
-/// Removes one part from an object and parses it.
+/// Removes the field `name` from a JSON object, and deserializes it.
 fn part<T: DeserializeOwned>(
     object: &mut Map<String, Value>,
     name: &str,
     within: &str,
 ) -> Result<Option<T>, TraceError> {
-    // Other tools write `null` for a missing part.
+    // Other tools write `null` for a missing field.
     let Some(value) = object.remove(name).filter(|value| !value.is_null()) else { return Ok(None) };
     let at = format!("{within}{name}");
     serde_json::from_value(value).map(Some).map_err(|error| malformed(at, error.to_string()))
 }
 
-/// Removes a list from an object and parses it; an error names the item.
+/// Removes the list `name` from a JSON object, and deserializes it. An error gives the index of the invalid
+/// item.
 fn list<T: DeserializeOwned>(object: &mut Map<String, Value>, name: &str) -> Result<Vec<T>, TraceError> {
     let items: Vec<Value> = part(object, name, "harness.")?.unwrap_or_default();
     let read = |(index, item)| {

@@ -21,7 +21,8 @@ pub struct Recorder<'a, M: Spec> {
     pub(crate) claims: Claims<M>,
     /// The state's fingerprint, which distinguishes states that serialize identically.
     pub(crate) print: fn(&M::State) -> u128,
-    /// Panics that occurred while runs were recorded, and evidence that names a variable which the state does not have.
+    /// Problems met while recording: panics, and failure reasons that refer to a variable missing from the
+    /// state.
     problems: RefCell<Vec<String>>,
 }
 
@@ -40,8 +41,8 @@ where
         Recorder { model, form, claims, print: fingerprint, problems: RefCell::default() }
     }
 
-    /// The distinct problems that occurred while recording: panics, for example in `Debug` or in `actions`, and
-    /// evidence that names a variable which the state does not have.
+    /// The distinct problems that occurred while recording. A problem is a panic, for example in `Debug` or
+    /// `actions`, or a failure reason that refers to a variable missing from the state.
     pub fn problems(&self) -> Vec<String> {
         self.problems.borrow().clone()
     }
@@ -112,8 +113,8 @@ where
         (actions, texts)
     }
 
-    /// The values of all claims in `state`, reached over `step`: `T`, `F`, `?` (not evaluated) or `.` (does not apply,
-    /// or not yet).
+    /// The value of each claim in `state`, which was reached by `step`. A value is `T` (holds), `F` (fails),
+    /// `?` (not evaluated) or `.` (does not apply, or is not reached yet).
     pub(crate) fn values(&self, step: Option<(&M::State, &M::Action)>, state: &M::State) -> Vec<char> {
         self.claims.as_slice().iter().map(|claim| self.value(claim, step, state)).collect()
     }
@@ -135,12 +136,12 @@ where
             }
             (Shape::AtEnd(_), _) => '.',
         };
-        // A claim that panics was not evaluated. Recording goes on, because a trace is most useful when something
-        // panics.
+        // A claim that panics counts as not evaluated. Recording continues, because a trace is most useful when
+        // something panics.
         quietly(value).unwrap_or('?')
     }
 
-    /// The reason why `claim` is broken in `state`, reached over `step`, if it gives one.
+    /// The reason that `claim` gives, if any, for failing in `state` or on the `step` that led there.
     pub(crate) fn why(
         &self,
         claim: &Claim<M>,
@@ -170,7 +171,8 @@ where
         failed.map(|(claim, _)| claim.id().to_owned()).collect()
     }
 
-    /// Whether `property` fails (for `sometimes`: is reached) in `state`, reached over `step`.
+    /// Whether `property` fails in `state` or on the `step` that led there. For a `sometimes` claim: whether it
+    /// is reached.
     pub(crate) fn shows(
         &self,
         property: &str,
@@ -219,7 +221,7 @@ where
         found.map(|index| index + 1)
     }
 
-    /// The possible steps in `state`. Also returns the token of the action `taken`.
+    /// Describes every enabled action in `state`. Also returns the token (short hash) of the action `taken`.
     pub(crate) fn offers(
         &self,
         state: &M::State,
@@ -236,8 +238,9 @@ where
         (list.collect(), token)
     }
 
-    /// The index in `actions`, which are enabled in `state`, of the action with the same text as `wanted`. Among
-    /// several, it picks one with the same next state and claim values, since no observer can tell those apart.
+    /// Finds the index of `wanted` in `actions`, the actions enabled in `state`. Actions are matched by their
+    /// text. If several match, picks one with the same next state and claim values as `wanted`, since such
+    /// actions are indistinguishable.
     pub(crate) fn find(
         &self,
         state: &M::State,
@@ -283,7 +286,8 @@ where
                 Attempt::To(next) => (next, false),
             };
             let diagram = self.model.picture(state, &action, &next);
-            // Most steps change the hash. The others are compared in full, which takes a hundred times as long.
+            // A changed hash proves that the state changed. Otherwise compare the states in full, which is a
+            // hundred times slower.
             let effect = (self.print)(&next) != (self.print)(state)
                 || self.form.vars(self.model, &next) != self.form.vars(self.model, state);
             let breaks = self.broken(state, &action, &next);
@@ -294,13 +298,13 @@ where
         Alternative { token, ..quietly(look).ok().flatten().unwrap_or_else(blind) }
     }
 
-    /// The message, if the model panics while `state` is examined: in a claim, in the list of actions, in a step, or in
-    /// a claim over a step.
+    /// Evaluates the claims in `state`, lists its actions, and takes each step with its step claims. Returns
+    /// the panic message if the model panics in any of these.
     pub(crate) fn panic_in(&self, state: &M::State) -> Option<String> {
         self.examine(state).map(|(message, _)| message)
     }
 
-    /// The text of the action that panics with this message when it is tried in `state`.
+    /// Finds the action that panics with `message` when it is taken in `state`, and returns the action's text.
     pub(crate) fn panicking_action(&self, state: &M::State, message: &str) -> Option<String> {
         let (_, action) = self.examine(state).filter(|(again, _)| again == message)?;
         Some(self.text(&action?))

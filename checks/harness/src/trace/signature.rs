@@ -1,4 +1,4 @@
-//! Identifies the same failure when several checks find it.
+//! Computes a signature of a failure, so that the same failure is recognized when several checks find it.
 //!
 //! The signature is the hash of the property and of the causal skeleton: the kinds of steps with the roles of their
 //! actors, in causal order. If messages are recorded, steps outside the causal past of the failing step are left out.
@@ -26,7 +26,8 @@ pub fn signature(harness: &Harness) -> String {
     digest(&format!("{}\n{}", harness.check.property, skeleton.join("\n")))[..12].to_owned()
 }
 
-/// The steps in the causal past of `end`, in order; all steps up to `end` if no step has causes.
+/// The steps in the causal past of step `end`, in order. If the trace records no causes, returns all steps up
+/// to `end`.
 pub fn cone(steps: &[Step], end: usize) -> Vec<usize> {
     if steps.iter().all(|step| step.causes.is_empty()) {
         return (0..steps.len().min(end + 1)).collect();

@@ -161,7 +161,7 @@ impl Iterator for Iter<'_> {
     fn next(&mut self) -> Option<Value> {
         match self.frames.get(self.at)? {
             Frame::Whole(state) => self.state = state.clone(),
-            // Every edit was applied successfully when its frame was added.
+            // This cannot fail: every edit was already applied once, when its frame was added.
             Frame::Edits(edits) => apply_all(&mut self.state, edits).ok()?,
         }
         self.at += 1;
@@ -199,7 +199,8 @@ fn walk(before: &Value, after: &Value, path: &mut Vec<PathSegment>, edits: &mut 
     }
 }
 
-/// Keeps an equal beginning and end. The part between is replaced, or compared one by one if its length is unchanged.
+/// Computes the edits between two arrays, skipping their common prefix and suffix. The middle is compared
+/// element by element if its length is unchanged, and is otherwise replaced by one splice.
 fn walk_array(old: &[Value], new: &[Value], path: &mut Vec<PathSegment>, edits: &mut Vec<Edit>) {
     let front = old.iter().zip(new).take_while(|(a, b)| a == b).count();
     let back = old[front..].iter().rev().zip(new[front..].iter().rev()).take_while(|(a, b)| a == b).count();
@@ -255,7 +256,7 @@ fn resolve<'a>(state: &'a mut Value, path: &[PathSegment]) -> Option<&'a mut Val
     })
 }
 
-/// A readable path: `servers.s0.epoch`. The format's own wrappers are left out.
+/// Formats a path for display, such as `servers.s0.epoch`. ITF wrappers such as `#map` are left out.
 pub fn path_text(path: &[PathSegment]) -> String {
     let parts = path.iter().filter_map(|segment| match segment {
         PathSegment::Field(name) if name.starts_with('#') || name == "value" => None,

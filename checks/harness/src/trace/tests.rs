@@ -1,5 +1,5 @@
-//! Tests of the trace format from end to end: traces read back as written, other readers accept them, and every edit is
-//! detected.
+//! End-to-end tests of the trace format: a trace round-trips, other ITF readers accept it, and verification
+//! detects every modification.
 
 use super::states::{States, WHOLE};
 use super::*;
@@ -28,7 +28,7 @@ fn violation() -> Trace {
     trace_of(&broken(), "T-S1")
 }
 
-/// The file of `violation`, edited.
+/// Applies `edit` to the JSON of the trace from `violation()`, and parses the result.
 fn edited(edit: impl FnOnce(&mut Value)) -> Result<Trace, TraceError> {
     let mut file: Value = serde_json::from_str(&violation().to_json()).unwrap();
     edit(&mut file);
@@ -67,7 +67,7 @@ fn a_trace_reads_back_as_written_and_verifies() {
 }
 
 #[test]
-fn equal_runs_give_equal_bytes() {
+fn equal_runs_serialize_to_equal_bytes() {
     assert_eq!(violation().to_json(), violation().to_json());
     assert_ne!(violation().id(), trace_of(&broken()[..4], "T-R1").id());
 }
@@ -256,7 +256,7 @@ fn a_trace_with_nulls_a_byte_order_mark_or_utf16_is_read() {
     assert!(error.contains("this is not a regular file"), "{error}");
 }
 
-/// A linked list of nested cells. Our own writer produces such values, so the reader must accept them.
+/// Uses a deeply nested linked list. The trace writer can produce such values, so the reader must accept them.
 #[test]
 fn deep_values_round_trip_and_deeper_ones_are_truncated() {
     #[derive(serde::Serialize)]
@@ -278,7 +278,7 @@ fn deep_values_round_trip_and_deeper_ones_are_truncated() {
     }
 }
 
-/// A reader of the folder only ever sees complete traces, and no other files remain.
+/// A reader of the traces folder must never see a partly written trace, and no temporary file may remain.
 #[test]
 fn saving_a_trace_is_atomic_and_leaves_no_temporary_file() {
     let folder = tempfile::tempdir().unwrap();

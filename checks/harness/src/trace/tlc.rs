@@ -33,7 +33,8 @@ pub(super) fn from_tlc(top: Value) -> Value {
         }
         match to.cmp(&from) {
             std::cmp::Ordering::Greater => _ = states.insert(to, taken),
-            // A back edge is part of the loop, so it becomes the last step. A self-loop adds no step.
+            // An edge back to an earlier state closes the loop of a lasso, and becomes the last step. A
+            // self-loop adds no step.
             std::cmp::Ordering::Less => _ = states.insert(last + 1, taken),
             std::cmp::Ordering::Equal => {}
         }
@@ -45,7 +46,7 @@ pub(super) fn from_tlc(top: Value) -> Value {
     trace
 }
 
-/// A state with its number.
+/// Parses TLC's pair of a state number and a state.
 fn numbered(pair: &Value) -> Option<(u64, Map<String, Value>)> {
     Some((pair.get(0)?.as_u64()?, pair.get(1)?.as_object()?.clone()))
 }

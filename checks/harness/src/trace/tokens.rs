@@ -1,11 +1,11 @@
-//! Short names for actions that remain valid when the model changes.
+//! Tokens: short names for actions, which remain valid when the model changes.
 //!
 //! A token is a prefix of the hash of the formatted action. A link made of tokens still finds its run if the order
 //! of the enabled actions changes; a link made of indices would silently show another run.
 
 use super::write::digest;
 
-/// The shortest token, in hex digits: 16 bits.
+/// The minimum length of a token, in hex digits (16 bits).
 const SHORTEST: usize = 4;
 
 /// The token of initial state `index`.
@@ -51,8 +51,9 @@ pub(crate) fn ordinal(token: &str) -> usize {
     token.split_once('~').and_then(|(_, number)| number.parse().ok()).unwrap_or(0)
 }
 
-/// The index in `texts` of the action that a token names, or `None` if the token matches no text or several. The
-/// token's length may differ from the current one, because other actions may have been enabled when it was made.
+/// The index in `texts` of the action that the token `wanted` names; `None` if the token matches no text or
+/// several. A prefix of any length is accepted, because a token's length depends on which other actions were
+/// enabled when it was created.
 pub(crate) fn named(texts: &[String], wanted: &str) -> Option<usize> {
     let begin = wanted.split('~').next().unwrap_or(wanted);
     let fits = |index: &usize| digest(&texts[*index]).starts_with(begin);
@@ -81,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn equal_actions_are_numbered() {
+    fn actions_with_the_same_text_get_numbered_tokens() {
         let twice = tokens(&["tick".to_owned(), "tick".to_owned()]);
         assert_eq!(twice[1], format!("{}~1", twice[0]));
     }

@@ -1,4 +1,4 @@
-//! Any serde value as a tree of the Informal Trace Format, in JSON.
+//! Converts any serde value to a JSON tree in the Informal Trace Format (ITF).
 //!
 //! These rules suit all readers of the format: integers are `#bigint` (some parsers cut JSON's integers); there is no
 //! `null` and no fraction; `Option` and enums are records of `tag` and `value`; tuples are `#tup`, maps `#map`, sets
@@ -68,7 +68,7 @@ pub(crate) fn integer(number: impl Display) -> Value {
     wrapped("#bigint", Value::String(number.to_string()))
 }
 
-/// A record of one field. The value is moved; `json!` would copy it again at every level of a tree.
+/// A record with one field. It moves `value`, whereas `json!` would copy it at every level of a tree.
 fn wrapped(name: &str, value: Value) -> Value {
     Value::Object(record([(name.to_owned(), value)]))
 }
@@ -134,7 +134,7 @@ fn write_canonical(tree: &Value, text: &mut String) {
     }
 }
 
-/// A field's name, changed if it begins with `#`, because the format reserves such names.
+/// Escapes a field name that begins with `#`, because ITF reserves such names.
 fn field_name(name: &str) -> String {
     if name.starts_with('#') { format!("_{name}") } else { name.to_owned() }
 }

@@ -23,12 +23,13 @@ pub struct Divergence {
     pub at: String,
     /// The difference.
     pub what: String,
-    /// The last step that replays.
+    /// The last step that replayed successfully.
     pub replayed: usize,
 }
 
 impl Divergence {
-    /// Whether only the description of the run differs, in a file that has another [`WORDING`] version or none.
+    /// Whether the divergence is only in labels and sentences, and the file's [`WORDING`] version is different
+    /// or missing.
     ///
     /// [`verify`] compares steps, states and property values first, and reports those at `step N`. A divergence
     /// under `harness.` or `#meta.` therefore means that all of them agree.
@@ -45,7 +46,7 @@ pub struct Verified {
     pub steps: usize,
     /// The finding in one sentence.
     pub description: String,
-    /// Changes of the model that do not affect the run.
+    /// Notices that the model has changed in ways that do not affect the run.
     pub notices: Vec<String>,
 }
 
@@ -95,7 +96,7 @@ fn guarded<T>(step: usize, call: impl FnOnce() -> T) -> Result<T, Divergence> {
     quietly(call).map_err(|message| diverges_at(step, format!("the model panics: {message}")))
 }
 
-/// The ways in which a file identifies an action.
+/// The data by which a trace file identifies an action.
 pub(crate) struct Named<'a> {
     /// Its serde value, if it has one.
     pub(crate) event: Option<&'a Value>,
@@ -116,14 +117,14 @@ where
     Some(actions.swap_remove(index))
 }
 
-/// The index of the named action in `actions`. It is found by its text. If no text fits, it is found by its serde
-/// value, because the text may have changed since.
+/// The index of the action `wanted` in `actions`. Actions are matched by text first. If no text matches, they
+/// are matched by serde value, because the text may have changed since the trace was written.
 fn index_of<M>(model: &M, form: &Form<M>, actions: &[M::Action], wanted: &Named<'_>) -> Option<usize>
 where
     M: Spec,
     M::Action: Debug,
 {
-    // A form without serde values has only texts to compare.
+    // If the trace format stores no serde values, only the texts can be compared.
     let event = |index: usize| (form.event)(model, &actions[index]);
     let fits = |index: &usize| {
         let pair = wanted.event.zip(event(*index));
@@ -136,8 +137,8 @@ where
     by_text.or_else(by_event)
 }
 
-/// Whether the serde value of each step of `trace`, or its text if there is none, is enough to identify its action.
-/// Also true if the trace does not replay.
+/// Whether every action of `trace` can be identified by its serde value alone, or by its text alone if the
+/// trace has no serde values. Also returns `true` if the trace does not replay.
 pub(crate) fn is_named_by_value<M>(model: &M, form: &Form<M>, trace: &Trace) -> bool
 where
     M: Spec,
@@ -257,7 +258,8 @@ fn compare_harness(recorded: &Harness, actual: &Harness, last: usize) -> Result<
         extra: _,
     } = recorded;
     each("harness.actors", actors, &actual.actors, last)?;
-    // Compare `necessary` only if both sides have it: long runs get it only on request, and old files lack it.
+    // Compare `necessary` only if both traces have it. Long runs compute it only on request, and older files
+    // lack it.
     let is_marked = |steps: &[Step]| steps.iter().any(|step| step.necessary.is_some());
     let are_marked = is_marked(steps) && is_marked(&actual.steps);
     for (index, (recorded, actual)) in steps.iter().zip(&actual.steps).enumerate() {

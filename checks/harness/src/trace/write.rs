@@ -50,7 +50,7 @@ impl Trace {
         if let Some(folder) = path.parent() {
             std::fs::create_dir_all(folder).map_err(failed)?;
         }
-        // Write to a device or a pipe directly, because a rename would replace it.
+        // Write directly to a device or a pipe, because renaming a temporary file over it would replace it.
         if path.exists() && !path.is_file() {
             return std::fs::write(path, self.to_json()).map_err(failed);
         }
@@ -59,7 +59,7 @@ impl Trace {
         let draft = path.with_file_name(format!(".{name}.{}", std::process::id()));
         std::fs::write(&draft, self.to_json()).map_err(failed)?;
         std::fs::rename(&draft, path).map_err(|source| {
-            // If the temporary file cannot be removed either, it stays; readers ignore it.
+            // Best-effort cleanup. Readers ignore a leftover temporary file.
             drop(std::fs::remove_file(&draft));
             failed(source)
         })
@@ -77,7 +77,7 @@ impl Trace {
 
     fn write_harness(&self, harness: &Harness, out: &mut String) {
         let Ok(Value::Object(parts)) = serde_json::to_value(harness) else {
-            // The parts are maps with text keys, numbers and text: nothing in them can fail to become JSON.
+            // This cannot fail: the value consists only of numbers, strings, and maps with string keys.
             unreachable!("the harness part of a trace is plain data");
         };
         out.push_str("{\n");

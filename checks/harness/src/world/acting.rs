@@ -1,11 +1,11 @@
-//! The node that acts in an event.
+//! Determines which node handles an event, and with what input.
 
 use super::node::{Cut, Step};
 use super::{Checkable, Envelope, Event, Scope, Shared, World};
 use quorate_machine::{Connection, NodeId};
 
-/// The node that acts in `event`, the step that it performs, and the point where a crash interrupts that
-/// step.
+/// Returns the node that handles `event`, the step that the node performs, and the crash point if a crash
+/// interrupts the step.
 pub(super) fn step_of<M: Checkable, G>(
     scope: &Scope<M, G>,
     world: &World<M, G>,
@@ -40,7 +40,8 @@ pub(super) fn step_of<M: Checkable, G>(
     Some((id, step, cut))
 }
 
-/// The message that tells `end` that its connection is closed, as if its peer had sent it.
+/// Builds the close message that tells the node `end` that `connection` is closed. It appears to come from the
+/// peer.
 fn closed<M: Checkable, G>(
     scope: &Scope<M, G>,
     world: &World<M, G>,

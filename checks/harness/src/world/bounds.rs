@@ -16,8 +16,8 @@ impl<M: Machine, G> Scope<M, G> {
         self
     }
 
-    /// After the script, clients send up to `times` more requests in total. `ask` lists the requests that may
-    /// come next.
+    /// After the scripted requests, clients send up to `times` more requests in total. `ask` lists the requests
+    /// that may come next.
     pub fn clients(mut self, times: u16, ask: RequestsFn<M, G>) -> Self {
         self.clients = Some((times, ask));
         self
@@ -30,8 +30,8 @@ impl<M: Machine, G> Scope<M, G> {
         self
     }
 
-    /// Excludes every kind of timer that has no budget, instead of failing. The result lists the excluded
-    /// kinds that replicas set.
+    /// Disables every kind of timer that has no budget. By default, setting such a timer fails the check. The
+    /// result lists the disabled kinds that replicas did set.
     pub fn no_other_timers(mut self) -> Self {
         self.omits_timers = true;
         self
@@ -46,9 +46,9 @@ impl<M: Machine, G> Scope<M, G> {
         self
     }
 
-    /// Declares that a `longer` timer takes at least as long as a `shorter` timer, on any replicas. If the
-    /// longer timer is set while the shorter one is running, it fires after the shorter one. Without this,
-    /// timers fire in any order. Use it to state the bounded clock drift that a lease protocol relies on.
+    /// Declares that a `longer` timer lasts at least as long as a `shorter` timer, even on different replicas.
+    /// If the longer timer is set while the shorter one is running, it fires after the shorter one. By default,
+    /// timers fire in any order. Use this to state the bounded clock drift that a lease protocol relies on.
     ///
     /// ```
     /// use quorate::engine::{Options, search};
@@ -89,7 +89,7 @@ impl<M: Machine, G> Scope<M, G> {
         self
     }
 
-    /// A crash may also occur between two outputs of one input.
+    /// Also lets a replica crash while it handles an input, between two of the resulting outputs.
     pub fn crashes_between_outputs(mut self) -> Self {
         self.crash_within = true;
         self
@@ -132,8 +132,8 @@ impl<M: Machine, G> Scope<M, G> {
         self
     }
 
-    /// Messages that name a [`Connection`](quorate_machine::Connection) travel over it, in order, until it is cut, which
-    /// happens up to `cuts` times.
+    /// Enables ordered connections, which may break up to `cuts` times in total. A message that names a
+    /// [`Connection`](quorate_machine::Connection) travels over it in FIFO order until it breaks.
     pub fn connections(mut self, cuts: u8) -> Self
     where
         M: Connected,
@@ -157,7 +157,8 @@ impl<M: Machine, G> Scope<M, G> {
         self
     }
 
-    /// Every message and every write is encoded and decoded with [`Postcard`], and recovery reads a torn log.
+    /// Round-trips every message and every write through the [`Postcard`] codec. After a crash, recovery reads
+    /// a log with a torn tail.
     pub fn through_bytes(mut self) -> Self {
         self.codec = Some(Arc::new(Postcard));
         self

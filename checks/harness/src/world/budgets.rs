@@ -1,4 +1,4 @@
-//! The budgets of a scope at the start of a run, and the budget that each timer uses.
+//! Computes a scope's initial budgets, and finds the budget that each timer draws on.
 
 use super::remaining::{Crashes, MAX_PROPHECY_REPLICAS, MAX_TIMER_BUDGETS, RemainingBudgets};
 use super::{Links, NetworkKind, Scope};
@@ -22,15 +22,15 @@ impl<M: Machine, G> Scope<M, G> {
         in_order(&self.timers, &self.role_timers)
     }
 
-    /// How often each kind of timer may fire, summed over all nodes. The local graph uses these sums: it may
-    /// allow more steps than the search takes, but never fewer.
+    /// How often each kind of timer may fire, summed over all nodes. The dead-message reduction uses these
+    /// sums, which is sound because they can only over-approximate the steps of the search.
     pub(super) fn timer_totals(&self) -> Map<M::TimerKind, u32> {
         totals(&self.timers, &self.role_timers)
     }
 }
 
-// These three functions are generic only over the timer kind, so many machines and all ghosts share their
-// code.
+// The next three functions are generic only over the timer kind, so that their compiled code is shared between
+// machine and ghost types.
 fn index_of<K: Copy + Ord>(timers: &Map<K, u8>, kind: K) -> Option<usize> {
     timers.keys().position(|known| *known == kind)
 }
@@ -52,8 +52,8 @@ fn totals<K: Copy + Ord>(timers: &Map<K, u8>, of_roles: &Map<(K, &'static str), 
 }
 
 impl RemainingBudgets {
-    /// The initial budgets of `scope`. With [`Scope::foretold`], there is one value for each distribution of
-    /// the crashes among the replicas; otherwise just one.
+    /// The possible initial budgets of `scope`. Normally there is exactly one. With [`Scope::foretold`], there
+    /// is one for each way to distribute the crashes among the replicas.
     ///
     /// # Panics
     /// If the scope has more than [`MAX_TIMER_BUDGETS`] timer budgets, a budget for a role that no node has,
@@ -96,7 +96,8 @@ impl RemainingBudgets {
         left.foretold(scope.crashes, scope.replicas, &|id| scope.may_crash(id))
     }
 
-    /// These budgets, once for each way to divide `crashes` among the replicas that may crash.
+    /// Returns one copy of these budgets for each way to distribute `crashes` among the replicas that may
+    /// crash.
     fn foretold(
         self,
         crashes: u8,

@@ -7,7 +7,7 @@ use quorate_machine::{Machine, NodeId, RequestId};
 use serde::Serialize;
 use std::{fmt::Debug, hash::Hash};
 
-/// The requests of a run with their replies, as clients see them. Use it as the ghost of a world whose
+/// A ghost history of the client requests in a run, with their replies. Use it as the ghost of a world whose
 /// replies must be [`linearizable`](super::Linearizable). `O` is the machine's request type, and `R` its
 /// response type.
 ///
@@ -25,7 +25,7 @@ pub struct Calls<O, R>(Map<RequestId, Call<O, R>>);
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 struct Call<O, R> {
     request: O,
-    /// The number of requests sent before the first reply, and that reply.
+    /// The first reply, paired with the number of requests that had been sent when it arrived.
     reply: Option<(usize, R)>,
     /// The later replies that differ from the first, without duplicates.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -72,8 +72,8 @@ impl<O, R> Calls<O, R> {
 }
 
 impl<O: Clone, R: Clone> Calls<O, R> {
-    /// For each later reply that differs from the first: a copy of this history in which the client got that
-    /// reply instead.
+    /// Yields one variant of this history for each later reply that differs from its request's first reply. In
+    /// the variant, the client got the later reply instead.
     pub fn alternatives(&self) -> impl Iterator<Item = Calls<O, R>> {
         self.0.iter().flat_map(move |(id, call)| {
             call.later.iter().map(move |reply| {

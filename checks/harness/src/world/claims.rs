@@ -5,8 +5,8 @@ use crate::linear::{Sequential, check};
 use quorate_machine::Machine;
 use quorate_spec::Claims;
 
-/// Adds the claim `suffix-lost`: a crash loses exactly a suffix of the unsynced writes. Only a crash that
-/// loses a write triggers the claim, so a scope without such a crash does not pass.
+/// Adds the claim `suffix-lost`: a crash loses exactly a suffix of the unsynced writes. The claim is triggered
+/// only by a crash that loses a write, so it fails as vacuous in a scope without such a crash.
 pub fn suffix_lost<M: Checkable, G: Ghost<M>>(claims: &mut Claims<WorldModel<M, G>>) {
     claims
         .every_step("suffix-lost", "a crash loses only unsynced writes", loses_the_suffix)
@@ -110,10 +110,10 @@ const BUDGET: u64 = 100_000;
 /// assert_eq!(why.text, "Read returned 0, although Write(7) completed (with 7) before it was invoked");
 /// ```
 pub trait Linearizable<M: Machine> {
-    /// Adds the claim `linearizable`: some order of the requests explains every reply, as if `S` had handled
-    /// them one at a time. The first reply triggers the claim. If a request gets several different replies,
-    /// each must be linearizable. A later reply is checked against only the first replies to the other
-    /// requests.
+    /// Adds the claim `linearizable`: the replies match some order of the requests, as if `S` had handled them
+    /// one at a time. The claim is triggered once any request has a reply. If a request gets several different
+    /// replies, each must be linearizable. Each later reply is checked together with the first replies to all
+    /// other requests.
     ///
     /// For a rejected request, which has no effect, [`Sequential::step`] should return the state unchanged.
     /// If some replies are indeterminate, such as "timed out", write the claim with [`Calls::history`],

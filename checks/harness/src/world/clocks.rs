@@ -1,4 +1,4 @@
-//! The only notion of time in a world: which timers must fire before which.
+//! Ordering constraints between timers. A world has no clock, so these are its only notion of time.
 
 use super::Renaming;
 use quorate_flat::Set;
@@ -8,7 +8,8 @@ use serde::Serialize;
 /// A timer of one node.
 type Timer<K> = (NodeId, K);
 
-/// Pairs of a timer and a shorter timer that was running when it was set. The shorter timer fires first.
+/// The current ordering constraints. Each pair holds a timer, and a shorter timer that was already running when
+/// the first was set. The shorter timer must fire first.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 #[serde(transparent)]
 pub(crate) struct Clocks<K: Ord>(Set<(Timer<K>, Timer<K>)>);
@@ -20,25 +21,25 @@ impl<K: Ord> Default for Clocks<K> {
 }
 
 impl<K: Copy + Ord> Clocks<K> {
-    /// Whether this timer must wait for a shorter one.
+    /// Whether this timer is blocked because a shorter timer must fire first.
     pub(super) fn holds(&self, node: NodeId, kind: K) -> bool {
         self.0.iter().any(|(longer, _)| *longer == (node, kind))
     }
 
-    /// Each timer that waits, with the shorter one that it waits for.
+    /// Each blocked timer, paired with the shorter timer that must fire first.
     pub(super) fn pairs(&self) -> std::slice::Iter<'_, (Timer<K>, Timer<K>)> {
         self.0.iter()
     }
 
-    /// These clocks with their nodes renamed.
+    /// These ordering constraints, with the node ids permuted by `ids`.
     pub(super) fn renamed(&self, ids: &Renaming) -> Self {
         let timer = |(node, kind): Timer<K>| (ids.of(node), kind);
         Clocks(self.0.iter().map(|(longer, shorter)| (timer(*longer), timer(*shorter))).collect())
     }
 
-    /// The ordering after a step in which node `id` set the timers in `set`, in that order. `runs` says which
-    /// timers are running after the step. Only timers of `nodes` can delay the new ones. `outlasts` lists the
-    /// pairs of (longer, shorter) kinds.
+    /// The ordering constraints after a step in which node `id` set the timers in `set`, in that order. `runs`
+    /// says which timers are running after the step. Only timers of the nodes in `nodes` can block the new
+    /// timers. `outlasts` lists the (longer, shorter) pairs of timer kinds.
     pub(super) fn after(
         &self,
         (id, set): (NodeId, &[K]),

@@ -1,4 +1,4 @@
-//! Codecs, which bring serialization and log recovery into the checked code.
+//! Codecs, which make a world run the production serialization and log recovery code as part of the check.
 //!
 //! A world with a codec encodes and decodes every message, and stores each disk as the bytes of its log. A
 //! crash then truncates bytes instead of records, and the production recovery code runs.

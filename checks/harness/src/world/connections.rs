@@ -15,7 +15,7 @@ use quorate_machine::{Connected, Connection, Machine, NodeId};
 use serde::Serialize;
 use std::collections::VecDeque;
 
-/// Says which messages of a machine travel over connections: see [`Connected`].
+/// Determines which messages of a machine travel over connections: see [`Connected`].
 ///
 /// ```
 /// use quorate::world::{Scope, Streams};
@@ -49,7 +49,8 @@ impl<M: Machine> Copy for Streams<M> {}
 /// The messages in flight in one direction, oldest first.
 type Queue<M> = VecDeque<Shared<Envelope<<M as Machine>::Message>>>;
 
-/// One connection. It exists as long as at least one end is reading.
+/// One connection between a client and a server. It stays in the state while at least one end is still reading
+/// from it.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 #[serde(bound = "")]
 pub struct Stream<M: Machine> {
@@ -97,8 +98,8 @@ impl<M: Machine> Stream<M> {
         if end == self.connection.client { &mut self.to_client } else { &mut self.to_server }
     }
 
-    /// Cuts the connection: nothing sent from now on arrives. Queued close messages are removed, because an
-    /// end cannot distinguish a close by its peer from the cut.
+    /// Cuts the connection: nothing sent from now on arrives. Queued close messages are removed, because a node
+    /// cannot tell whether its peer closed the connection or the connection broke.
     fn cut(&mut self, closed: &M::Message) {
         self.is_cut = true;
         for end in self.ends() {
@@ -112,7 +113,7 @@ impl<M: Machine> Stream<M> {
         self.under_way_to(end)?.front()
     }
 
-    /// Whether `end` can now learn that the connection was cut.
+    /// Whether the node `end` can now be notified that the connection was cut.
     pub(super) fn may_close(&self, end: NodeId) -> bool {
         self.is_cut && self.ends().contains(&end) && self.under_way_to(end).is_some()
     }
@@ -122,7 +123,8 @@ impl<M: Machine> Stream<M> {
         match (&self.to_server, &self.to_client) {
             _ if self.is_cut => false,
             (Some(_), Some(_)) => true,
-            // The last message is the peer's close, which has the same effect as a cut.
+            // One end has closed, so the last queued message is its close message. A cut matters only if other
+            // messages are queued too.
             (Some(queue), None) | (None, Some(queue)) => queue.len() > 1,
             (None, None) => false,
         }
@@ -178,7 +180,7 @@ impl<M: Machine> Connections<M> {
 }
 
 impl<M: Checkable> Connections<M> {
-    /// The connections after `sent` is read; `None` if it is not at the head of its queue.
+    /// The connections after the message `sent` is delivered; `None` if it is not at the head of its queue.
     pub(super) fn read(
         &self,
         sent: &Shared<Envelope<M::Message>>,
@@ -212,7 +214,8 @@ impl<M: Checkable> Connections<M> {
         Some(next)
     }
 
-    /// Handles a crash of `node`: it stops reading, and its peers read a prefix of what it had sent.
+    /// Handles a crash of `node`: it stops reading, and each peer may still receive a prefix of the messages
+    /// that it had sent.
     pub(super) fn crashed(&mut self, node: NodeId, streams: Streams<M>) {
         if let Some(number) = self.latest.get(&node) {
             self.over.insert(node, *number);
@@ -224,7 +227,8 @@ impl<M: Checkable> Connections<M> {
         self.tidy();
     }
 
-    /// Sends a message. A new connection to a node that is down is refused: it is cut from the start.
+    /// Sends a message on its connection. If that opens a new connection to a node that is down, the connection
+    /// starts out cut.
     ///
     /// # Panics
     /// If the sender is not an end of the message's connection, if a client uses one connection for two
@@ -265,8 +269,8 @@ impl<M: Checkable> Connections<M> {
         }
     }
 
-    /// Opens a connection and abandons the client's previous one, whose server keeps reading until it gets
-    /// the close message.
+    /// Opens a connection, and abandons the client's previous connection. The previous server keeps reading
+    /// until it gets the close message.
     fn open(&mut self, connection: Connection, server: NodeId, is_up: bool, streams: Streams<M>) {
         let client = connection.client;
         let is_given_up = |stream: &&mut Stream<M>| stream.connection.client == client;
@@ -300,7 +304,7 @@ impl<M: Checkable> Connections<M> {
 }
 
 impl<M: Symmetric> Connections<M> {
-    /// These connections with their ends renamed.
+    /// These connections, with the node ids permuted by `ids`.
     pub(super) fn renamed(&self, ids: &Renaming) -> Self {
         let queue = |queue: &Queue<M>| queue.iter().map(|sent| Shared::new(sent.renamed::<M>(ids))).collect();
         let stream = |stream: &Stream<M>| Stream {

@@ -8,7 +8,7 @@ use quorate_machine::{Connection, Machine, NodeId};
 use quorate_spec::{Actor, Diagram, DiagramMessage, Spec, short};
 use std::fmt::Debug;
 
-/// `r1` for replica 1, `client0` for client 0.
+/// The actor id of a node in diagrams: `r1` for replica 1, `client0` for client 0.
 fn actor_id<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>, node: NodeId) -> String {
     let (role, number) = (model.scope().role_of(node).name, model.scope().number_of(node));
     let prefix = if role == Role::REPLICA.name { "r" } else { role };
@@ -44,7 +44,7 @@ fn diagram_message<M: Checkable, G: Ghost<M>>(
     }
 }
 
-/// One lane for each node.
+/// The actors of the sequence diagram: one for each node.
 pub(super) fn actors<M: Checkable, G: Ghost<M>>(model: &WorldModel<M, G>) -> Vec<Actor> {
     let scope = model.scope();
     let mut lanes = Vec::new();
@@ -104,9 +104,9 @@ pub(super) fn diagram<M: Checkable, G: Ghost<M>>(
 
 type Envelopes<M> = Vec<Shared<Envelope<<M as Machine>::Message>>>;
 
-/// The connection messages that a step creates or drops implicitly. Returns the close messages for
-/// connections that a client abandoned, and the messages lost because they were sent after a cut or their
-/// receiver stopped reading.
+/// Finds the messages that a step implicitly sends or loses on connections. The implicit sends are the close
+/// messages for connections that a client abandoned. The losses are messages that were sent after a cut, or
+/// whose receiver stopped reading.
 fn on_connections<M: Checkable, G: Ghost<M>>(
     model: &WorldModel<M, G>,
     before: &World<M, G>,

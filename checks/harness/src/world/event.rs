@@ -1,4 +1,4 @@
-//! The events of a world, and the observations of an event.
+//! The events that can happen in a world, and their externally visible effects (observations).
 
 use super::{Partition, Shared, network::Envelope};
 use quorate_machine::{Connection, Machine, NodeId, RequestId};
@@ -43,8 +43,8 @@ pub enum Event<M: Machine> {
         /// The request.
         request: M::Request,
     },
-    /// A replica's disk syncs the writes that the next held effect waits for, or all writes if no effect is
-    /// waiting.
+    /// A replica syncs its disk. If an effect is held behind a write barrier, the sync covers the writes before
+    /// that barrier; otherwise it covers all writes.
     Sync {
         /// The owner of the disk.
         node: NodeId,
@@ -92,7 +92,7 @@ pub enum Event<M: Machine> {
 }
 
 impl<M: Machine> Event<M> {
-    /// The replica that acts, if one does.
+    /// The replica that handles this event; `None` if no replica does.
     pub fn node(&self) -> Option<NodeId> {
         match self {
             Event::Deliver(envelope) | Event::Duplicate(envelope) => Some(envelope.to),

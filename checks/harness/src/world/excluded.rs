@@ -22,7 +22,7 @@ const KINDS: [&str; 15] = [
     "close",
 ];
 
-/// One bit for each of [`KINDS`].
+/// The kinds of steps that the custom bound has excluded so far, as a bit set over [`KINDS`].
 #[derive(Default)]
 pub(super) struct ExcludedKinds(AtomicU32);
 

@@ -1,4 +1,4 @@
-//! Ghost variables: history that the protocol itself overwrites.
+//! Ghost variables: a record of past events that the protocol's own state does not keep.
 
 use super::{Observation, Renaming};
 use quorate_machine::{Machine, NodeId};
@@ -17,7 +17,7 @@ pub trait Ghost<M: Machine>: Clone + Eq + Hash + Debug + Default + Serialize + S
     fn rename(&mut self, _ids: &Renaming) {}
 }
 
-/// No history.
+/// The empty ghost, which records no history.
 impl<M: Machine> Ghost<M> for () {
     fn observe(&mut self, _at: NodeId, _seen: &Observation<M>) {}
 }

@@ -6,14 +6,15 @@ use quorate_spec::short;
 use stateright::Model;
 use std::collections::{HashSet, VecDeque};
 
-/// The number of states, in breadth-first order, in which messages are tested.
+/// The diagnosis tests the messages of only this many states, taken in breadth-first order.
 const STATES: usize = 5_000;
 
-/// The number of consecutive deliveries that must each lead to a new state.
+/// A message is reported if this many consecutive deliveries of it each lead to a new state.
 const REPEATS: usize = 16;
 
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
-    /// Looks for a message that has a new effect on every delivery. Returns a diagnosis with the remedy.
+    /// Looks for a message that changes the state on every redelivery. Returns a text that explains the problem
+    /// and how to fix it.
     pub(super) fn repeated_message(&self) -> Option<String> {
         if self.scope().network != NetworkKind::Monotone {
             return None;

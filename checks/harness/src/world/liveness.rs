@@ -7,14 +7,15 @@ use super::{
 use quorate_machine::{Connection, NodeId};
 use std::collections::VecDeque;
 
-/// The maximum number of deliveries between two rounds of timers. More count as a message storm, which never
-/// settles.
+/// The maximum number of deliveries between two rounds of timers. Beyond this limit, the network is assumed
+/// never to quiesce, and the goal counts as not reached.
 const MAX_DELIVERIES: usize = 20_000;
 
 /// The timer schedule and the goal of a liveness check; see [`WorldModel::settles`].
 pub struct LivenessTimers<M: Checkable, G: Ghost<M>> {
-    /// The maximum number of rounds. In each round every armed timer fires once, except those of the kind
-    /// `seldom`, and those that wait for a shorter one ([`Scope::outlasts`](super::Scope#method.outlasts)).
+    /// The maximum number of timer rounds. In each round, every armed timer fires once. The exceptions are
+    /// timers of the kind `seldom`, and timers blocked by a shorter one
+    /// ([`Scope::outlasts`](super::Scope#method.outlasts)).
     pub rounds: usize,
     /// A kind of timer that fires on only one replica per round, in round-robin order. Use it for long
     /// timeouts, such as the election timeout.
@@ -57,8 +58,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         self.settled(world, timers).is_some()
     }
 
-    /// The world in which `world` reaches the goal once faults stop; `None` if it does not reach it. See
-    /// [`WorldModel::settles`].
+    /// Like [`WorldModel::settles`], but returns the state in which the goal is reached; `None` if it is not
+    /// reached.
     pub fn settled(&self, world: &World<M, G>, timers: &LivenessTimers<M, G>) -> Option<World<M, G>> {
         let mut world = world.clone();
         world.split = Partition::NONE;
@@ -90,8 +91,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         armed.filter(|(id, kind)| *kind != seldom || *id == turn).collect()
     }
 
-    /// Delivers every message once and syncs every disk. An end of a cut connection learns of the cut after
-    /// it has read the messages in flight. Returns `false` if this does not terminate.
+    /// Delivers every message once and syncs every disk, until the world is quiescent. A node is notified of a
+    /// cut connection after it has read the messages in flight. Returns `false` if the world does not quiesce.
     fn delivers_all(&self, world: &mut World<M, G>) -> bool {
         for _ in 0..MAX_DELIVERIES {
             let mut events: Vec<_> = self.ids().map(|id| Event::Sync { node: id }).collect();
@@ -103,7 +104,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 _ => false,
             });
             if !events.into_iter().any(|event| self.try_step(world, event)) {
-                // The remaining messages have no effect. Keep only those that wait behind a failed link.
+                // Delivering the remaining messages has no effect. Keep only those that a failed link blocks.
                 self.retain_messages(world, |world, sent| world.is_cut(sent.from, sent.to));
                 return true;
             }

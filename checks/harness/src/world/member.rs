@@ -1,4 +1,4 @@
-//! Two machines in one world: servers and their clients.
+//! Runs two machine types in one world: servers and their clients.
 
 use super::{Renaming, Role, Symmetric};
 use quorate_machine::{Connected, Connection, Effect, Effects, Input, Machine, NodeId};
@@ -95,7 +95,7 @@ impl<S: Machine, C: Machine<Message = S::Message>> Machine for Member<S, C> {
         }
     }
 
-    /// A request that is meant for the other role does nothing.
+    /// A request for the other role (a server request at a client, or the reverse) is ignored.
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
         match self {
             Member::Server(machine) => {

@@ -23,7 +23,7 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
-/// An odd constant that spreads one of two digests before they are combined.
+/// An odd multiplier that scrambles one of two digests before they are combined.
 const MIX: u128 = 0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835;
 
 /// The model of a world: machines of type `M` in a [`Scope`], with the ghost history `G`.
@@ -128,7 +128,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         Some(self.local(id, node, &step, self.writes(world.left.crashes.of(id)), cut))
     }
 
-    /// The persistence of a replica that may crash `crashes` more times. Writes are atomic if no crash could lose them.
+    /// When the writes of a replica become durable, given that it may crash `crashes` more times. Writes are
+    /// atomic if no crash could lose them.
     pub(super) fn writes(&self, crashes: u8) -> Writes {
         let persistence = |crashes: u8| {
             if self.scope.foretold && crashes == 0 { Persistence::Atomic } else { self.scope.persistence }
@@ -148,7 +149,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             return Arc::new(node::perform(&self.scope, id, node, step, writes, cut, false));
         };
         let key = match (step, cut) {
-            // The common case: two cached digests, mixed.
+            // The common case is a message delivery: combine the cached digests of the node and the message.
             (Step::Message(envelope), None) => {
                 let salt = u128::from(writes.now == Persistence::Atomic);
                 node.digest().rotate_left(1) ^ envelope.digest().wrapping_add(salt).wrapping_mul(MIX)
@@ -163,8 +164,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         transition
     }
 
-    /// The world after `event`, if it is within the scope's bound. With a reduction, dead messages are
-    /// dropped, and the assumptions of the reduction are checked.
+    /// The world after `event`; `None` if it violates the scope's custom bound. If the dead-message reduction
+    /// is on, this also drops dead messages and checks the reduction's assumptions.
     pub(super) fn after(
         &self,
         world: &World<M, G>,
@@ -194,8 +195,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         Some(next)
     }
 
-    /// Records a failure if a claim, a bound or a client has read the network, because the reduction drops
-    /// messages from it.
+    /// Records a failure if a claim, a bound or a client has read the network. Reading it is unsound while the
+    /// reduction drops messages from it.
     fn note_network_reads(&self, world: &World<M, G>) {
         if world.network.was_read() {
             let looks =
@@ -204,7 +205,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
     }
 
-    /// The outcome of `event`, even outside the bound. A reduction leaves out messages that are dead as soon as they are sent.
+    /// The outcome of `event`, ignoring the custom bound. With a reduction, messages that are already dead when
+    /// they are sent do not enter the network.
     pub(super) fn outcome(
         &self,
         world: &World<M, G>,
@@ -319,7 +321,7 @@ pub(super) struct Outcome<M: Checkable, G: Ghost<M>> {
     pub(super) next: World<M, G>,
     /// The replica that acted, and its transition.
     transition: Option<(NodeId, Arc<Transition<M>>)>,
-    /// The messages that the replica sent and that were dead on arrival.
+    /// The messages that the replica sent, but that were dropped at once because they can never have an effect.
     dropped: Vec<Shared<Envelope<M::Message>>>,
 }
 
@@ -347,7 +349,8 @@ impl<M: Checkable, G: Ghost<M>> Model for WorldModel<M, G> {
                     _ => network.add(sent.clone(), self.scope.network),
                 }
             }
-            // The nodes start in any order, so at first a timer waits only for others of its own node.
+            // The nodes start in any order, so an initial timer can be blocked only by other timers of the same
+            // node.
             let runs = |node: NodeId, kind| {
                 let node = if node == id { &booted.node } else { &nodes[usize::from(node.0)] };
                 node.driver().is_some_and(|driver: &Driver<M>| driver.armed().contains(&kind))

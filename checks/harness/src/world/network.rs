@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 /// A message in flight.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Envelope<T> {
-    /// The receiver. First, so that a sorted network is sorted by receiver.
+    /// The receiver. This field comes first, so that messages sort by receiver.
     pub to: NodeId,
     /// The sender.
     pub from: NodeId,
@@ -19,7 +19,7 @@ pub struct Envelope<T> {
 }
 
 impl<T: Clone> Envelope<T> {
-    /// This message with its nodes renamed.
+    /// This message, with the node ids permuted by `ids`.
     pub(super) fn renamed<M: Symmetric<Message = T>>(&self, ids: &Renaming) -> Self {
         let mut message = self.message.clone();
         M::rename_message(&mut message, ids);
@@ -27,7 +27,7 @@ impl<T: Clone> Envelope<T> {
     }
 }
 
-/// How messages travel. Both kinds reorder freely.
+/// The delivery guarantees of the network. Both kinds may reorder messages arbitrarily.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum NetworkKind {
     /// A sent message stays in the network forever, and may be delivered at any time, any number of times, or
@@ -76,7 +76,7 @@ impl Partition {
         side(one) != side(other)
     }
 
-    /// This partition with its nodes renamed.
+    /// This partition, with the node ids permuted by `ids`.
     pub(super) fn renamed(self, ids: &Renaming) -> Partition {
         let first = ids.pairs().find(|(_, new)| new.0 == 0).map_or(NodeId(0), |(old, _)| old);
         let apart = ids.pairs().filter(|(old, _)| self.parts(first, *old));
@@ -120,7 +120,7 @@ impl Links {
         Links(self.0 | Links::bit(from, to))
     }
 
-    /// These links with their nodes renamed.
+    /// These failed links, with the node ids permuted by `ids`.
     pub(super) fn renamed(self, ids: &Renaming) -> Links {
         let down = Links::all(Links::REPLICAS).filter(|(from, to)| self.is_down(*from, *to));
         down.fold(Links::NONE, |links, (from, to)| links.with(ids.of(from), ids.of(to)))

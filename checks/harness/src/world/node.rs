@@ -24,7 +24,7 @@ pub struct Node<M: Machine> {
     unsynced: VecDeque<M::Write>,
     /// The synced bytes of the log, where the scope has a codec.
     log: Vec<u8>,
-    /// How many disks it has lost.
+    /// How many times the replica has lost its disk.
     lost: u8,
 }
 
@@ -40,7 +40,7 @@ impl<M: Machine> Node<M> {
         &self.durable
     }
 
-    /// How many disks it has lost.
+    /// How many times the replica has lost its disk.
     pub fn disks_lost(&self) -> u8 {
         self.lost
     }
@@ -50,8 +50,8 @@ impl<M: Machine> Node<M> {
         &self.unsynced
     }
 
-    /// The number of writes that the next sync completes: those that the next held effect waits for, or else
-    /// all. `None` if there is nothing to sync.
+    /// The number of writes that the next sync makes durable: those before the next pending write barrier, or
+    /// all writes if there is no barrier. `None` if there is nothing to sync.
     pub(crate) fn next_sync(&self) -> Option<usize> {
         let waited = self.driver.as_ref()?.writes_to_next_release();
         waited.or_else(|| (!self.unsynced.is_empty()).then_some(self.unsynced.len()))
@@ -59,7 +59,7 @@ impl<M: Machine> Node<M> {
 }
 
 impl<M: Checkable + Symmetric> Node<M> {
-    /// This replica with all nodes renamed, itself included.
+    /// This replica, with all node ids (including its own) permuted by `ids`.
     pub(super) fn renamed<G>(&self, scope: &Scope<M, G>, ids: &Renaming) -> Self {
         let machine = |mut machine: M| {
             machine.rename(ids);
@@ -101,14 +101,14 @@ pub(crate) enum Step<M: Machine> {
     Restart,
 }
 
-/// When writes reach a replica's disk: until its next crash, and after it.
+/// The persistence modes of a replica: one until its next crash, and one after that crash.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) struct Writes {
     pub(crate) now: Persistence,
     pub(crate) after_crash: Persistence,
 }
 
-/// The point where a crash interrupts a step: the number of outputs performed, and of unsynced writes that
+/// The point at which a crash interrupts a step: how many outputs were performed, and how many unsynced writes
 /// survive.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) struct Cut {
@@ -129,10 +129,10 @@ pub(crate) struct Transition<M: Machine> {
     /// Whether the step has an out-of-scope effect that is not recorded yet, such as a message to a missing
     /// node or a timer without a budget.
     pub(crate) out_of_scope: AtomicBool,
-    /// Whether the step sends or replies before a write is synced, in a scope whose crashes never lose a
-    /// write.
+    /// Whether the step sends or replies before a write is synced, in a scope where crashes never lose writes.
+    /// Such a scope cannot detect a missing write barrier.
     pub(crate) is_early: bool,
-    /// The number of unsynced writes after 0, 1, … outputs.
+    /// Entry `n` is the number of unsynced writes after the step's first `n` outputs.
     pub(crate) unsynced_at: Vec<usize>,
     /// The timers that the step set or reset. Recorded only if the scope orders timers (`outlasts`).
     pub(crate) set: Vec<M::TimerKind>,
@@ -193,11 +193,11 @@ struct Stage<'s, M: Machine, G> {
     writes: Writes,
     seen: Vec<Observation<M>>,
     unsynced_at: Vec<usize>,
-    /// Outputs that may still be performed before the crash.
+    /// The number of outputs left before a crash interrupts the step; `None` if no crash does.
     outputs_left: Option<usize>,
     /// Whether the digests of the resulting values are computed eagerly.
     is_digested: bool,
-    /// Whether an output falls outside the scope.
+    /// Whether an output is out of scope, such as a message to a node that does not exist.
     out_of_scope: bool,
     is_early: bool,
     set: Vec<M::TimerKind>,
@@ -232,7 +232,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
         }
     }
 
-    /// Syncs the writes that the next held effect waits for.
+    /// Syncs the writes before the next pending write barrier.
     fn sync(&mut self) {
         if let Some(writes) = self.node.next_sync() {
             self.sync_writes(writes);
@@ -340,7 +340,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
         }
     }
 
-    /// Appends half of the first lost record, and checks that recovery truncates exactly that half.
+    /// Simulates a torn write: appends half of the first lost record, and checks that recovery truncates it.
     fn recover_from_torn_log(&mut self, codec: &dyn Codec<M>) {
         let synced = self.node.log.len();
         if let Some(lost) = self.node.unsynced.front() {
@@ -379,7 +379,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
 
     fn finish(self, before: &Shared<Node<M>>) -> Transition<M> {
         let node = Shared::wrap(self.node, self.is_digested);
-        // Without digests the comparison is slow, and it matters only if there was no observation.
+        // Without digests, comparing nodes is slow, so compare only if the step had no observable effect.
         let may_be_idle = self.is_digested || self.seen.is_empty();
         let node = if may_be_idle && node == *before { before.clone() } else { node };
         let idle = node.same(before) && self.seen.is_empty() && self.set.is_empty();

@@ -1,4 +1,4 @@
-//! The shortest way to a world: `World::of::<Node>(3)`.
+//! A shorthand for building a world: `World::of::<Node>(3)`.
 
 use super::{Checkable, Ghost, Scope, World, WorldModel};
 use quorate_machine::{Effects, Input, Machine, NodeId};
@@ -7,7 +7,8 @@ use quorate_spec::Claims;
 /// The default name of a scope.
 pub(crate) const UNNAMED: &str = "world";
 
-/// A placeholder for the machine type in `World::of`, which takes the real one as its own parameter.
+/// A placeholder for the type parameter of `World`, so that `World::of::<M>` can take the real machine type
+/// instead.
 pub struct Unnamed;
 
 impl Machine for Unnamed {

@@ -1,4 +1,5 @@
-//! Lists the enabled events of a world, and finds the counterpart of an event from another run.
+//! Lists the enabled events of a world. Also translates an event from another run to the equivalent event in
+//! this world.
 
 use super::{
     Checkable, Event, Ghost, Links, NetworkKind, Partition, Shared, World, WorldModel,
@@ -9,8 +10,8 @@ use quorate_machine::{NodeId, RequestId};
 use quorate_spec::Counterpart;
 
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
-    /// The id of the next request, and its candidates: the next request of the script, or else those that
-    /// [`super::Scope::clients`] offers.
+    /// The id of the next request, and the requests that may be sent under that id. That is the next scripted
+    /// request or, after the script, the requests that [`super::Scope::clients`] offers.
     pub fn asks(&self, world: &World<M, G>) -> (RequestId, Vec<M::Request>) {
         let (scope, next) = (self.scope(), world.left.next_request);
         let mut requests = Vec::new();
@@ -27,8 +28,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         (RequestId(next.into()), requests)
     }
 
-    /// The number of unsynced writes at each point between the outputs of `event`. These are the writes that a
-    /// crash in between can leave. Empty if the event is not possible.
+    /// The number of unsynced writes at each point between the outputs of `event`. A crash at such a point may
+    /// keep up to that many writes. Empty if the event is not possible.
     pub fn outputs(&self, world: &World<M, G>, event: &Event<M>) -> Vec<usize> {
         self.transition(world, event).map_or_else(Vec::new, |transition| transition.unsynced_at.clone())
     }
@@ -38,9 +39,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         id == next && requests.contains(request)
     }
 
-    /// Whether the event is omitted because it has no effect: the replica is unchanged and there is no
-    /// observation. A request is never omitted: it is observed even if it is rejected, and the next request
-    /// waits for it.
+    /// Whether the event is omitted from the enabled events because it has no effect: the replica is unchanged
+    /// and there is no observation. A request is never omitted, because even a rejected request is observed,
+    /// and later requests cannot be sent before it.
     ///
     /// For a duplicate, finding this out requires performing the delivery. A search caches the result. Random
     /// runs take only one of many events, so they skip the test and may offer a duplicate without effect.
@@ -56,7 +57,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
     }
 
-    /// The counterpart in `world` of an event of another run. The id of a request is the number of requests before it.
+    /// Translates an event from another run to the equivalent event in `world`. A request is renumbered,
+    /// because its id is the number of requests sent before it.
     pub(super) fn event_again(&self, world: &World<M, G>, event: &Event<M>) -> Counterpart<Event<M>> {
         // A monotone network omits deliveries without effect, so the caller must search the enabled events.
         if self.scope().network == NetworkKind::Monotone {

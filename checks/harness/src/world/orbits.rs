@@ -1,4 +1,5 @@
-//! The permutations of a scope's interchangeable nodes, and the digests of a world's parts under each of them.
+//! Data for symmetry reduction: the permutations of a scope's interchangeable nodes, and cached digests of
+//! permuted nodes and messages.
 
 use super::{Memo, Renaming, Role};
 use quorate_machine::NodeId;
@@ -11,13 +12,13 @@ const MAX_PERMUTATIONS: usize = 5_040;
 pub(super) struct Group {
     /// Every permutation in the group.
     pub(super) members: Vec<Renaming>,
-    /// Every swap of two nodes. A large class is compared only in part, and the swaps put each node in each
-    /// position.
+    /// Every swap of two nodes. The soundness test compares only some members of a large symmetry class; using
+    /// swaps ensures that it still tries each node in each position.
     pub(super) swaps: Vec<Renaming>,
 }
 
 impl Group {
-    /// The group of nodes with these roles, by id.
+    /// Builds the permutation group for nodes with these `roles`, which are indexed by node id.
     ///
     /// # Panics
     /// If no two nodes are interchangeable, or if there are more than [`MAX_PERMUTATIONS`] permutations.
@@ -51,6 +52,7 @@ impl Group {
 #[derive(Default)]
 pub(super) struct Orbits {
     pub(super) group: OnceLock<Group>,
-    /// For each part of a world, such as a node or a message: its digest under each member of the group.
+    /// For each component of a world, such as a node or a message: its digest under each permutation of the
+    /// group.
     pub(super) digests: Memo<Vec<u128>>,
 }

@@ -1,5 +1,5 @@
-//! Detects effects that fall outside the scope. They have no consequences in the model, so a search alone
-//! would not reveal them:
+//! Detects effects that the scope does not model. The model ignores them, so a search alone would not reveal
+//! them:
 //!
 //! * a message to a node that the scope does not have;
 //! * a reply to a request that was never sent;
@@ -22,25 +22,28 @@ const _: () = assert!(MAX_TIMER_BUDGETS * MAX_TIMER_BUDGETS <= 64, "each pair of
 /// The out-of-scope effects seen in any step so far. They do not depend on the number of threads.
 pub(super) struct OutOfScope<M: Machine> {
     found: Mutex<Found>,
-    /// For each missing receiver: the smallest (sender, message) pair.
+    /// For each nonexistent node that was sent a message: the smallest (sender, message) pair, as an example.
     messages: Mutex<Map<NodeId, (NodeId, M::Message)>>,
     /// Timers that were set but have no budget.
     timers: Mutex<Set<Timer<M>>>,
-    /// Pairs of a timer kind with budget left and a shorter kind that it waits for, whose budget is used up.
+    /// Pairs (longer, shorter) of timer kinds in which the longer timer still has budget, but is blocked by a
+    /// shorter timer that has none left.
     stuck: Mutex<Set<(M::TimerKind, M::TimerKind)>>,
-    /// One bit for each pair of budgets in `stuck`, so that a pair takes the lock once.
+    /// A bit set of the budget pairs that are already in `stuck`, so that each pair takes the lock only once.
     stuck_budgets: AtomicU64,
 }
 
-/// A kind of timer, with the role of its node if the same kind has a budget for another role.
+/// A kind of timer that lacks a budget. Includes the node's role if another role does have a budget for this
+/// kind.
 type Timer<M> = (<M as Machine>::TimerKind, Option<&'static str>);
 
-/// The findings that do not depend on the machine's type, so that their code is compiled once.
+/// The out-of-scope effects whose types do not depend on the machine, so that their code is compiled once.
 #[derive(Default)]
 struct Found {
     /// For each replica: the lowest request id that it replied to before that request was sent.
     replies: Map<NodeId, RequestId>,
-    /// The lowest node that sends or replies before a write is synced, although no crash can lose a write.
+    /// The lowest node id that sends or replies before a write is synced, in a scope where crashes never lose
+    /// writes.
     early: Option<NodeId>,
 }
 
@@ -66,7 +69,7 @@ impl<M: Checkable> OutOfScope<M> {
                 keep_least(&mut lock(&self.found).replies, id, *request);
             }
         }
-        // A cached step is taken many times, but recorded only once.
+        // A cached step is taken many times. Clear its flag, so that it is recorded only once.
         if !step.out_of_scope.load(Relaxed) || !step.out_of_scope.swap(false, Relaxed) {
             return;
         }
@@ -88,7 +91,8 @@ impl<M: Checkable> OutOfScope<M> {
         }
     }
 
-    /// Examines the timers that wait for shorter ones after a step. `left` has the budgets after it.
+    /// Records timers that are blocked by a shorter timer with no budget left. `left` holds the budgets after
+    /// the step.
     pub(super) fn note_clocks<G>(
         &self,
         scope: &Scope<M, G>,
@@ -136,7 +140,7 @@ impl<M: Checkable> OutOfScope<M> {
         failures
     }
 
-    /// The defects that the scope cannot find, one line each.
+    /// One line for each class of defect that this scope cannot detect.
     pub(super) fn blind_spots<G>(&self, scope: &Scope<M, G>) -> Vec<String> {
         let mut lines = Vec::from_iter(self.timers());
         for (longer, shorter) in &*lock(&self.stuck) {
@@ -165,8 +169,8 @@ impl<M: Checkable> OutOfScope<M> {
     }
 }
 
-/// An error message if a timer kind named by `outlasts` cannot fire, at all or in one role. The longer timer
-/// could then wait forever.
+/// An error message if a timer kind named in `outlasts` has no budget, either overall or for one role. The
+/// longer timer could then be blocked forever.
 fn stopped<M: Machine, G>(scope: &Scope<M, G>, kind: M::TimerKind) -> Option<String> {
     let mut has_budget = scope.timers.get(&kind).is_some_and(|times| *times > 0);
     for ((of, role), times) in &scope.role_timers {

@@ -1,4 +1,4 @@
-//! Whether an event is possible in a world, and what it uses up: budgets and messages.
+//! Decides whether an event is possible in a world, and consumes the budget and the message that it needs.
 
 use super::{
     Checkable, Event, Ghost, NetworkKind, Shared, World, WorldModel, network::Envelope, remaining::Spent,
@@ -53,8 +53,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         Some(spent)
     }
 
-    /// Consumes a delivered message: the oldest of a connection, or any datagram. A monotone network keeps
-    /// its datagrams.
+    /// Removes a delivered message from the network: either a datagram, or the oldest message of a connection.
+    /// On a monotone network, datagrams are never removed.
     fn take_message(
         &self,
         world: &World<M, G>,
@@ -71,7 +71,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         Some(())
     }
 
-    /// Whether the preconditions of `event` hold, apart from its budget and message.
+    /// Whether the preconditions of `event` hold. Its budget and its message are checked separately.
     pub(super) fn possible(&self, world: &World<M, G>, event: &Event<M>) -> bool {
         let (scope, lossy) = (self.scope(), self.scope().network != NetworkKind::Monotone);
         let Some(id) = event.node() else {
@@ -119,7 +119,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
     }
 
-    /// Lists the enabled connection events: delivery of the head of each queue, and an end learning of a cut.
+    /// Lists the enabled connection events: delivering the head of a queue, and notifying a node that its
+    /// connection was cut.
     pub(super) fn push_streams(&self, world: &World<M, G>, events: &mut Vec<Event<M>>) {
         let Some(connections) = world.connections() else { return };
         for stream in connections.streams() {

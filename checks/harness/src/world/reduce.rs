@@ -14,7 +14,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::PoisonError;
 use std::sync::atomic::Ordering::Relaxed;
 
-/// The first this many drops are all checked against claims and bounds. After that, one in 256 is checked.
+/// The first this many dropped messages are all tested, to confirm that no claim or bound depends on them.
+/// After that, one in 256 is tested.
 const ALL_DROPS: u64 = 2_000;
 
 thread_local! {
@@ -46,7 +47,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         });
     }
 
-    /// Turns the reduction off, and reports what it did.
+    /// Turns the reduction off, and returns its statistics and failures as remarks.
     pub(super) fn end_reduction(&self) -> Remarks {
         let mut remarks = Remarks::default();
         let (dropped, tried) = (self.reducing.dropped.load(Relaxed), self.reducing.tried.load(Relaxed));
@@ -128,7 +129,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 }
             }
         }
-        // Add each missing step for every number of remaining crashes, so that it cannot be missing again.
+        // Add each missing step once for every possible number of remaining crashes, so that the next search
+        // does not miss a variant of it.
         for missing in &learned {
             for crashes in 0..=scope.crashes {
                 builder.force(&MissingStep { crashes, ..missing.clone() });
@@ -153,9 +155,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         requests
     }
 
-    /// Whether the scope's bound allows this step as the first and only step of a run. That is enough for a
-    /// bound that forbids certain events. The test only keeps the graph small: a search that takes a pruned
-    /// step anyway reports it as missing.
+    /// Whether the scope's custom bound allows this step if it is the only step of a run. That test suffices
+    /// for a bound that forbids certain events. It serves only to keep the local graph small: if a search takes
+    /// a pruned step anyway, it reports the step as missing.
     fn is_within_alone(&self, first: &World<M, G>, id: NodeId, step: &Transition<M>) -> bool {
         let Some((_, within)) = self.scope().bound else { return true };
         let judge = || {
@@ -176,8 +178,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         catch_unwind(AssertUnwindSafe(judge)).unwrap_or(true)
     }
 
-    /// Checks a step of the search against the reduction. A step that is missing from the local graph makes
-    /// the search void.
+    /// Checks a step of the search against the reduction. If the step is missing from the local graph, the
+    /// search is invalid and must restart.
     pub(super) fn check_step(
         &self,
         reducer: &Reducer<M>,
@@ -208,7 +210,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
     }
 
-    /// Whether the message is dead or alive in this world.
+    /// Whether delivering the message can still have an effect in this world (alive) or not (dead).
     pub(super) fn status(
         &self,
         reducer: &Reducer<M>,
@@ -224,8 +226,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
     }
 
-    /// Drops from `next` the messages that have become dead since `world`. A message that the local graph did
-    /// not predict makes the search void.
+    /// Drops from `next` the messages that have become dead since `world`. If the local graph did not predict a
+    /// message, the search is invalid and must restart.
     pub(super) fn drop_dead(
         &self,
         reducer: &Reducer<M>,
@@ -273,7 +275,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         next: &World<M, G>,
         dropped: &[Shared<Envelope<M::Message>>],
     ) {
-        // A claim may compute successors itself. Those are not steps of the search.
+        // A claim may itself compute successors. Skip those, because they are not steps of the search.
         if TRYING.get() {
             return;
         }
@@ -290,7 +292,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             TRYING.set(true);
             let differs = catch_unwind(AssertUnwindSafe(|| self.differs(world, event, next, &whole)));
             TRYING.set(false);
-            // A claim that panics does so in the search too, which reports it.
+            // Ignore a panicking claim here: it also panics in the search, which reports it.
             if let Ok(Some(reads)) = differs {
                 self.reducing.fail(format!(
                     "{reads} depends on a dead message, {envelope:?}: search the scope \
@@ -300,8 +302,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
     }
 
-    /// Names the bound, clients or claim whose result differs between `next` and `whole`, which has the
-    /// dropped message.
+    /// Compares the world `next` with `whole`, which is the same world with the dropped message restored.
+    /// Returns a description of the bound, client function or claim that gives different results in the two, if
+    /// any.
     fn differs(
         &self,
         world: &World<M, G>,

@@ -1,4 +1,5 @@
-//! The state of the reduction during a search: its method, its counts, and the assumptions that failed.
+//! The state of the dead-message reduction during a search: its method, its statistics, and any assumptions
+//! that failed.
 
 use super::Checkable;
 use super::local::{Checked, MissingStep, Reduction, Refuted};
@@ -8,7 +9,8 @@ use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
-/// The first this many cache hits are all recomputed. After that, a sample is.
+/// The first this many hits in the step cache are all recomputed, to test that the machine is deterministic.
+/// Later hits are sampled.
 const ALL_OF: u64 = 10_000;
 
 /// How messages are dropped in the search that is running.
@@ -28,7 +30,8 @@ impl<M: Checkable> Reducer<M> {
         }
     }
 
-    /// Whether the search is void and has used up its extra steps.
+    /// Whether the reduction was refuted and the search has collected enough further refutations, so that it
+    /// should stop.
     pub(super) fn is_over(&self) -> bool {
         match self {
             Reducer::Graph(graph) => graph.is_over(),
@@ -65,7 +68,7 @@ impl<M: Machine> Default for Reducing<M> {
 }
 
 impl<M: Checkable> Reducing<M> {
-    /// The reducer of the running search, if it drops messages.
+    /// The dead-message reducer of the running search; `None` if the search drops no messages.
     pub(super) fn current(&self) -> Option<Arc<Reducer<M>>> {
         self.now.read().unwrap_or_else(PoisonError::into_inner).clone()
     }

@@ -3,8 +3,8 @@
 use super::{Connections, Network};
 use quorate_machine::{Machine, NodeId};
 
-/// The maximum number of timer budgets in a scope: one for each kind, and one more for each role that has its
-/// own.
+/// The maximum number of timer budgets in a scope. Each kind of timer counts as one, and each role-specific
+/// budget counts as one more.
 pub const MAX_TIMER_BUDGETS: usize = 8;
 
 /// The maximum number of replicas in a scope that chooses its crashes in advance
@@ -43,7 +43,8 @@ impl Crashes {
 /// The remaining budgets of a scope.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, serde::Serialize)]
 pub struct RemainingBudgets {
-    /// Timer firings, for each entry of the scope's `timers`, then of its `role_timers`, in order.
+    /// The remaining timer firings: one count for each entry of the scope's `timers`, followed by one for each
+    /// entry of its `role_timers`.
     pub timers: [u8; MAX_TIMER_BUDGETS],
     /// Crashes that may still happen.
     pub crashes: Crashes,

@@ -7,7 +7,7 @@ use quorate_machine::{Machine, NodeId};
 pub struct Renaming(Vec<NodeId>);
 
 impl Renaming {
-    /// The new id of a node. An id that the world lacks stays as it is.
+    /// The new id of a node. An id outside the world is returned unchanged.
     pub fn of(&self, id: NodeId) -> NodeId {
         self.0.get(usize::from(id.0)).copied().unwrap_or(id)
     }
@@ -17,20 +17,21 @@ impl Renaming {
         Renaming((0..nodes).map(NodeId).collect())
     }
 
-    /// This renaming with the new ids of two nodes exchanged.
+    /// This permutation, with the images of the two nodes exchanged.
     pub(super) fn swapped(&self, one: NodeId, other: NodeId) -> Renaming {
         let mut ids = self.0.clone();
         ids.swap(one.0.into(), other.0.into());
         Renaming(ids)
     }
 
-    /// Each old id with its new one.
+    /// Every pair of (old id, new id).
     pub(super) fn pairs(&self) -> impl Iterator<Item = (NodeId, NodeId)> {
         (0..).map(NodeId).zip(self.0.iter().copied())
     }
 }
 
-/// A machine whose nodes of one role are interchangeable, so that a search needs only one state of each symmetry class.
+/// A machine that supports symmetry reduction: nodes with the same role are interchangeable, so a search needs
+/// only one state of each symmetry class.
 ///
 /// Mark the role with [`Role::symmetric`](super::Role::symmetric), and rename every [`NodeId`] that the machine keeps or sends. The world
 /// renames its own parts, such as the sender and the receiver of a message. A ghost that keeps ids has

@@ -24,8 +24,8 @@ impl Role {
     /// A server whose clients are also nodes of the world.
     pub const SERVER: Role = Role { name: "server", ..Role::REPLICA };
 
-    /// A client that acts on its own and receives no requests. It does not restart, because a new process is
-    /// a new client.
+    /// A client that acts autonomously and receives no requests. It does not restart after a crash, because a
+    /// restarted process would count as a new client.
     pub const CLIENT: Role = Role { name: "client", is_asked: false, comes_back: false, ..Role::REPLICA };
 
     /// Marks the nodes of this role as interchangeable: see [`Symmetric`](super::Symmetric).

@@ -19,11 +19,11 @@ pub enum Persistence {
 /// When a crashed replica restarts.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum RestartPolicy {
-    /// In the same event as the crash. This is sound for safety properties, because a replica that is down
-    /// does nothing. A later restart is equivalent to idling until then, crashing, and restarting
-    /// immediately. Never restarting is equivalent to idling forever.
+    /// The replica restarts in the same event as the crash. This is sound for safety properties, because a
+    /// replica that is down does nothing. A later restart is equivalent to idling until then, crashing, and
+    /// restarting immediately. Never restarting is equivalent to idling forever.
     AtOnce,
-    /// In a separate, later event.
+    /// The replica restarts in a separate, later event.
     Later,
 }
 
@@ -34,7 +34,7 @@ pub enum CrashLoss {
     Memory,
     /// The replica's memory and its disk. It continues under the same id with an empty disk.
     Disk,
-    /// Either of these.
+    /// Each crash destroys either the memory alone, or the memory and the disk.
     Either,
 }
 
@@ -110,14 +110,14 @@ pub struct Scope<M: Machine, G = ()> {
     pub replicas: u16,
     /// The machines' configuration.
     pub config: M::Config,
-    /// The script: each request is sent once, in this order, to any replica. A request that is never sent, because of the bound
-    /// for example, fails a complete search and random runs.
+    /// The scripted requests. Each is sent once, in this order, to any replica. A complete search and random
+    /// runs fail if one of them is never sent, for example because the custom bound prevents it.
     pub requests: Vec<M::Request>,
     /// How often timers of each kind may fire, summed over all replicas. A kind that is absent never fires,
     /// and the check fails if a replica sets it.
     pub timers: Map<M::TimerKind, u8>,
-    /// Whether kinds are absent from `timers` on purpose. The result then lists them instead of failing: see
-    /// [`Scope::no_other_timers`].
+    /// Whether timer kinds that are absent from `timers` are disabled on purpose. If so, setting such a timer
+    /// is listed in the result instead of failing the check: see [`Scope::no_other_timers`].
     pub omits_timers: bool,
     /// Timer budgets for the nodes of one role, keyed by kind and role name: see [`Scope::timer_of`].
     pub role_timers: Map<(M::TimerKind, &'static str), u8>,
@@ -134,7 +134,7 @@ pub struct Scope<M: Machine, G = ()> {
     /// second effect is explored only for replicas that may still crash. On the Paxos core, a comparison of
     /// both searches found no missed quiescent abstract state (`checks/tests/paxos/dead.rs`).
     pub foretold: bool,
-    /// Whether a crash may also occur between two outputs of one input.
+    /// Whether a replica may also crash while it handles an input, between two of the resulting outputs.
     pub crash_within: bool,
     /// The data that a crash destroys. A crash between two outputs destroys only the memory.
     pub crash_takes: CrashLoss,
@@ -143,8 +143,8 @@ pub struct Scope<M: Machine, G = ()> {
     pub disk: Disk<M>,
     /// Applies a write to a disk: [`Machine::persist`], unless a disk defect is planted.
     pub persist: fn(&mut M::Durable, &M::Write),
-    /// Creates the initial ghost history. Scopes of the same machine can use it to record different amounts
-    /// of history.
+    /// Creates the initial ghost history. Different scopes of one machine can use this function to choose how
+    /// much history is recorded.
     pub past: fn() -> G,
     /// When a crashed replica restarts.
     pub comeback: RestartPolicy,
@@ -158,39 +158,42 @@ pub struct Scope<M: Machine, G = ()> {
     /// How many one-way links may fail. Requires at most [`Links::REPLICAS`](super::Links::REPLICAS)
     /// replicas.
     pub links: u8,
-    /// Which messages travel over connections between clients and servers: ordered, and reliable until the
-    /// connection is cut. `None`: every message is a datagram. A connection to a server that is down is
-    /// refused immediately, so a client should wait for a timer before it retries, or it retries forever.
+    /// Selects the messages that travel over connections between clients and servers. A connection is ordered,
+    /// and reliable until it is cut. If this is `None`, every message is a datagram. A connection to a server
+    /// that is down is refused immediately, so a client should wait for a timer before it retries; otherwise it
+    /// retries forever.
     pub streams: Option<Streams<M>>,
     /// How many connections may be cut. A crash also cuts its node's connections, without using this budget.
     pub cuts: u8,
     /// The role of each node: whether it receives requests, crashes and restarts. Defaults to
     /// [`Role::REPLICA`].
     pub role: fn(&M::Config, NodeId) -> Role,
-    /// The number of requests after the script, and the function that offers them.
+    /// The maximum number of requests that clients send after the script, and the function that lists the
+    /// possible ones.
     pub clients: Option<(u16, RequestsFn<M, G>)>,
     /// If set, every message and every log record is encoded and decoded with this codec.
     pub codec: Option<Arc<dyn Codec<M>>>,
     /// The label of a message in diagrams, usually its kind and its most relevant field. Defaults to its
     /// shortened `Debug` text.
     pub call: Option<fn(&M::Message) -> String>,
-    /// The label of a request in diagrams, which follows `is asked to`. Defaults to its shortened `Debug`
-    /// text.
+    /// The label of a request in diagrams, worded to follow the phrase "is asked to". Defaults to the request's
+    /// shortened `Debug` text.
     pub ask: Option<fn(&M::Request) -> String>,
     /// A custom bound: its description and its predicate.
     pub bound: Option<(&'static str, BoundFn<M, G>)>,
-    /// Whether to drop dead messages from a monotone network: those whose delivery can never have an effect
-    /// again. They are derived from the machine under test; see the module `local`. On by default, since it
-    /// removes only stutters. Claims, bounds and [`Scope::clients`] must then not depend on dead messages; a
-    /// search checks that on a sample and reports it.
+    /// Whether to drop dead messages from a monotone network. A message is dead if its delivery can never have
+    /// an effect again; the module `local` derives that from the machine under test. This is on by default,
+    /// since it removes only stuttering steps. Claims, bounds and [`Scope::clients`] must then not depend on
+    /// dead messages. A search tests that requirement on a sample, and reports violations.
     ///
     /// The reduction is off with [`Scope::streams`], because a dead message on a connection still blocks
     /// those behind it. It is also off with [`Scope::outlasts`](Scope#method.outlasts), because a message's
     /// only effect may be to reset a timer.
     pub reduced: bool,
-    /// A predicate for dead messages, for a scope whose local graph is too large to build. The predicate is
-    /// not trusted. Each dropped message is test-delivered in the current local state and in all that the
-    /// search reaches from there. If that refutes the predicate, messages of that variant are kept.
+    /// A predicate that identifies dead messages, for a scope that is too large to derive them automatically.
+    /// The predicate is not trusted: each dropped message is test-delivered in the receiver's current state,
+    /// and in all later states that the search reaches. If a delivery has an effect, messages of that variant
+    /// are kept.
     pub dead: Option<Dead<M>>,
 }
 
@@ -347,7 +350,7 @@ impl<M: Machine, G> fmt::Display for Scope<M, G> {
     }
 }
 
-/// Writes the modes that are on.
+/// Writes the name of each mode whose flag is set.
 fn list(f: &mut fmt::Formatter<'_>, modes: &[(bool, &str)]) -> fmt::Result {
     modes.iter().filter(|(on, _)| *on).try_for_each(|(_, mode)| write!(f, ", {mode}"))
 }

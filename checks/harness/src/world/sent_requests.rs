@@ -1,5 +1,5 @@
-//! Counts the scripted requests that were sent. A request that is never sent would silently limit what a
-//! search covers.
+//! Counts the scripted requests that were sent, in order to report any that never are. Such a request would
+//! silently reduce the coverage of a search.
 
 use std::sync::atomic::{AtomicU16, Ordering::Relaxed};
 
@@ -15,7 +15,7 @@ impl SentRequests {
         }
     }
 
-    /// The maximum so far.
+    /// The greatest number of requests that any run has sent so far.
     pub(super) fn count(&self) -> usize {
         usize::from(self.0.load(Relaxed))
     }

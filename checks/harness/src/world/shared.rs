@@ -1,4 +1,4 @@
-//! Immutable parts that many states share, with their hash computed once.
+//! Immutable values that many states share. The hash of each value is computed once and cached.
 
 use foldhash::quality::{FixedState, FoldHasher};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -24,7 +24,8 @@ impl Both<'static> {
     }
 }
 
-/// Forwards a method to both hashers. It is not inlined: each type in a world has a `Hash`, which would be several times as large.
+/// Forwards a `Hasher` method to both hashers. The method is not inlined, because inlining would make the
+/// `Hash` code of every type in a world several times larger.
 macro_rules! to_both {
     ($($method:ident: $type:ty),*) => {
         $(#[inline(never)]
@@ -52,7 +53,7 @@ pub(crate) fn digest<T: Hash + ?Sized>(value: &T) -> u128 {
 
 /// Combines two digests. The order matters.
 pub(crate) fn mix(one: u128, other: u128) -> u128 {
-    /// An odd constant without a pattern.
+    /// An odd multiplier with no regular bit pattern.
     const ODD: u128 = 0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835;
     let product = (one.rotate_left(23) ^ other).wrapping_mul(ODD);
     product ^ (product >> 67)

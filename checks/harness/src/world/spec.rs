@@ -1,4 +1,4 @@
-//! The world as a specification: kinds of events, claims, and diagrams.
+//! Implements `Spec` for a world: its kinds of events, its claims, and its diagrams.
 
 use super::{
     Checkable, Event, Ghost, NetworkKind, Persistence, WorldModel, diagram,
@@ -18,7 +18,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
             NetworkKind::Monotone => false,
             NetworkKind::Lossy { drops, duplicates } => pick(drops, duplicates) > 0,
         };
-        // A message that waits at a partition or a failed link may be lost.
+        // A message that a partition or a failed link blocks may be lost, even without a budget for losses.
         let can_disconnect = scope.partitions.max(scope.links) > 0 && scope.network != NetworkKind::Monotone;
         let possible = [
             (scope.replicas > 1, "deliver"),
@@ -89,7 +89,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
         remarks.lines.extend(self.out_of_scope.blind_spots(self.scope()));
         remarks.lines.extend(self.scope().bound.and_then(|(words, _)| self.excluded.line(words)));
         remarks.failures.extend(self.out_of_scope.failures(self.scope()));
-        // An incomplete search might have sent the remaining requests later.
+        // Report unsent requests only after a complete search: a longer search might still send them.
         if complete && !remarks.again {
             remarks.failures.extend(self.unsent_request());
         }
@@ -162,8 +162,8 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
 }
 
 impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
-    /// A sentence that names the first scripted request that was never sent since the search or the runs
-    /// began, and counts the requests after it.
+    /// A failure message if a scripted request was never sent in this search or these random runs. It names the
+    /// first such request, and counts the requests after it.
     fn unsent_request(&self) -> Option<String> {
         let (scope, at) = (self.scope(), self.sent_requests.count());
         let request = short(scope.requests.get(at)?);
@@ -177,7 +177,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     }
 }
 
-/// The kinds that are possible.
+/// The kinds of event whose flag in `kinds` is set.
 fn among(kinds: &[(bool, &'static str)]) -> Vec<Kind> {
     kinds.iter().filter(|(is_possible, _)| *is_possible).map(|(_, kind)| Kind(kind)).collect()
 }

@@ -14,10 +14,10 @@ pub struct World<M: Machine, G = ()> {
     pub(crate) split: Partition,
     #[serde(skip_serializing_if = "Links::is_none")]
     pub(crate) down: Links,
-    /// `None` in a scope without streams.
+    /// The client-server connections; `None` if the scope does not use connections.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) connections: Option<Shared<Connections<M>>>,
-    /// `None` in a scope that does not order timers.
+    /// The ordering constraints between timers; `None` if the scope does not order timers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) clocks: Option<Shared<Clocks<M::TimerKind>>>,
     pub(crate) left: RemainingBudgets,
@@ -47,14 +47,14 @@ impl<M: Machine, G> World<M, G> {
         self.node(id).driver().map(Driver::machine)
     }
 
-    /// The messages in flight. A search that drops dead messages fails if a claim, a bound or a client calls
-    /// this. To avoid that, search the scope with `reduced: false`
+    /// The messages in flight. Claims, bounds and clients must not call this while a search drops dead
+    /// messages, or the search fails. To use it there, set `reduced: false` in the scope
     /// ([`Scope::reduced`](super::Scope::reduced)).
     pub fn network(&self) -> &Network<M> {
         self.network.mark_read()
     }
 
-    /// The connections between clients and servers; `None` in a scope without streams.
+    /// The connections between clients and servers; `None` if the scope does not use connections.
     pub fn connections(&self) -> Option<&Connections<M>> {
         self.connections.as_deref()
     }
@@ -74,7 +74,7 @@ impl<M: Machine, G> World<M, G> {
         self.split.parts(from, to) || self.down.is_down(from, to)
     }
 
-    /// Whether this timer must wait for a shorter one that was set before it.
+    /// Whether this timer is blocked by a shorter timer that was set earlier and must fire first.
     pub(super) fn waits(&self, id: NodeId, kind: M::TimerKind) -> bool {
         self.clocks.as_ref().is_some_and(|clocks| clocks.holds(id, kind))
     }

@@ -1,4 +1,4 @@
-//! One step of a world, as its claims see it.
+//! The argument type of a world's step claims.
 
 use super::{Checkable, Event, Ghost, Observation, World, WorldModel};
 use quorate_spec::Observable;

@@ -1,5 +1,5 @@
-//! Symmetry reduction for worlds: renames nodes, and computes the class of worlds that differ only by a
-//! renaming.
+//! Symmetry reduction for worlds. It permutes node ids, and identifies worlds that differ only by such a
+//! permutation.
 
 use super::{
     Checkable, Crashes, Ghost, Network, RemainingBudgets, Renaming, Shared, Symmetric, World, WorldModel,
@@ -21,7 +21,8 @@ impl<M: Checkable + Symmetric, G: Ghost<M>> Symmetry<WorldModel<M, G>, u128> {
     }
 }
 
-/// The kinds of parts whose digests are cached. Equal values of different kinds must not share an entry.
+/// The kinds of world components whose digests are cached. The kind is part of the cache key, so that equal
+/// values of different kinds get separate entries.
 #[derive(Clone, Copy)]
 enum Part {
     Node,
@@ -37,9 +38,9 @@ impl<M: Checkable + Symmetric, G: Ghost<M>> WorldModel<M, G> {
         self.orbits.group.get_or_init(|| Group::of(self.scope().name, &roles()))
     }
 
-    /// The smallest digest of the world under any permutation. Here the digest of a world is the sum of the
-    /// digests of its parts, so that each part is renamed once per search, and the order of the messages does
-    /// not matter.
+    /// Identifies the world's symmetry class by the smallest digest of the world under any permutation. The
+    /// digest used here is the sum of the digests of the world's components. That way each component is
+    /// permuted only once per search, and the order of messages does not matter.
     fn class(&self, world: &World<M, G>) -> u128 {
         let members = &self.group().members;
         let mut sums = vec![0_u128; members.len()];

@@ -36,7 +36,7 @@ fn small_and_wide_integers_do_not_collide() {
 }
 
 #[test]
-fn either_half_alone_distinguishes_half_a_million_small_values() {
+fn each_64_bit_half_has_no_collision_among_half_a_million_small_values() {
     let prints: Vec<u128> = (0u32..1 << 19).map(|n| fingerprint(&(n as u8, n >> 8))).collect();
     assert_eq!(prints.iter().map(|p| *p as u64).collect::<BTreeSet<_>>().len(), prints.len());
     assert_eq!(prints.iter().map(|p| (*p >> 64) as u64).collect::<BTreeSet<_>>().len(), prints.len());
@@ -55,7 +55,7 @@ fn flipping_one_bit_flips_about_half_of_the_fingerprint() {
     assert!((62.0..66.0).contains(&mean), "{mean} of 128 bits flip on average");
 }
 
-/// One write of a fixed width, as `Hash` makes it.
+/// One call that a `Hash` implementation makes on a hasher, with the value written.
 #[derive(Clone, PartialEq, Eq, Debug)]
 enum Write {
     U8(u8),
@@ -85,8 +85,8 @@ fn print(writes: &[Write]) -> u128 {
     hasher.both()
 }
 
-/// The writes in a normal form: signed integers as unsigned ones, consecutive byte strings as one. Different normal
-/// forms must have different fingerprints.
+/// Normalizes a list of hasher writes: signed integers become unsigned, and consecutive byte strings are
+/// joined. Lists with different normal forms must have different fingerprints.
 fn normal_form(writes: &[Write]) -> Vec<Write> {
     let mut normal: Vec<Write> = Vec::new();
     for write in writes {
@@ -101,7 +101,7 @@ fn normal_form(writes: &[Write]) -> Vec<Write> {
 }
 
 #[test]
-fn wide_integers_bytes_and_words_of_the_same_bits_differ() {
+fn the_same_bits_written_as_different_types_have_different_fingerprints() {
     let (low, high) = (0x0706_0504_0302_0100_u64, 0x0f0e_0d0c_0b0a_0908_u64);
     let bytes: Vec<u8> = (0..16).collect();
     let alike = [
@@ -143,7 +143,8 @@ fn the_number_of_packed_values_affects_the_fingerprint() {
     assert_eq!(prints.len(), 9, "the number of zeros before a 64-bit word must matter");
 }
 
-/// Small values, mostly zeros, so that different lists often consist of the same bytes.
+/// Generates a hasher write with a small value, usually zero, so that different lists of writes often contain
+/// the same bytes.
 fn write() -> impl Strategy<Value = Write> {
     let value = prop_oneof![4 => Just(0_u64), 2 => 0..3_u64, 1 => 254..258_u64, 1 => any::<u64>()];
     (0..8, value, 0..18_usize).prop_map(|(width, value, length)| match width {
@@ -177,7 +178,7 @@ proptest! {
         }
     }
 
-    /// A neighbour is the list with one write inserted, removed, or replaced by one of another width.
+    /// An edit inserts one write, removes one, or replaces one by a write of another width.
     #[test]
     fn a_single_edit_changes_the_fingerprint(list in vec(write(), 1..14)) {
         let mut seen = HashMap::from([(print(&list), list.clone())]);
@@ -209,7 +210,7 @@ proptest! {
 }
 
 #[test]
-fn scattering_is_one_to_one() {
+fn scatter_maps_different_inputs_to_different_outputs() {
     let inputs = (0u128..1 << 17).chain((0u128..1 << 17).map(|n| n << 100));
     let mut seen = HashSet::new();
     let count = inputs.filter(|n| seen.insert(scatter(*n))).count();

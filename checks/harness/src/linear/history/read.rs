@@ -16,7 +16,8 @@ struct Written<O, R> {
     events: u64,
 }
 
-/// Operations that are validated as they are read, so that an error has the line of its operation.
+/// A list of operations, each validated while it is deserialized, so that an error reports the line of the
+/// faulty operation.
 struct Operations<O, R> {
     list: Vec<Operation<O, R>>,
     moments: Moments,

@@ -9,8 +9,8 @@ use std::ops::Range;
 /// A claim triggered in fewer runs than this is flagged as rare: other seeds might not trigger it at all.
 const MIN_RUNS: u64 = 5;
 
-/// The counters of a [`Sample`](crate::simulate::Sample), with the `rare` and `untested` lists of its
-/// [`Steering`](crate::simulate::Steering).
+/// The statistics of a [`Sample`](crate::simulate::Sample), together with the rare kinds and the exempt claims
+/// from its [`Steering`](crate::simulate::Steering).
 pub(super) struct Counts<'a> {
     pub(super) claims: Vec<Exercised>,
     pub(super) runs: u64,
@@ -27,7 +27,7 @@ pub(super) struct Exercised {
     pub(super) id: &'static str,
     /// How often the claim was triggered or reached.
     pub(super) tested: u64,
-    /// The number of runs in which that happened.
+    /// The number of runs in which the claim was triggered or reached.
     pub(super) runs: u64,
 }
 
@@ -37,7 +37,8 @@ impl Counts<'_> {
         Conclusion::Sampled { seeds: self.runs, steps: self.steps, faults: self.taken(self.rare) }
     }
 
-    /// Lists what no run covered: kinds of action in `exercised`, tallied events, and claims.
+    /// Lists the coverage gaps: kinds in `exercised` that no run took, tallied events that never occurred, and
+    /// claims that no run triggered.
     pub(super) fn idle(&self, exercised: &[&'static str]) -> Vec<String> {
         let untaken = exercised.iter().filter(|kind| self.taken(&[kind]) == 0).copied();
         let tallied = self.tally.iter().filter(|(_, count)| *count == 0).map(|(name, _)| *name);
@@ -59,7 +60,8 @@ impl Counts<'_> {
         format!("seeds {seeds:?}, {each:.1} ms per run, {step:.0} µs per step: {}", counted.join(", "))
     }
 
-    /// Advice for runs that use up a budget before the protocol makes progress. It does not apply with `.pick(…)`.
+    /// Advice for the case that runs use up a budget before the protocol makes progress. The advice does not
+    /// apply to checks that use `.pick(…)`.
     pub(super) fn advice(&self) -> Vec<String> {
         let are_timers_early = (1..self.taken(&["timer"])).contains(&self.taken(&["deliver"]));
         let are_requests_early = (1..self.steps / 3 * 2).contains(&self.until_last_request);
@@ -71,7 +73,8 @@ impl Counts<'_> {
         early.map(|(_, kind, sign)| format!("{sign}: add {kind:?} to `.faults` to make them rare")).collect()
     }
 
-    /// The lines about the claims in `triggered`, and about those that were waived and not triggered.
+    /// Report lines with the trigger counts of the claims in `triggered`, and with the exempt claims that no
+    /// run triggered.
     pub(super) fn triggers(&self, triggered: &[&str]) -> Vec<String> {
         let of = |id: &str, count: fn(&Exercised) -> u64| -> u64 {
             self.claims.iter().filter(|claim| claim.id == id).map(count).sum()
@@ -79,7 +82,7 @@ impl Counts<'_> {
         let (tested, runs) = (|id| of(id, |claim| claim.tested), |id| of(id, |claim| claim.runs));
         let counts: Vec<String> =
             triggered.iter().map(|id| format!("{id} {} in {}", tested(id), runs(id))).collect();
-        let head = format!("trigger counts (times in runs, out of {})", plural(self.runs, "run"));
+        let head = format!("trigger counts (`N in M`: N times, in M of {})", plural(self.runs, "run"));
         let counts = (!counts.is_empty()).then(|| format!("{head}: {}", counts.join(", ")));
         let edge: Vec<String> = triggered
             .iter()

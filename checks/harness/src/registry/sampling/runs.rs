@@ -30,7 +30,7 @@ pub(super) struct Demands<M: Spec> {
     pub(super) after: Option<fn(&M) -> Remarks>,
 }
 
-/// One run of the check.
+/// One execution of a random-run check.
 pub(super) struct Runs<'a, M: Spec> {
     pub(super) live: &'a Live<M>,
     pub(super) plan: Plan,
@@ -117,7 +117,7 @@ where
         PropertyResult { conclusion, ..result }.judge(false)
     }
 
-    /// The remarks after the runs, from the model and from the check.
+    /// Collects the remarks that the model and the check's `after` callback make once the runs have ended.
     fn after(&self) -> Remarks {
         let model = self.live.model();
         let result = caught(|| {
@@ -146,8 +146,8 @@ where
         Some(format!("reproduce: {program} check {}{scope} --seeds {seed}..{next}", own.protocol))
     }
 
-    /// Judges runs without a violation. The check fails if something was not exercised. With `--seeds` the result is
-    /// undecided instead, because the user may have chosen too few seeds.
+    /// Judges a set of runs that found no violation. The check fails if the runs have coverage gaps (`idle`).
+    /// With `--seeds`, gaps make the result undecided instead, because the user may have chosen too few seeds.
     fn judge(&self, mut result: PropertyResult, idle: &[String]) -> PropertyResult {
         let has_custom_seeds = self.context.seeds.is_some();
         let is_idle = !idle.is_empty();
@@ -189,8 +189,9 @@ where
         about
     }
 
-    /// Reports the first run that broke a claim: shortens it, writes its trace and describes it. If a property is
-    /// expected to be broken, a violation of another one does not count.
+    /// Reports the first run that violated a claim: shortens it, writes its trace and describes it. If the
+    /// check expects one property to be violated, a violation of another property does not meet that
+    /// expectation.
     fn broken(&self, result: &mut PropertyResult, sample: &Sample<M>) {
         let named = sample.broken().find(|(claim, _, _)| claim.id() == result.property);
         let Some((claim, seed, run)) = named.or_else(|| sample.broken().next()) else { return };
@@ -224,7 +225,8 @@ where
         if let (Some(seed), Some(mut run)) = (seed, run) {
             let panics = |run: &Run<M>| quietly(|| self.live.panics_at_end(run)).ok().flatten().is_some();
             if !panics(&run) {
-                // The panic was in a claim over the last step, or in the digest of the state that it leads to.
+                // Drop the last step if it caused the panic, either in a step claim or while its target state
+                // was hashed.
                 let before =
                     Run { init: run.init.clone(), steps: run.steps[..run.len().max(1) - 1].to_vec() };
                 if panics(&before) {

@@ -28,7 +28,7 @@ fn every_shape() -> Pair {
     Pair(Unit, [Variant::Bare, Variant::One(Id(1)), Variant::Two(2, true), named])
 }
 
-/// The value as JSON, which must be the same with and without a capture.
+/// Serializes `value` to JSON, and asserts that its captured form gives the same JSON.
 fn same_json(value: &impl Serialize) -> Option<Value> {
     let captured = to_value(capture(value).expect("it is captured")).ok();
     assert_eq!(captured, to_value(value).ok());
@@ -45,7 +45,7 @@ fn a_captured_value_serializes_to_the_same_json() {
 }
 
 #[test]
-fn every_serde_shape_converts_to_itf() {
+fn every_type_of_the_serde_data_model_converts_to_itf() {
     let (unit, number) = (json!({ "#tup": [] }), |digits: &str| json!({ "#bigint": digits }));
     let named =
         json!({ "first": { "tag": "None", "value": unit }, "second": { "tag": "Some", "value": "ü" } });

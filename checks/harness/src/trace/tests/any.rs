@@ -22,7 +22,7 @@ fn any_tree() -> impl Strategy<Value = Value> {
 
 proptest! {
     #[test]
-    fn applying_the_difference_gives_the_next_state(a in any_tree(), b in any_tree()) {
+    fn applying_the_diff_of_two_trees_to_the_first_gives_the_second(a in any_tree(), b in any_tree()) {
         let mut states = States::default();
         states.push_frame(states::Frame::Whole(a.clone())).unwrap();
         states.push_frame(states::Frame::Edits(difference(&a, &b))).unwrap();

@@ -1,5 +1,5 @@
-//! Computes where messages are alive: in each local state that can reach a state where their delivery has an
-//! effect.
+//! Computes in which local states each message is *alive*. A message is alive in a state if its delivery has an
+//! effect there or in some state reachable from there.
 
 /// The input of the computation. For each local state: a bit set of the messages whose delivery has an effect
 /// there, and the successor states.

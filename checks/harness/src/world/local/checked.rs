@@ -1,4 +1,5 @@
-//! A user-supplied predicate for dead messages, verified at every use.
+//! Verifies every use of a user-supplied predicate for dead messages (messages whose delivery can never have an
+//! effect again).
 //!
 //! A scope whose local graph is too large to compute may declare which messages are dead ([`Scope::dead`]).
 //! The predicate is not trusted. A message dropped in a local state is test-delivered there, and in every
@@ -17,24 +18,25 @@ use std::mem::{Discriminant, discriminant};
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Mutex, PoisonError, RwLock};
 
-/// The number of steps that a void search may still take, so that it can refute the predicate for several
-/// messages.
+/// Once the predicate is refuted, the search must restart. It first continues for this many steps, to collect
+/// refutations for other messages too.
 const AFTER_REFUTATION: u64 = 20_000;
 
-/// The number of shards of the set that every step consults, to reduce contention.
+/// The number of shards of the `seen` set. Every step consults that set, so sharding reduces contention.
 const SHARDS: usize = 64;
 
-/// An odd constant that spreads one of two digests before they are combined.
+/// An odd multiplier that scrambles one of two digests before they are combined.
 const MIX: u128 = 0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835;
 
 type Set = RwLock<HashSet<u128, FixedState>>;
 
-/// The predicate, and a record of every message that it dropped.
+/// The scope's dead-message predicate, and a record of every message that the search dropped because of it.
 pub(crate) struct Checked<M: Machine> {
     predicate: Dead<M>,
-    /// Variants of messages for which the predicate was refuted by earlier searches.
+    /// The message variants that are never dropped, because an earlier search refuted the predicate for them.
     kept: Vec<Discriminant<M::Message>>,
-    /// Keys of the (local state, dropped message) pairs and of the local steps that are already recorded.
+    /// Hashes of what is already recorded: (local state, dropped message) pairs, and steps between local
+    /// states.
     seen: Vec<Set>,
     record: Mutex<Record<M>>,
     /// The number of steps since the first refutation, including that step.
@@ -42,7 +44,7 @@ pub(crate) struct Checked<M: Machine> {
     pairs: AtomicU64,
 }
 
-/// The messages dropped in each local state, and the successors of that state.
+/// For each local state: the messages that were dropped there, and its successor states.
 struct Record<M: Machine> {
     index: HashMap<StateKey, u32, FixedState>,
     states: Vec<Dropped<M>>,
@@ -79,8 +81,8 @@ impl<M: Checkable> Checked<M> {
         }
     }
 
-    /// Whether the predicate declares the message dead in the local state `node` with `crashes` remaining
-    /// crashes.
+    /// Whether the predicate declares the message dead in the local state `node`, given that the replica may
+    /// crash `crashes` more times.
     pub(crate) fn is_dead(
         &self,
         node: &Shared<Node<M>>,
@@ -133,17 +135,19 @@ impl<M: Checkable> Checked<M> {
         shard.write().unwrap_or_else(PoisonError::into_inner).insert(key)
     }
 
-    /// Whether a dropped message turned out to be alive.
+    /// Whether a dropped message turned out to have an effect, which refutes the predicate.
     pub(crate) fn is_refuted(&self) -> bool {
         self.since.load(Relaxed) > 0
     }
 
-    /// Whether the search is void and has used up its extra steps.
+    /// Whether the predicate was refuted and the search has since taken [`AFTER_REFUTATION`] steps, so that it
+    /// should stop.
     pub(crate) fn is_over(&self) -> bool {
         self.is_refuted() && self.since.fetch_add(1, Relaxed) > AFTER_REFUTATION
     }
 
-    /// The message variants that were dropped although they are alive, each with an example.
+    /// The message variants that were wrongly dropped although their delivery has an effect, each with an
+    /// example.
     pub(crate) fn refuted(&self) -> Vec<Refuted<M>> {
         self.record.lock().unwrap_or_else(PoisonError::into_inner).refuted.clone()
     }
@@ -186,8 +190,8 @@ impl<M: Checkable> Record<M> {
         number
     }
 
-    /// Tests these (local state, message) pairs, and propagates each message to the successor states. Returns
-    /// how many pairs were new.
+    /// Test-delivers each message in its local state, then in all recorded successors of that state. Returns
+    /// the number of (local state, message) pairs that had not been tested before.
     fn spread(&mut self, mut pairs: Vec<(u32, u32)>) -> u64 {
         let mut tried = 0;
         while let Some((state, number)) = pairs.pop() {

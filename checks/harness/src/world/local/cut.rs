@@ -1,5 +1,5 @@
-//! Tests of a local graph that is truncated at its step limit. No message is dropped in its open (unexplored)
-//! states, and a search that uses it finds the same as an unreduced search.
+//! Tests for a local graph (the state graph of single replicas) that is truncated at its step limit. Such a
+//! graph must drop no message, and a search that uses it must give the same results as an unreduced search.
 
 use super::super::{Scope, World, WorldModel};
 use super::MessageStatus;
@@ -8,7 +8,8 @@ use quorate_machine::{Effects, Input, Machine, NodeId};
 use quorate_spec::Claims;
 use serde::{Deserialize, Serialize};
 
-/// Counts each message that is higher than the last one it received. A crash makes it forget that message.
+/// A test machine that counts a message if its number is higher than any received before. A crash makes it
+/// forget the highest number.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Receiver {
     id: NodeId,

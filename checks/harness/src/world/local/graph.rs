@@ -1,4 +1,5 @@
-//! Builds the local graph: every local state of every replica, under every input that it can get.
+//! Builds the local graph: every state that a single replica can be in, and its steps for every input that it
+//! can receive.
 
 use super::super::{
     Checkable, Envelope, Node, Shared,
@@ -21,7 +22,7 @@ pub(in super::super) const MAX_STEPS: usize = 2_000_000;
 pub(in super::super) type Perform<'a, M> =
     &'a dyn Fn(NodeId, &Shared<Node<M>>, &Step<M>, u8, Option<Cut>) -> Option<Arc<Transition<M>>>;
 
-/// Whether the scope's bound allows the step, judging by this step alone.
+/// A predicate that says whether the scope's custom bound allows a step, ignoring the rest of the run.
 pub(in super::super) type Within<'a, M> = &'a dyn Fn(NodeId, &Transition<M>) -> bool;
 
 /// A local graph under construction.
@@ -40,7 +41,7 @@ pub(crate) struct Builder<'a, M: Machine> {
     /// The number of local steps after which the graph is truncated.
     pub(in super::super) max_steps: usize,
     graph: LocalGraph,
-    /// The local states, and the messages to each replica, by their indices in `graph`.
+    /// The local states and each replica's incoming messages, stored at the indices that `graph` uses for them.
     nodes: Vec<Shared<Node<M>>>,
     inboxes: Vec<Vec<Shared<Envelope<M::Message>>>>,
     steps: usize,
@@ -92,7 +93,7 @@ impl<'a, M: Checkable> Builder<'a, M> {
         self.graph.send(envelope.to, number, nothing);
     }
 
-    /// Adds a step that a search took, regardless of the labels.
+    /// Adds a step that a search really took, even if the labels (causal pasts) say that it is impossible.
     pub(in super::super) fn force(&mut self, missing: &MissingStep<M>) {
         let nothing = self.graph.budgets.nothing();
         let state = self.state(missing.id, &missing.node, missing.crashes);
@@ -137,7 +138,7 @@ impl<'a, M: Checkable> Builder<'a, M> {
         number
     }
 
-    /// The replica of a local state, its node, and the crashes that it may still suffer.
+    /// For a local state: the replica's id, its node state, and the number of crashes that it may still suffer.
     fn local(&self, state: u32) -> (NodeId, Shared<Node<M>>, u8) {
         let Local { id, crashes, .. } = self.graph.states[state as usize];
         (id, self.nodes[state as usize].clone(), crashes)
@@ -155,7 +156,7 @@ impl<'a, M: Checkable> Builder<'a, M> {
         self.graph.follow_from(state);
     }
 
-    /// Takes every local step that is not a delivery.
+    /// Explores every step from a local state except message deliveries.
     fn begin(&mut self, state: u32) {
         let (id, node, crashes) = self.local(state);
         if self.shares_crashes && crashes > 0 {
@@ -202,8 +203,8 @@ impl<'a, M: Checkable> Builder<'a, M> {
         self.graph.follow_message(to, number);
     }
 
-    /// Delivers a message in a local state, if the labels allow it and it was not delivered there yet.
-    /// `scratch` is a reusable copy of that state's driver, or `None`.
+    /// Delivers a message in a local state, unless the pair was already tried or their labels (causal pasts)
+    /// rule it out. `scratch` is a reusable copy of that state's driver, or `None`.
     fn deliver(&mut self, state: u32, number: u32, scratch: &mut Option<Driver<M>>) {
         let node = &self.nodes[state as usize];
         if node.driver().is_none() || !self.graph.is_due(state, number) {
@@ -238,8 +239,9 @@ impl<'a, M: Checkable> Builder<'a, M> {
         let transition = (self.perform)(id, &node, step, crashes, cut);
         let possible = transition.filter(|transition| is_forced || (self.within)(id, transition));
         let Some(transition) = possible else {
-            // The step panics or leaves the bound, so it has no successor, but it is not idle. A search that
-            // takes it anyway reports it as missing.
+            // The step panics or violates the custom bound, so it gets no edge. Still count the delivery as
+            // having an effect. If a search takes the step anyway, it reports the step as missing from the
+            // graph.
             if let Some(number) = message {
                 self.graph.acts(state, number);
             }

@@ -1,4 +1,4 @@
-//! The events that must have happened before a local state or a message can exist.
+//! Labels: summaries of the events that must have happened before a local state or a message can exist.
 //!
 //! A label summarizes a causal past. It counts the timer firings and crashes of each replica, and records
 //! which replica received which request. A delivery joins the labels of the receiver and of the message. A
@@ -8,14 +8,14 @@
 use super::super::{MAX_TIMER_BUDGETS, RemainingBudgets, Scope};
 use quorate_machine::{Machine, NodeId};
 
-/// The number of fields in a label. A scope that needs more is not reduced.
+/// The number of fields in a label. If a scope needs more, the dead-message reduction is disabled.
 const FIELDS: usize = 64;
 
-/// The maximum number of labels per local state or message. Beyond it, labels are merged into their common
-/// part.
+/// The maximum number of labels per local state or message. Beyond this limit, two labels are replaced by a
+/// weaker one that covers both.
 const MAX_LABELS: usize = 24;
 
-/// A causal past.
+/// A summary of a causal past: the timer firings, crashes and requests that precede a local state or a message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Label([u8; FIELDS]);
 
@@ -26,7 +26,7 @@ pub(in super::super) struct Budgets {
     timers: Vec<u32>,
     crashes: u8,
     foretold: bool,
-    /// The fields that are in use. The others are 0 in every label.
+    /// The number of label fields in use. The remaining fields are always 0.
     fields: usize,
 }
 
@@ -42,9 +42,9 @@ impl Budgets {
         (budgets.fields <= FIELDS && replicas < 255).then_some(budgets)
     }
 
-    /// The index of the first field that is a fixed value instead of a counter. Such fields hold the crashes
-    /// chosen in advance and the receiver of each request. Two labels are compatible only if each such field
-    /// is equal or unset.
+    /// The index of the first label field that holds a fixed choice instead of a counter. These fields record
+    /// the crashes chosen in advance, and the receiver of each request. Two labels are compatible only if each
+    /// of these fields is equal in both, or unset in one.
     fn fixed(&self) -> usize {
         self.replicas * (self.timers.len() + 1)
     }
@@ -63,7 +63,8 @@ impl Budgets {
         Label([0; FIELDS])
     }
 
-    /// Joins two pasts of a replica that may crash `crashes_left` more times; `None` if they exclude each other.
+    /// Joins two labels into one that includes both causal pasts, for a replica that may crash `crashes_left`
+    /// more times. Returns `None` if both cannot occur in the same run.
     pub(super) fn join(&self, one: &Label, other: &Label, crashes_left: u8) -> Option<Label> {
         let (mut both, fixed) = (*one, self.fixed());
         for at in fixed..self.fields {
@@ -113,7 +114,7 @@ impl Budgets {
         crashes + left <= u32::from(self.crashes)
     }
 
-    /// The common part of two pasts. It allows every step that either of them allows.
+    /// The greatest lower bound of two labels. It allows every step that either label allows.
     fn common(&self, one: &Label, other: &Label) -> Label {
         let (mut common, fixed) = (*one, self.fixed());
         for (at, (mine, theirs)) in common.0.iter_mut().zip(&other.0).enumerate() {
@@ -122,7 +123,8 @@ impl Budgets {
         common
     }
 
-    /// Adds `new` to a set of minimal labels. Returns `false` if one of them already allows as much.
+    /// Adds `new` to a set of minimal labels. Returns `false` if a label in the set already allows every step
+    /// that `new` allows.
     pub(super) fn add(&self, labels: &mut Vec<Label>, new: Label) -> bool {
         if labels.iter().any(|label| self.allows(label, &new)) {
             return false;

@@ -44,16 +44,19 @@ use std::collections::HashMap;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
-/// Says whether delivering a message to this node can never have an effect again. The number counts the node's remaining crashes.
+/// A predicate that says whether a message is dead: delivering it to this node can never have an effect again.
+/// The `u8` is the number of crashes that the node may still suffer.
 pub type Dead<M> = fn(&Node<M>, u8, &Envelope<<M as Machine>::Message>) -> bool;
 
 /// Identifies a local state: the replica, the digest of its node, and its remaining crashes.
 type StateKey = (u16, u128, u8);
 
-/// The number of steps that a void search may still take, so that it can collect several missing steps.
+/// Once a step is missing from the local graph, the search must restart. It first continues for this many
+/// steps, to collect other missing steps too.
 const STEPS_AFTER_MISSING: u64 = 5_000;
 
-/// The local graph of one search, and the steps of the search that it lacks.
+/// The dead-message reduction of one search: the local graph, and the steps that the search found missing from
+/// it.
 pub(crate) struct Reduction<M: Machine> {
     graph: Closed,
     steps: usize,
@@ -61,7 +64,7 @@ pub(crate) struct Reduction<M: Machine> {
     since_missing: AtomicU64,
 }
 
-/// A local graph that is ready for look-ups.
+/// A finished local graph, in which a search can query whether a message is dead.
 struct Closed {
     states: HashMap<StateKey, u32, FixedState>,
     messages: HashMap<u128, u32, FixedState>,
@@ -105,7 +108,7 @@ impl<M: Checkable> Reduction<M> {
         self.graph.closed((id.0, node.digest(), crashes)).is_some()
     }
 
-    /// Records a step that is missing from the graph. This makes the result of the search void.
+    /// Records a step that is missing from the graph. This invalidates the search, which must then restart.
     pub(crate) fn note_missing(&self, missing: MissingStep<M>) {
         self.since_missing.fetch_max(1, Relaxed);
         let mut known = self.missing_steps.lock().unwrap_or_else(|broken| broken.into_inner());
@@ -114,7 +117,8 @@ impl<M: Checkable> Reduction<M> {
         }
     }
 
-    /// Whether the search is void and has used up its extra steps.
+    /// Whether a step was missing and the search has since taken [`STEPS_AFTER_MISSING`] steps, so that it
+    /// should stop.
     pub(crate) fn is_over(&self) -> bool {
         if self.since_missing.load(Relaxed) == 0 {
             return false;

@@ -17,8 +17,9 @@ pub(crate) struct MissingStep<M: Machine> {
     pub(crate) cut: Option<Cut>,
 }
 
-/// Whether this delivery has no effect at all. Most deliveries in a local graph have none, so they are
-/// neither hashed nor stored. Afterwards `scratch` either equals the node's driver or is `None`.
+/// Whether delivering the message has no effect at all. This is a fast path: most deliveries in a local graph
+/// have no effect, and need be neither hashed nor stored. On return, `scratch` either equals the node's driver
+/// or is `None`.
 pub(super) fn is_idle<M: Checkable>(
     node: &Shared<Node<M>>,
     envelope: &Shared<Envelope<M::Message>>,

@@ -8,7 +8,7 @@ use foldhash::fast::FixedState;
 use quorate_machine::NodeId;
 use std::collections::{HashMap, VecDeque};
 
-/// A local state.
+/// A local state: the state of a single replica.
 pub(super) struct Local {
     pub(super) id: NodeId,
     pub(super) crashes: u8,
@@ -27,7 +27,8 @@ pub(super) struct Edge {
     pub(super) used: Used,
     pub(super) to: u32,
     pub(super) sends: Box<[(NodeId, u32)]>,
-    /// Whether a search took this step. Labels then do not restrict it.
+    /// Whether a search really took this step. If so, the step counts as possible regardless of labels (causal
+    /// pasts).
     pub(super) is_forced: bool,
 }
 
@@ -36,11 +37,11 @@ pub(super) struct Edge {
 struct Incoming {
     labels: Vec<Label>,
     is_dirty: bool,
-    /// Where its delivery has an effect, as (local state, edge index) pairs.
+    /// The deliveries of this message that have an effect, as (local state, edge index) pairs.
     acts_at: Vec<(u32, u32)>,
 }
 
-/// A work item: a local state, or a message to a replica, that got a new label.
+/// A worklist item: a local state or a message that got a new label, which must be propagated.
 pub(super) enum Dirty {
     State(u32),
     Message(NodeId, u32),
@@ -128,7 +129,7 @@ impl LocalGraph {
         }
     }
 
-    /// Takes the next piece of work, local states first.
+    /// Pops the next item from the worklist. Local states come before messages.
     pub(super) fn next_dirty(&mut self) -> Option<Dirty> {
         if let Some(state) = self.dirty_states.pop_front() {
             self.states[state as usize].is_dirty = false;
@@ -139,7 +140,8 @@ impl LocalGraph {
         Some(Dirty::Message(to, number))
     }
 
-    /// Whether the labels allow the message in this local state, and it was not delivered there yet.
+    /// Whether the message still has to be test-delivered in this local state: the pair was not tried yet, and
+    /// their labels (causal pasts) are compatible.
     pub(super) fn is_due(&self, state: u32, number: u32) -> bool {
         let Local { id, crashes, labels, tried, .. } = &self.states[state as usize];
         let sent = &self.inboxes[usize::from(id.0)][number as usize].labels;
@@ -216,8 +218,8 @@ impl LocalGraph {
     }
 
     pub(super) fn finish(self) -> Closed {
-        // Unexplored states may send messages that were tested nowhere, so in a truncated graph every state
-        // counts as open.
+        // If the graph was truncated, treat the successors of every state as unknown: unexplored states may
+        // send messages that were never test-delivered.
         let is_cut = !self.dirty_states.is_empty() || !self.dirty_messages.is_empty();
         let open = vec![is_cut; self.states.len()];
         let widths: Vec<usize> = self.inboxes.iter().map(|inbox| inbox.len().div_ceil(64)).collect();

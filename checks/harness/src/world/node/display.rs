@@ -1,4 +1,4 @@
-//! A replica as traces show it, without the driver's own bookkeeping.
+//! How a replica appears in traces. The driver's internal bookkeeping is omitted.
 
 use super::Node;
 use quorate_machine::{Driver, Machine};
@@ -19,7 +19,8 @@ impl<M: Machine + Serialize> Serialize for Node<M> {
     }
 }
 
-/// The fields of the serialised form, the effects that wait for the disk, and the bytes of the log.
+/// Prints the same fields as the serialized form, plus the effects that wait for a sync and the bytes of the
+/// log.
 impl<M: Machine + Debug> Debug for Node<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut waiting: Vec<&dyn Debug> = Vec::new();

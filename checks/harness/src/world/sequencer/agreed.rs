@@ -1,4 +1,4 @@
-//! The sequencer's implementation of `Agreed`, the interface that a service uses.
+//! Implements `Agreed`, the replicated-log interface that services use, for the sequencer.
 
 use super::{CommandId, FIRST, Notice, Request, Response, Sequencer};
 use quorate_machine::{Agreed, LogEvent, Outcome, Replicated};

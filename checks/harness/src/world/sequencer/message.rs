@@ -1,4 +1,5 @@
-//! Messages between servers, requests of clients, and notices to the service above.
+//! The sequencer's messages between servers, its client requests, and its notices to the service that embeds
+//! it.
 
 use quorate_machine::{Replicated, RequestId};
 use serde::{Deserialize, Serialize};
@@ -22,14 +23,14 @@ impl Config {
         Config { servers, stale_reads: false, batch: 1 }
     }
 
-    /// The suffix of `entries` that may be batched with the next entry.
+    /// The most recent of `entries` that fit into one message together with the next entry.
     pub(super) fn before<C: Clone>(&self, entries: &[Entry<C>]) -> Vec<Entry<C>> {
         let max = usize::from(self.batch).saturating_sub(1);
         entries[entries.len().saturating_sub(max)..].to_vec()
     }
 }
 
-/// The request id of a command. It is the same in every attempt, and unique to the command.
+/// The request id of a command. It is unique to the command, and stays the same when the command is retried.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct CommandId {
     /// The client: either a server that proposes on behalf of its own clients, or one of those clients.
@@ -65,14 +66,14 @@ pub enum Message<C, O, K> {
         /// The command.
         command: C,
     },
-    /// From server 0: these are the entries from `first`.
+    /// From server 0: consecutive log entries, starting at index `first`.
     Entries {
         /// The index of the first entry.
         first: u64,
         /// The entries, in order.
         entries: Vec<Entry<C>>,
     },
-    /// From server 0: this is the state after every entry before `index`.
+    /// From server 0: a snapshot of the state with all entries before `index` applied.
     Snapshot {
         /// The first index that the snapshot does not cover.
         index: u64,
@@ -119,12 +120,12 @@ pub enum Response<O> {
     Done {
         /// The log index of the command.
         index: u64,
-        /// The output that it had when it took effect.
+        /// The output that the command produced when it was applied.
         output: O,
     },
     /// The state is now fresh enough for the read.
     Read {
-        /// Every entry before this one is applied.
+        /// All log entries below this index have been applied.
         index: u64,
     },
     /// The client was evicted, so the outcome of its command is unknown.
@@ -133,11 +134,12 @@ pub enum Response<O> {
     Lost,
 }
 
-/// A notice to the service above, in log order. `C` is a command, `O` its output, `D` a change.
+/// A notice to the service that embeds the log, delivered in log order. `C` is a command, `O` its output, `D` a
+/// state change.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Notice<C, O, D> {
-    /// A command took effect on this server. The notice comes before the response to the client that waits for it, and
-    /// [`Sequencer::state`](super::Sequencer::state) holds the changes by then.
+    /// A command was applied on this server. The notice precedes the response to the waiting client. When it
+    /// arrives, [`Sequencer::state`](super::Sequencer::state) already includes the changes.
     Applied {
         /// The log index of the command.
         index: u64,
@@ -157,16 +159,16 @@ pub enum Notice<C, O, D> {
         /// The client.
         client: u64,
     },
-    /// The state was replaced by a snapshot. The entries that it covers, and that this server had not applied, are never
-    /// announced here.
+    /// The state was replaced by a snapshot. This server gets no notices for the entries that the snapshot
+    /// skips over.
     Installed {
-        /// Every entry before this one is in the state.
+        /// The snapshot covers all log entries below this index.
         index: u64,
     },
 }
 
-/// A timer that injects an event which a real log can produce. The world's scope says how often each kind may
-/// fire; a kind without a budget never fires.
+/// A timer that simulates an event of a real replicated log, such as a leader change. The world's scope says
+/// how often each kind may fire; a kind without a budget never fires.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Timer {
     /// A server fails all its pending requests with [`Response::Lost`], as in a leader change.

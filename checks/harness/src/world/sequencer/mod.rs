@@ -103,7 +103,7 @@ const FIRST: NodeId = NodeId(0);
 pub struct Sequencer<A: Replicated> {
     config: Config,
     id: NodeId,
-    /// Every entry before this one is applied.
+    /// The index of the next log entry to apply.
     applied: u64,
     state: A,
     /// The client table: the index and the output of each command, until its client is evicted.
@@ -112,7 +112,7 @@ pub struct Sequencer<A: Replicated> {
     /// On server 0: the recent entries that may be batched with the next one.
     newest: Vec<Entry<A::Command>>,
     waiting: Map<RequestId, Waiting>,
-    /// On server 0: the reads of other servers that already got a read index, to ignore duplicates.
+    /// On server 0: the reads from other servers that already got a read index, so that duplicates are ignored.
     indexed: Set<(NodeId, RequestId)>,
 }
 
@@ -127,12 +127,12 @@ enum Waiting {
 
 // Accessors.
 impl<A: Replicated> Sequencer<A> {
-    /// The state after every entry before [`Sequencer::applied`].
+    /// The state machine, with all entries below index [`Sequencer::applied`] applied.
     pub fn state(&self) -> &A {
         &self.state
     }
 
-    /// Every entry before this one is applied.
+    /// The index of the next log entry to apply.
     pub fn applied(&self) -> u64 {
         self.applied
     }
@@ -142,8 +142,8 @@ impl<A: Replicated> Sequencer<A> {
         self.waiting.len()
     }
 
-    /// Whether this server will never again react to `message` from server `from`, unless it crashes. For a
-    /// service that declares its dead messages ([`Scope::dead`](crate::world::Scope::dead)).
+    /// Whether this server will ignore `message` from server `from` from now on, unless it crashes. A service
+    /// can use this in its dead-message predicate ([`Scope::dead`](crate::world::Scope::dead)).
     pub fn ignores(&self, from: NodeId, message: &MessageOf<A>) -> bool {
         match message {
             Message::Propose { stamp, .. } => self.id != FIRST || self.is_settled(stamp),
@@ -190,7 +190,7 @@ impl<A: Replicated> Machine for Sequencer<A> {
 
     fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
         if self.id == FIRST {
-            // Every output from now on may reveal earlier entries, so they must be durable first.
+            // Sync first: any later output may reveal the earlier entries, so those must be durable.
             effects.barrier();
         }
         match input {
