@@ -3,16 +3,16 @@
 /// The expected result for one claim.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Expectation {
-    /// The claim holds in the whole state space, and its trigger is reached.
+    /// The claim holds in the whole state space, and not vacuously: its trigger is reached.
     Holds,
     /// The claim is violated, and the shortest counterexample has this many steps.
     Violated {
-        /// Steps of the shortest run.
+        /// The number of steps in the shortest counterexample.
         steps: u32,
     },
     /// The `sometimes` claim is reached, and the shortest witness has this many steps.
     Reached {
-        /// Steps of the shortest witness.
+        /// The number of steps in the shortest witness.
         steps: u32,
     },
 }
@@ -25,15 +25,16 @@ pub struct Scope<M> {
     pub says: &'static str,
     /// The model, with its bounds.
     pub model: M,
-    /// The depth that a search needs to find everything named in `expect`. `None`: the search must be complete.
+    /// The search depth that suffices for every result in `expect`. `None` if the search must be exhaustive.
     pub depth: Option<u32>,
-    /// Expected results by claim id. If `depth` is `None`, every other claim is expected to hold (or, if its form is
-    /// `sometimes`, to be reached); otherwise nothing is expected of it.
+    /// The expected results by claim id. If `depth` is `None`, every unlisted claim must hold, and every
+    /// unlisted `sometimes` claim must be reached. With a depth limit, nothing is expected of unlisted
+    /// claims.
     pub expect: Vec<(&'static str, Expectation)>,
 }
 
 impl<M> Scope<M> {
-    /// The expected result for the claim with this id, if the scope names it.
+    /// The expected result for the claim with this id, if `expect` lists the claim.
     pub fn expectation(&self, claim: &str) -> Option<Expectation> {
         self.expect.iter().find(|(id, _)| *id == claim).map(|(_, expectation)| *expectation)
     }

@@ -4,31 +4,36 @@
 use quorate_spec::{Claim, Claims, Shape, Spec, StateFn, Truth};
 use stateright::Property;
 
-/// The name of the property that combines all `always` claims beyond the first [`LOOKUPS`].
+/// The name of the catch-all property. It combines the `always` claims that exceed the limit [`LOOKUPS`].
 const REST: &str = "all other claims";
 
-/// How many claims that return a reason (a `Result`, not a `bool`) get a stateright property of their own.
+/// The maximum number of `Result`-returning claims that each get their own stateright property.
 const LOOKUPS: usize = 24;
 
 /// The claims of `model` that stateright can check: those about single states, not those about steps or final
 /// states.
 ///
 /// # Panics
-/// If more than [`LOOKUPS`] `sometimes` claims return a reason, because these cannot share a property.
+/// If more than [`LOOKUPS`] `sometimes` claims return a `Result`, because `sometimes` claims cannot be
+/// combined into one property.
 pub(crate) fn properties<M: Spec>(model: &M) -> Vec<Property<M>> {
     let (mut properties, reasoned) = state_claims(model);
     for (claim, holds) in reasoned.iter().zip(lookups()) {
         properties.push(property(claim, holds));
     }
     if let Some(next) = reasoned.get(LOOKUPS) {
-        assert!(!is_sometimes(next), "{}: over {LOOKUPS} `sometimes` claims give a reason", next.id());
+        assert!(
+            !is_sometimes(next),
+            "{}: at most {LOOKUPS} `sometimes` claims may return a Result",
+            next.id()
+        );
         properties.push(Property::always(REST, |model, state| holds(model, state, LOOKUPS, usize::MAX)));
     }
     properties
 }
 
-/// Splits the state claims into properties for those that return a `bool`, and the claims that return a
-/// reason (`sometimes` claims first).
+/// Splits the state claims in two. Claims that return a `bool` become properties directly. Claims that return
+/// a `Result` are returned as they are, with `sometimes` claims first.
 fn state_claims<M: Spec>(model: &M) -> (Vec<Property<M>>, Vec<Claim<M>>) {
     let mut claims = Claims::default();
     model.claims(&mut claims);
@@ -56,8 +61,8 @@ fn property<M: Spec>(claim: &Claim<M>, holds: StateFn<M>) -> Property<M> {
     }
 }
 
-/// Stateright only accepts function pointers. Function `i` here evaluates the `i`th claim that returns a
-/// reason.
+/// A table of function pointers, because stateright accepts no closures. Function `i` evaluates the `i`th
+/// claim that returns a `Result`.
 fn lookups<M: Spec>() -> [StateFn<M>; LOOKUPS] {
     macro_rules! all {
         ($($index:literal)*) => { [$(|model, state| holds(model, state, $index, 1)),*] };
@@ -65,7 +70,7 @@ fn lookups<M: Spec>() -> [StateFn<M>; LOOKUPS] {
     all!(0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23)
 }
 
-/// Whether `count` of the claims that return a reason hold, starting at index `first`.
+/// Whether the `Result`-returning claims with indices `first..first + count` all hold in `state`.
 #[inline(never)]
 fn holds<M: Spec>(model: &M, state: &M::State, first: usize, count: usize) -> bool {
     state_claims(model).1.iter().skip(first).take(count).all(|claim| match claim.at_state(model, state) {
@@ -81,7 +86,7 @@ mod tests {
     use quorate_spec::Kind;
     use stateright::Model;
 
-    /// A model with 32 claims that return a reason. Only the last two depend on the state.
+    /// A model with 32 claims that return a `Result`. Only the last two depend on the state.
     struct Many;
 
     impl Model for Many {
@@ -123,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn a_claim_beyond_the_last_lookup_is_still_decided() {
+    fn claims_beyond_the_limit_are_checked_by_the_catch_all_property() {
         assert_eq!((values("0"), values(REST)), ([true, true], [false, true]));
     }
 

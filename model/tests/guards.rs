@@ -1,8 +1,13 @@
-//! Refinement checks rely on the guards of these models: `next_state` must refuse every action that is not
-//! allowed. These tests check that it refuses every action that `actions` does not list. To bound a search,
-//! `actions` lists some kinds of actions only in part; those kinds are named below.
+//! Tests that each model's `next_state` refuses every action that `actions` does not list. Refinement checks
+//! rely on these guards.
+//!
+//! There is one exception. To bound a search, `actions` lists only some actions of certain kinds. Each test
+//! names those kinds.
 
-#![allow(clippy::disallowed_types, reason = "the states have no order, and the test only asks whether it has seen one")]
+#![allow(
+    clippy::disallowed_types,
+    reason = "the states have no order, and the test only asks whether it has seen one"
+)]
 
 use quorate_model::{Scope, balance, lock, paxos};
 use quorate_spec::Spec;
@@ -12,8 +17,8 @@ use std::{
     hash::Hash,
 };
 
-/// Collects the actions that are listed in the first 2,000 states, and tries each in a sample of the states
-/// that do not list it. Exactly the `bounded` kinds must be accepted there.
+/// Collects the actions that the model lists in its first 2,000 states, and tries each in a sample of the
+/// states that do not list it. Asserts that the kinds of the accepted actions are exactly `bounded`.
 fn assert_guarded<M>(scopes: Vec<Scope<M>>, bounded: &[&str])
 where
     M: Spec<State: Clone + Eq + Hash + Debug, Action: Clone + Debug>,

@@ -39,7 +39,7 @@ pub use quorate_model_checks::balance::PROTOCOL;
 
 use quorate::registry::Registry;
 
-/// Adds the checks of load balancing, in the order in which a newcomer should see them.
+/// Registers the checks of load balancing, in the order in which a newcomer should read them.
 #[inline]
 pub fn register(registry: &mut Registry) {
     quorate_model_checks::balance::register(registry);

@@ -41,7 +41,7 @@ impl Serving for Server {
         self
     }
 
-    /// The history takes each slot from the first server that announces it.
+    /// Adds each chosen slot to the history when the first server announces it.
     fn learn(seen: &Observation<Party>, past: &mut History) {
         let Observation::Published(Member::Server(notice)) = seen else { return };
         for (slot, command) in faults::chosen(notice) {
@@ -95,8 +95,8 @@ fn role(setup: &<Party as Machine>::Config, id: NodeId) -> Role {
     Role { crashes: id.0 < SERVERS, ..setup.role(id) }
 }
 
-/// Offers to register and remove instances, to open and end sessions, to acquire a key, to write other keys,
-/// and to advance the time.
+/// Lists the requests that may be sent next: register or remove an instance, open or end a session, acquire
+/// the leader key, write other keys, or advance the time.
 fn offer(world: &Here, asks: &mut Vec<Member<ServerRequest, ()>>) {
     let History { store, index, .. } = &**world.ghost();
     let mut offer = |command: Command| asks.push(Member::Server(ServerRequest::Execute(command)));

@@ -1,4 +1,5 @@
-//! Fault injection that the random runs of all services on Paxos share: settings, faults and event weights.
+//! Fault injection for the random runs of every service on Paxos: log settings, fault budgets and event
+//! weights.
 
 use quorate::{
     simulate::Random,
@@ -18,7 +19,8 @@ pub fn log(servers: u16) -> server::Config {
     server::Config { log, clients: Limits { residents: 0, sessions: 64, pipeline: 4 }, compact_every: 8 }
 }
 
-/// Adds every fault to `scope`, with budgets for the log's timers and for the client timers in `clients`.
+/// Enables every kind of fault in `scope`. Also sets how often the log's timers and the client timers in
+/// `clients` may fire.
 pub fn add<M, G, T>(scope: &mut Scope<M, G>, clients: impl IntoIterator<Item = T>)
 where
     M: Connected + Machine<TimerKind = Member<Timer, T>>,
@@ -33,7 +35,7 @@ where
     (scope.streams, scope.cuts) = (Some(Streams::of()), 20);
 }
 
-/// A command with its request id: the log client and its sequence number.
+/// A command with its request id, which consists of the client id and a sequence number.
 type Named<'n, C> = ((u64, u64), &'n C);
 
 /// The slots that a server announces as chosen, each with its command, if it has one.
@@ -51,8 +53,8 @@ pub fn chosen<C, D>(notice: &server::Notice<C, D>) -> impl Iterator<Item = (u64,
     })
 }
 
-/// Picks the next event at random, weighted so that events that are frequent in a real cluster are frequent
-/// here.
+/// Picks the next event at random. The weights approximate how often each kind of event occurs in a real
+/// cluster.
 pub fn pick<M, G, T>(model: &WorldModel<M, G>, world: &World<M, G>, random: &mut Random) -> Option<Event<M>>
 where
     M: Checkable + Machine<TimerKind = Member<Timer, T>>,

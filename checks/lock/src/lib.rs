@@ -36,7 +36,7 @@ pub use quorate_model_checks::lock::PROTOCOL;
 
 use quorate::registry::Registry;
 
-/// Adds the checks of the lock service, in the order in which a newcomer should see them.
+/// Registers the checks of the lock service, in the order in which a newcomer should read them.
 #[inline]
 pub fn register(registry: &mut Registry) {
     quorate_model_checks::lock::register(registry);

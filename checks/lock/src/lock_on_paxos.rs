@@ -36,7 +36,7 @@ type Model = WorldModel<Party, History>;
 impl Serving for Server {
     type Word = <Forwarder<Service> as Machine>::Message;
 
-    /// The history takes each slot from the first server that announces it.
+    /// Adds each chosen slot to the history when the first server announces it.
     fn learn(seen: &Observation<Party>, past: &mut History) {
         let Observation::Published(Member::Server(Notice::Log(notice))) = seen else { return };
         for (slot, command) in faults::chosen(notice) {
@@ -75,12 +75,13 @@ pub fn wild() -> Scope<Party, History> {
     scope
 }
 
-/// Only servers crash. A crashed client would just send nothing more, which session expiry already covers.
+/// The role of node `id`. Only servers crash: a crashed client would merely fall silent, and session expiry
+/// already covers that case.
 fn role(setup: &<Party as Machine>::Config, id: NodeId) -> Role {
     Role { crashes: id.0 < SERVERS, ..setup.role(id) }
 }
 
-/// Offers to expire any session, as a leader would after a timeout.
+/// Lists requests to expire sessions, as a leader would send them after a timeout.
 fn expire(world: &Here, asks: &mut Vec<Member<FrontendRequest, ()>>) {
     for (session, open) in world.ghost().service.tree.sessions() {
         let expire = Command::Expire { session, reign: 0, touches: open.touches, at_ms: 0 };

@@ -1,4 +1,5 @@
-//! The checks that need no production code: the models of each protocol in their scopes, and models with known results.
+//! The checks that need no production code: searches of each protocol's models, and of calibration models
+//! with known results.
 //!
 //! They are a separate package, so that a change to a protocol's core does not recompile them.
 

@@ -10,8 +10,8 @@ use quorate_spec::Spec;
 use serde::Serialize;
 use std::{fmt::Debug, hash::Hash};
 
-/// Builds the search of a scope, with the expected results. If the scope limits the depth, only the
-/// properties that it names are checked.
+/// Builds the search of a scope, with the expected results. If the scope limits the search depth, only the
+/// properties in `scope.expect` are checked.
 pub(crate) fn scoped<M>(protocol: &str, name: &str, scope: Scope<M>, uses: &str) -> Search<M>
 where
     M: Spec + Debug + Send + Sync + 'static,

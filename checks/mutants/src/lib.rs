@@ -33,16 +33,16 @@ where
     run(scopes, stop, broken_by_the_last_step)
 }
 
-/// The model's claims that the last step of `run` violates, evaluated on the step's action and the
-/// abstractions of its two states.
+/// The ids of the model's claims that the last step of `run` violates. The step and the states before and
+/// after it are first mapped to the model.
 fn broken_by_the_last_step<R: Mapping>(model: &Refinement<R>, run: &Run<Refinement<R>>) -> Vec<&'static str> {
     let states: Vec<_> = run.states().collect();
     let ([.., before, after], Some(event)) = (&states[..], run.actions().last()) else { return Vec::new() };
     let action = match model.explain(before, event, after) {
         Some(Mismatch::Refused { taken, action, .. }) if taken.is_empty() => Some(action),
         Some(Mismatch::Differs { mut taken, .. }) if taken.len() == 1 => taken.pop(),
-        // If one step of the code maps to several actions, there are no intermediate states to evaluate step
-        // claims on.
+        // One step of the code maps to several model actions. Step claims cannot be evaluated then, because
+        // the intermediate states are unknown.
         _ => None,
     };
     let (specification, mut claims) = (model.mapping().specification(), Claims::default());
@@ -59,7 +59,7 @@ fn broken_by_the_last_step<R: Mapping>(model: &Refinement<R>, run: &Run<Refineme
     claims.as_slice().iter().filter(is_broken).map(Claim::id).collect()
 }
 
-/// Runs the search and prints its result. `also` finds the claims that are violated together with `refines`.
+/// Runs the search and prints its result. If `refines` is violated, `also` lists the other violated claims.
 fn run<M>(scopes: &[Entry<M>], stop: Stop, also: fn(&M, &Run<M>) -> Vec<&'static str>) -> ExitCode
 where
     M: Spec + Sync,
@@ -89,7 +89,7 @@ where
     ExitCode::SUCCESS
 }
 
-/// The limits of a search. A scope that comes near them is too large.
+/// The time limit of a search; `BYTES` is its memory limit. A scope that comes near either is too large.
 const SECONDS: f64 = 400.0;
 const BYTES: u64 = 4 << 30;
 

@@ -12,8 +12,8 @@ use std::{
     time::Instant,
 };
 
-/// Replaces host 1 with host 2, which is down, and host 3. Returns two picks made during the change, and one
-/// after it.
+/// Publishes a host list that replaces host 1 with host 2 (down) and host 3. Returns two picks that race with
+/// the publication, and one pick made after it.
 fn picks() -> [Option<u64>; 3] {
     let config = Config { policy: Policy::Random, panic_threshold: 0, ..Config::default() };
     let (mut publisher, mut picker) = open(config).expect("the configuration is valid");
@@ -25,7 +25,7 @@ fn picks() -> [Option<u64>; 3] {
     });
     let mut pick = || picker.peek(0).ok().map(|host| host.0);
     let (first, second) = (pick(), pick());
-    let _publisher = publishing.join().expect("the publisher thread does not panic");
+    let _publisher = publishing.join().expect("the publisher thread must not panic");
     [first, second, pick()]
 }
 
@@ -34,9 +34,9 @@ fn main() {
     let shared = Arc::clone(&runs);
     loom::model::Builder::new().check(move || {
         let picks = picks();
-        shared.lock().expect("no run has panicked").push(picks);
+        shared.lock().expect("no run should have panicked").push(picks);
     });
-    let (runs, mut broken) = (runs.lock().expect("no run has panicked"), BTreeMap::new());
+    let (runs, mut broken) = (runs.lock().expect("no run should have panicked"), BTreeMap::new());
     for (at, picks) in (0..3).flat_map(|at| runs.iter().map(move |picks| (at, picks))) {
         let property = match picks[at] {
             Some(1) if at == 2 => "RB-S1",

@@ -22,7 +22,7 @@ pub use quorate_model_checks::paxos::PROTOCOL;
 
 use quorate::registry::Registry;
 
-/// Adds the checks of Paxos, in the order in which a newcomer should see them.
+/// Registers the checks of Paxos, in the order in which a newcomer should read them.
 #[inline]
 pub fn register(registry: &mut Registry) {
     quorate_model_checks::paxos::register(registry);

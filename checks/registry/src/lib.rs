@@ -1,4 +1,4 @@
-//! Instantiates every check of our protocols.
+//! Instantiates the checks of all protocols, so that their generic searches are compiled once, in this crate.
 //!
 //! A search is generic over its model, and compiling one takes seconds. The packages that define checks mark
 //! their registrations `#[inline]`, so a registration is compiled in the crate that calls it, and a small
@@ -10,8 +10,8 @@ pub mod together;
 use quorate::registry::Registry;
 use quorate_tour as _;
 
-/// Adds all checks of the three protocols and of the calibration models, in the order in which a newcomer
-/// should see them.
+/// Registers all checks of the three protocols and of the calibration models, in the order in which a
+/// newcomer should read them.
 pub fn register(registry: &mut Registry) {
     quorate_checks_paxos::register(registry);
     quorate_checks_lock::register(registry);

@@ -11,7 +11,7 @@ use quorate::{
 };
 use quorate_core::balance::health::{HealthRequest, ProbeMessage, Status};
 
-/// The intervals that begin or end with a step.
+/// The intervals on the explorer's timeline that begin or end with this step.
 pub fn marks(
     _: &WorldModel<Party, History>,
     _: &World<Party, History>,
@@ -34,7 +34,7 @@ pub fn called(message: &ProbeMessage) -> String {
     }
 }
 
-/// The label of a request, worded to follow "is asked to".
+/// The label of a request in the explorer. It is a verb phrase that completes "the check is asked to ...".
 pub fn asked(request: &HealthRequest) -> String {
     match request {
         HealthRequest::Registered { incarnation, status, .. } => {

@@ -9,8 +9,8 @@ use serde::Serialize;
 /// The history of one health check and its instance.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct History {
-    /// The latest registration, with its status, which is `None` after a removal. It survives a restart of
-    /// the check.
+    /// The latest registration in the registry, with its status (`None` after a removal). A restart of the
+    /// check does not reset this field.
     pub registry: (Incarnation, Option<Status>),
     /// The latest registration that the check has received since it started.
     pub told: Incarnation,
@@ -22,18 +22,19 @@ pub struct History {
     pub is_awaited: bool,
     /// The instance's answer to the last probe.
     pub answer: Option<Status>,
-    /// Every result that counted since the registration, each with the status after it.
+    /// Every result that the check has recorded for this registration, each with the instance's status
+    /// afterwards.
     pub results: Vec<(Status, Status)>,
     /// How often the instance has become critical since flap damping was last reset.
     pub falls: u8,
-    /// While the instance is critical, the number of results at the time when it became critical.
+    /// While the instance is critical, the length that `results` had when the instance became critical.
     pub critical_since: Option<u8>,
     /// Whether the check has requested the instance's removal.
     pub is_reaped: bool,
 }
 
 impl History {
-    /// Resets the check's part of the history, for the registration `told`.
+    /// Resets the fields that mirror the check's state, because the check now tracks the registration `told`.
     fn begin(&mut self, told: Incarnation, status: Option<Status>) {
         let (registry, probes, answer) = (self.registry, self.probes, self.answer);
         let critical_since = (status == Some(Status::Critical)).then_some(0);
@@ -76,7 +77,8 @@ impl History {
                 if self.registry.0 == incarnation {
                     self.registry.1 = Some(status);
                 }
-                // The check repeats its status when the registry has a different one. That is not a change.
+                // The check announces its status again if the registry has a different one. Such a repeat is
+                // not a status change.
                 if self.status.replace(status) == Some(status) {
                     return;
                 }

@@ -8,10 +8,10 @@ use quorate_core::balance::health::{
 use quorate_machine::{Effect, Effects, Input, Machine, NodeId};
 use serde::{Deserialize, Serialize};
 
-/// The production code, with the defect that a scope may plant around it.
+/// The production health check, wrapped in a layer that can inject a planted defect.
 pub type Core = Wrapper<Health, Planted>;
 
-/// The node of the check.
+/// The id of the node that runs the health check.
 pub const CHECK: NodeId = NodeId(0);
 
 /// The timers of the check and of the instance.
@@ -37,7 +37,7 @@ pub enum Party {
 pub struct Instance {
     /// The last probe that the instance has received.
     last: Probe,
-    /// Whether that probe is still unanswered.
+    /// Whether the instance has yet to answer the last probe.
     owes: bool,
 }
 
@@ -50,7 +50,7 @@ pub fn role(_: &Setup, id: NodeId) -> Role {
 }
 
 impl Party {
-    /// The production code; `None` for the instance.
+    /// The production health check on this node; `None` if this node is the instance.
     pub fn health(&self) -> Option<&Health> {
         match self {
             Party::Check(check) => Some(check.inner()),

@@ -35,7 +35,7 @@ use quorate_core::balance::health::Source;
 use quorate_spec::{Spec, Tier};
 use registered::Registered;
 
-/// Adds the complete searches, the random runs and the planted defects.
+/// Registers the exhaustive searches, the random runs and the planted defects of the health check.
 #[inline]
 pub fn register(registry: &mut Registry) {
     registry.add(
@@ -86,7 +86,7 @@ pub fn random(plan: Plan) -> Check {
     sampling.scope("wild", says).into()
 }
 
-/// A search of the claims on timers only, which need no specification.
+/// A search that checks only the claims about timers, without refinement of the specification.
 #[inline]
 fn timers(scope: Scope<Party, History>, says: &str) -> Search<WorldModel<Party, History>> {
     let (name, bounds) = (scope.name, scope.to_string());
@@ -102,7 +102,7 @@ fn search(scope: Scope<Party, History>, says: &str) -> Search<Refining> {
     Search::new(PROTOCOL, "health-check", refining(scope), form).scope(name, says).bound("scope", bounds)
 }
 
-/// The intervals of a run, for the explorer.
+/// The intervals that the explorer draws on the timeline of a run.
 fn marks(
     model: &Refining,
     before: &World<Party, History>,

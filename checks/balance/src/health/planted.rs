@@ -1,4 +1,4 @@
-//! Known defects, planted around the check.
+//! Known defects, injected by a layer that wraps the production health check.
 
 use quorate::wrapper::Layer;
 use quorate_core::balance::health::{Config, Health, Probe, ProbeMessage, Status, Timer};
@@ -14,7 +14,7 @@ pub enum Defect {
     Forsaken,
     /// B23: a late answer counts as the answer to the current probe.
     Confused,
-    /// The removal timer keeps running although the instance has recovered.
+    /// The removal timer is not cancelled when the instance recovers.
     Unforgotten,
 }
 
@@ -27,7 +27,7 @@ pub const ALL: [(Defect, &str, &str, (&str, u32)); 4] = [
     (Defect::Unforgotten, "reap-goes-on", "an instance that has recovered is removed", ("removal", 2)),
 ];
 
-/// The settings of a check with its layer.
+/// The configuration of a health check and of the layer that injects a defect into it.
 #[derive(Clone, Copy, Debug)]
 pub struct Setup {
     /// The settings of the check.
@@ -40,7 +40,7 @@ pub struct Setup {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct Planted {
     defect: Option<Defect>,
-    /// The last probe.
+    /// The last probe that the check sent.
     last: Probe,
 }
 

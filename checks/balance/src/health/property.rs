@@ -1,4 +1,4 @@
-//! The claims on timers. The specification has no timers, so it cannot make them.
+//! The claims about the health check's timers. They are stated here because the specification has no timers.
 
 use super::{
     history::History,
@@ -10,7 +10,7 @@ use quorate_spec::Claims;
 
 type Model = WorldModel<Party, History>;
 
-/// Adds the claims.
+/// Adds the claims about the probe timers and the removal timer.
 pub(super) fn claims(claims: &mut Claims<Model>) {
     claims
         .always(
@@ -31,8 +31,8 @@ pub fn goes_on(model: &Model, world: &World<Party, History>) -> bool {
         || is_armed(world, health::Timer::Next) != is_armed(world, health::Timer::Deadline)
 }
 
-/// RB-S15 for the real timer: it starts when the instance becomes critical, so it fires only after the full
-/// period.
+/// RB-S15 for the production removal timer: the timer starts when the instance becomes critical, so it fires
+/// only after the instance has been critical for the full period.
 pub fn removal_is_timed(model: &Model, world: &World<Party, History>) -> bool {
     let is_critical = status(world) == Some(Status::Critical);
     let wanted = model.scope().config.health.reap_ms > 0 && is_critical;

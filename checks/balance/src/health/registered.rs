@@ -1,4 +1,4 @@
-//! The production check, its reporter and the production registry together.
+//! A model that composes the production health check, its `Reporter` and the production registry.
 //!
 //! A run has two phases. In the first, anything may happen a bounded number of times: passing and failing
 //! results, timers, restarts, lost commands and a new registration. Commands arrive in any order. In the
@@ -20,17 +20,17 @@ use quorate_spec::{Claims, Kind, Spec};
 use serde::{Serialize, Serializer};
 use stateright::Model;
 
-/// The rounds of the second phase: two to reach a threshold, and one more for flap damping to end or for the
-/// removal.
+/// The number of rounds in the second phase of a run. Two rounds reach a success or failure threshold. In the
+/// third, flap damping ends or the instance is removed.
 const ROUNDS: u8 = 3;
 
-/// One instance with a check of this kind, and the registry.
+/// The model: the registry, and one instance whose health check uses this source (probes or TTL reports).
 #[derive(Clone, Debug)]
 pub struct Registered(pub Source);
 
 impl Registered {
-    /// The number of events in the first phase, not counting the delivery of commands and updates. TTL checks
-    /// have no thresholds, and need fewer.
+    /// The number of events in the first phase of a run, not counting deliveries of commands and updates. A
+    /// TTL check needs fewer events, because it has no thresholds.
     fn events(&self) -> u8 {
         if self.0 == Source::Probes { 5 } else { 4 }
     }
@@ -49,9 +49,10 @@ pub struct State {
     sent: Vec<Sent>,
     /// The last registration that the check has received.
     told: Incarnation,
-    /// Whether the check is due an update from the registry, by the rule of [`Reporter::order`].
+    /// Whether the registry's record has changed since it was last passed to the check (see
+    /// [`Reporter::order`]).
     is_owed: bool,
-    /// Whether the instance has reported since the deadline was set.
+    /// Whether the instance has sent a report since the TTL deadline timer was last set.
     is_renewed: bool,
     /// The health of the instance in the second phase; `None` in the first.
     stays: Option<Status>,
@@ -59,7 +60,7 @@ pub struct State {
     is_given_up: bool,
     /// The number of events left in the first phase, or of rounds left in the second.
     left: u8,
-    /// The events left in this round.
+    /// The events that must still happen in the current round.
     due: Set<Event>,
 }
 
@@ -67,16 +68,16 @@ pub struct State {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize)]
 struct Sent {
     command: Command,
-    /// The registration that was being checked.
+    /// The registration that the check was tracking when it sent the command.
     about: Incarnation,
-    /// Whether its sender has not restarted since, and so will learn its outcome.
+    /// Whether the check still waits for the command's outcome. A restart of the check clears this flag.
     is_awaited: bool,
 }
 
 /// One step of the check, the registry or their environment.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize)]
 pub enum Event {
-    /// The instance answers a probe, or reports.
+    /// The instance answers a probe as passing, or sends a passing TTL report.
     Pass,
     /// The instance is silent until the deadline.
     Fail,
@@ -92,7 +93,7 @@ pub enum Event {
     Apply(usize),
     /// The check receives the registry's current record.
     Tell,
-    /// Starts the second phase, in which the instance keeps this health.
+    /// Starts the second phase of the run, in which the instance's health stays at this status.
     Settle(Status),
     /// The next round begins.
     Round,
@@ -115,7 +116,7 @@ impl State {
         self.registry.instance(&name())
     }
 
-    /// The part of the record whose change wakes a watcher.
+    /// The incarnation and status in the registry's record. A change to either wakes a watcher.
     fn shown(&self) -> Option<(Incarnation, Status)> {
         self.record().map(|record| (record.incarnation, record.status()))
     }
@@ -139,7 +140,8 @@ impl State {
         self.drive(|check, out| check.request(RequestId(0), request, out));
     }
 
-    /// Gives the check an input and performs its outputs. Returns its message to the instance.
+    /// Gives the check an input and applies its outputs. Returns the message that it sends to the instance,
+    /// if any.
     fn drive(
         &mut self,
         input: impl FnOnce(&mut Driver<Health>, &mut Vec<Output<Health>>),
@@ -196,14 +198,14 @@ impl State {
         let is_up = self.stays == Some(Status::Passing);
         self.due = self.timers().chain([if is_up { Event::Pass } else { Event::Fail }]).collect();
         self.left -= 1;
-        // RB-L1 assumes that the removal period is long enough for the passing results that the threshold
-        // requires.
+        // RB-L1 assumes that the removal period is long enough for the instance to reach the success
+        // threshold, so the removal timer may fire only in the last round.
         if is_up && self.left > 0 {
             self.due.remove(&Event::Fire(Timer::Reap));
         }
     }
 
-    /// The firings of the armed timers, other than those for probes and deadlines.
+    /// One `Fire` event for each of the flap-damping and removal timers that is armed.
     fn timers(&self) -> impl Iterator<Item = Event> {
         [Timer::Calm, Timer::Reap]
             .into_iter()
@@ -345,13 +347,13 @@ impl Spec for Registered {
     }
 }
 
-/// RB-L1; compare haproxy#1234 and consul-esm#101. Does not apply if the instance's removal was requested
-/// before it recovered.
+/// RB-L1: the instance is passing in the registry. The claim does not apply if removal was requested before
+/// the instance recovered. Compare haproxy#1234 and consul-esm#101.
 fn is_admitted(_: &Registered, state: &State) -> bool {
     state.record().is_some_and(|record| record.status() == Status::Passing)
 }
 
-/// RB-L4, as with Consul's `deregister_critical_service_after`.
+/// RB-L4: the registry has removed the instance, as with Consul's `deregister_critical_service_after`.
 fn is_reaped(_: &Registered, state: &State) -> bool {
     state.record().is_none()
 }
@@ -361,7 +363,7 @@ fn keeps_the_record(_: &Registered, before: &State, _: &Event, after: &State) ->
     before.record() == after.record()
 }
 
-/// RB-S14 for timers: a deadline from before the last report leaves the status unchanged. Compare
+/// RB-S14 for timers: a TTL deadline that was set before the last report leaves the status unchanged. Compare
 /// consul#4742.
 fn keeps_the_status(_: &Registered, before: &State, _: &Event, after: &State) -> bool {
     !before.is_renewed || before.check.machine().status() == after.check.machine().status()

@@ -1,4 +1,4 @@
-//! The bounds of a world of a check and its instance.
+//! The scopes (search bounds) for a health check and its instance.
 
 use super::{
     diagram::{asked, called},
@@ -11,7 +11,7 @@ use quorate::world::{Scope, World, WorldModel};
 use quorate_core::balance::health::{Config, HealthRequest, Incarnation, Source, Status, Timer::*};
 
 /// The check's configuration in all scopes. Two failures or two passing results change the status. Flap
-/// damping keeps an instance that has become critical in that status until a quiet period has passed.
+/// damping keeps a critical instance critical until it has not failed for a while.
 pub fn config(source: Source) -> Config {
     Config { source, failures: 2, warnings: 1, successes: 2, falls: 1, reap_ms: 1, ..Config::default() }
 }
@@ -48,7 +48,7 @@ pub fn reports() -> Scope<Party, History> {
 pub fn wild() -> Scope<Party, History> {
     let mut scope = Scope { name: "wild", crashes: 1, clients: Some((8, ask)), ..probes() };
     scope.timers.values_mut().for_each(|budget| *budget = 60);
-    // Most probes are answered, and flap damping rarely ends.
+    // Give these timers small budgets, so that few probes time out and flap damping rarely ends.
     scope
         .timers
         .extend([(Deadline, 12), (Calm, 2), (Reap, 3)].map(|(timer, budget)| (Timer::Check(timer), budget)));
@@ -62,8 +62,9 @@ pub fn planted(name: &'static str, defect: Defect) -> Scope<Party, History> {
     scope
 }
 
-/// Offers the registry's updates: a new registration, the current one again (perhaps outdated), or its
-/// removal. Also offers the instance's reports, for its current registration and for an earlier one.
+/// Lists the requests that the check may receive next. The registry may send a new registration, repeat the
+/// current one (perhaps with an outdated status), or remove it. The instance may send a report for its
+/// current registration or for an earlier one.
 fn ask(world: &World<Party, History>, asks: &mut Vec<HealthRequest>) {
     let past = world.ghost();
     let ((latest, _), probe) = (past.registry, past.probes.1.0);
@@ -80,7 +81,7 @@ fn ask(world: &World<Party, History>, asks: &mut Vec<HealthRequest>) {
     }
 }
 
-/// The check and its instance in `scope`, with their claims.
+/// The model of the check and its instance within `scope`, with its claims.
 pub fn model(scope: Scope<Party, History>) -> WorldModel<Party, History> {
     WorldModel::new(scope).claim(property::claims)
 }

@@ -1,4 +1,5 @@
-//! Keys that sessions can lock: every short sequence of requests.
+//! Checks of the key-value store, whose keys sessions can lock. The search covers every short sequence of
+//! requests.
 //!
 //! | file | what it holds |
 //! |---|---|
@@ -23,7 +24,7 @@ use quorate::{
 /// Sequences of requests for keys.
 pub type Sequences = quorate::replicated::Sequences<quorate_core::balance::keys::Keys>;
 
-/// Adds the complete search, and the planted defects.
+/// Registers the exhaustive search and the planted defects of the key-value store.
 #[inline]
 pub fn register(registry: &mut Registry) {
     let says = "keys and sessions refine their model, in every sequence of requests to one key";

@@ -1,4 +1,4 @@
-//! Known defects, planted around keys and sessions.
+//! Known defects, injected by wrapping the function that applies key and session commands.
 
 use quorate::replicated::ApplyFn;
 use quorate_core::balance::keys::{Command, Keys, Output, Refused};

@@ -5,7 +5,7 @@ use quorate::replicated::Applied;
 use quorate_core::balance::keys::Keys;
 use quorate_spec::Claims;
 
-/// Adds the claims.
+/// Adds the claim that the key-value store is internally consistent.
 pub(super) fn claims(claims: &mut Claims<Sequences>) {
     claims.always(
         "holders-agree",

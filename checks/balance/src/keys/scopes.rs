@@ -1,4 +1,4 @@
-//! The requests that the search offers to the keys.
+//! The requests that the search sends to the key-value store.
 
 use super::{Sequences, property};
 use quorate::replicated::Applied;
@@ -8,19 +8,19 @@ use std::sync::Arc;
 
 /// The maximum number of requests in one run of the complete search.
 pub const MAX_REQUESTS: u64 = 6;
-/// The number of sessions. The last one deletes its keys when it ends.
+/// The number of sessions. The last session deletes the keys that it holds when it ends.
 pub const SESSIONS: u8 = 3;
 /// The key that all requests address.
 pub const KEY: &str = "leader";
 /// The lock-delay: how long the key cannot be acquired after its holder's session ends.
 const DELAY_MS: u32 = 1_000;
-/// The time at which sessions end, and at which an acquire still falls within the lock-delay.
+/// The timestamp of every session end. An acquire with this timestamp falls within the lock-delay.
 const EARLY_MS: u64 = 1_000;
-/// A time after any lock-delay.
+/// A timestamp at which every lock-delay has passed.
 pub const LATE_MS: u64 = 3_000;
 
-/// The id of session `number`. An id is the index of the entry that opened the session, and the first entry
-/// has index 2.
+/// The id of session `number`. A session id is the index of the log entry that opened the session, and log
+/// indices start at 2.
 pub fn session(number: u8) -> SessionId {
     SessionId(u64::from(number) + 2)
 }

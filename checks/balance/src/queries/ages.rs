@@ -1,5 +1,5 @@
-//! Tracks how fresh an answer must be, and how old its server says it is, for the clients that set a maximum
-//! age.
+//! Tracks the freshness of answers for clients that set a maximum age: the freshness that the client
+//! requires, and the age that the server reports.
 
 use quorate_core::balance::store::Query;
 use quorate_flat::Map;
@@ -16,12 +16,12 @@ pub struct Ages {
     pub are_true: Option<bool>,
 }
 
-/// The clock of a server. It adds up the forward steps of the time that the server is given.
+/// The monotonic clock of a server. It sums the increases of the time inputs, and ignores any decrease.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 struct Clock {
     noted_ms: u64,
     now_ms: u64,
-    /// The length of the log at each time to which the clock advanced.
+    /// The length of the log at each reading of this clock.
     lengths: Map<u64, u64>,
 }
 
@@ -39,7 +39,7 @@ impl Ages {
         clock.lengths.range(..=since).next_back().map_or(0, |(_, length)| *length)
     }
 
-    /// Records that server `at` is given the time `ms` while the log has `length` entries.
+    /// Records that server `at` receives the time input `ms` while the log has `length` entries.
     pub(super) fn time(&mut self, at: NodeId, ms: u64, length: u64) {
         if self.asked.is_empty() {
             return;

@@ -13,7 +13,7 @@ use quorate_core::balance::{
 };
 use std::fmt::Debug;
 
-/// The intervals that begin or end with `event`.
+/// The intervals on the explorer's timeline that begin or end with `event`.
 pub fn marks(
     model: &WorldModel<Party, History>,
     _: &World<Party, History>,
@@ -62,7 +62,7 @@ pub fn ask(request: &Member<ServerRequest, ()>) -> String {
     }
 }
 
-/// The name of a variant.
+/// The name of an enum variant: the first word of its `Debug` output.
 fn first_word(value: &impl Debug) -> String {
     let text = format!("{value:?}");
     text.split(|c: char| !c.is_alphanumeric()).next().unwrap_or_default().to_owned()

@@ -1,4 +1,4 @@
-//! The history of a run: the state after the whole log, and every answer that each query has had.
+//! The history of a run: the state after the whole log, and every result that each query has had over time.
 
 use super::ages::Ages;
 use quorate::world::sequencer::Entry;
@@ -15,14 +15,15 @@ use std::{
     sync::Arc,
 };
 
-/// The true state of the log, which no server may have reached yet.
+/// The ground truth of a run: the state after the whole log. The servers may lag behind it.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct History {
     /// The state after the whole log.
     pub store: Store,
     /// The index of the next log entry.
     pub index: u64,
-    /// For each client query, every answer that it has had, by the index of the entry that caused it.
+    /// For each client query, every result that it has had, keyed by the index of the log entry that produced
+    /// it.
     answers: Vec<(Query, BTreeMap<u64, Answer>)>,
     /// The request ids of the commands that took effect, for logs that may contain duplicates.
     done: BTreeSet<(u64, u64)>,
@@ -74,8 +75,8 @@ impl History {
         self.index += 1;
     }
 
-    /// Records the answers that have changed. It derives their indices from their contents, not from the
-    /// production code.
+    /// Records each query result that has changed. Its index is computed here by comparing results,
+    /// independently of the production code.
     fn note(&mut self) {
         for (question, answers) in &mut self.answers {
             let answer = content(self.store.query(question));
@@ -90,7 +91,8 @@ impl History {
         self.answers.iter().find(|(own, _)| own == question).map(|(_, answers)| answers)
     }
 
-    /// Whether the entry at the answer's index changed the query's result to exactly this answer.
+    /// Whether `answer` is genuine: the log entry at its index changed the query's result to exactly
+    /// `answer`.
     pub fn has(&self, question: &Query, answer: &Answer) -> bool {
         let then = self.answers(question).and_then(|answers| answers.get(&answer.index()));
         then == Some(&content(answer.clone()))
@@ -106,14 +108,14 @@ impl History {
         self.index_after(question, self.index)
     }
 
-    /// The index of the answer after the first `length` entries.
+    /// The index of the query's result after the first `length` log entries.
     pub(super) fn index_after(&self, question: &Query, length: u64) -> u64 {
         let last = self.answers(question).and_then(|answers| answers.range(..length + 2).next_back());
         last.map_or(0, |(index, _)| *index)
     }
 }
 
-// The freshness of answers.
+// Methods that track the freshness of answers.
 impl History {
     /// Records that a client sends a query to server `to`.
     pub(super) fn ask(&mut self, to: NodeId, on: Connection, ask: &BlockingQuery) {

@@ -1,4 +1,4 @@
-//! The servers on a log, and the clients that watch a list or a key.
+//! The nodes of the world: servers on a replicated log, and clients that watch a service list or a key.
 
 use super::{
     history::History,
@@ -17,7 +17,7 @@ use quorate_machine::{Agreed, Connected, Effects, Input, Machine, NodeId, Plain}
 use serde::Serialize;
 use std::sync::Arc;
 
-/// The production server, with the defect that a scope may plant around it.
+/// The production server, wrapped in a layer that can inject a planted defect.
 pub type Server = Wrapper<Core, Planted>;
 /// The production client, configured with its own query.
 pub type Client<M> = Wrapper<Watch<M>, Own>;
@@ -25,14 +25,14 @@ pub type Client<M> = Wrapper<Watch<M>, Own>;
 pub type Of<S> = Member<S, Client<PeerMessage<S>>>;
 /// A node of the world: a [`Server`], or a client.
 pub type Party = Of<Server>;
-/// A message between servers of this kind.
+/// A message that servers of type `S` send to each other.
 type PeerMessage<S> = <<S as Serving>::Log as Machine>::Message;
 
-/// A server of registry and keys on some log.
+/// A server that runs the service registry and the key-value store on some replicated log.
 pub trait Serving:
     Connected<Message = QueryMessage<PeerMessage<Self>>, Request = ServerRequest> + Checkable
 {
-    /// The log.
+    /// The replicated log that the server runs on.
     type Log: Agreed<State = Store>;
 
     /// The production server.
@@ -49,7 +49,7 @@ impl Serving for Server {
         self.inner()
     }
 
-    /// Server 0 orders the log, and only its disk holds the entries.
+    /// Records the entries that become durable at server 0, which orders the log and stores its only copy.
     fn learn(seen: &Observation<Party>, past: &mut History) {
         if let Observation::Durable(Member::Server(Write::Log(entry))) = seen {
             past.apply(entry);

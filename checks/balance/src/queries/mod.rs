@@ -1,5 +1,5 @@
-//! Blocking queries: servers of the registry and the keys on an agreed log, their clients, and connections
-//! that are cut.
+//! Checks of blocking queries. Servers run the registry and the key-value store on an agreed log, and clients
+//! watch them over connections that may be cut.
 //!
 //! | file | what it holds |
 //! |---|---|
@@ -36,7 +36,7 @@ use quorate::{
 };
 use scopes::InScope;
 
-/// Adds the complete searches, and the planted defects.
+/// Registers the exhaustive searches and the planted defects of blocking queries.
 #[inline]
 pub fn register(registry: &mut Registry) {
     for (tier, (scope, says)) in scopes::tiered() {
@@ -47,15 +47,15 @@ pub fn register(registry: &mut Registry) {
         scope.config.server.defect = Some(defect);
         let search = search(scope, says).planted(name).only(&[property]);
         let expect = Expect::Violated { steps: Some(steps) };
-        // `refines` may be violated earlier, so the search continues. It needs one more step to recognise the
-        // end of a run.
+        // Do not stop at the first violation: `refines` may fail before `property` does. Search one step
+        // deeper than the counterexample, to recognise that a run has ended.
         let limits = Limits { depth: Some(steps + 1), ..Limits::default() };
         registry.add(search.limits(limits).expect(property, expect));
     }
 }
 
-/// A planted defect, with the scope that catches it, its name, its description, the property that it
-/// violates, and the length of the shortest counterexample.
+/// A planted defect: the defect, the scope that catches it, its name, its description, and the violated
+/// property with the length of the shortest counterexample.
 pub type Known = (Defect, InScope, &'static str, &'static str, (&'static str, u32));
 
 /// Every planted defect.

@@ -1,4 +1,4 @@
-//! Known defects, planted around the server.
+//! Known defects, injected by a layer that wraps the production server.
 
 use quorate::{
     world::{Sequencer, sequencer},
@@ -39,7 +39,7 @@ pub enum Defect {
     Boasting,
 }
 
-/// The settings of a server with its layer.
+/// The configuration of a server and of the layer that injects a defect into it.
 #[derive(Clone, Copy, Debug)]
 pub struct Setup {
     /// The settings of the server's log.
@@ -111,7 +111,7 @@ impl Layer<Core> for Planted {
     }
 }
 
-/// Disables a removal, by pointing it at a registration that never existed.
+/// Turns a deregistration into a no-op, by making it refer to a registration that never existed.
 fn disable_removal(entry: &mut sequencer::Entry<Command>) {
     if let sequencer::Entry::Command { command: Command::Registry(command), .. } = entry
         && let registry::Command::Deregister { incarnation, .. } = command

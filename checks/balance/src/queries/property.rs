@@ -1,4 +1,4 @@
-//! The claims on servers and clients together.
+//! The claims about the combined system of servers and clients.
 //!
 //! | property | source |
 //! |---|---|
@@ -25,7 +25,7 @@ type Model<S> = WorldModel<Of<S>, History>;
 type Here<S> = World<Of<S>, History>;
 type WatchOf<S> = Watch<<<S as Serving>::Log as Machine>::Message>;
 
-/// Adds the claims of a complete search.
+/// Adds the claims for an exhaustive search: the invariants, and the claims about the end of a run.
 pub fn claims<S: Serving>(claims: &mut Claims<Model<S>>) {
     always(claims);
     claims
@@ -39,7 +39,7 @@ pub fn claims<S: Serving>(claims: &mut Claims<Model<S>>) {
         );
 }
 
-/// Adds the claims that hold at any time.
+/// Adds the safety claims, which must hold in every state and step.
 pub fn always<S: Serving>(claims: &mut Claims<Model<S>>) {
     claims
         .always_step(
@@ -96,8 +96,8 @@ fn servers<S: Serving>(world: &Here<S>) -> impl Iterator<Item = &Queries<S::Log>
     })
 }
 
-/// If `event` delivers a reply to a client that sets a maximum age: the index that the client has afterwards,
-/// and the lowest index that it may have.
+/// If `event` delivers a reply to a client that sets a maximum age, returns the client's index after the
+/// reply, and the lowest index that the maximum age allows.
 fn heard<S: Serving>(before: &Here<S>, event: &Event<Of<S>>) -> Option<(u64, u64)> {
     let Event::Deliver(envelope) = event else { return None };
     let QueryMessage::Reply(on, reply) = &envelope.message else { return None };
@@ -111,7 +111,7 @@ fn heard<S: Serving>(before: &Here<S>, event: &Event<Of<S>>) -> Option<(u64, u64
     }
 }
 
-/// If `event` delivers a new answer to a client: the answer, and the client before the event.
+/// If `event` delivers a new answer to a client, returns the answer and the client's state before the event.
 fn answered<'w, S: Serving>(
     before: &'w Here<S>,
     event: &'w Event<Of<S>>,
@@ -134,7 +134,8 @@ pub fn answers_are_newer<S: Serving>(
     answered(before, event).is_none_or(|(answer, client)| answer.index() > client.known())
 }
 
-/// RB-S18: one index means one answer at every server, and an unrelated change does not move the index.
+/// RB-S18: all servers give the same answer for the same index, and an unrelated change does not advance the
+/// index.
 pub fn answers_are_those_of_their_index<S: Serving>(
     _: &Model<S>,
     before: &Here<S>,
@@ -161,7 +162,7 @@ pub fn has_the_state_of_the_log<S: Serving>(_: &Model<S>, world: &Here<S>) -> bo
     servers(world).map(Queries::log).all(|log| log.applied() != past.index || *log.state() == past.store)
 }
 
-/// RB-L5 as an invariant: no query waits at a server that has a newer answer.
+/// RB-L5 as an invariant: a server never keeps a query waiting while it has a newer answer for that query.
 pub fn nobody_waits_for_what_is_known<S: Serving>(_: &Model<S>, world: &Here<S>) -> bool {
     let has_last = |server: &Queries<S::Log>| {
         server.waiting().all(|(_, question, after)| server.log().state().index(question) <= after)

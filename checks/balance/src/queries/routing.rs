@@ -1,5 +1,5 @@
-//! Claims on a balancer that follows the registry: what the registry, its client and the picker guarantee
-//! together.
+//! End-to-end claims about a balancer that gets its hosts from the registry. They cover the registry, its
+//! watch client and the picker together.
 //!
 //! A client's balancer is a function of the answers that the client has received. So the claims rebuild it
 //! from those answers whenever a new one arrives, and check each host that it can pick.
@@ -25,11 +25,11 @@ use std::sync::Arc;
 type Model<S> = WorldModel<Of<S>, History>;
 type Here<S> = World<Of<S>, History>;
 
-/// Random numbers that reach every host. There are more of them than hosts, and their lower halves, which
-/// select the first host, are spread over the whole range.
+/// Random numbers that together make the picker select every host. The low 32 bits select the first host, so
+/// the values are spread over that range, and there are more values than hosts.
 const RANDOM: [u64; 5] = [0, 1 << 30, 1 << 31, 3 << 30, u32::MAX as u64];
 
-/// Adds the claims.
+/// Adds the claims about which hosts a client's balancer picks.
 pub fn claims<S: Serving>(claims: &mut Claims<Model<S>>) {
     claims
         .always_step(
@@ -76,19 +76,19 @@ pub fn claims<S: Serving>(claims: &mut Claims<Model<S>>) {
         );
 }
 
-/// The hosts that a balancer uses.
+/// The hosts that a client's balancer can pick, and the hosts that the registry's answers list.
 struct Balanced {
     /// The hosts that are healthy in the last answer.
     healthy: Set<u64>,
-    /// The picks of a picker that was already in use before the last answer.
+    /// The hosts picked by a picker that was already in use before the last answer arrived.
     old: Set<u64>,
-    /// The picks of a new picker.
+    /// The hosts picked by a picker that was created after the last answer arrived.
     new: Set<u64>,
     /// The hosts that were healthy in an earlier answer, and are down or removed in the last.
     failed: Set<u64>,
     /// The members in the last answer, each with its weight if it is healthy.
     listed: Set<(u64, Option<u64>)>,
-    /// The members and weights in the snapshot of the older picker.
+    /// The members and weights in the snapshot of the picker that was already in use.
     shown: Set<(u64, Option<u64>)>,
 }
 

@@ -1,4 +1,4 @@
-//! The bounds of a world of servers and clients.
+//! The scopes (search bounds) for servers and their watching clients.
 
 use super::{
     diagram,
@@ -20,10 +20,11 @@ use quorate_machine::NodeId;
 use quorate_spec::Tier::{self, Full, Quick};
 use std::sync::Arc;
 
-/// The bounds of a world of servers and clients.
+/// A scope (the search bounds) for servers and their watching clients.
 pub type InScope = Scope<Party, History>;
 
-/// A scope whose clients connect to `targets` in turn. Server 0 orders the log, and is always up to date.
+/// A scope whose clients try the servers in `targets` one after another. Server 0 orders the log, so it never
+/// lags.
 fn scope(name: &'static str, clients: u16, targets: &[u16], commands: Vec<Command>) -> InScope {
     let servers = targets.iter().max().map_or(1, |last| last + 1);
     let log = sequencer::Config { batch: 2, ..sequencer::Config::new(servers) };
@@ -69,7 +70,8 @@ fn delete(key: &str) -> Command {
     keys::Command::Delete { key: key.to_owned(), seen: None }.into()
 }
 
-/// Two clients watch a service at a server that lags, while its instance and that of another service come and go.
+/// Two clients watch a service at a lagging server. Instances of this service and of another one are
+/// registered and removed.
 pub fn churn() -> InScope {
     scope("churn", 2, &[1], vec![register("web"), register("other"), remove("web"), register("web")])
 }
@@ -84,7 +86,7 @@ pub fn moved() -> InScope {
     scope
 }
 
-/// One client that limits its rate, and is cut off once.
+/// One client that rate-limits its queries, and whose connection is cut once.
 pub fn paced() -> InScope {
     let mut scope = InScope { name: "paced", cuts: 1, ..moved() };
     scope.config.client.burst = |_| Some(1);
@@ -92,7 +94,8 @@ pub fn paced() -> InScope {
     scope
 }
 
-/// Two clients at a server that lags. One of them is cut off and goes to another server, while the other one still waits.
+/// Two clients wait at a lagging server. One is disconnected and moves to another server, while the other
+/// keeps waiting.
 pub fn cancelled() -> InScope {
     let mut scope = InScope { cuts: 1, ..scope("cancelled", 2, &[1, 0], vec![register("web")]) };
     scope.timers.insert(Member::Client(watch::Timer::Connect), u8::MAX);
@@ -106,7 +109,8 @@ pub fn jump() -> InScope {
     scope
 }
 
-/// Three clients with cuts, snapshots and twelve commands: too large for a search, and meant for lockstep.
+/// Three clients, with cut connections, snapshots and twelve commands. This scope is too large for an
+/// exhaustive search, and is meant for lockstep tests.
 pub fn long() -> InScope {
     let round = || [register("web"), register("other"), remove("web"), remove("other")];
     let mut scope = InScope { cuts: 4, ..scope("long", 3, &[1, 2], (0..3).flat_map(|_| round()).collect()) };
@@ -115,7 +119,8 @@ pub fn long() -> InScope {
     scope
 }
 
-/// Two clients at a server that lags: one watches a key, and one a folder of keys. Another key changes too.
+/// Two clients at a lagging server: one watches a key, and the other a folder of keys. A key that neither
+/// watches changes too.
 pub fn folder() -> InScope {
     let commands = vec![set("leader"), set("jobs/1"), delete("jobs/1"), set("jobs")];
     let mut scope = scope("folder", 2, &[1], commands);
@@ -132,7 +137,7 @@ fn jobs() -> Query {
     keys::Query::Below("jobs/".to_owned()).into()
 }
 
-/// One client, whose wait may time out before anything changes.
+/// One client, whose blocking query may time out before its result changes.
 pub fn patience() -> InScope {
     let mut scope = scope("patience", 1, &[0], vec![register("web")]);
     scope.requests.extend([1, 2].map(|ms| Member::Server(ServerRequest::Time(ms))));
@@ -159,7 +164,8 @@ pub fn aged() -> InScope {
     scope
 }
 
-/// One client with a balancer, at a server that lags. One instance has a check that never passes, and another is taken out of service.
+/// One client with a balancer, at a lagging server. The health check of one instance never passes, and
+/// another instance is put into maintenance mode.
 pub fn routing() -> InScope {
     let name = |id| Name::new("web", id);
     let instance = |id| Instance::new(name(id), "host", 80);
@@ -174,8 +180,8 @@ pub fn routing() -> InScope {
     scope
 }
 
-/// One client with a balancer, which is cut off once and reconnects to a server that lags. One instance
-/// passes and fails its check. Another gets a new weight, or is removed.
+/// One client with a balancer. The client is disconnected once, and reconnects to a lagging server. One
+/// instance passes and fails its health check. Another gets a new weight, or is removed.
 pub fn rerouting() -> InScope {
     let mut scope = scope("rerouting", 1, &[0, 1], vec![register("web"), describe(checked())]);
     (scope.config.client.asks, scope.past) = (|_| all(), History::balanced);
@@ -189,7 +195,8 @@ fn checked() -> Instance {
     Instance::new(Name::new("web", "2"), "host", 80).check("http")
 }
 
-/// Offers the commands of [`rerouting`] that change something.
+/// Lists the commands that may be sent next in the scope [`rerouting`]. Commands without an effect are left
+/// out.
 fn change(world: &World<Party, History>, asks: &mut Vec<Member<ServerRequest, ()>>) {
     let registry = &world.ghost().store.registry;
     let mut offer = |command| asks.push(Member::Server(ServerRequest::Execute(command)));
@@ -238,14 +245,14 @@ pub fn tiered() -> Vec<(Tier, (InScope, &'static str))> {
     ]
 }
 
-/// Servers and clients in their scope, with its claims.
+/// The model of servers and clients within `scope`, with the claims that apply to that scope.
 pub fn model(scope: InScope) -> WorldModel<Party, History> {
     let (servers, is_balanced) = (scope.config.servers, (scope.past)().heard.is_some());
     let bound = (scope.config.client.max_age_ms)(NodeId(servers));
     let mut model = WorldModel::new(scope).claim(property::claims);
     if let Some(max_age_ms) = bound {
         model = model.claim(property::bounds);
-        // Only the scopes with a maximum age above 0 have a clock, which a server needs to report an age.
+        // A server needs a clock to report an age, and only scopes with a maximum age above 0 have a clock.
         model = if max_age_ms > 0 { model.claim(property::ages) } else { model };
     }
     if is_balanced { model.claim(routing::claims) } else { model }

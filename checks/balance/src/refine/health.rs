@@ -13,14 +13,14 @@ use quorate_model::balance::health::{
     state::{self as model, Counted, State},
 };
 
-/// A check in a world, with the claim that it refines the model.
+/// The world of a health check, with the claim that it refines the model `health`.
 pub type Refining = Refinement<OnWorld<RefinesCheck>>;
 
-/// The mapping, for these thresholds.
+/// The refinement mapping from the production health check to the model with these thresholds.
 #[derive(Clone, Debug)]
 pub struct RefinesCheck(Check);
 
-/// The claim that the check of `scope` refines the model.
+/// The claim that the health check refines the model `health` within `scope`.
 pub fn refining(scope: Scope<Party, History>) -> Refining {
     let config = scope.config.health;
     let reports = config.source == Source::Reports;
@@ -75,8 +75,8 @@ impl Refines for RefinesCheck {
                 // earlier probe.
                 let is_its_own = result.is_none() || *result == past.answer;
                 let probe = if is_its_own { past.probes.0 } else { 0 };
-                // A world does not show when a timer was set. `health/registered.rs` checks that the deadline
-                // is the latest one.
+                // A world does not record when a timer was set, so assume that the latest TTL deadline fired.
+                // `health/registered.rs` checks that assumption.
                 let deadline = result.is_none().then_some(past.results.len() as u8);
                 let probe = if self.0.reports { deadline } else { Some(probe) };
                 Action::Count { probe, result: result.map_or(model::Status::Critical, status) }

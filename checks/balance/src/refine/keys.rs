@@ -1,4 +1,4 @@
-//! Keys and sessions refine their model.
+//! The refinement mapping from the production keys and sessions to the model `keys`.
 
 use crate::keys::scopes::{KEY, LATE_MS, SESSIONS, session};
 use quorate::{
@@ -20,7 +20,7 @@ pub type Refining = Refinement<RefinesKeys>;
 #[derive(Clone, Debug)]
 pub struct RefinesKeys(Keys);
 
-/// The claim that one key refines the model in these sequences.
+/// The claim that the production store, with one key, refines the model `keys` in these request sequences.
 pub fn refining(sequences: Sequences<keys::Keys>) -> Refining {
     let specification = Keys::new(SESSIONS, sequences.longest);
     Refinement::new(sequences, RefinesKeys(specification))
@@ -70,7 +70,7 @@ impl Mapping for RefinesKeys {
 }
 
 fn number(session: SessionId) -> u8 {
-    u8::try_from(session.0 - 2).expect("the scope has few sessions")
+    u8::try_from(session.0 - 2).expect("a session number must fit in a u8")
 }
 
 fn entry(entry: &keys::Entry) -> Entry {
@@ -85,7 +85,7 @@ fn entry(entry: &keys::Entry) -> Entry {
 
 fn action(command: &Command) -> Action {
     match command {
-        Command::Open { .. } => panic!("the scope opens its sessions at the beginning"),
+        Command::Open { .. } => panic!("unexpected Open command: sessions are opened only during setup"),
         Command::Set { value, seen, .. } => {
             Action::Set { value: value.first().copied().unwrap_or(0), seen: seen.map(Index) }
         }
@@ -108,8 +108,8 @@ fn reply(output: &Output) -> Reply {
             Refused::Taken(_) => Refusal::Taken,
             Refused::Delayed => Refusal::Delayed,
             Refused::NotHeld => Refusal::NotHeld,
-            Refused::Long | Refused::Full => panic!("no scope leads to {why:?}"),
+            Refused::Long | Refused::Full => panic!("unexpected refusal {why:?}: not in the model"),
         }),
-        Output::Opened(_) => panic!("the scope opens its sessions at the beginning"),
+        Output::Opened(_) => panic!("unexpected Opened output: sessions are opened only during setup"),
     }
 }

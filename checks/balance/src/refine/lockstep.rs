@@ -1,10 +1,10 @@
-//! Runs of the refinement checks, picked by proptest. They are defined here, beside the searches, so that
-//! tests can share the compiled worlds.
+//! Refinement checks on runs that proptest generates. They are defined in this crate so that tests reuse the
+//! code that is already compiled for the searches.
 
 use crate::{health, keys, queries, registry, requests};
 use quorate::lockstep::{Choices, choice_driven_for};
 
-/// Runs of a health check, which must trigger the claims in `demanded`.
+/// Checks refinement on generated runs of a health check. The runs must trigger the claims in `demanded`.
 ///
 /// # Errors
 /// If a claim is violated or not triggered; see [`choice_driven_for`].
@@ -13,7 +13,7 @@ pub fn health(choices: Choices, demanded: &[&str]) -> Result<(), String> {
     choice_driven_for(&super::health::refining(health::scopes::wild()), choices, demanded)
 }
 
-/// Runs of requests, which must trigger the claims in `demanded`.
+/// Checks refinement on generated runs of retried requests. The runs must trigger the claims in `demanded`.
 ///
 /// # Errors
 /// If a claim is violated or not triggered; see [`choice_driven_for`].
@@ -22,7 +22,7 @@ pub fn requests(choices: Choices, demanded: &[&str]) -> Result<(), String> {
     choice_driven_for(&super::requests::refining(requests::scopes::wild()), choices, demanded)
 }
 
-/// Runs of the registry, which must trigger the claims in `demanded`.
+/// Checks refinement on generated runs of the registry. The runs must trigger the claims in `demanded`.
 ///
 /// # Errors
 /// If a claim is violated or not triggered; see [`choice_driven_for`].
@@ -35,7 +35,7 @@ pub fn registry(choices: Choices, demanded: &[&str]) -> Result<(), String> {
     )
 }
 
-/// Runs of keys and their sessions, which must trigger the claims in `demanded`.
+/// Checks refinement on generated runs of keys and sessions. The runs must trigger the claims in `demanded`.
 ///
 /// # Errors
 /// If a claim is violated or not triggered; see [`choice_driven_for`].
@@ -48,7 +48,7 @@ pub fn keys(choices: Choices, demanded: &[&str]) -> Result<(), String> {
     )
 }
 
-/// Runs of servers with their watchers, which must trigger the claims in `demanded`.
+/// Checks refinement on generated runs of blocking queries. The runs must trigger the claims in `demanded`.
 ///
 /// # Errors
 /// If a claim is violated or not triggered; see [`choice_driven_for`].

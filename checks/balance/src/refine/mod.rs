@@ -1,4 +1,5 @@
-//! The production code as a system that can be searched, and its mappings to the models: the only folder that uses both.
+//! The refinement mappings from the production code to the models, and the harnesses that make that code
+//! searchable. No other folder uses both production code and models.
 //!
 //! | file | what it holds |
 //! |---|---|

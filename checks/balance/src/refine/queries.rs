@@ -36,7 +36,7 @@ pub type Refining = Refinement<RefinesQueries>;
 #[derive(Clone, Debug)]
 pub struct RefinesQueries {
     model: Queries,
-    /// The query behind each of the model's lists.
+    /// For each list of the model, the production query that it stands for.
     lists: Vec<Query>,
     waived: Vec<Waiver>,
 }
@@ -45,7 +45,8 @@ pub struct RefinesQueries {
 ///
 /// # Panics
 ///
-/// Unless the clients all have the same query, or each has a different query from its neighbour.
+/// Unless all clients have the same query, or their queries follow a repeating cycle in which neighbouring
+/// clients differ.
 pub fn refining(scope: InScope) -> Refining {
     let (servers, mut waived) = (scope.config.servers, Vec::new());
     let asked: Vec<Query> = (servers..scope.replicas).map(NodeId).map(scope.config.client.asks).collect();
@@ -140,15 +141,15 @@ impl RefinesQueries {
 
     fn watcher(&self, world: &Here, watcher: u8) -> Watcher {
         let Some(Member::Client(client)) = world.machine(self.client(watcher)) else {
-            panic!("watcher {watcher} is not a running client")
+            panic!("expected watcher {watcher} to be a running client")
         };
         let client = client.inner();
         let call = if client.is_paused() { Call::Idle } else { call(world, client.connection()) };
         Watcher { known: Index(client.known() as u8), call }
     }
 
-    /// Takes the model's actions for one watcher. Only a cut of its connection or a timeout at its server may
-    /// end a query without an answer.
+    /// Takes the model actions that `event` implies for one watcher. A query may end without an answer only
+    /// if its connection is cut or it times out at its server.
     fn follow(&self, watcher: u8, event: &Event<Party>, after: &Here, walk: &mut Walk<'_, Queries>) {
         let was = walk.state().watchers[usize::from(watcher)].call;
         let (now, is_own) = (self.watcher(after, watcher).call, event.node() == Some(self.client(watcher)));
@@ -178,11 +179,11 @@ impl RefinesQueries {
 fn server(world: &Here, replica: u8) -> &Core {
     match world.machine(NodeId(replica.into())) {
         Some(Member::Server(server)) => server.queries(),
-        _ => panic!("replica {replica} is not a running server"),
+        _ => panic!("expected replica {replica} to be a running server"),
     }
 }
 
-/// The progress of the query on a connection. The query is over as soon as no answer can arrive.
+/// The model's state of the query on connection `on`. It is `Idle` as soon as no answer can arrive any more.
 fn call(world: &Here, on: Connection) -> Call {
     let Some(stream) = world.connections().and_then(|all| all.stream(on)) else { return Call::Idle };
     let replica = stream.server().0 as u8;

@@ -1,4 +1,4 @@
-//! The registry refines its model.
+//! The refinement mapping from the production registry to the model `registry`.
 
 use crate::registry::scopes::{SERVICE, TAG, name};
 use quorate::{
@@ -23,7 +23,7 @@ pub type Refining = Refinement<RefinesRegistry>;
 #[derive(Clone, Debug)]
 pub struct RefinesRegistry(Registry);
 
-/// The claim that one service of the registry refines the model in these sequences.
+/// The claim that the production registry, with one service, refines the model in these request sequences.
 pub fn refining(instances: u8, sequences: Sequences<registry::Registry>) -> Refining {
     let specification = Registry::new(instances, sequences.longest);
     Refinement::new(sequences, RefinesRegistry(specification))
@@ -41,7 +41,7 @@ impl Mapping for RefinesRegistry {
         let registry = &applied.machine;
         let names = || (0..self.0.instances.into()).map(name);
         let removed = |name| match registry.instance(&name) {
-            // The registry keeps the index of a removal only while the instance stays removed.
+            // The registry drops an instance's tombstone when the instance is registered again.
             Some(_) => Index(0),
             None => Index(registry.known(&name)),
         };
@@ -74,7 +74,7 @@ impl Mapping for RefinesRegistry {
     }
 }
 
-/// The production query for one of the model's lists.
+/// Converts a list of the model to the production query that returns it.
 fn set(list: List) -> Set {
     let tag = list.is_tagged.then(|| TAG.into());
     Set { service: SERVICE.into(), tag, is_passing: list.is_passing }
@@ -94,7 +94,7 @@ fn record(record: &registry::Record) -> Record {
 
 /// The model's number for an instance, parsed from its name.
 fn instance(name: &registry::Name) -> u8 {
-    name.id.parse().expect("the scope names instances by numbers")
+    name.id.parse().expect("an instance id must be a number")
 }
 
 fn action(command: &Command) -> Action {
@@ -124,6 +124,6 @@ fn reply(output: &Output) -> Reply {
         Output::Done => Reply::Done,
         Output::Unknown => Reply::Unknown,
         Output::Stale(_) => Reply::Stale,
-        Output::Invalid(_) | Output::Full => panic!("no scope leads to {output:?}"),
+        Output::Invalid(_) | Output::Full => panic!("unexpected output {output:?}: not in the model"),
     }
 }

@@ -1,4 +1,4 @@
-//! The attempts of requests refine the model `requests`.
+//! The refinement mapping from the production retry logic to the model `requests`.
 
 use crate::requests::{
     history::{AttemptRecord, Client, History, RequestRecord},
@@ -23,7 +23,7 @@ use quorate_model::balance::requests::{
 /// Requests in a proxy, with the claim that they refine the model.
 pub type Refining = Refinement<OnWorld<RefinesRequests>>;
 
-/// The mapping, for these bounds.
+/// The refinement mapping from the proxy to the model `requests` with these bounds.
 #[derive(Clone, Debug)]
 pub struct RefinesRequests(Requests);
 
@@ -78,7 +78,7 @@ impl Refines for RefinesRequests {
                 Action::Expire { request: *request }
             }
             Observation::Replied { response: (request, _), .. } => Action::Reply { request: *request },
-            // What a host does becomes a step of the model only when the proxy ends the attempt.
+            // A host's answer or failure becomes a step of the model only when the proxy ends the attempt.
             Observation::Published(Seen::Host { .. })
             | Observation::Sent { .. }
             | Observation::Durable(())
@@ -105,8 +105,8 @@ fn asked(asked: &RequestRecord) -> Request {
     Request { client, is_safe: asked.repeat == Repeat::Safe, tries: tries.collect() }
 }
 
-/// The model's fate of an attempt. An outcome that the host's result does not support maps to `Running`,
-/// which fails the refinement.
+/// Converts an attempt's outcome to the model's `Fate`. An outcome that contradicts the host's result maps to
+/// `Running`, so that the refinement check fails.
 fn fate(tried: &AttemptRecord) -> Fate {
     match (tried.outcome, tried.said) {
         (Some(Outcome::Answered), Some(None)) => Fate::Answered,

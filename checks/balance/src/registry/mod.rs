@@ -1,4 +1,4 @@
-//! The registry: every short sequence of requests.
+//! Checks of the service registry. The search covers every short sequence of requests.
 //!
 //! | file | what it holds |
 //! |---|---|
@@ -23,7 +23,7 @@ use quorate::{
 /// Sequences of requests to the registry.
 pub type Sequences = quorate::replicated::Sequences<quorate_core::balance::registry::Registry>;
 
-/// Adds the complete searches, and the planted defects.
+/// Registers the exhaustive searches and the planted defects of the service registry.
 #[inline]
 pub fn register(registry: &mut Registry) {
     for (name, instances, says) in [

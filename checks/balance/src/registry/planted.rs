@@ -1,4 +1,4 @@
-//! Known defects, planted around the registry.
+//! Known defects, injected by wrapping the function that applies registry commands.
 
 use quorate::replicated::ApplyFn;
 use quorate_core::balance::{

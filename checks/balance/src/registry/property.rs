@@ -5,7 +5,7 @@ use quorate::replicated::Applied;
 use quorate_core::balance::registry::Registry;
 use quorate_spec::Claims;
 
-/// Adds the claims.
+/// Adds the claim that the registry is internally consistent.
 pub(super) fn claims(claims: &mut Claims<Sequences>) {
     claims.always(
         "lists-agree",

@@ -1,4 +1,4 @@
-//! The requests that the search offers to the registry.
+//! The requests that the search sends to the service registry.
 
 use super::{Sequences, property};
 use quorate::replicated::Applied;
@@ -9,14 +9,14 @@ use quorate_core::balance::{
 use quorate_spec::Kind;
 use std::sync::Arc;
 
-/// The maximum number of requests in one run of the complete searches, with one instance and with two.
+/// The maximum number of requests in one run: first for the search with one instance, then for that with two.
 pub const MAX_REQUESTS: [u64; 2] = [6, 4];
 
 /// The name of the only service.
 pub const SERVICE: &str = "web";
 /// The tag that an instance may have.
 pub const TAG: &str = "new";
-/// The health check of each instance.
+/// The name of each instance's health check.
 const CHECK: &str = "http";
 
 /// The name of the instance with this number.

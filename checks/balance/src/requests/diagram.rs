@@ -10,7 +10,7 @@ use quorate::{
 };
 use quorate_core::balance::requests::{ClientInput, Failure, Repeat};
 
-/// The intervals that begin or end with a step.
+/// The intervals on the explorer's timeline that begin or end with this step.
 pub fn marks(
     _: &WorldModel<Party, History>,
     _: &World<Party, History>,
@@ -39,7 +39,8 @@ pub fn called(call: &Call) -> String {
     }
 }
 
-/// The label of a client input, worded to follow "is asked to".
+/// The label of a client input in the explorer. It is a verb phrase that completes "the proxy is asked to
+/// ...".
 pub fn asked((request, input): &(Number, ClientInput)) -> String {
     match input {
         ClientInput::Begin(Repeat::Safe) => format!("serve request {request}, which may be executed twice"),

@@ -10,7 +10,7 @@ use quorate_flat::Map;
 use quorate_machine::NodeId;
 use serde::Serialize;
 
-/// How an attempt has ended for the proxy, and what its host has done.
+/// The record of one attempt: its outcome as the proxy saw it, and the result that its host produced.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct AttemptRecord {
     /// The attempt.

@@ -15,18 +15,18 @@ use quorate_machine::{Effect, Effects, Input, Machine, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 
-/// The production code, with the defect that a scope may plant around it.
+/// The production retry logic of one request, wrapped in a layer that can inject a planted defect.
 pub type Core = Wrapper<Attempts, Planted>;
 
 /// The node of the proxy.
 pub const PROXY: NodeId = NodeId(0);
-/// The node of all hosts.
+/// The id of the single node that simulates all hosts.
 pub const HOSTS: NodeId = NodeId(1);
 
 /// The number of a request, from 0.
 pub type Number = u8;
 
-/// The timers of each request.
+/// A timer, with the number of the request that it belongs to.
 pub type Timer = (Number, requests::Timer);
 
 /// A message between the proxy and the hosts.
@@ -75,19 +75,19 @@ pub enum Seen {
 pub enum Party {
     /// The proxy.
     Proxy(Proxy),
-    /// The hosts. A host sends every possible result at once, and the network decides which arrives, when, or
-    /// whether any does.
+    /// The hosts. A host sends every possible result of an attempt at once. The network then decides which
+    /// result arrives, if any, and when.
     Hosts,
 }
 
-/// Requests with their balancer.
+/// The proxy: the state of each request, and the balancer that the requests share.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct Proxy {
     requests: Vec<Core>,
     balancer: Balancer,
 }
 
-/// The hosts, which are all healthy, and the retry budget.
+/// The balancer's state: the number of hosts, which are all healthy, and the retry budget.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 struct Balancer {
     hosts: u8,
@@ -159,7 +159,7 @@ impl Balancer {
         is_taken
     }
 
-    /// The remaining retry budget, including the credit of the requests so far.
+    /// The remaining retry budget in hundredths of a retry, including what the requests in `sent` add to it.
     fn left(&self) -> u64 {
         let (left, is_taken) = self.retries.take(self.left, self.sent);
         left + if is_taken { 100 } else { 0 }

@@ -1,4 +1,4 @@
-//! The attempts of several requests that share a balancer, with hosts that answer, fail or hang.
+//! Checks of the retry logic: several requests share a balancer, and hosts answer, fail or hang.
 //!
 //! | file | what it holds |
 //! |---|---|
@@ -30,7 +30,7 @@ use quorate::{
     world::{Event, Scope, World, WorldModel},
 };
 
-/// Adds the complete searches, the random runs and the planted defects.
+/// Registers the exhaustive searches, the random runs and the planted defects of the retry logic.
 #[inline]
 pub fn register(registry: &mut Registry) {
     let retries =
@@ -54,7 +54,7 @@ pub fn register(registry: &mut Registry) {
 /// The number and length of the random runs.
 pub const RANDOM: Plan = Plan { seeds: 0..1_000, steps: 100 };
 
-/// Random runs with more requests, hosts and attempts.
+/// Random runs with more requests, hosts and attempts than the exhaustive searches have.
 #[inline]
 pub fn random(plan: Plan) -> Check {
     let sampling = Sampling::new(
@@ -70,7 +70,7 @@ pub fn random(plan: Plan) -> Check {
     sampling.scope("wild", "four requests to four hosts").into()
 }
 
-/// A search of the claims on timers only, which need no specification.
+/// A search that checks only the claims about timers, without refinement of the specification.
 #[inline]
 fn timers(scope: Scope<Party, History>, says: &str) -> Search<WorldModel<Party, History>> {
     let (name, bounds) = (scope.name, scope.to_string());
@@ -86,7 +86,7 @@ fn search(scope: Scope<Party, History>, says: &str) -> Search<Refining> {
     Search::new(PROTOCOL, "requests", refining(scope), form).scope(name, says).bound("scope", bounds)
 }
 
-/// The intervals of a run, for the explorer.
+/// The intervals that the explorer draws on the timeline of a run.
 fn marks(
     model: &Refining,
     before: &World<Party, History>,

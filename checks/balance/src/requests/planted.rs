@@ -1,4 +1,4 @@
-//! Known defects, planted around the requests.
+//! Known defects, injected by a layer that wraps the production retry logic.
 
 use quorate::wrapper::Layer;
 use quorate_core::balance::{
@@ -15,7 +15,7 @@ pub enum Defect {
     Kept,
     /// B15: a retry does not exclude the hosts that have failed.
     Forgetful,
-    /// Every failure counts as a failure to connect, so an unsafe request is retried.
+    /// Every failure is treated as a failure to connect, so a non-idempotent request is retried.
     Careless,
     /// An attempt has no deadline.
     Patient,

@@ -1,4 +1,4 @@
-//! The claims on timers. The specification has no timers, so it cannot make them.
+//! The claims about the deadlines of requests. They are stated here because the specification has no timers.
 
 use super::{
     history::{Client, History},
@@ -10,7 +10,7 @@ use quorate_spec::Claims;
 
 type Model = WorldModel<Party, History>;
 
-/// Adds the claims.
+/// Adds the claims about the deadline of each attempt and the total deadline of each request.
 pub(super) fn claims(claims: &mut Claims<Model>) {
     claims
         .always(
@@ -27,8 +27,8 @@ pub(super) fn claims(claims: &mut Claims<Model>) {
         .when(is_in_flight);
 }
 
-/// Every attempt in flight has a deadline. Only the deadline detects a host that accepts connections and
-/// never answers.
+/// Every attempt in flight has a deadline. Without one, a host that accepts a connection and never answers
+/// would go undetected.
 pub fn tries_have_a_deadline(_: &Model, world: &World<Party, History>) -> bool {
     world.ghost().requests.iter().all(|(request, asked)| {
         let is_running = asked.tries.last().is_some_and(|tried| tried.outcome.is_none());

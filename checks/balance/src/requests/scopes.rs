@@ -19,7 +19,7 @@ pub fn retries() -> Scope<Party, History> {
     scope("retries", Setup { requests: 1, hosts: 4, retries, ..setup(3) })
 }
 
-/// Two requests, which earn one retry together.
+/// Two requests, which together add one retry to the retry budget.
 pub fn budget() -> Scope<Party, History> {
     let retries = Retries { burst: 0, ..setup(2).retries };
     scope("budget", Setup { retries, ..setup(2) })
@@ -57,7 +57,7 @@ fn scope(name: &'static str, setup: Setup) -> Scope<Party, History> {
     scope
 }
 
-/// Offers the arrival of the next request, and the disconnection of any waiting client.
+/// Lists the client inputs that may come next: a new request arrives, or a waiting client disconnects.
 fn ask(world: &World<Party, History>, asks: &mut Vec<(u8, ClientInput)>) {
     let requests = &world.ghost().requests;
     let next = requests.len() as u8;
@@ -68,7 +68,7 @@ fn ask(world: &World<Party, History>, asks: &mut Vec<(u8, ClientInput)>) {
     asks.extend(waiting.map(|(request, _)| (*request, ClientInput::Leave)));
 }
 
-/// The proxy in its scope, with its claims.
+/// The model of the proxy and its hosts within `scope`, with its claims.
 pub fn model(scope: Scope<Party, History>) -> WorldModel<Party, History> {
     WorldModel::new(scope).claim(property::claims)
 }

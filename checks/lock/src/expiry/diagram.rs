@@ -6,8 +6,8 @@ use quorate::{
     world::{Event, World, WorldModel},
 };
 
-/// The intervals that begin or end with `event`. A server is drawn as a leader as long as it believes that it
-/// leads.
+/// The intervals on the explorer's timeline that begin or end with `event`. A server is drawn as a leader as
+/// long as it believes that it leads.
 pub fn marks(
     _: &WorldModel<Server, History>,
     _: &World<Server, History>,

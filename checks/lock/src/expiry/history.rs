@@ -1,5 +1,5 @@
-//! The history of a run: the log, what each server has applied, and how long each leader has not heard from
-//! the session.
+//! The history of a run: the log, the entries that each server has applied, and each leader's ticks since the
+//! session's last heartbeat.
 
 use super::machine::{Server, Shown};
 use quorate::world::{Ghost, Observation, sequencer};
@@ -8,7 +8,7 @@ use quorate_flat::Map;
 use quorate_machine::{NodeId, Replicated};
 use serde::Serialize;
 
-/// A log entry that had an effect, or could have had one.
+/// A log entry that matters for session expiry: a command that took effect, or any expiry proposal.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize)]
 pub enum Entry {
     /// The session was opened.
@@ -17,8 +17,8 @@ pub enum Entry {
     Write,
     /// This server began a term as leader.
     Lead(NodeId),
-    /// A leader proposed to expire the session: its term, and the number of the session's writes that it knew
-    /// of.
+    /// A leader's proposal to expire the session. The fields are the leader's term, and the number of the
+    /// session's writes that the leader had applied.
     Expire(u64, u64),
 }
 
@@ -44,12 +44,13 @@ pub struct History {
     pub servers: Map<NodeId, Watch>,
     /// Proposals that are not in the log yet.
     pub proposed: Vec<Entry>,
-    /// For how many ticks the leader had not heard from the session when it expired.
+    /// Once the session has expired: the leader's ticks between the session's last heartbeat and the expiry.
     pub ended_after: Option<u8>,
 }
 
 impl History {
-    /// Classifies the next log entry, and returns the tree after it.
+    /// Returns the history's [`Entry`] for the next log entry, if it has one, and the data tree after
+    /// applying it.
     pub fn meaning(&self, entry: &sequencer::Entry<Command>) -> (Option<Entry>, Tree) {
         let sequencer::Entry::Command { command, .. } = entry else { return (None, self.tree.clone()) };
         let mut tree = self.tree.clone();

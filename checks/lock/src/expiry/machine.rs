@@ -58,13 +58,13 @@ pub enum Timer {
 pub enum Shown {
     /// The server has applied the next log entry.
     Applied,
-    /// The server leads, and its clock has ticked.
+    /// The server is the leader, and its expiry clock has ticked.
     Ticked,
     /// A notice of session expiry.
     Clock(Notice),
 }
 
-/// An input for one of the server's two inner machines.
+/// An input for one of the two state machines inside the server: the log or the expiry clock.
 enum Inner {
     Log(Input<Sequencer<Tree>>),
     Clock(Input<Expiry>),
@@ -132,7 +132,7 @@ impl Server {
         self.clock.leads().then(|| self.log.state().reign())
     }
 
-    /// Whether this server refuses the session; `None` if it knows of no session.
+    /// Whether this server rejects requests of the session; `None` if it knows of no session.
     pub fn refuses(&self) -> Option<bool> {
         self.session().map(|session| self.clock.is_closing(session))
     }
@@ -150,7 +150,7 @@ impl Server {
                 vec![Inner::Log(Input::Start), Inner::Clock(Input::Start)]
             }
             Input::Timer(Timer::Campaign) => {
-                // A server may campaign again.
+                // Re-arm the timer, so that the server can campaign more than once.
                 effects.set_timer(Timer::Campaign);
                 let reign = self.log.state().reign() + 1;
                 vec![self.propose(Command::Lead { reign, leader: self.id })]
@@ -180,7 +180,7 @@ impl Server {
                 let timeout_ms = self.setup.timeout;
                 Some(self.propose(Command::Open { timeout_ms, password: [0; 16] }))
             }
-            // Any log entry of the session counts as a write.
+            // Any log entry of the session counts as a write, so `Attach` serves as one.
             (ServerRequest::Write, Some(session)) if !self.clock.is_closing(session) => {
                 effects.reply(id, SessionStatus::Lives);
                 Some(self.propose(Command::Attach { session, password: [0; 16] }))
@@ -223,7 +223,8 @@ impl Server {
                     let input = |request| Inner::Clock(Input::Request { id: RequestId(0), request });
                     inputs.extend(event.map(input));
                 }
-                // The scope has neither snapshots nor evictions, and no client waits for a command's reply.
+                // These effects need no handling: the scope has no snapshots or evictions, and no client
+                // waits for a reply.
                 Effect::Publish(_) | Effect::Reply { .. } | Effect::SetTimer(_) | Effect::CancelTimer(_) => {}
             }
         }

@@ -1,4 +1,4 @@
-//! Session expiry on the leader's clock, in a world of servers on an agreed log.
+//! Checks of session expiry, which the leader times on its own clock. The servers run on an agreed log.
 //!
 //! | file | what it holds |
 //! |---|---|
@@ -31,7 +31,7 @@ use quorate::{
     world::{Event, Scope, World},
 };
 
-/// Adds the complete search, and the planted defects.
+/// Registers the exhaustive search and the planted defects of session expiry.
 #[inline]
 pub fn register(registry: &mut Registry) {
     registry.scope_alias(PROTOCOL, "reign", "term").scope_alias(PROTOCOL, "long-reign", "long-term");
@@ -66,7 +66,7 @@ pub fn random(plan: Plan) -> Check {
     sampling.scope("wild", says).into()
 }
 
-/// The intervals of a run, for the explorer.
+/// The intervals that the explorer draws on the timeline of a run.
 fn marks(
     model: &Refining,
     before: &World<Server, History>,

@@ -1,11 +1,11 @@
-//! Known defects, planted around session expiry.
+//! Known defects, injected around the production code for session expiry.
 
 /// A known defect.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Defect {
     /// The clock ticks twice as fast as it should.
     Early,
-    /// A heartbeat is counted although the session's expiry is already proposed.
+    /// The leader accepts a heartbeat after it has proposed the session's expiry.
     Closing,
 }
 

@@ -6,7 +6,7 @@ use quorate_spec::Claims;
 
 type Model = WorldModel<Server, History>;
 
-/// Adds the claims.
+/// Adds the claim that a server rejects a session while its expiry is pending.
 pub(super) fn claims(claims: &mut Claims<Model>) {
     claims
         .always(
@@ -17,8 +17,8 @@ pub(super) fn claims(claims: &mut Claims<Model>) {
         .when(a_server_refuses);
 }
 
-/// LK-S11: a server refuses the session exactly while its proposal to expire the session is pending. Compare
-/// `SessionTrackerImpl.setSessionClosing` in ZooKeeper 3.8.
+/// LK-S11: a server rejects the session's requests if and only if its own proposal to expire the session is
+/// pending. Compare `SessionTrackerImpl.setSessionClosing` in ZooKeeper 3.8.
 pub fn refuses_in_time(_: &Model, world: &World<Server, History>) -> bool {
     (0..).zip(world.nodes()).all(|(id, node)| {
         let has_proposed =

@@ -16,12 +16,12 @@ pub fn term() -> Scope<Server, History> {
     scope.requests = vec![ServerRequest::Open];
     scope.clients = Some((2, ask));
     scope.ask = Some(label);
-    // No message of this log is ever dead.
+    // Disable the dead-message reduction: every message of this log can still have an effect.
     scope.reduced = false;
     scope
 }
 
-/// Like [`term`], with one more tick, which more than doubles the search.
+/// Like [`term`], with one more tick, which more than doubles the size of the search.
 pub fn long_term() -> Scope<Server, History> {
     let mut scope = term();
     (scope.name, scope.timers) = ("long-term", [(Timer::Campaign, 2), (Timer::Tick, 4)].into());
@@ -45,12 +45,12 @@ pub fn planted(name: &'static str, defect: Defect) -> Scope<Server, History> {
     scope
 }
 
-/// Offers the client's heartbeats and writes.
+/// Lists the requests that the client may send next: a heartbeat or a write.
 fn ask(_: &World<Server, History>, asks: &mut Vec<ServerRequest>) {
     asks.extend([ServerRequest::Life, ServerRequest::Write]);
 }
 
-/// A label for a request, worded to follow `is asked to`.
+/// The label of a request in the explorer. It is a verb phrase that completes "the server is asked to ...".
 fn label(asked: &ServerRequest) -> String {
     match asked {
         ServerRequest::Open => "open a session".to_owned(),
@@ -59,7 +59,7 @@ fn label(asked: &ServerRequest) -> String {
     }
 }
 
-/// The servers in their scope, with their claims.
+/// The model of the servers within `scope`, with its claims.
 pub fn model(scope: Scope<Server, History>) -> WorldModel<Server, History> {
     WorldModel::new(scope).claim(property::claims)
 }

@@ -19,7 +19,7 @@ use quorate_core::lock::{
 use quorate_machine::{Effects, Input, Machine, NodeId, Plain};
 use serde::{Deserialize, Serialize};
 
-/// The parent node of the lock's queue. It is also the node that is read and written.
+/// The path of the node whose children form the lock's queue. Readers and scripted writes use this node too.
 pub const FOLDER: &str = "/l";
 
 /// The name of the native lock, which takes one round trip to acquire.
@@ -33,7 +33,7 @@ pub const OWNER: SessionId = SessionId(1);
 pub struct Task {
     /// The servers that a client connects to, in turn.
     pub servers: Vec<NodeId>,
-    /// The behaviour of the client with a given id.
+    /// Maps a client's node id to its behaviour.
     pub does: fn(NodeId) -> Behaviour,
     /// The node whose children are the queue of the lock.
     pub folder: &'static str,
@@ -50,7 +50,7 @@ pub enum Behaviour {
     Read,
 }
 
-/// A timer of a client.
+/// A timer of a client application.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Timer {
     /// The user releases the lock, after holding it for any length of time.
@@ -64,7 +64,7 @@ pub enum Timer {
 /// An event that an application publishes.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum ClientEvent {
-    /// A notice from the production client to the user of a lock.
+    /// A notice that the production client passed to the application that uses the lock.
     Heard(Notice),
     /// The reader has read the node, which was last changed at this zxid.
     Read(Zxid),

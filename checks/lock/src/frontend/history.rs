@@ -13,7 +13,7 @@ use quorate_flat::Set;
 use quorate_machine::{NodeId, Replicated};
 use serde::Serialize;
 
-/// The state after the whole log, which no server may have yet.
+/// The ground truth of a run: the state after the whole log. The servers may lag behind it.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct History {
     /// The node whose children are the queue of the lock.
@@ -24,18 +24,19 @@ pub struct History {
     pub index: u64,
     /// The request ids of the commands that took effect, for logs that may contain duplicates.
     done: Set<(u64, u64)>,
-    /// The zxid of the folder's last change at the time when a reader last sent a `sync` followed by a read.
+    /// The lowest zxid that the latest read after a `sync` may return: the folder's last change when that
+    /// read was sent.
     pub asked: Option<Zxid>,
     /// The history of the lock as its clients saw it. Kept only in scopes that need it.
     pub story: Option<Story>,
 }
 
-/// The disk with which every server begins.
+/// The initial disk contents of every server.
 pub fn disk() -> Disk<Vec<sequencer::Entry<Entry>>> {
     Disk { log: beginning(), lives: 0 }
 }
 
-/// The entries with which every run begins: they open a session and create the lock's folder.
+/// The initial log entries of every run: they open a session and create the lock's parent node.
 fn beginning() -> Vec<sequencer::Entry<Entry>> {
     let open = Command::Open { timeout_ms: 1, password: [0; 16] };
     let entry = |(sequence, command)| sequencer::Entry::Command {
@@ -71,7 +72,7 @@ impl Default for History {
 }
 
 impl History {
-    /// The history before anything has happened, for a lock with this folder.
+    /// The initial history, for a lock whose parent node is `folder`.
     pub fn new(folder: &'static str) -> Self {
         History { folder, service: Service::default(), index: 0, done: Set::new(), asked: None, story: None }
     }

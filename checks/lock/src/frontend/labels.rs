@@ -65,7 +65,7 @@ pub fn ask(request: &Member<FrontendRequest, ()>) -> String {
     }
 }
 
-/// The name of a variant.
+/// The name of an enum variant: the first word of its `Debug` output.
 fn first_word(value: &impl Debug) -> String {
     let text = format!("{value:?}");
     text.split(|c: char| !c.is_alphanumeric()).next().unwrap_or_default().to_owned()

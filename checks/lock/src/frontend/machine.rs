@@ -18,7 +18,7 @@ use quorate_core::lock::{
 };
 use quorate_machine::{Connected, NodeId, Plain};
 
-/// The production server, with the defect that a scope may plant around it.
+/// The production server, wrapped in a layer that can inject a planted defect.
 pub type Server = Wrapper<Core, Planted>;
 /// A node of the world: a server of type `S`, or an application that uses it.
 pub type Of<S> = Member<S, Application<<S as Serving>::Word>>;
@@ -42,7 +42,7 @@ pub trait Serving: Connected<Message = FrontendMessage<Self::Word>> + Checkable 
 impl Serving for Server {
     type Word = MessageOf<Service>;
 
-    /// Server 0 orders the log, and only its disk holds the entries.
+    /// Records the entries that become durable at server 0, which orders the log and stores its only copy.
     fn learn(seen: &Observation<Party>, past: &mut History) {
         if let Observation::Durable(Member::Server(Write::Log(entry))) = seen {
             past.apply(entry);
@@ -57,7 +57,7 @@ impl Serving for Server {
 
 /// The settings of a front end in a cluster of `servers` servers.
 pub fn setup(servers: u16) -> Setup {
-    // On a real log, entries arrive in batches.
+    // Deliver entries in batches, as a real log does.
     let log = sequencer::Config { batch: 2, ..sequencer::Config::new(servers) };
     Setup { door: frontend::Config { log, queue: 8, greetings: 100_000, timeouts_ms: (1, 1) }, defect: None }
 }

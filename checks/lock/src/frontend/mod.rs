@@ -1,5 +1,5 @@
-//! Servers with their clients: session front ends on an agreed log, the production client, and connections
-//! that are cut.
+//! Checks of the session front end together with the production client. The servers run on an agreed log, and
+//! client connections may be cut.
 //!
 //! | file | what it holds |
 //! |---|---|
@@ -36,7 +36,7 @@ use scopes::InScope;
 /// A world of servers and clients.
 pub type Model = WorldModel<machine::Party, history::History>;
 
-/// Adds the refinement, the complete searches, and the planted defects.
+/// Registers the refinement check, the exhaustive searches and the planted defects of the front end.
 #[inline]
 pub fn register(registry: &mut Registry) {
     registry.model_alias(PROTOCOL, "door", "frontend").scope_alias(PROTOCOL, "door-crash", "frontend-crash");
@@ -131,8 +131,8 @@ pub fn tiered() -> Vec<(Tier, (InScope, &'static str))> {
     ]
 }
 
-/// A planted defect, with the scope that catches it, its name, its description, the property that it
-/// violates, and the length of the shortest counterexample.
+/// A planted defect: the defect, the scope that catches it, its name, its description, the violated property,
+/// and the length of the shortest counterexample.
 pub type Known = (Defect, InScope, &'static str, &'static str, &'static str, Option<u32>);
 
 /// Every planted defect.
@@ -147,7 +147,8 @@ pub fn known() -> Vec<Known> {
     ]
 }
 
-/// The number of sessions that may expire. Expiries are the only requests that `scope.clients` offers.
+/// The number of sessions that may expire. It equals the request budget in `scope.clients`, because every
+/// such request is an expiry.
 fn expiries(scope: &InScope) -> u16 {
     scope.clients.map_or(0, |(expiries, _)| expiries)
 }

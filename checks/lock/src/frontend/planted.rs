@@ -1,4 +1,4 @@
-//! Known defects, planted around the session front end.
+//! Known defects, injected by a layer that wraps the production session front end.
 
 use quorate::{
     world::{Sequencer, sequencer},
@@ -25,7 +25,7 @@ pub enum Defect {
     LostEvents,
 }
 
-/// The settings of a server with its layer.
+/// The configuration of a server and of the layer that injects a defect into it.
 #[derive(Clone, Copy, Debug)]
 pub struct Setup {
     /// The settings of the front end.

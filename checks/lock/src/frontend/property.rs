@@ -1,4 +1,4 @@
-//! The claims on servers and clients together.
+//! The claims about the combined system of servers and clients.
 //!
 //! | property | source |
 //! |---|---|
@@ -54,7 +54,7 @@ pub fn of_users<S: Serving>(claims: &mut Claims<Model<S>>) {
     of_servers(claims);
 }
 
-/// Adds mutual exclusion, LK-S1, which needs more than one client to be violated.
+/// Adds the claim of mutual exclusion, LK-S1. Only a scope with several clients can violate it.
 pub fn exclusion<S: Serving>(claims: &mut Claims<Model<S>>) {
     claims
         .always(
@@ -65,7 +65,7 @@ pub fn exclusion<S: Serving>(claims: &mut Claims<Model<S>>) {
         .when(a_client_holds);
 }
 
-/// Adds the claims that need a second client.
+/// Adds the claims for scopes with at least two clients.
 pub fn of_several<S: Serving>(claims: &mut Claims<Model<S>>) {
     exclusion(claims);
     claims.sometimes("LK-R1", "the lock is handed over from one client to another", |_, world| {
@@ -74,7 +74,7 @@ pub fn of_several<S: Serving>(claims: &mut Claims<Model<S>>) {
     });
 }
 
-/// Adds the claims that need a session to expire.
+/// Adds the claims for scopes in which a session may expire.
 pub fn of_expiry<S: Serving>(claims: &mut Claims<Model<S>>) {
     claims
         .at_end("LK-S12", "expiry is reported: a client whose session has ended knows it", expiry_is_reported)
@@ -135,7 +135,7 @@ fn no_lock_is_left<S: Serving>(_: &Model<S>, world: &Here<S>) -> bool {
     world.ghost().service.locks.uses() == 0
 }
 
-/// Adds the invariant of the native lock: a client that believes that it holds the lock does hold it.
+/// Adds the invariant of the native lock: if a client believes that it holds the lock, the log agrees.
 pub fn sharers<S: Serving>(claims: &mut Claims<Model<S>>) {
     claims
         .always(
@@ -157,7 +157,7 @@ pub fn waiting<S: Serving>(claims: &mut Claims<Model<S>>) {
         .on(|step| settled(step.event).is_some());
 }
 
-/// Adds the claims on servers and replies, which apply whatever the clients do.
+/// Adds the claims about servers and their replies. These apply in every scope, whatever the clients do.
 fn of_servers<S: Serving>(claims: &mut Claims<Model<S>>) {
     claims
         .always("LK-S16", "servers that have applied the whole log agree with it", has_the_state_of_the_log)
@@ -196,7 +196,7 @@ fn users<S: Serving>(world: &Here<S>) -> impl Iterator<Item = &User<S::Word>> {
     })
 }
 
-/// The clients that use or want the lock of this kind.
+/// The clients that hold or want this kind of lock.
 fn using<S: Serving>(world: &Here<S>, lock: Behaviour) -> impl Iterator<Item = &User<S::Word>> {
     users(world).filter(move |user| user.uses(lock))
 }
@@ -208,7 +208,7 @@ fn readers<S: Serving>(world: &Here<S>) -> impl Iterator<Item = &Reader> {
     })
 }
 
-/// Whether the client's session is open after the whole log.
+/// Whether the client's session is open in the state after the whole log.
 fn is_open<S: Serving>(world: &Here<S>, user: &User<S::Word>) -> bool {
     let session = user.session();
     session.is_some_and(|session| world.ghost().service.tree.session(session).is_some())
@@ -226,8 +226,8 @@ pub fn one_holder<S: Serving>(_: &Model<S>, world: &Here<S>) -> bool {
     using(world, Behaviour::Recipe).filter(holds).count() <= 1
 }
 
-/// LK-S4 for the native lock: a client's token is the one in the log. LK-S1 follows, because the checks in
-/// `native` show that the log has one holder.
+/// LK-S4 for the native lock: a client's fencing token equals the token that the log granted to it. This
+/// implies LK-S1, because the checks in `native` show mutual exclusion in the log.
 pub fn holds_in_the_log<S: Serving>(_: &Model<S>, world: &Here<S>) -> bool {
     let service = &world.ghost().service;
     using(world, Behaviour::Lock).filter(|user| is_open(world, user)).all(|user| {
@@ -236,8 +236,8 @@ pub fn holds_in_the_log<S: Serving>(_: &Model<S>, world: &Here<S>) -> bool {
     })
 }
 
-/// LK-S13: a client learns that it waits before it learns that the wait has ended. A client that has
-/// reconnected is exempt, because it may have been waiting since its previous connection.
+/// LK-S13: a client receives the reply that it is queued before the event that ends its wait. A client that
+/// has reconnected is exempt, because it may have been queued on its previous connection.
 pub fn waits_before_it_is_over<S: Serving>(step: &Step<S>) -> bool {
     let Some(on) = settled(step.event) else { return true };
     let Some(Member::Client(Application::User(user))) =
@@ -248,7 +248,7 @@ pub fn waits_before_it_is_over<S: Serving>(step: &Step<S>) -> bool {
     on.number > 0 || user.client().is_none_or(Client::waits)
 }
 
-/// If `event` tells a client that its wait has ended, that client's connection.
+/// If `event` notifies a client that its wait for a lock has ended, returns that client's connection.
 fn settled<S: Serving>(event: &Event<Of<S>>) -> Option<Connection> {
     let Event::Deliver(envelope) = event else { return None };
     match &envelope.message {
@@ -285,7 +285,8 @@ pub fn everybody_is_done<S: Serving>(_: &Model<S>, world: &Here<S>) -> Result<()
     })
 }
 
-/// Checks that every application is `done`. The error points to one that still waits for `wanted`.
+/// Checks that every application satisfies `done`. The error identifies a client that still waits for
+/// `wanted`.
 fn no_client_waits<S: Serving>(
     world: &Here<S>,
     wanted: &str,
@@ -301,7 +302,7 @@ fn no_client_waits<S: Serving>(
     })
 }
 
-/// LK-S12: no client still believes in a session that has ended.
+/// LK-S12: no client believes that its session is open after the session has ended.
 pub fn expiry_is_reported<S: Serving>(_: &Model<S>, world: &Here<S>) -> bool {
     users(world).all(|user| user.session().is_none() || is_open(world, user))
 }
@@ -332,7 +333,8 @@ pub fn synced_reads_are_current<S: Serving>(step: &Step<S>) -> bool {
     synced_read(step.event).is_none_or(|changed| Some(changed) >= step.before.ghost().asked)
 }
 
-/// If `event` delivers the reply to a read after a `sync`, the zxid of the last write that the read saw.
+/// If `event` delivers the reply to a read that follows a `sync`, returns the zxid of the last write that the
+/// read saw.
 fn synced_read<S: Serving>(event: &Event<Of<S>>) -> Option<Zxid> {
     let Event::Deliver(envelope) = event else { return None };
     match &envelope.message {
@@ -343,7 +345,7 @@ fn synced_read<S: Serving>(event: &Event<Of<S>>) -> Option<Zxid> {
     }
 }
 
-/// If `event` delivers a reply, its receiver and its zxid.
+/// If `event` delivers a reply, returns the reply's receiver and zxid.
 fn reply<S: Serving>(event: &Event<Of<S>>) -> Option<(NodeId, Zxid)> {
     let Event::Deliver(envelope) = event else { return None };
     let FrontendMessage::Reply(_, reply) = &envelope.message else { return None };

@@ -1,4 +1,4 @@
-//! The bounds of a world of servers and clients.
+//! The scopes (search bounds) for lock servers and their clients.
 
 use super::{
     clients::{Application, Behaviour, FOLDER, OWNER, Task, Timer},
@@ -12,14 +12,14 @@ use quorate_core::lock::{Command, Entry, Operation, client, frontend::FrontendRe
 use quorate_machine::NodeId;
 use quorate_spec::Claims;
 
-/// The bounds of a world of servers and clients.
+/// A scope (the search bounds) for lock servers and their clients.
 pub type InScope = Scope<Party, History>;
 
-/// The claims of a scope.
+/// A function that adds the claims of a scope.
 type Claimed = fn(&mut Claims<WorldModel<Party, History>>);
 
-/// A scope whose clients behave as `does` says, and connect to `frontends` in turn. Server 0 orders the log,
-/// and is always up to date.
+/// A scope in which `does` gives each client's behaviour. Clients try the servers in `frontends` one after
+/// another. Server 0 orders the log, so it never lags.
 fn scope(name: &'static str, clients: u16, frontends: &[u16], does: fn(NodeId) -> Behaviour) -> InScope {
     let servers = frontends.iter().max().map_or(1, |last| last + 1);
     let client = Task { servers: frontends.iter().copied().map(NodeId).collect(), does, folder: FOLDER };
@@ -35,8 +35,8 @@ fn scope(name: &'static str, clients: u16, frontends: &[u16], does: fn(NodeId) -
     scope
 }
 
-/// Clients queue for the lock at one server, and `expiries` sessions may expire. That server orders the log,
-/// so it never lags.
+/// Clients queue for the lock at a single server, and `expiries` sessions may expire. The server orders the
+/// log itself, so it never lags.
 ///
 /// A client connects only when the previous one holds the lock or waits for it. [`refined`] and [`lagging`]
 /// cover clients that connect concurrently.
@@ -77,7 +77,7 @@ pub fn watch(cuts: u8) -> InScope {
     scope
 }
 
-/// Like [`watch`], but the node is deleted and created again, so it has the same version as before.
+/// Like [`watch`], but the node is deleted and created again, so its version number ends up unchanged.
 pub fn recreate() -> InScope {
     let mut scope = InScope { name: "recreate", ..watch(1) };
     let delete = Operation::Delete { path: FOLDER.to_owned(), expected: None };
@@ -85,7 +85,7 @@ pub fn recreate() -> InScope {
     scope
 }
 
-/// Like [`watch`], but the server may catch up by snapshot, and then never applies the write itself.
+/// Like [`watch`], but the server may catch up by snapshot, and so skip the log entry of the write.
 pub fn jump() -> InScope {
     let mut scope = InScope { name: "jump", ..watch(0) };
     scope.timers.insert(Member::Server(sequencer::Timer::Snapshot), 1);
@@ -99,14 +99,15 @@ pub fn jump_alone() -> InScope {
     scope
 }
 
-/// One client, whose server may lose a reply from the log and then proposes the command again.
+/// One client. Its server may miss the log's reply to a command, and then proposes the command again.
 pub fn retried() -> InScope {
     let mut scope = scope("retried", 1, &[1], |_| Behaviour::Recipe);
     scope.timers.insert(Member::Server(sequencer::Timer::Lose), 1);
     scope
 }
 
-/// One client at the given server, which has a slow disk and crashes twice, losing its unsynced writes.
+/// One client, connected to `server`. That server has a slow disk and crashes twice, losing its unsynced
+/// writes.
 ///
 /// Server 0 stores the log, so its replies wait for the disk. The replies of server 1 do not, because server
 /// 0 has the entry.
@@ -145,7 +146,8 @@ fn propose(operation: Operation) -> FrontendRequest {
     FrontendRequest::Propose(Entry::Tree(write(operation)))
 }
 
-/// Offers to expire any client's session, at any time. The checks in `expiry` cover when a leader does so.
+/// Lists an expiry request for each client's session, so a session may expire at any time. The timing of
+/// expiries is checked in the module `expiry`.
 fn expire(world: &World<Party, History>, asks: &mut Vec<Member<FrontendRequest, ()>>) {
     let tree = &world.ghost().service.tree;
     for (session, open) in tree.sessions().filter(|(session, _)| *session != OWNER) {
@@ -154,8 +156,8 @@ fn expire(world: &World<Party, History>, asks: &mut Vec<Member<FrontendRequest, 
     }
 }
 
-/// Two flags for each user of the lock, in id order: whether it has connected, and whether it has held the
-/// lock, waited for it or lost its session.
+/// Two flags for each user of the lock, in id order. The first says that the user has connected. The second
+/// says that it has held the lock, waited for it, or lost its session.
 fn progress(world: &World<Party, History>) -> Vec<(bool, bool)> {
     let machines = world.nodes().iter().filter_map(|node| Some(node.driver()?.machine()));
     let (tree, mut connected) = (&world.ghost().service.tree, Vec::new());
@@ -174,12 +176,13 @@ fn progress(world: &World<Party, History>) -> Vec<(bool, bool)> {
     progress
 }
 
-/// The bound of [`queue`]: each client holds the lock or waits for it before the next one connects.
+/// The state constraint of [`queue`]: each client holds the lock or waits for it before the next one
+/// connects.
 fn in_turn(world: &World<Party, History>) -> bool {
     progress(world).windows(2).all(|pair| pair[0].1 || !pair[1].0)
 }
 
-/// Servers and clients in their scope, with its claims.
+/// The model of servers and clients within `scope`, with the claims that apply to that scope.
 pub fn model(scope: InScope) -> WorldModel<Party, History> {
     let clients = scope.replicas - scope.config.servers;
     let does = (scope.config.client.does)(NodeId(scope.config.servers));

@@ -12,10 +12,10 @@ use quorate_flat::Map;
 use quorate_machine::{NodeId, Replicated};
 use serde::Serialize;
 
-/// An entry of the log that changes the queue.
+/// A log entry that changes the lock's queue.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
 pub enum Update {
-    /// The client has a node in the queue.
+    /// The client has created its node in the queue.
     Joined(NodeId),
     /// The client has deleted its node, which was created at this zxid.
     Left(NodeId, Zxid),
@@ -31,7 +31,7 @@ pub enum Status {
     Nothing,
     /// The client has created this node.
     Joined(Zxid),
-    /// The predecessor of this node, the client's own, is deleted.
+    /// The client was notified that its predecessor's node is deleted. The field is the client's own node.
     Gone(Zxid),
     /// The client watches its predecessor.
     Waits {
@@ -48,7 +48,7 @@ pub enum Status {
     Over,
 }
 
-/// The meaning of an observation for the lock.
+/// The effect of one observation on the lock's history.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Step {
     /// A log entry changes the queue.
@@ -63,9 +63,10 @@ pub struct Story {
     sessions: Map<SessionId, NodeId>,
     /// The changes of the queue, each with its zxid.
     pub updates: Vec<(Zxid, Update)>,
-    /// The status of each client, and the number of updates that it had seen when it last read the queue.
+    /// The status of each client, and the number of queue changes that it had seen when it last listed the
+    /// queue.
     pub clients: Map<NodeId, (Status, usize)>,
-    /// The highest token of any client that has learned that it holds the lock.
+    /// The highest fencing token that any client has been told it holds.
     pub granted: Option<Zxid>,
 }
 
@@ -75,7 +76,8 @@ impl Story {
         self.clients.get(&client).copied().unwrap_or_default().0
     }
 
-    /// The meaning of the next entry, if it changes the queue. `service` is the state before it.
+    /// The [`Step`] for the next log entry, if the entry changes the queue. `service` is the state before the
+    /// entry.
     pub fn written(&self, service: &Service, index: u64, entry: &Entry) -> Option<Step> {
         let Entry::Tree(command) = entry else { return None };
         let output = service.clone().apply(index, entry);
@@ -106,7 +108,8 @@ impl Story {
         Some(Step::Update(update))
     }
 
-    /// The meaning of a message to a client. `service` is the state of the server that sends it.
+    /// The [`Step`] for a message to a client, if the message changes the client's status. `service` is the
+    /// state of the sending server.
     pub fn sent<M>(&self, service: &Service, to: NodeId, message: &FrontendMessage<M>) -> Option<Step> {
         let own = match self.status(to) {
             Status::Joined(own) | Status::Gone(own) | Status::Waits { own, .. } => Some(own),
@@ -136,8 +139,8 @@ impl Story {
         Some(Step::Status(to, status))
     }
 
-    /// Records which client owns a session. A session id comes from the log, so only the handshake reply
-    /// links it to a client.
+    /// Records which client owns a session. The log assigns session ids without naming the client, so the
+    /// owner is taken from the handshake reply.
     pub(super) fn note_session<M>(&mut self, to: NodeId, message: &FrontendMessage<M>) {
         if let FrontendMessage::Welcome(_, ConnectResponse::Open { session, .. }) = message {
             self.sessions.insert(*session, to);

@@ -1,4 +1,5 @@
-//! The native locks, which take one round trip: every short sequence of requests.
+//! Checks of the native locks, which are acquired in one round trip. The search covers every short sequence
+//! of requests.
 //!
 //! | file | what it holds |
 //! |---|---|
@@ -25,10 +26,10 @@ use quorate_core::lock::Service;
 /// Sequences of requests to the service.
 pub type Sequences = quorate::replicated::Sequences<Service>;
 
-/// The length of the sequences in the quick tier.
+/// The maximum number of requests in one run of the quick tier (`check --quick`).
 const QUICK_REQUESTS: u64 = 4;
 
-/// Adds the complete searches, and the planted defects.
+/// Registers the exhaustive searches and the planted defects of the native locks.
 #[inline]
 pub fn register(registry: &mut Registry) {
     let says = "the native locks refine their model, in every sequence of requests of 3 clients";

@@ -1,4 +1,4 @@
-//! Known defects, planted around the service.
+//! Known defects, injected by wrapping the function that applies log entries to the lock service.
 
 use quorate::replicated::ApplyFn;
 use quorate_core::lock::{Command, Entry, LockRequest, Service, ServiceOutput};
@@ -37,7 +37,7 @@ fn release_in_any_case(service: &mut Service, index: u64, entry: &Entry) -> Serv
     service.apply(index, &Entry::Lock { caller, name: name.clone(), ask: LockRequest::Release(*token) })
 }
 
-/// Closes a session in the tree only, so the session keeps its locks.
+/// Closes a session in the data tree but not in the lock table, so the session keeps its locks.
 fn keep_locks(service: &mut Service, index: u64, entry: &Entry) -> ServiceOutput {
     match entry {
         Entry::Tree(command @ Command::Close { .. }) => {

@@ -5,7 +5,7 @@ use quorate::replicated::Applied;
 use quorate_core::lock::Service;
 use quorate_spec::Claims;
 
-/// Adds the claims.
+/// Adds the claim that the lock table is internally consistent.
 pub(super) fn claims(claims: &mut Claims<Sequences>) {
     claims.always(
         "consistent",

@@ -1,4 +1,4 @@
-//! The requests that the search offers to the native locks.
+//! The requests that the search sends to the native locks.
 
 use super::{Sequences, property};
 use quorate::replicated::Applied;
@@ -11,10 +11,10 @@ pub const MAX_REQUESTS: u64 = 6;
 pub const CLIENTS: u64 = 3;
 /// The name of the lock that all clients request.
 pub const NAME: &str = "lock";
-/// The capacity of that lock.
+/// The capacity of the lock that all clients request.
 const CAPACITY: u32 = 2;
 
-/// Every sequence of requests of three clients to a lock that two may share.
+/// Every sequence of up to `longest` requests from three clients to a lock with capacity 2.
 pub fn requests(longest: u64) -> Sequences {
     let open = Entry::Tree(Command::Open { timeout_ms: 1, password: [0; 16] });
     Sequences {
@@ -42,7 +42,7 @@ fn kind(entry: &Entry) -> Kind {
 
 fn offer(applied: &Applied<Service>) -> Vec<Entry> {
     let name = || NAME.to_owned();
-    // Every session expires at time 0. Every limited wait and every lock-delay ends at time 1.
+    // Sessions expire with timestamp 0. Every wait timeout and every lock-delay ends at timestamp 1.
     let mut entries: Vec<Entry> = [0, 1].map(|at_ms| Entry::Elapsed { name: name(), at_ms }).into();
     for session in (1..=CLIENTS).map(SessionId) {
         let caller = || Caller { session, connection: 0, identities: Vec::new() };

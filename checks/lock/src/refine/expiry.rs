@@ -40,7 +40,7 @@ impl Refines for RefinesClock {
         &self.0
     }
 
-    /// Commands without an effect are left out of the model's log.
+    /// Maps the history to the model's state. Commands without an effect are left out of the model's log.
     fn abstraction(&self, _: &[&<Server as Machine>::Durable], past: &History) -> State {
         let watch = |id: u8| {
             let watch = past.servers.get(&NodeId(id.into())).copied().unwrap_or_default();
@@ -62,7 +62,8 @@ impl Refines for RefinesClock {
             Observation::Published(Shown::Applied) => past.next(at).map(|_| Action::Apply(server)),
             Observation::Published(Shown::Ticked) => Some(Action::Tick(server)),
             Observation::Published(Shown::Clock(Notice::Counted(_))) => {
-                // A second heartbeat without a tick in between is a stutter.
+                // A second heartbeat without a tick in between changes nothing in the model, so it is a
+                // stuttering step.
                 let is_new = past.servers.get(&at).is_some_and(|watch| watch.quiet > 0 || watch.closing);
                 is_new.then_some(Action::Hear(server))
             }

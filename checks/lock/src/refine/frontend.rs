@@ -21,7 +21,7 @@ use quorate_model::lock::recipe::{
 /// Servers and clients, with the claim that they refine the model.
 pub type Refining = Refinement<OnWorld<RefinesRecipe>>;
 
-/// The mapping, for a scope with one server and no cuts.
+/// The refinement mapping to the model `recipe`, for a scope with one server and no cut connections.
 #[derive(Clone, Debug)]
 pub struct RefinesRecipe {
     recipe: Recipe,
@@ -57,7 +57,7 @@ impl RefinesRecipe {
     }
 }
 
-/// The model's token for `zxid`: the entry's index among those that change the queue.
+/// The model's token for the log entry `zxid`: its position among the entries that change the lock's queue.
 fn token(story: &Story, zxid: Zxid) -> Token {
     let index = story.updates.iter().position(|(at, _)| *at == zxid);
     Token(index.map_or(u8::MAX, |index| index as u8))
@@ -73,7 +73,7 @@ impl Refines for RefinesRecipe {
     }
 
     fn abstraction(&self, _: &[&<Party as Machine>::Durable], past: &History) -> State {
-        let story = past.story.as_ref().expect("a refinement scope records the story of the lock");
+        let story = past.story.as_ref().expect("a refinement scope must record the lock's history");
         let entry = |(_, update): &(Zxid, Update)| match *update {
             Update::Joined(client) => Entry::Create(self.client(client)),
             Update::Left(_, node) => Entry::Delete(token(story, node)),

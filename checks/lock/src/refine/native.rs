@@ -21,7 +21,8 @@ pub type Refining = Refinement<RefinesNative>;
 #[derive(Clone, Debug)]
 pub struct RefinesNative(Native);
 
-/// The claim that one lock of the service refines the model in these sequences.
+/// The claim that the production service, with one lock, refines the model `native` in these request
+/// sequences.
 pub fn refining(sequences: Sequences<Service>) -> Refining {
     let specification = Native::new(sequences.longest);
     Refinement::new(sequences, RefinesNative(specification))
@@ -35,7 +36,7 @@ impl Mapping for RefinesNative {
         &self.0
     }
 
-    /// The sequences use one lock.
+    /// Maps the only lock that the request sequences use to the model's state.
     fn abstraction(&self, _: &Sequences<Service>, applied: &Applied<Service>) -> State {
         let service = &applied.machine;
         let lock = service.locks.iter().next().map(|(_, lock)| lock.clone()).unwrap_or_default();
@@ -110,7 +111,7 @@ fn action(entry: &Entry) -> Action {
         Entry::Tree(Command::Close { session }) => Action::Close { client: client(*session) },
         Entry::Tree(Command::Expire { session, .. }) => Action::Expire { client: client(*session) },
         Entry::Elapsed { at_ms, .. } => Action::Elapsed { is_over: *at_ms > 0 },
-        Entry::Tree(_) | Entry::Guarded { .. } => panic!("no scope offers {entry:?}"),
+        Entry::Tree(_) | Entry::Guarded { .. } => panic!("unexpected entry {entry:?}: not in the model"),
     }
 }
 
@@ -122,6 +123,6 @@ fn reply(output: &ServiceOutput) -> Reply {
         ServiceOutput::Lock(LockReply::Unfit) => Reply::Unfit,
         ServiceOutput::Tree(Output::Refused(Error::SessionExpired)) => Reply::Expired,
         ServiceOutput::Tree(Output::Done | Output::Void) => Reply::Nothing,
-        other => panic!("no scope leads to {other:?}"),
+        other => panic!("unexpected output {other:?}: not in the model"),
     }
 }

@@ -23,7 +23,8 @@ pub struct RefinesTree {
     waived: &'static [Waiver],
 }
 
-/// The claim that the tree refines the model in these sequences, which take no action that is `waived`.
+/// The claim that the tree refines the model in these write sequences. `waived` lists the model's actions
+/// that the sequences need not cover.
 pub fn refining(sequences: Sequences<Tree>, waived: &'static [Waiver]) -> Refining {
     let specification = model::Tree::new(sequences.longest);
     Refinement::new(sequences, RefinesTree { specification, waived })
@@ -111,7 +112,9 @@ fn action(command: &Command) -> Action {
         Command::Expire { session: id, reign, touches, .. } => {
             Action::Expire { session: session(*id), reign: *reign, known: *touches }
         }
-        Command::Attach { .. } | Command::Limit(_) => panic!("no scope offers {command:?}"),
+        Command::Attach { .. } | Command::Limit(_) => {
+            panic!("unexpected command {command:?}: not in the model")
+        }
     }
 }
 
@@ -138,7 +141,7 @@ fn operation(operation: &core::Operation) -> Operation {
         core::Operation::Check { path, expected } => {
             Operation::Check { path: path.clone(), expected: version(expected) }
         }
-        core::Operation::SetAcl { .. } => panic!("no scope offers {operation:?}"),
+        core::Operation::SetAcl { .. } => panic!("unexpected operation {operation:?}: not in the model"),
     }
 }
 
@@ -151,7 +154,7 @@ fn reply(output: &Output) -> Reply {
         Output::RefusedAt { at, error } => Reply::Refused(u64::from(*at), refusal(*error)),
         Output::Done => Reply::Over,
         Output::Void => Reply::Void,
-        Output::Attached { .. } => panic!("no scope lets a client attach"),
+        Output::Attached { .. } => panic!("unexpected output Attached: not in the model"),
     }
 }
 
@@ -172,6 +175,6 @@ fn refusal(error: Error) -> Refusal {
         Error::BadVersion => Refusal::BadVersion,
         Error::NotEmpty => Refusal::NotEmpty,
         Error::NoChildrenForEphemerals => Refusal::NoChildrenForEphemerals,
-        other => panic!("no scope leads to {other:?}"),
+        other => panic!("unexpected error {other:?}: not in the model"),
     }
 }

@@ -1,4 +1,5 @@
-//! The data tree with its sessions: every short sequence of writes, and long random sequences.
+//! Checks of the data tree and its sessions. They cover every short sequence of writes, and long random
+//! sequences.
 //!
 //! | file | what it holds |
 //! |---|---|
@@ -22,10 +23,10 @@ use quorate_core::lock::Tree;
 /// Sequences of writes to the tree.
 pub type Sequences = quorate::replicated::Sequences<Tree>;
 
-/// The length of the sequences in the quick tier.
+/// The maximum number of writes in one run of the quick tier (`check --quick`).
 const QUICK_WRITES: u64 = 5;
 
-/// Adds the complete searches, and the planted defects.
+/// Registers the exhaustive searches and the planted defects of the data tree.
 #[inline]
 pub fn register(registry: &mut Registry) {
     let says = "the data tree refines its model, in every sequence of 14 kinds of write by 2 sessions";

@@ -1,4 +1,4 @@
-//! Known defects, planted around the tree.
+//! Known defects, injected by wrapping the function that applies commands to the data tree.
 
 use quorate::replicated::ApplyFn;
 use quorate_core::lock::{Command, Operations, Output, Tree};
@@ -48,7 +48,7 @@ fn reap_in_any_case(tree: &mut Tree, index: u64, command: &Command) -> Output {
     tree.apply(index, command)
 }
 
-/// Applies a multi up to its first failing operation, and does not roll back the earlier ones.
+/// Applies a `multi` transaction up to its first failing operation, and does not roll back the earlier ones.
 fn one_by_one(tree: &mut Tree, index: u64, command: &Command) -> Output {
     let Command::Write { caller, at_ms, operations: Operations::Many(all) } = command else {
         return tree.apply(index, command);

@@ -1,4 +1,5 @@
-//! The writes on offer: a few for complete searches, and many for random runs.
+//! The writes that the checks send to the data tree: a small set for exhaustive searches, and a large one for
+//! random runs.
 
 use super::{Sequences, property};
 use quorate::{refine::Waiver, replicated::Applied};
@@ -22,13 +23,13 @@ pub fn writes(longest: u64) -> Sequences {
     }
 }
 
-/// Sequences of all writes that the specification has, on a tree of several levels. For random runs.
+/// Sequences of every kind of write in the specification, on a tree of several levels. Used for random runs.
 pub fn at_random(longest: u64) -> Sequences {
     let kinds = ["Open", "Close", "Write", "Reap", "Lead", "Expire"].map(Kind).to_vec();
     Sequences { offer: all_writes, kinds, ..writes(longest) }
 }
 
-/// The actions of the model that complete searches do not take.
+/// The model's actions that the exhaustive searches need not cover. The list is empty.
 pub fn unused() -> &'static [Waiver] {
     &[]
 }
@@ -90,7 +91,8 @@ fn some_writes(applied: &Applied<Tree>) -> Vec<Command> {
     writes
 }
 
-/// Three expiries of `session`: a valid one, one from the previous term, and one that has missed a write.
+/// Up to three expiry commands for `session`: a valid one, one from the previous term, and one proposed
+/// before the session's last write.
 fn expiries(tree: &Tree, session: SessionId) -> Vec<Command> {
     let Some(touches) = tree.session(session).map(|session| session.touches) else { return Vec::new() };
     let reign = tree.reign();
@@ -109,7 +111,7 @@ fn all_writes(applied: &Applied<Tree>) -> Vec<Command> {
         Command::Lead { reign: tree.reign() + 1, leader: NodeId(0) },
         Command::Lead { reign: tree.reign(), leader: NodeId(0) },
     ];
-    // Session 9, which may have ended or never existed, writes too.
+    // Also write from session 9, which may have ended or never existed.
     let sessions: Vec<SessionId> = tree.sessions().map(|(id, _)| id).take(3).chain([SessionId(9)]).collect();
     writes.extend(sessions.iter().map(|session| Command::Close { session: *session }));
     writes.extend(sessions.iter().flat_map(|session| expiries(tree, *session)));

@@ -10,7 +10,7 @@ use quorate_model::{
 /// The protocol name under which load balancing is checked.
 pub const PROTOCOL: &str = "balance";
 
-/// Adds the protocol, and aliases for the earlier names of its models and scopes.
+/// Registers the protocol's name and description, and aliases for the earlier names of its models and scopes.
 pub fn describe(registry: &mut Registry) {
     registry.protocol(PROTOCOL, "service discovery, health checks and load balancing");
     registry.model_alias(PROTOCOL, "turns", "round-robin");
@@ -18,7 +18,7 @@ pub fn describe(registry: &mut Registry) {
     registry.scope_alias(PROTOCOL, "told-late", "notified-late");
 }
 
-/// Adds the models.
+/// Registers the searches of all load-balancing models.
 #[inline]
 pub fn register(registry: &mut Registry) {
     describe(registry);

@@ -86,13 +86,14 @@ impl Actor for TimerActor {
     }
 
     fn on_timeout(&self, _: Id, state: &mut Cow<'_, ()>, _: &(), _: &mut Out<Self>) {
-        // A state that was touched counts as changed; otherwise stateright drops the step.
+        // Mark the state as modified, because stateright drops a step that leaves the state untouched.
         *state.to_mut() = ();
     }
 }
 
-/// The same model in stateright's own types, with a claim that is false in one of the 256 states. Stateright reports that
-/// it holds: it has seen another state with one armed timer before, and both have the same hash.
+/// The same model in stateright's own types, with a claim that is false in one of the 256 states. Stateright
+/// wrongly reports that the claim holds. It skips the violating state, whose hash collides with that of
+/// another state with one armed timer.
 pub fn stateright_version() -> ActorModel<TimerActor, (), ()> {
     ActorModel::new((), ()).actors(std::iter::repeat_n(TimerActor, ACTORS)).property(
         Expectation::Always,

@@ -72,7 +72,8 @@ fn cached_register() -> Vec<Search<CachedRegister>> {
     ]
 }
 
-/// Servers and clients that refine the register, and defects that show when a client moves to another server.
+/// The searches in which servers and clients must refine the register. They include planted defects that show
+/// only when a client moves to another server.
 #[inline]
 fn clients() -> Vec<Search<Refining>> {
     vec![
@@ -138,7 +139,8 @@ fn two_phase_commit(managers: usize) -> Search<TwoPhaseCommit> {
         .rust(USES, &expression)
 }
 
-/// An audit of the eight timers in stateright's own types, which must report that their `Hash` is broken.
+/// Checks hashing in the eight-timer model that uses stateright's own types. The check must report that their
+/// `Hash` is broken.
 #[inline]
 fn actor_model() -> Check {
     let identity = Identity {

@@ -1,4 +1,5 @@
-//! Marks for the explorer: which clients wait for the lock, and which hold it, in runs of the models.
+//! The intervals that the explorer draws for runs of the lock models: when each client waits for the lock or
+//! holds it.
 
 use quorate::trace::Mark;
 use quorate_model::lock::{
@@ -6,8 +7,8 @@ use quorate_model::lock::{
     recipe::{self, Recipe, state::Phase},
 };
 
-/// Marks a client's `lock` call from the creation of its node until the grant, and then marks the client as
-/// the holder.
+/// The explorer's intervals for a step of the recipe. A client's `lock` call lasts from the creation of its
+/// node until the grant. After that the client is drawn as the holder.
 pub(super) fn of_recipe(
     _: &Recipe,
     before: &recipe::state::State,
@@ -28,7 +29,8 @@ pub(super) fn of_recipe(
     marks
 }
 
-/// Marks each holder with its share and its token.
+/// The explorer's intervals for a step of the native lock: each holder, labelled with its share and its
+/// token.
 pub(super) fn of_native(
     model: &Native,
     _: &native::state::State,

@@ -12,13 +12,13 @@ use quorate_model::{
 /// The protocol name under which locks are checked.
 pub const PROTOCOL: &str = "lock";
 
-/// Adds the protocol, and aliases for the earlier names of its models and scopes.
+/// Registers the protocol's name and description, and aliases for the earlier names of its models and scopes.
 pub fn describe(registry: &mut Registry) {
     registry.protocol(PROTOCOL, "locks and coordination: a tree of nodes, and sessions that may expire");
     registry.scope_alias(PROTOCOL, "reigns", "terms").scope_alias(PROTOCOL, "L15-reign", "L15-term");
 }
 
-/// Adds the models.
+/// Registers the searches of all lock models.
 #[inline]
 pub fn register(registry: &mut Registry) {
     describe(registry);

@@ -1,4 +1,5 @@
-//! Marks for the explorer: the calls and returns of client operations in runs of the models.
+//! The intervals that the explorer draws for runs of the Paxos models: the calls and returns of client
+//! operations.
 
 use quorate::trace::Mark;
 use quorate_model::paxos::{
@@ -19,7 +20,8 @@ pub(super) fn over_slots(
     if let log::action::Action::Submit { command } = action {
         marks.push(called(named(*command)));
     }
-    // A command that is submitted in the initial state is marked as called when it is first proposed.
+    // A command that is already submitted in the initial state has no `Submit` step, so its call is drawn at
+    // its first proposal.
     if let log::action::Action::Propose { value: value @ Value::Command(command), .. } = action
         && model.submitted_at_start
         && !before.proposed.values().any(|proposed| proposed == value)

@@ -13,7 +13,7 @@ use quorate_model::paxos::{agreed as agreed_model, log, naive, single_decree, vo
 /// The protocol name under which Paxos is checked.
 pub const PROTOCOL: &str = "paxos";
 
-/// Adds the models, the tutorial's variants first.
+/// Registers the searches of all Paxos models, starting with the naive tutorial variants.
 #[inline]
 pub fn register(registry: &mut Registry) {
     register_tutorial(registry);
@@ -23,7 +23,7 @@ pub fn register(registry: &mut Registry) {
     inductive::register(registry);
 }
 
-/// Adds the protocol, and the seven variants of the tutorial's Paxos.
+/// Registers the protocol's name and description, and the seven variants of the naive tutorial Paxos.
 #[inline]
 pub fn register_tutorial(registry: &mut Registry) {
     registry.protocol(PROTOCOL, "consensus on one value, and on a replicated log");
@@ -77,7 +77,8 @@ fn slots(registry: &mut Registry) {
 #[inline]
 fn planted(registry: &mut Registry) {
     for (tier, planted) in single_decree::planted::tiered() {
-        // This half of P11 is harmless without the other.
+        // A repeated promise (`p11-promises`) breaks nothing while ballots are unique, so this defect must go
+        // undetected.
         let is_harmless = planted.scope.name == "p11-promises";
         let search = decree(planted.scope).planted(planted.id).in_tier(tier);
         registry.add(if is_harmless { search.survives() } else { search });

@@ -1,4 +1,4 @@
-//! Searches the scopes of the balancer, whose choices must refine the model.
+//! Checks that the production balancer refines the model `choose`, in the scope named on the command line.
 
 use quorate::engine::Stop;
 use quorate_checks_balance::refine::choose::claim::{Refining, refining};
@@ -23,10 +23,10 @@ fn main() -> ExitCode {
     )
 }
 
-/// The bounds and the refinement check of the model's scope with this name.
+/// Looks up the model's scope `name`, and returns a description of its bounds and its refinement check.
 fn checked(name: &str) -> (String, Refining) {
     let scope = choose::scopes::all().into_iter().find(|scope| scope.name == name);
-    let model = scope.expect("every name in main is a scope of the model").model;
+    let model = scope.expect("every name in main must be a scope of the model").model;
     let Choose { requests, changes, ticks, .. } = model;
     let bounds =
         format!("{} hosts, {requests} requests, {changes} changes, {ticks} ticks", model.weights.len());

@@ -1,4 +1,4 @@
-//! Searches a scope of the bare core, which must refine Paxos over slots.
+//! Checks that the Paxos core (`Replica`) refines Paxos over slots, in the scope named on the command line.
 
 use quorate_checks_paxos::{
     log::{
@@ -14,8 +14,8 @@ use std::process::ExitCode;
 fn main() -> ExitCode {
     search::main(&[
         ("duel-of-2", || checked(campaigns(scopes::duel(), 2))),
-        // The mutant violates PX-L2, a claim on quiescent worlds. That claim needs all messages, so none is
-        // dropped as dead.
+        // This scope is for a mutant that violates PX-L2, a claim about quiescent worlds. That claim needs
+        // every message, so the dead-message reduction is off.
         ("duel-of-2-whole", || checked(Scope { reduced: false, ..campaigns(scopes::duel(), 2) })),
         ("duel", || checked(scopes::duel())),
         ("crash-of-1", || checked(Scope { foretold: false, ..campaigns(scopes::crash(), 1) })),
@@ -49,8 +49,8 @@ fn checked(scope: Scope) -> (String, Refining) {
     (scope.to_string(), refining(scope))
 }
 
-/// Two slots in flight, and a bound of three slots. A correct core never proposes in the third slot, but a
-/// core that assigns reported votes to the wrong slots does.
+/// A scope with two slots in flight, whose bound allows three slots. A correct core never proposes in the
+/// third slot. A core that assigns reported votes to the wrong slots does.
 fn merged() -> Scope {
     Scope {
         name: "merged",
@@ -66,7 +66,8 @@ fn restart() -> Scope {
     scope
 }
 
-/// No requests, and enough timers for a leader to step down because no quorum answers, and to lead again.
+/// A scope without requests. Its timers let a leader step down for lack of a quorum, and then be elected
+/// again.
 fn led_twice() -> Scope {
     let mut scope = Scope { name: "led-twice", ..campaigns(scopes::quorum_check(), 3) };
     scope.timers.remove(&TimerKind::Heartbeat);
@@ -74,8 +75,8 @@ fn led_twice() -> Scope {
     scope
 }
 
-/// One leader, which compacts the first of two slots and announces what is chosen. Its snapshot may reach a replica that has
-/// learned more since, or that has voted for a slot above it.
+/// A scope with one leader, which compacts the first of two slots and sends commit messages. Its snapshot may
+/// arrive late, at a replica that has since learned more slots or has voted in a later slot.
 fn late_offer() -> Scope {
     let mut scope = scopes::snapshot();
     scope.name = "late-offer";
@@ -84,7 +85,8 @@ fn late_offer() -> Scope {
     scope
 }
 
-/// Like `overtaken`, but the limit on the pinned log is smaller than one slot.
+/// Like `overtaken`, but the size limit on the log kept for snapshot transfers (`pin_bytes`) is less than one
+/// slot.
 fn nothing_kept() -> Scope {
     let mut scope = Scope { name: "nothing-kept", ..scopes::overtaken() };
     scope.config.core.pin_bytes = 1;

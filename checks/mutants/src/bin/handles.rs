@@ -14,9 +14,9 @@ fn main() -> ExitCode {
     ])
 }
 
-/// The bounds and the model of the scope with this name.
+/// Looks up the scope `name`, and returns a description of its bounds and its model.
 fn checked(name: &str) -> (String, Handles) {
     let policy = POLICIES.iter().find(|(scope, _)| *scope == name);
-    let handles = Handles(policy.expect("every name in main is a scope in POLICIES").1);
+    let handles = Handles(policy.expect("every name in main must be a scope in POLICIES").1);
     (handles.bounds(), handles)
 }

@@ -1,4 +1,4 @@
-//! Searches every short sequence of requests to a key that sessions can lock, which must refine its model.
+//! Checks that the key-value store refines the model `keys`, in every short sequence of requests to one key.
 
 use quorate_checks_balance::{
     keys::scopes::{SESSIONS, requests},

@@ -8,8 +8,8 @@ use quorate_checks_balance::{
 use quorate_mutants as search;
 use std::process::ExitCode;
 
-/// A retry budget is miscounted some steps before it is exceeded, so this search continues after the first
-/// violation.
+/// Runs the search without stopping at the first violation. A mutant that miscounts the retry budget fails
+/// refinement several steps before it exceeds the budget.
 fn main() -> ExitCode {
     search::refinement(
         &[("retries", || checked(scopes::retries())), ("budget", || checked(scopes::budget()))],

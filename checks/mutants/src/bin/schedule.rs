@@ -6,8 +6,8 @@ use quorate_model::balance::schedule::Schedule;
 use quorate_mutants as search;
 use std::process::ExitCode;
 
-/// A wrong schedule departs from the model some picks before its shares are wrong, so this search continues
-/// after the first violation.
+/// Runs the search without stopping at the first violation. A wrong schedule fails refinement several picks
+/// before the hosts' shares become wrong.
 fn main() -> ExitCode {
     let scope = || ("3 hosts, weights up to 5".to_owned(), refining(Schedule::new(3, 5)));
     search::refinement(&[("all-weights", scope)], Stop::Exhausted)

@@ -1,4 +1,4 @@
-//! Searches a scope of the server.
+//! Searches the Paxos server, in the scope named on the command line.
 
 use quorate_checks_paxos::server::{
     history::{Model, Scope},
@@ -18,7 +18,7 @@ fn main() -> ExitCode {
 }
 
 fn checked(scope: Scope) -> (String, Model) {
-    // These scopes are small enough without dropping dead messages.
+    // These scopes are small enough to search without the dead-message reduction.
     let scope = Scope { reduced: false, ..scope };
     (scope.to_string(), scopes::model(scope))
 }

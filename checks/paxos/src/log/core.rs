@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 /// The production core, with one-byte commands and [`Part`] as its snapshot chunk.
 pub type Core = Replica<u8, Part>;
 
-/// One chunk of a snapshot: the values of every n-th slot. With this striping, every chunk differs between
-/// two snapshots, so a check notices if their chunks are mixed.
+/// One chunk of a snapshot. A snapshot in n chunks is striped: each chunk holds every n-th slot. Every chunk
+/// then differs between two snapshots, so a check notices if chunks of different snapshots are mixed.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Part(pub Vec<Value<u8>>);
 

@@ -1,5 +1,5 @@
-//! The checks of the defects planted around the core. Each defect runs in the smallest scope that catches it.
-//! Some also run with one bound lowered, where they escape.
+//! The checks that the defects planted in the Paxos core are caught. Each defect runs in the smallest scope
+//! that catches it. Some also run in a scope with one bound lowered, where they must go undetected.
 
 use super::{
     USES, check,
@@ -22,9 +22,9 @@ pub struct Case {
     pub what: &'static str,
     /// The scope's name.
     pub scope: &'static str,
-    /// The length of the shortest counterexample; `None` if the defect escapes this scope.
+    /// The length of the shortest counterexample; `None` if this scope does not catch the defect.
     pub steps: Option<u32>,
-    /// The check that the defect is caught, or escapes, as expected.
+    /// The check, which expects the defect to be caught or to go undetected according to `steps`.
     pub check: Check,
 }
 
@@ -34,7 +34,7 @@ impl Case {
     }
 }
 
-/// Every planted defect in the scope that catches it, and in smaller scopes that it escapes.
+/// Every planted defect, in the scope that catches it and in some smaller scopes that do not.
 #[inline]
 pub fn all() -> Vec<Case> {
     let mut all = agreement();
@@ -42,7 +42,7 @@ pub fn all() -> Vec<Case> {
     all
 }
 
-// Each line is also the expression from which an exported test rebuilds the model.
+// The macro also records its arguments as source text, from which an exported test rebuilds the model.
 macro_rules! case {
     ($defect:ident, $scope:expr, $steps:expr) => {
         case!($defect, $scope, "refines", $steps)
@@ -65,26 +65,26 @@ fn agreement() -> Vec<Case> {
         case!(P03, scopes::duel(), Some(12)).in_tier(Tier::Full),
         case!(P03, scopes::two_ballots(scopes::duel()), None),
         case!(P05, scopes::crash(), Some(4)),
-        // Choosing the crashing replica in advance (`foretold`) restricts the search. The defect is also
-        // caught without that restriction.
+        // The scope `crash` chooses the crashing replica in advance (`foretold`), which restricts the search.
+        // The defect is also caught without that restriction.
         case!(P05, scopes::at_any_time(scopes::crash()), Some(7)),
         case!(P07, scopes::duel(), Some(3)),
         case!(P09, scopes::duel(), Some(2)),
-        // The first campaign already exposes this defect, so there is no smaller scope for it to escape.
+        // The first campaign already exposes this defect, so no smaller scope could miss it.
         case!(P11, scopes::duel(), Some(1)),
         case!(P13, scopes::five(), Some(5)),
         // With three replicas, a quorum is the leader and one follower. Counting that follower twice changes
         // nothing.
         case!(P13, scopes::duel(), None).in_tier(Tier::Full),
-        // With three replicas, the defect counts the leader's own vote and a vote from an earlier ballot. The
-        // leader of that earlier ballot had voted too, so the value was already chosen, and every later
-        // ballot proposes it. The model checks catch this defect.
+        // P15 goes undetected with three replicas. The defect counts the leader's own vote and a vote from an
+        // earlier ballot. The leader of that earlier ballot had voted too, so the value was already chosen,
+        // and every later ballot proposes it. The searches of the models do catch P15.
         case!(P15, scopes::duel(), None).in_tier(Tier::Full),
         case!(P17, scopes::holes(), "PX-L2", Some(11)),
-        // With one slot there is no hole.
+        // P17 goes undetected with one slot, because the log cannot have a hole.
         case!(P17, scopes::two_ballots(scopes::duel()), "PX-L2", None),
         case!(P27, scopes::gap(), Some(7)),
-        // With one slot there is no gap.
+        // P27 goes undetected with one slot, because the log cannot have a gap.
         case!(P27, scopes::two_ballots(scopes::duel()), None),
     ]
 }
@@ -94,10 +94,12 @@ fn mechanisms() -> Vec<Case> {
     vec![
         case!(P09Observer, scopes::observer(), Some(1)),
         case!(P21, scopes::snapshot(), Some(10)),
-        // A single leader never needs a promise from a replica that has compacted its log.
+        // P21 goes undetected with one leader, which never needs a promise from a replica with a compacted
+        // log.
         case!(P21, scopes::one_leader(scopes::snapshot()), None),
         case!(P23, scopes::reads(), "PX-S17", Some(10)),
-        // A leader that is never replaced answers reads correctly without a quorum round.
+        // P23 goes undetected with one leader: a leader that is never replaced needs no quorum to answer
+        // reads.
         case!(P23, scopes::one_leader(scopes::reads()), "PX-S17", None),
     ]
 }

@@ -33,7 +33,7 @@ const TEXT: &str = "all replicas agree, although messages were lost and duplicat
 /// The seeds to try, in order, and the maximum length of a run.
 pub const RUNS: Plan = Plan { seeds: 0..2000, steps: 300 };
 
-/// The number of suitable runs that are compared; the shortest is kept.
+/// How many runs that satisfy the claim are collected. The shortest of them is kept.
 pub const COMPARED: usize = 12;
 
 /// Adds the demonstration.
@@ -47,7 +47,7 @@ pub fn register(registry: &mut Registry) {
 /// The scope `wild` with delayed restarts, and with the claim that the cluster survives its faults.
 pub fn wild() -> Refining {
     let mut scope: Scope = Scope { name: SCOPE, comeback: RestartPolicy::Later, ..scopes::wild() };
-    // With pre-votes two replicas hardly ever campaign against each other.
+    // Disable pre-votes, because with them two replicas hardly ever campaign against each other.
     scope.config.core.pre_vote = false;
     let mapping = RefinesLog::new(scope.replicas, scope.crashes);
     Refinement::new(Model::new(scope).claim(claims), OnWorld(mapping))
@@ -57,8 +57,9 @@ fn claims(claims: &mut Claims<Model>) {
     claims.sometimes(ID, TEXT, survives);
 }
 
-/// Whether messages were lost and duplicated, two leaders proposed in the first slot, one of them has crashed
-/// since, and every replica is now up and has learned a command in that slot.
+/// Whether the run shows all of the following. Messages were lost and duplicated. Two leaders proposed in the
+/// first slot, and one of them crashed afterwards. Every replica is now up and has learned a command in that
+/// slot.
 fn survives(model: &Model, world: &World) -> bool {
     let (left, ghost) = (world.left(), world.ghost());
     let NetworkKind::Lossy { drops, duplicates } = model.scope().network else { return false };

@@ -8,9 +8,10 @@ use quorate::trace::Mark;
 use quorate_core::paxos::{Notice, ReplicaRole, Request, Response, Value};
 use quorate_machine::{NodeId, RequestId};
 
-/// The intervals that begin or end with `event`. A replica is drawn as a leader as long as it believes that
-/// it leads. A request lasts from its arrival until its replica announces that the command is chosen, answers
-/// the read, or refuses it.
+/// The intervals on the explorer's timeline that begin or end with `event`.
+///
+/// A replica is drawn as a leader as long as it believes that it leads. A request lasts from its arrival
+/// until its replica announces that the command is chosen, answers the read, or refuses the request.
 pub fn marks(model: &Model, before: &World, event: &Event, after: &World) -> Vec<Mark> {
     let Some(node) = event.node() else { return Vec::new() };
     let replica = after.node(node).driver().map(|driver| driver.machine().inner());
@@ -61,12 +62,13 @@ fn returned(node: NodeId, command: u8, result: String) -> Mark {
     Mark::Returned { id: name(node, command), result }
 }
 
-/// The name of a read, as in the specification.
+/// The explorer's label for the read with this id. The specification uses the same label.
 fn read(id: RequestId) -> String {
     format!("read {}", id.0)
 }
 
-/// The answer to a read, or the reason why a request is refused. Commands are answered when they are chosen.
+/// The label for a response: the answer to a read, or the reason for a refusal. An accepted command gets no
+/// label here, because it counts as answered only when it is chosen.
 fn answer(after: &World, id: RequestId, response: &Response) -> Option<String> {
     match response {
         Response::Confirmed { index } => {

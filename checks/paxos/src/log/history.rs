@@ -1,5 +1,5 @@
-//! The history of a run of Paxos: everything that claims need and no replica keeps, such as votes that a later ballot has
-//! overwritten on the disk.
+//! The history of a run of Paxos. It records what the claims need but no replica keeps, such as votes that a
+//! later ballot has overwritten on disk.
 
 mod execution;
 
@@ -13,23 +13,23 @@ use quorate_flat::{Map, Set};
 use quorate_machine::NodeId;
 use serde::Serialize;
 
-/// A world of cores, with its history.
+/// A simulated cluster of Paxos replicas, with the history of its run.
 pub type World = quorate::world::World<Wrapped, History>;
 
-/// One step of such a world.
+/// One step of a [`World`].
 pub type Step<'a> = quorate::world::Step<'a, Wrapped, History>;
 
-/// The bounds of such a world.
+/// The search bounds of a [`World`].
 pub type Scope = quorate::world::Scope<Wrapped, History>;
 
-/// The model of such a world.
+/// The model whose states are [`World`]s.
 pub type Model = WorldModel<Wrapped, History>;
 
 /// One incarnation of a replica, from a start to the next crash: the replica's id and its number of starts so
 /// far.
 pub type NodeIncarnation = (NodeId, u8);
 
-/// The observations of a run, as far as claims need them.
+/// The part of a run's observations that the claims need.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct History {
     /// How often each replica has started.
@@ -46,18 +46,17 @@ pub struct History {
     pub learned: Map<(NodeId, Slot), Value<u8>>,
     /// Admitted and lost disks.
     pub disks: Disks,
-    /// Execution, snapshots and client requests. Recorded only in the scopes of mechanisms other than
-    /// agreement.
+    /// Executed slots, snapshots and client requests. `None` in scopes that check only agreement.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub execution: Option<Execution>,
 }
 
-/// The disks that were admitted or lost, in scopes in which disks have epochs.
+/// The disks that were admitted to the cluster or lost. Used only in scopes in which disks have epochs.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct Disks {
-    /// The epochs of each replica's disks that were admitted in this run.
+    /// For each replica, the epochs of its disks that were admitted in this run.
     pub admitted: Map<NodeId, Set<u64>>,
-    /// The highest promise on the lost disks of each replica, if they held one.
+    /// For each replica that lost a disk with a promise on it, the highest ballot promised on its lost disks.
     pub lost: Map<NodeId, Ballot>,
 }
 
@@ -83,8 +82,8 @@ impl History {
         self.proposed.range((ballot, Slot(0))..=(ballot, Slot(u64::MAX))).map(|((_, slot), _)| *slot)
     }
 
-    /// Whether a majority has durable votes for `slot` at one ballot. Only for scopes with an [`Execution`], which have
-    /// [`VOTERS`] voters.
+    /// Whether a majority has durable votes for `slot` at one ballot. This assumes [`VOTERS`] voters, which
+    /// is true of every scope that records an [`Execution`].
     pub fn is_chosen(&self, slot: Slot) -> bool {
         let votes = self.votes.keys().filter(|(_, voted, _)| *voted == slot);
         let mut voters: Map<Ballot, usize> = Map::new();

@@ -1,4 +1,4 @@
-//! The core as the checks run it, with optional layers between it and its driver.
+//! The Paxos core as the checks run it, wrapped in optional layers for snapshots and planted defects.
 //!
 //! Most scopes use no layer. Some need one that takes snapshots, and planted defects are a layer that changes inputs and
 //! effects. All of them share one type and differ only in configuration, so the world and its search are compiled once.
@@ -13,13 +13,13 @@ use quorate_core::paxos::{self, Durable};
 use quorate_machine::{Effects, Input, Machine, NodeId};
 use serde::Serialize;
 
-/// The core with its layers.
+/// The Paxos core, wrapped in its optional [`Layers`].
 pub type Wrapped = Wrapper<Core, Layers>;
 
-/// An event in a world of cores.
+/// An event in a simulated cluster of Paxos replicas.
 pub type Event = quorate::world::Event<Wrapped>;
 
-/// An observation of such an event.
+/// An observable effect of an [`Event`], such as a sent message or a durable write.
 pub type Observation = quorate::world::Observation<Wrapped>;
 
 /// The configuration of a core with its layers.

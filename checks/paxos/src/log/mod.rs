@@ -1,4 +1,5 @@
-//! The bare core in a world of networks and disks: the scopes in which it is searched, and its claims.
+//! Checks of the Paxos core (`Replica`, without the server) on simulated networks and disks: its scopes and
+//! its claims.
 //!
 //! | file | what it holds |
 //! |---|---|
@@ -65,7 +66,7 @@ pub fn register_searches(registry: &mut Registry) {
     }
 }
 
-/// The limits of one deep search.
+/// The resource limits of one search under `--deep`.
 const DEEP: Limits =
     Limits { seconds: Some(240.0), bytes: Some(6 << 30), states: None, depth: None, process: None };
 
@@ -75,7 +76,7 @@ pub fn complete(named: Named) -> Search<Refining> {
     check(named.scope, "refinement", named.says, refining).only(named.properties)
 }
 
-/// The imports of an exported test.
+/// The `use` line for tests that are exported from these checks.
 const USES: &str = "use quorate_checks::paxos::{log::{planted::*, scopes}, refine::claim::*};";
 
 #[inline]

@@ -1,4 +1,4 @@
-//! The claims on the core's mechanisms other than agreement.
+//! The claims about the Paxos core's mechanisms other than agreement, such as flow control and pre-votes.
 //!
 //! Agreement itself is claimed by the specification, which the core refines (`refine/`). The specification has no windows,
 //! pre-votes or transfers, so a refinement would accept any behaviour of these that does not break agreement. Each
@@ -99,8 +99,8 @@ fn execution(world: &World) -> Option<&Execution> {
     world.ghost().execution.as_ref()
 }
 
-/// An observer is a learner and nothing else (*Paxos Made Simple*, section 2.3): it learns the log and passes it on, and
-/// never votes.
+/// Adds the claim that an observer is only a learner (*Paxos Made Simple*, section 2.3): it learns the log
+/// and helps others catch up, but never votes.
 fn observes(claims: &mut Claims<Model>) {
     claims
         .every_step("observes", "an observer only learns the log and helps others catch up", only_learns)
@@ -139,9 +139,9 @@ fn only_learns(step: &Step) -> bool {
     observer(step.model, step.event).is_none() || step.seen().iter().all(learner)
 }
 
-/// Flow control: a leader must not send a slow replica proposals without limit. The next proposal that the
-/// replica needs may always be sent. Any other must end within `peer_window` slots of the first slot that the
-/// replica lacks.
+/// Adds the claim of flow control: a leader must not send unlimited proposals to a slow replica. It may
+/// always send the next proposal that the replica needs. Any other proposal must end within `peer_window`
+/// slots of the first slot that the replica lacks.
 fn within_window(claims: &mut Claims<Model>) {
     claims
         .every_step(
@@ -152,8 +152,8 @@ fn within_window(claims: &mut Claims<Model>) {
         .on(proposes);
 }
 
-/// The trigger of `window`: a proposal is sent. Holding a proposal back cannot be the trigger, because that
-/// is what the claim checks.
+/// The trigger of the claim `window`: the step sends a proposal. "A proposal is held back" would be a
+/// circular trigger, because the claim checks exactly that.
 fn proposes(step: &Step) -> bool {
     let is_accept =
         |seen: &Observation| matches!(seen, Observation::Sent { message: Message::Accept { .. }, .. });
@@ -162,8 +162,8 @@ fn proposes(step: &Step) -> bool {
 
 fn in_window(step: &Step) -> bool {
     let window = u64::from(step.model.scope().config.core.peer_window);
-    // A leader counts from its ballot's floor. The slots below the floor are chosen, and it does not know
-    // which replicas have them.
+    // The window starts no lower than `floor`, the first slot that the ballot proposes. Earlier slots are
+    // chosen, and the leader does not know which replicas have them.
     let has = |node: NodeId, floor: Slot| {
         let disk = step.after.node(node).durable();
         let held = (disk.log.offset().max(floor.0)..).map(Slot).find(|slot| disk.entry(*slot).is_none());
@@ -180,9 +180,9 @@ fn in_window(step: &Step) -> bool {
     })
 }
 
-/// Pre-votes: a replica that was cut off and returns must not depose a leader that the others still hear
-/// (Ongaro, *Consensus: Bridging Theory and Practice*, section 9.6). The successor in a leadership transfer
-/// may skip the pre-vote.
+/// Adds the claim about pre-votes: a replica that rejoins after a partition must not depose a leader that the
+/// others can still reach (Ongaro, *Consensus: Bridging Theory and Practice*, section 9.6). The successor in
+/// a leadership transfer may skip the pre-vote.
 fn pre_votes(claims: &mut Claims<Model>) {
     claims
         .every_step(
@@ -209,9 +209,9 @@ fn is_granted(step: &Step) -> bool {
     let (Some(ballot), Some(execution)) = (started(step), execution(step.after)) else {
         return true;
     };
-    // A replica has a leader again when it promises another replica's ballot. With asynchronous disks the
-    // history sees that promise late, so there every grant counts, whatever the history says about its
-    // sender.
+    // A grant counts only if its sender had lost its leader. The history clears that flag when it sees the
+    // sender promise another replica's ballot. With asynchronous disks it sees promises late, so the flag is
+    // unreliable and every grant counts.
     let is_late = step.model.scope().persistence == Persistence::Asynchronous;
     let others = execution.granted.get(&ballot);
     let others = others.map_or(0, |granted| granted.values().filter(|misses| is_late || **misses).count());

@@ -1,4 +1,5 @@
-//! Random runs in scopes that are too large for a search, and the core in lockstep with the specification.
+//! Random runs in scopes that are too large for an exhaustive search, and the lockstep test of the core
+//! against its specification.
 
 use super::{history::Scope, scopes};
 use crate::{
@@ -18,8 +19,8 @@ use quorate::{
 /// The number and length of the random runs in the scope `wild`.
 pub const RANDOM: Plan = Plan { seeds: 0..300, steps: 300 };
 
-/// The number and length of the random runs with every mechanism. There are many, because each mechanism must act in some
-/// of them.
+/// The number and length of the random runs with every mechanism enabled. Many runs are needed, because each
+/// mechanism must be exercised in at least one.
 pub const RANDOM_MECHANISMS: Plan = Plan { seeds: 0..600, steps: 450 };
 
 /// The number and length of the runs under `--deep`. Their seeds differ from those of the shorter runs.
@@ -29,7 +30,7 @@ pub const LONG: Plan = Plan { seeds: 1_000..6_000, steps: 2_000 };
 pub const EXERCISED: &[&str] =
     &["deliver", "duplicate", "drop", "timer", "request", "sync", "crash", "crash-during"];
 
-/// Claims that no run in the scope `wild` has to trigger, each with the reason.
+/// The claims that the runs in the scope `wild` need not trigger, each with the reason.
 pub const WILD: &[(&str, &str)] = &[
     ("PX-R5", "rare in such short runs; the random runs of the server count the chosen no-ops"),
     ("PX-R7", "rare in such short runs; covered by the scope transfer and by the random runs of the server"),
@@ -37,7 +38,7 @@ pub const WILD: &[(&str, &str)] = &[
     ("PX-S20", "this scope has no reads; wild-mechanisms has them"),
 ];
 
-/// Claims that no run in the scope `wild-mechanisms` has to trigger, each with the reason.
+/// The claims that the runs in the scope `wild-mechanisms` need not trigger, each with the reason.
 pub const WILD_MECHANISMS: &[(&str, &str)] = &[
     ("PX-R5", "rare in such short runs; the random runs of the server count the chosen no-ops"),
     (
@@ -77,7 +78,8 @@ fn sampling(model: Refining, plan: Plan) -> Sampling<Refining> {
         .exercised(EXERCISED)
 }
 
-/// The claims and witnesses of all mechanisms. Some run must trigger each of them.
+/// The ids of the claims about all mechanisms, including reachability claims. Some run must trigger each of
+/// them.
 pub const MECHANISMS: &[&str] = &[
     "read-index",
     "PX-S20",
@@ -105,7 +107,8 @@ pub const MECHANISMS: &[&str] = &[
     "PX-R6",
 ];
 
-/// Random runs with every mechanism. They must also take every action of the specification.
+/// Random runs with every mechanism enabled. Together, the runs must also cover every action of the
+/// specification.
 #[inline]
 pub fn mechanisms(scope: Scope, plan: Plan) -> Sampling<Refining> {
     let mapping = executing(&scope, RefinesLog::new(scope.replicas, scope.crashes)).without_clients();

@@ -29,8 +29,8 @@ fn slots<const SLOTS: u64>(world: &World) -> bool {
     world.ghost().proposed.keys().all(|(_, slot)| *slot < Slot(SLOTS))
 }
 
-/// Clients that resubmit each of `COMMANDS` commands until it is proposed. Two commands are on offer at a
-/// time.
+/// Lists the first two of the commands `1..=COMMANDS` that are not proposed yet. This models clients that
+/// resubmit a command until it is proposed.
 fn persistent<const COMMANDS: u8>(world: &World, requests: &mut Vec<Request<u8>>) {
     let proposed = world.ghost().proposed.values().filter_map(|value| match value {
         Value::Command(command) => Some(*command),
@@ -100,14 +100,14 @@ pub fn persistent_holes() -> Scope {
     Scope { requests: Vec::new(), clients: Some((16, persistent::<2>)), ..holes() }
 }
 
-/// Two slots, and one leader, which announces what is chosen. A replica that misses a slot asks for it.
+/// Two slots and one leader, which sends commit messages. A replica that misses a slot requests it.
 pub fn gap() -> Scope {
     let mut scope = Scope { bound: Some(("2 slots", slots::<2>)), ..scope("gap", 2, 1, 2) };
     scope.config.core.commit_messages = true;
     scope
 }
 
-/// Two slots, and two leaders, which announce what is chosen: learning across a leader change.
+/// Two slots and two leaders, which send commit messages. This covers learning across a leader change.
 pub fn two_slots() -> Scope {
     let mut scope = Scope { bound: Some(("2 slots", slots::<2>)), ..scope("two-slots", 2, 2, 2) };
     scope.dead = Some(dead);
@@ -129,7 +129,8 @@ pub fn parts() -> Scope {
     scope
 }
 
-/// Two slots, two campaigns, three commands: a leader that forgets the value of a slot has another one to propose there.
+/// Two slots, two campaigns and three commands. With a third command, a leader that loses a slot's value can
+/// propose a different one in that slot.
 pub fn three_commands() -> Scope {
     Scope { bound: Some(("2 slots", slots::<2>)), dead: Some(dead), ..scope("three-commands", 2, 2, 3) }
 }
@@ -151,7 +152,7 @@ pub fn crash() -> Scope {
     }
 }
 
-/// The bound of [`late_vote`].
+/// The state constraint of [`late_vote`]: one slot, only replica 0 may crash, and replica 1 never campaigns.
 fn one_crashes(world: &World) -> bool {
     let may_crash = |id| world.left().crashes.of(NodeId(id)) > 0;
     slots::<1>(world)
@@ -160,8 +161,8 @@ fn one_crashes(world: &World) -> bool {
         && world.ghost().started.keys().all(|ballot| ballot.node != NodeId(1))
 }
 
-/// One slot and two leaders. The first leader crashes before its own vote is on disk. The second announces
-/// what is chosen, and the third replica learns it while a proposal of the first is still in flight.
+/// One slot and two leaders. The first leader crashes before its own vote is on disk. The third replica
+/// learns the second leader's value while the first leader's proposal is still in flight.
 pub fn late_vote() -> Scope {
     let words = "1 slot, only replica 0 may crash, replica 1 never campaigns";
     let mut scope = Scope { name: "late-vote", bound: Some((words, one_crashes)), ..crash() };
@@ -169,7 +170,7 @@ pub fn late_vote() -> Scope {
     scope
 }
 
-/// One slot, one leader among five replicas: a quorum is more than the leader and one other.
+/// One slot and one leader among five replicas, so that a quorum needs two followers besides the leader.
 pub fn five() -> Scope {
     let mut scope = Scope::new("five", 5, Setup::of(Config::bare(5, 1))).no_other_timers();
     scope.timers.insert(TimerKind::Election, 1);
@@ -276,7 +277,7 @@ pub fn tiered() -> Vec<(Tier, Named)> {
     ]
 }
 
-/// Larger scopes, for `--deep`. A limit may cut their searches short, which the result then says.
+/// Larger scopes, for `--deep`. If a resource limit ends a search early, its result says so.
 pub fn deep() -> Vec<Named> {
     let named = |mut scope: Scope, name, says, properties| {
         scope.name = name;

@@ -1,5 +1,6 @@
-//! A minimal layer above a replica that takes snapshots. Its state is the list of all announced values. It gives that state
-//! to the replica in chunks, and replaces it when the replica has installed a snapshot.
+//! A minimal application layer that takes and installs snapshots for a replica. The layer's state is the list
+//! of all chosen values that the replica has announced. It passes this state to the replica in chunks, and
+//! replaces the state when the replica installs a snapshot.
 
 use super::core::{Core, Part};
 use quorate_core::paxos::{Durable, Notice, Slot, TimerKind, Value};
@@ -9,7 +10,7 @@ use serde::Serialize;
 /// A function that passes an input to the core, through the layers below.
 type Below<'a> = dyn FnMut(&mut Core, Input<Core>, &mut Effects<Core>) + 'a;
 
-/// A layer that compacts: each time that [`TimerKind::Capture`] fires, it captures one chunk of its state.
+/// A layer that takes snapshots. Each time [`TimerKind::Capture`] fires, it captures one chunk of its state.
 ///
 /// Replies and notices of a step are held back until the disk has all earlier writes. So executions and snapshots become
 /// visible in the order in which they happened, as the specification requires.
@@ -94,8 +95,8 @@ impl Snapshots {
         }
     }
 
-    /// Captures the next chunk of the current state, continuing after any chunks of it that are already on
-    /// disk.
+    /// Captures the next chunk of a snapshot of the current state. If part of that snapshot is already on
+    /// disk, it continues from there.
     fn capture(&self, core: &mut Core, effects: &mut Effects<Core>) {
         let upto = self.executed();
         let partial = core.durable().partial.as_ref().filter(|partial| partial.upto == upto);

@@ -1,4 +1,5 @@
-//! The refinement of a scope: the world of cores, its claims, and the mapping to Paxos over slots.
+//! Builds the refinement check for a scope: the cluster of Paxos replicas, its claims, and the mapping to
+//! Paxos over slots.
 
 use super::log::RefinesLog;
 use crate::log::{
@@ -14,10 +15,10 @@ use quorate::{
 use quorate_core::paxos::{Request, TimerKind};
 use quorate_spec::Spec;
 
-/// A world of cores, with the claim that it refines Paxos over slots.
+/// A simulated cluster of Paxos replicas, with the claim that it refines Paxos over slots.
 pub type Refining = Refinement<OnWorld<RefinesLog>>;
 
-/// The refinement that a check of `scope` searches.
+/// The model to search for `scope`: the cluster with its claims, including refinement.
 pub fn refining(scope: Scope) -> Refining {
     let mapping = mapping(&scope);
     refining_by(scope, mapping)
@@ -28,8 +29,9 @@ fn mapping(scope: &Scope) -> RefinesLog {
     if keeps_execution(scope) { executing(scope, mapping) } else { mapping }
 }
 
-/// The refinement of a scope with a planted defect. A normal refinement fails if the code never performs some action of the
-/// specification. That would hide whether the defect is caught, so all actions are waived here.
+/// Like [`refining`], for a scope with a planted defect. All actions of the specification are waived.
+/// Otherwise an action that the code never performs would fail the check, and hide whether the defect is
+/// caught.
 pub fn refining_with_a_defect(scope: Scope) -> Refining {
     let mapping = mapping(&scope);
     let kinds = Refines::specification(&mapping).kinds();
@@ -37,20 +39,20 @@ pub fn refining_with_a_defect(scope: Scope) -> Refining {
     refining_by(scope, kinds.into_iter().fold(mapping, waive))
 }
 
-/// The refinement of a scope with a given mapping.
+/// Like [`refining`], with a given refinement mapping.
 pub fn refining_by(scope: Scope, mapping: RefinesLog) -> Refining {
     Refinement::new(property::claims(Model::new(scope)), OnWorld(mapping))
 }
 
-/// The mapping extended to execution, with the observers, snapshots and reads of the scope.
+/// Extends `mapping` to executed slots, and to the observers, snapshots and reads that `scope` has.
 pub fn executing(scope: &Scope, mapping: RefinesLog) -> RefinesLog {
     let reads = scope.requests.iter().filter(|request| **request == Request::Confirm).count();
     let snapshots = scope.timers.contains_key(&TimerKind::Capture);
     mapping.executing(scope.config.core.observers, snapshots, reads)
 }
 
-/// How runs are recorded: with the intervals of leaders and requests, and with the specification's state
-/// beside each state of the world.
+/// The format of recorded traces. It includes the intervals of leaders and requests, and the specification's
+/// state for each state of the world.
 pub fn form() -> Form<Refining> {
     Form::serde().marked(marks).beside_specification()
 }

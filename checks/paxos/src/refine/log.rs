@@ -42,8 +42,8 @@ use quorate_model::paxos::log::{
     state::{Acceptor, Ballot, Incarnation, Learner, Slot, State, Value},
 };
 
-/// The mapping for one cluster size. It serves every scope: with or without layers around the core, and with or without
-/// execution in the history.
+/// The refinement mapping for a fixed cluster size. It works for every scope, with or without layers around
+/// the core, and whether or not the history records execution.
 #[derive(Clone, Debug)]
 pub struct RefinesLog {
     log: Log,
@@ -51,7 +51,7 @@ pub struct RefinesLog {
     waived: Vec<Waiver>,
 }
 
-/// Numbers ballots from 1 without gaps, in their order.
+/// Maps production ballots to consecutive numbers from 1, preserving their order.
 #[derive(Clone, Copy, Debug)]
 struct Numbering {
     replicas: u64,
@@ -75,14 +75,15 @@ impl Numbering {
 }
 
 impl RefinesLog {
-    /// The mapping for `replicas` replicas, each an acceptor and a learner, with at most `crashes` crashes in all. Quorums
-    /// are majorities, whatever the configuration of the core says, so that a wrong configuration is caught.
+    /// The mapping for `replicas` replicas and at most `crashes` crashes in total. Each replica is an
+    /// acceptor and a learner. The model always uses majority quorums, so it catches a core that is
+    /// configured with wrong ones.
     ///
     /// # Panics
     /// If there are 256 replicas or more.
     pub fn new(replicas: u16, crashes: u8) -> Self {
         let numbering = Numbering { replicas: u64::from(replicas), incarnations: u64::from(crashes) + 1 };
-        let replicas = u8::try_from(replicas).expect("a scope has fewer than 256 replicas");
+        let replicas = u8::try_from(replicas).expect("a scope must have fewer than 256 replicas");
         let quorum = replicas / 2 + 1;
         let log = Log {
             acceptors: replicas,
@@ -91,7 +92,7 @@ impl RefinesLog {
             phase2: quorum,
             submitted_at_start: false,
             commands: 2,
-            // Two rounds. Only random walks of the specification need this bound; refinement checks single steps.
+            // Allow two rounds of ballots. Only random walks of the specification use this bound.
             ballots: 2 * numbering.replicas * numbering.incarnations,
             ..Log::two_slots()
         };
@@ -101,7 +102,7 @@ impl RefinesLog {
     /// Extends the mapping to execution. The last `observers` replicas do not vote, `snapshots` says whether replicas take
     /// snapshots, and `reads` is the number of reads in the scope.
     pub fn executing(mut self, observers: u16, snapshots: bool, reads: usize) -> Self {
-        let small = |count: usize| u8::try_from(count).expect("a scope is small");
+        let small = |count: usize| u8::try_from(count).expect("a scope's counts must fit in a u8");
         let observers = small(observers.into());
         let voters = self.log.acceptors - observers;
         self.numbering.replicas = voters.into();
@@ -126,7 +127,8 @@ impl RefinesLog {
         self
     }
 
-    /// Waives an action that the code cannot perform in this scope.
+    /// Exempts a model action from the coverage requirement, because the code cannot perform it in this
+    /// scope.
     pub fn waive(mut self, waived: Waiver) -> Self {
         self.waived.push(waived);
         self
@@ -145,7 +147,7 @@ fn value(value: &core::Value<u8>) -> Value {
 }
 
 fn acceptor(node: NodeId) -> Acceptor {
-    Acceptor(u8::try_from(node.0).expect("a scope has fewer than 256 replicas"))
+    Acceptor(u8::try_from(node.0).expect("a scope must have fewer than 256 replicas"))
 }
 
 fn learner(node: NodeId) -> Learner {
@@ -156,7 +158,7 @@ fn incarnation((node, start): NodeIncarnation) -> Incarnation {
     Incarnation(u64::from(node.0) << 8 | u64::from(start))
 }
 
-/// The votes of one acceptor: those on its disk, and earlier votes at lower ballots that they have overwritten.
+/// The votes of one acceptor: the votes on its disk, and the lower-ballot votes that these have overwritten.
 ///
 /// If the disk has no entry for a slot, the acceptor has no vote there, even if the history has one. So a vote that a
 /// crash erased is missing in the mapped state, and the refinement fails. Below the chosen prefix, the disk may hold a
@@ -259,8 +261,8 @@ impl Refines for RefinesLog {
         }
     }
 
-    /// Two `Prepare` actions of one ballot count as the same, whatever their owners. The owner makes no
-    /// difference to later steps, and a walk of the model always uses the same one.
+    /// Whether two actions are equivalent. Two `Prepare` actions for one ballot are, whatever their owners:
+    /// the owner does not affect later steps, and a walk of the model always uses the same owner.
     fn same(&self, wanted: &Action, named: &Action) -> bool {
         match (wanted, named) {
             (Action::Prepare { ballot: wanted, .. }, Action::Prepare { ballot: named, .. }) => {
@@ -284,9 +286,9 @@ impl Numbering {
                     propose(self.ballot(*number), slot(index), value(proposed), walk);
                 }
             }
-            // A promise or an acceptance takes effect when it becomes durable, so the message about it is a
-            // stutter. So are hints and catch-up messages: their receiver learns a value only when it
-            // announces it.
+            // These messages are stuttering steps. A promise or a vote is a model step when it becomes
+            // durable, not when it is sent. A hint or a catch-up message leads to a step only when its
+            // receiver announces the value.
             Message::Promise { .. }
             | Message::Reject { .. }
             | Message::Accepted { .. }
@@ -320,8 +322,8 @@ impl Numbering {
             Write::Accept { ballot: number, first, values } => {
                 for (index, proposed) in slots(*first, values) {
                     let (acceptor, ballot, slot) = (acceptor(at), self.ballot(*number), slot(index));
-                    // The leader votes at once, even if it holds the proposal back because the windows of the others are
-                    // full.
+                    // The leader's own vote implies `Propose`. The leader votes at once, even if flow control
+                    // delays its `Accept` messages.
                     if number.node == at {
                         propose(ballot, slot, value(proposed), walk);
                     }
@@ -331,7 +333,8 @@ impl Numbering {
                     }
                 }
             }
-            // A learned value is not a vote. The model has no state for the chosen prefix of a disk, nor for its epoch.
+            // These writes are stuttering steps. A learned value is not a vote, and the model has no state
+            // for a disk's chosen prefix or epoch.
             Write::Incarnation(_)
             | Write::Epoch(_)
             | Write::Known { .. }
@@ -343,8 +346,8 @@ impl Numbering {
         }
     }
 
-    /// Starting a ballot again is a stutter for the incarnation that owns it. The model refuses it for any
-    /// other.
+    /// Takes the `Prepare` action, unless this incarnation already owns the ballot. The model refuses the
+    /// action if another incarnation owns it.
     fn prepare(self, at: NodeId, number: core::Ballot, ghost: &History, walk: &mut Walk<'_, Log>) {
         let (ballot, owner) = (self.ballot(number), incarnation(ghost.life(at)));
         if walk.state().owner.get(&ballot) != Some(&owner) {
@@ -353,14 +356,15 @@ impl Numbering {
     }
 }
 
-/// Proposing the same value again is a stutter. The model refuses another value at the same ballot.
+/// Takes the `Propose` action, unless this value is already proposed. The model refuses a second value at the
+/// same ballot.
 fn propose(ballot: Ballot, slot: Slot, value: Value, walk: &mut Walk<'_, Log>) {
     if walk.state().proposed.get(&(ballot, slot)) != Some(&value) {
         walk.take(Action::Propose { ballot, slot, value });
     }
 }
 
-/// Announcing the same value again, after a restart, is a stutter.
+/// Takes the `Learn` action, unless the replica already learned this value before a restart.
 fn learn(at: NodeId, slot: Slot, value: Value, walk: &mut Walk<'_, Log>) {
     let learner = learner(at);
     if walk.state().learned[usize::from(learner.0)].get(&slot) != Some(&value) {

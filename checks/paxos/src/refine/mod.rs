@@ -1,4 +1,4 @@
-//! The mappings from production code to the models: the only folder that uses both.
+//! The refinement mappings from production code to the models. No other folder uses both.
 //!
 //! | file | what refines what |
 //! |---|---|

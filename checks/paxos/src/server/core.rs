@@ -1,4 +1,5 @@
-//! The production server of a state machine `A`: by default, a ledger with `u32` commands.
+//! Type aliases for the production server of a state machine `A`. By default, `A` is a ledger with `u32`
+//! commands.
 
 use quorate::linear::Ledger;
 use quorate_core::paxos::{

@@ -9,9 +9,10 @@ use quorate::trace::Mark;
 use quorate_core::paxos::{ReplicaRole, server::Response};
 use quorate_machine::NodeId;
 
-/// The intervals that begin or end with `event`. A server is drawn as a leader as long as it believes that it
-/// leads. An operation lasts from its arrival until its response. It stays open if the server that received
-/// it crashes.
+/// The intervals on the explorer's timeline that begin or end with `event`.
+///
+/// A server is drawn as a leader as long as it believes that it leads. An operation lasts from its arrival
+/// until its response. It never ends if the server that received it crashes.
 pub fn marks(model: &Model, before: &World, event: &Event, after: &World) -> Vec<Mark> {
     let Some(node) = event.node() else { return Vec::new() };
     let replica = after.node(node).driver().map(|driver| driver.machine().inner().replica());

@@ -1,4 +1,5 @@
-//! The history of a run of servers: requests and responses in real time, the announced log, and counts of what happened.
+//! The history of a run of servers: requests and responses in real-time order, the chosen log, and counts of
+//! how often each mechanism was exercised.
 
 mod clients;
 mod counts;
@@ -31,16 +32,16 @@ use quorate_machine::{NodeId, RequestId};
 use reference::ReferenceEvent;
 use serde::Serialize;
 
-/// A world of servers, with its history.
+/// A simulated cluster of servers, with the history of its run.
 pub type World<A = Ledger> = quorate::world::World<Wrapped<A>, History<A>>;
 
-/// One step of such a world.
+/// One step of a [`World`].
 pub type Step<'a, A = Ledger> = quorate::world::Step<'a, Wrapped<A>, History<A>>;
 
-/// The bounds of such a world.
+/// The search bounds of a [`World`].
 pub type Scope<A = Ledger> = quorate::world::Scope<Wrapped<A>, History<A>>;
 
-/// The model of such a world.
+/// The model whose states are [`World`]s.
 pub type Model<A = Ledger> = WorldModel<Wrapped<A>, History<A>>;
 
 /// The kind of an unanswered request.
@@ -54,20 +55,20 @@ enum About<Q> {
 /// What the history tracks about one server.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 struct ServerRecord {
-    /// Whether the last role that it announced is leader.
+    /// Whether the server's last announced role is leader.
     leads: bool,
-    /// Whether it has led before, and stepped down or crashed.
+    /// Whether the server was a leader earlier, and then stepped down or crashed.
     led: bool,
-    /// Whether it has restarted and written no chunk of a snapshot since.
+    /// Whether the server has restarted, and has written no snapshot chunk since.
     fresh: bool,
-    /// Whether it has started before, so that its next start is a restart.
+    /// Whether the server has started before, so that its next start is a restart.
     again: bool,
 }
 
 /// The maximum number of servers in a scope.
 const MAX_SERVERS: usize = 8;
 
-/// The observations of a run, as far as claims need them.
+/// The part of a run's observations that the claims need.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 #[serde(bound = "")]
 pub struct History<A: Workload = Ledger> {
@@ -82,18 +83,20 @@ pub struct History<A: Workload = Ledger> {
     pub log: Shared<Reference<A>>,
     /// The command that was answered last.
     pub last: Option<(ClientId, Sequence)>,
-    /// The first response or notice that a correct server never gives in these scopes.
+    /// The first response or notice that a correct server would never give, if there was one.
     pub wrong: Option<Wrong<A::Output>>,
-    /// How often each mechanism acted.
+    /// How often each mechanism of the server was exercised.
     pub counts: Counts,
-    /// The request that has just arrived, until anything else is observed. Identifies immediate responses.
+    /// The request that has just arrived; cleared by the next observation. Used to recognise immediate
+    /// responses.
     just_received: Counted<Option<RequestId>>,
-    /// Whether the log numbers attempts instead of commands, as one of the planted defects does.
+    /// Whether each attempt of a command has its own sequence number in the log. Only a planted defect does
+    /// this.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     numbers_attempts: bool,
 }
 
-/// A value that does not distinguish states: it is ignored by comparison and hashing.
+/// A value that equality and hashing ignore, so that it does not make two states distinct.
 #[derive(Clone, Copy, Debug, Default, Serialize)]
 #[serde(transparent)]
 struct Counted<T>(T);
@@ -151,7 +154,8 @@ impl<A: Workload> Ghost<Wrapped<A>> for History<A> {
 }
 
 impl<A: Workload> History<A> {
-    /// The initial history for the defect that numbers attempts instead of commands.
+    /// The initial history for the planted defect that gives each attempt of a command its own sequence
+    /// number.
     pub(super) fn of_attempts() -> History<A> {
         History { numbers_attempts: true, ..History::default() }
     }
@@ -182,7 +186,7 @@ impl<A: Workload> History<A> {
         result
     }
 
-    /// Records `wrong` unless `is_right` holds, or something wrong was recorded before.
+    /// If `is_right` is false, records the violation `wrong`. Only the first violation of a run is kept.
     fn expect(&mut self, is_right: bool, wrong: Wrong<A::Output>) {
         if !is_right {
             self.wrong.get_or_insert(wrong);
@@ -205,7 +209,7 @@ impl<A: Workload> History<A> {
     }
 
     fn replied(&mut self, id: RequestId, response: &Answer<A>) {
-        // A second response to a request is wrong, and so is a response to no request.
+        // No pending request has this id, so this is a duplicate or unsolicited response.
         let Some((_, about)) = self.asked.remove(&id) else { return self.expect(false, Wrong::Unasked(id)) };
         self.clock += 1;
         let now = self.clock;
@@ -253,7 +257,8 @@ impl<A: Workload> History<A> {
                 self.expect(may_be, Wrong::Evicted(key.0));
                 self.counts.note(Mechanism::NoSession);
             }
-            // The clients here never have more commands in flight than the pipeline allows.
+            // `TooFar` is always wrong here, because these clients never exceed the limit on commands in
+            // flight.
             Refusal::TooFar => self.expect(false, Wrong::Refusal(key.0, key.1)),
         }
     }
@@ -264,14 +269,14 @@ impl<A: Workload> History<A> {
             Notice::Log(paxos::Notice::Role(standing)) => self.role_changed(at, *standing),
             Notice::Log(paxos::Notice::Installed { .. }) => self.counts.note(Mechanism::Installed),
             Notice::Log(paxos::Notice::StartedAnew { .. }) => {}
-            // The servers here run without disk epochs, so these notices are wrong.
+            // Admission notices are always wrong here, because these servers run without disk epochs.
             Notice::Log(paxos::Notice::Admitted | paxos::Notice::Refused { .. }) => {
                 self.expect(false, Wrong::Notice);
             }
             Notice::Log(paxos::Notice::Stopped) => self.counts.note(Mechanism::Stopped),
             Notice::Evicted(_) => self.counts.note(Mechanism::Evicted),
             Notice::Capturing(_) => self.counts.note(Mechanism::Capturing),
-            // Every snapshot here contains a valid state.
+            // `Unreadable` is always wrong here, because every snapshot contains a valid state.
             Notice::Unreadable(_) => self.expect(false, Wrong::Notice),
             Notice::Changed { .. } => self.expect(A::NOTES_CHANGES, Wrong::Notice),
         }

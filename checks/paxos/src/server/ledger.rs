@@ -1,4 +1,5 @@
-//! The workload of all scopes here: a ledger, on which a command that is executed twice changes the sum.
+//! The workload of the server's scopes: a ledger. Each command adds an amount, so a double execution changes
+//! the sum.
 
 use super::{planted::Planted, workload::Workload};
 use quorate::linear::{Adder, Ledger, LedgerOperation};

@@ -4,7 +4,8 @@ use super::{core::Core, workload::Workload};
 use quorate::{linear::Ledger, wrapper::Wrapper};
 use quorate_machine::RequestId;
 
-/// The server with its layer. All scopes share this type, so the world of servers and its search are compiled once.
+/// The server, wrapped in the layer that can inject a planted defect. All scopes use this one type, so that
+/// the search is compiled only once.
 pub type Wrapped<A = Ledger> = Wrapper<Core<A>, <A as Workload>::Layer>;
 
 /// The name of a request in traces.
@@ -15,5 +16,5 @@ pub(super) fn operation(RequestId(id): RequestId) -> String {
 /// An event in a world of servers.
 pub type Event<A = Ledger> = quorate::world::Event<Wrapped<A>>;
 
-/// An observation of such an event.
+/// An observable effect of an [`Event`], such as a sent message or a durable write.
 pub type Observation<A = Ledger> = quorate::world::Observation<Wrapped<A>>;

@@ -1,4 +1,5 @@
-//! The server in a world of failing machines, disks and networks, with clients that retry at other servers.
+//! Checks of the Paxos server under crashes, disk faults and network faults, with clients that retry at other
+//! servers.
 //!
 //! The servers execute a [ledger](quorate::linear::Ledger), on which a command that is executed twice changes the sum.
 //! [`history::History`] records the requests and responses in real time. It also executes the announced log by itself, and
@@ -56,7 +57,7 @@ pub const LONG: Plan = Plan { seeds: 1_000..6_000, steps: 2_000 };
 /// The runs in which a planted defect must be caught. The check stops at the first run that catches it.
 pub const PLANTED: Plan = Plan { seeds: 0..400, steps: 200 };
 
-/// The imports of an exported test.
+/// The `use` line for tests that are exported from these checks.
 const USES: &str = "#[allow(unused_imports)]\nuse quorate_checks::paxos::server::{planted::Defect, scopes};";
 
 /// The kinds of events that must each happen in some run.
@@ -98,7 +99,7 @@ pub fn random(scope: Scope, name: &str, says: &str, plan: Plan) -> Check {
     runs(scope, plan).scope(name, says).tally(tally).into()
 }
 
-/// Like [`random`], but does not require every mechanism to act, so a scope may switch some off.
+/// Like [`random`], but does not require that every mechanism is exercised, so the scope may disable some.
 #[inline]
 pub fn untallied(scope: Scope, name: &str, says: &str, plan: Plan) -> Check {
     runs(scope, plan).scope(name, says).into()
@@ -125,7 +126,8 @@ pub fn complete(scope: Scope, kind: &str, says: &str) -> Search<Model> {
         .only(only)
 }
 
-/// Adds the planted defects, in the smallest scopes that catch them and in random runs.
+/// Registers the checks of the planted defects: searches of the smallest scopes that catch them, and random
+/// runs.
 #[inline]
 fn planted_checks(registry: &mut Registry) {
     registry.add(searched(Defect::AtProposalOnly, scopes::retry().0, "p19-retry", "PX-S14", Some(11)));
@@ -146,8 +148,8 @@ fn searched(defect: Defect, scope: Scope, label: &str, property: &str, steps: Op
 /// The check that random runs catch `defect` as a violation of `property`.
 #[inline]
 pub fn caught(defect: Defect, label: &str, property: &'static str) -> Check {
-    // No planted defect needs a crash within a step. Without such crashes the trace files are much smaller,
-    // because each state of a trace lists all possible events.
+    // Disable crashes in the middle of a step, which no planted defect needs. This makes trace files much
+    // smaller, because each state of a trace lists all possible events.
     let scope = Scope { crash_within: false, ..scopes::planted(defect, scopes::wild()) };
     let runs = sampling(scope, PLANTED).exercised(&[]).scope(label, defect.what());
     runs.planted(defect.id()).violated(property).into()

@@ -1,4 +1,5 @@
-//! Known defects, planted around a correct server: in its requests, and in the snapshots that it writes and sends.
+//! Known defects, injected by a layer that wraps the production server. The layer alters incoming requests
+//! and outgoing snapshots.
 
 use super::core::{Answer, Asked, Chunk, Core, Disk};
 use quorate::wrapper::Layer;
@@ -19,8 +20,8 @@ pub enum Defect {
     /// No defect: inputs and effects pass through the layer unchanged. This is the control for the other
     /// defects.
     Nothing,
-    /// P19-proposal, an incomplete fix of P19: a leader recognises a retry when it proposes it, but no server
-    /// recognises it at execution, because every attempt has its own sequence number.
+    /// P19-proposal, an incomplete fix of P19: retries are deduplicated only by the leader, when it proposes
+    /// them. Every attempt gets its own sequence number, so no server detects a duplicate at execution.
     AtProposalOnly,
     /// P19-table: a snapshot lacks the client table. A server that restores it executes every retry as a new command.
     WithoutTable,
@@ -50,7 +51,7 @@ impl Defect {
     }
 }
 
-/// The configuration of a server with its layer.
+/// The configuration of a server and of the layer that injects a defect into it.
 #[derive(Clone, Debug)]
 pub struct Setup {
     /// The configuration of the server.
@@ -63,7 +64,7 @@ pub struct Setup {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct Planted {
     defect: Option<Defect>,
-    /// The commands that this server has proposed, where the defect is [`Defect::AtProposalOnly`].
+    /// The commands that this server has proposed. Used only by [`Defect::AtProposalOnly`].
     seen: Set<(u64, Sequence)>,
 }
 
@@ -105,10 +106,10 @@ impl Layer<Core> for Planted {
     }
 }
 
-/// The sequence number of an attempt, modulo this constant, is the sequence number of its command.
+/// The modulus that recovers a command's original sequence number from the sequence number of an attempt.
 const ATTEMPTS: u64 = 1 << 20;
 
-/// The request id of the command that `attempt` is an attempt of.
+/// Recovers the original command's request id from the request id of one of its attempts.
 pub(super) fn command_of(attempt: &CommandId) -> CommandId {
     let sequence = Sequence(attempt.sequence.0 % ATTEMPTS);
     CommandId { sequence, acknowledged: attempt.acknowledged.min(sequence), ..*attempt }
@@ -135,8 +136,8 @@ impl Planted {
         }
     }
 
-    /// A new request id for an attempt. Sequence numbers increase with the ballot, and then with each
-    /// command.
+    /// Makes a new request id for an attempt. Its sequence number is higher for a higher ballot, and within a
+    /// ballot for a later command.
     fn attempt(&self, server: &Core, stamp: CommandId) -> CommandId {
         let ballot = server.replica().promised();
         let attempt = (ballot.round << 16 | u64::from(ballot.node.0) << 12) + self.seen.len() as u64;
@@ -145,7 +146,7 @@ impl Planted {
     }
 }
 
-/// Empties the client table in `effect`, if the effect sends or writes that chunk of a snapshot.
+/// If `effect` sends or writes the snapshot chunk with the client table, empties that table.
 fn without_table(effect: Effect<Core>) -> Effect<Core> {
     let empty = |chunk: Chunk| match chunk {
         ServerChunk::Sessions(_) => ServerChunk::Sessions(Vec::new().into()),

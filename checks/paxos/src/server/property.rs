@@ -1,4 +1,4 @@
-//! The claims on servers.
+//! The claims about a cluster of Paxos servers.
 //!
 //! A client must not be able to tell the cluster from one server that never fails: each of its commands takes effect once
 //! (PX-S14; Liskov and Cowling, *Viewstamped Replication Revisited*, section 4.1), and all responses fit one order
@@ -25,7 +25,7 @@ use quorate_machine::{Machine, NodeId, Replicated};
 use quorate_spec::{Claims, Reason};
 use stateright::Model as _;
 
-/// The number of configurations that one check of linearizability may examine.
+/// The maximum number of search states that one linearizability check may examine.
 const BUDGET: u64 = 400_000;
 
 /// Adds every safety claim. The claims that locate a defect most precisely come first.
@@ -73,8 +73,8 @@ pub fn at_last<A: Workload>(claims: &mut Claims<Model<A>>) {
         .on(network_heals);
 }
 
-/// The trigger of PX-L7: the network heals. To save time, only some of these events count. A world with a
-/// stopped server is skipped, because that server does not lead again until it restarts.
+/// The trigger of PX-L7: a network partition heals. To save time, only about one such event in four counts.
+/// Worlds with a stopped server are skipped, because that server cannot lead until it restarts.
 fn network_heals<A: Workload>(step: &Step<A>) -> bool {
     let ids = || (0..REPLICAS).map(NodeId);
     let is_stopped =
@@ -93,9 +93,9 @@ fn settles<A: Workload>(step: &Step<A>) -> bool {
         .is_some_and(|settled| answers_a_client(step.model, &settled, &fault_free))
 }
 
-/// Whether a settled world answers one more command, new or retried. Without this test, a server that refuses
-/// every request would pass. An election may still be due in a settled world; a client that loses its answer
-/// to it retries.
+/// Whether a cluster that has recovered from its faults answers one more command, new or retried. Without
+/// this test, a server that refuses every request would pass. The client may need several attempts, because a
+/// late election can lose its answer.
 fn answers_a_client<A: Workload>(
     model: &Model<A>,
     settled: &World<A>,
@@ -133,7 +133,7 @@ fn next_request<A: Workload>(
     Some((leader, clients.next(client).or_else(|| clients.again(client).last())?))
 }
 
-/// The number of attempts within which a client must get an answer.
+/// The maximum number of attempts that a client may need to get an answer after the cluster has recovered.
 const MAX_ATTEMPTS: usize = 3;
 
 /// The number of timer rounds after which the servers must have recovered.
@@ -187,7 +187,8 @@ fn takes_effect_once<A: Workload>(step: &Step<A>) -> Result<(), String> {
     server.state().executed_twice().map_or(Ok(()), |command| Err(format!("{command} took effect twice")))
 }
 
-/// Whether the event makes its server execute a slot or recover executed state.
+/// Whether the server at which the event happens executes a slot, or restores state that was executed
+/// earlier.
 fn executes<A: Workload>(step: &Step<A>) -> bool {
     let Some(id) = step.event.node() else { return false };
     let applied = |world| server(world, id).map(Core::applied);
@@ -261,7 +262,8 @@ fn is_command<A: Workload>(
     (stamp.client, stamp.sequence) == (client, sequence)
 }
 
-/// A history that is still undecided when the budget runs out counts as a violation.
+/// Checks that the client history is linearizable. If the check runs out of budget, that counts as a
+/// violation.
 fn is_linearizable<A: Workload>(step: &Step<A>) -> Result<(), Reason> {
     step.after.ghost().clients.linearizable(BUDGET).map_err(|why| {
         let answered = step.seen().into_iter().filter_map(|seen| match seen {

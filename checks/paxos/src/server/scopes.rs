@@ -1,4 +1,4 @@
-//! The scopes of the server.
+//! The scopes (search bounds) for the Paxos server.
 
 use super::{
     core::{Asked, Message, ask},
@@ -21,7 +21,8 @@ use quorate_flat::Map;
 use quorate_machine::NodeId;
 use std::sync::Arc;
 
-/// The production configuration with all mechanisms, and with limits so small that each of them acts in a short run.
+/// The production configuration with all mechanisms enabled. Its limits are so small that a short run
+/// exercises every mechanism.
 fn cramped() -> Config {
     let log = paxos::Config {
         window: 4,
@@ -81,8 +82,8 @@ pub fn wild() -> Scope {
     scope
 }
 
-/// Offers every request: new commands and retries, a read, a new session, a transfer to any server, and a
-/// stop.
+/// Lists every request that may be sent next: new commands and retries, a read, a new session, a leadership
+/// transfer to any server, and a stop.
 fn ask_anything(world: &World, asks: &mut Vec<Asked>) {
     let clients = &world.ghost().clients;
     for client in clients.all() {
@@ -106,7 +107,7 @@ pub fn read() -> (Scope, &'static str) {
     (scope, "a read sees every command answered before it, even if an old leader still believes it leads")
 }
 
-/// One campaign, and more sessions than the client table holds, one of them in use.
+/// One campaign, and more sessions than the client table can hold. One of the sessions has sent a command.
 pub fn sessions() -> (Scope, &'static str) {
     let mut scope = Scope { clients: Some((4, ask_for_sessions)), ..small("sessions", 1, 0) };
     scope.bound = Some(("only replica 0 leads, replica 2 never votes", led_by_the_first));
@@ -125,7 +126,7 @@ fn small(name: &'static str, window: u32, reads: u32) -> Scope {
     scope
 }
 
-/// Whether the receiver, a server, will never react to this message again.
+/// Whether the server `node` will ignore this message now and in every later state.
 pub fn dead(node: &Node<Wrapped>, crashes: u8, envelope: &Envelope<Message>) -> bool {
     let Some(driver) = node.driver() else { return false };
     let replica = driver.machine().inner().replica();
@@ -156,7 +157,8 @@ fn led_by_the_first(world: &World) -> bool {
     (0..REPLICAS).all(is_ours) && disk(2).end() == Slot(0)
 }
 
-/// Offers to open a session, then a command in that session, then further sessions.
+/// Lists the next request of a fixed order: open a session, send a command in it, and then open further
+/// sessions.
 fn ask_for_sessions(world: &World, asks: &mut Vec<Asked>) {
     let clients = &world.ghost().clients;
     let first = clients.all().nth(LIMITS.residents as usize);
@@ -185,7 +187,7 @@ pub fn planted(defect: Defect, mut scope: Scope) -> Scope {
     scope
 }
 
-/// Servers in `scope`, with every claim.
+/// The model of the servers within `scope`, with every claim.
 pub fn model(scope: Scope) -> Model {
     let may_heal = scope.partitions > 0;
     let model = Model::new(scope).claim(claims);

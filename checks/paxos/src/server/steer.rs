@@ -1,5 +1,5 @@
-//! The choice of events in random runs of servers. Frequent events of a real cluster are frequent here, and rare ones
-//! happen often enough to be tested.
+//! Picks the events in random runs of servers. The weights roughly follow a real cluster, but rare events are
+//! made frequent enough to be tested.
 
 use super::{
     core::{Asked, Core},
@@ -15,7 +15,7 @@ use quorate_machine::{NodeId, Plain};
 
 /// Picks the next event.
 pub(super) fn pick(model: &Model, world: &World, random: &mut Random) -> Option<Event> {
-    // `None` means that the drawn event is impossible here; another one is drawn.
+    // Draw again if the drawn kind of event is impossible in this world (`None`).
     (0..100).find_map(|_| match random.below(1000) {
         0..5 => crash(world, random),
         5..10 if model.scope().crash_within => crash_during(model, world, random),
@@ -44,7 +44,7 @@ fn servers(world: &World, is: fn(&Core) -> bool) -> impl Iterator<Item = NodeId>
     up(world).filter(move |id| world.node(*id).driver().is_some_and(|driver| is(driver.machine().inner())))
 }
 
-/// A request of a client. Most requests are commands, and most go to the leader.
+/// Picks a random client request. Most requests are commands, and most go to the leader.
 fn client(model: &Model, world: &World, random: &mut Random) -> Option<Event> {
     let leading = servers(world, |server| server.replica().standing() == ReplicaRole::Leader);
     let leader = any(leading, random).filter(|_| random.below(4) > 0);
@@ -61,7 +61,7 @@ fn client(model: &Model, world: &World, random: &mut Random) -> Option<Event> {
     Some(Event::Request { node, id, request })
 }
 
-/// A crash, preferably of a stopped server, which does nothing until it restarts, or of a server that is
+/// Picks a server to crash. It prefers a stopped server, which is idle until it restarts, or a server that is
 /// receiving a snapshot, to test that the transfer resumes.
 fn crash(world: &World, random: &mut Random) -> Option<Event> {
     let due = servers(world, |server| server.replica().is_stopped() || receives(server.replica()));

@@ -10,7 +10,8 @@ pub enum Action {
     Look {
         /// The request.
         request: u8,
-        /// It takes the previous snapshot, because the newest is not announced yet.
+        /// Whether the request takes the previous snapshot. That is possible only until the newest is
+        /// announced.
         is_behind: bool,
         /// The hosts, in the order in which the request reads their loads. Empty if the request is refused.
         hosts: Vec<Host>,
@@ -60,8 +61,9 @@ pub enum Action {
         /// The host.
         host: Host,
     },
-    /// The publisher's clock ticks: hosts that failed too often are ejected, and ejected ones return.
+    /// The publisher's clock ticks: hosts that failed too often are ejected, and ejected hosts are
+    /// readmitted.
     Tick,
-    /// The version of the newest snapshot is published.
+    /// The newest snapshot's version number is published, so that later picks must use that snapshot.
     Announce,
 }

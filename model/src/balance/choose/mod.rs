@@ -1,4 +1,5 @@
-//! Picking a host from a snapshot: what a balancer guarantees although all its inputs may be stale.
+//! The model of picking a host from a snapshot. It shows what a balancer guarantees although all its inputs
+//! may be stale.
 //!
 //! # The algorithm
 //!
@@ -91,7 +92,7 @@ pub enum Panic {
     Refuse,
 }
 
-/// A balancer with its bounds.
+/// The configuration of a balancer, and the bounds of its search.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Choose {
     /// The policy.
@@ -104,11 +105,12 @@ pub struct Choose {
     pub changes: u8,
     /// How often the clock may tick.
     pub ticks: u8,
-    /// Panic mode applies while less than this percentage of the members is available. 0 disables it.
+    /// Panic mode applies while the percentage of available members is below this threshold. 0 disables panic
+    /// mode.
     pub threshold: u8,
     /// What the balancer does in panic mode.
     pub panic: Panic,
-    /// The number of ticks until an admitted host has its full weight.
+    /// The length of slow start: the number of ticks until a readmitted host has its full weight.
     pub slow_start: u8,
     /// The number of consecutive failures that eject a host. 0 disables ejection.
     pub failures: u8,
@@ -122,7 +124,7 @@ impl Choose {
     /// The ticks for which a host is ejected.
     pub const EJECTION: u8 = 1;
 
-    /// `requests` requests to hosts with these weights. The hosts never change.
+    /// A balancer that sends `requests` requests to hosts with these weights. The hosts never change.
     pub fn new(policy: Policy, weights: &[u8], requests: u8) -> Self {
         Choose {
             policy,
@@ -139,7 +141,8 @@ impl Choose {
         }
     }
 
-    /// Whether new snapshots can be published, which needs health changes or ejections.
+    /// Whether this configuration ever publishes a new snapshot. It does if health can change or hosts can be
+    /// ejected.
     fn publishes(&self) -> bool {
         self.changes > 0 || self.ticks > 0 && self.failures > 0
     }

@@ -10,7 +10,7 @@ pub enum Defect {
     B03,
     /// In panic mode, hosts of weight zero are used too.
     B05,
-    /// Panic mode begins at the threshold instead of below it, so a threshold of 0 does not disable it.
+    /// Panic mode begins at the threshold instead of below it, so even a threshold of 0 enables it.
     B09,
     /// A cancelled request stays counted.
     B11,
@@ -18,11 +18,12 @@ pub enum Defect {
     B13,
     /// A host's ejection time never runs out.
     B19,
-    /// Failures of requests from before a host's ejection count against it when it returns.
+    /// Requests from before a host's ejection fail later, and these failures count against the readmitted
+    /// host.
     Grudge,
-    /// The slow start is measured from the first admission.
+    /// Slow start is timed from a host's first admission, so a readmitted host skips it.
     B25,
-    /// A pick sees the new version, and the contents of the snapshot before it.
+    /// A pick sees the new version number with the contents of the previous snapshot.
     C01,
     /// A finished request is subtracted from the in-flight counter twice.
     C05,
@@ -36,7 +37,7 @@ pub enum Defect {
     Alike,
     /// The comparison of loads leaves out the weights.
     Unweighted,
-    /// The maximum number of ejected hosts is rounded up.
+    /// The limit on the number of ejected hosts is rounded up instead of down.
     Rounded,
     /// The last available host may be ejected.
     Last,
@@ -57,7 +58,7 @@ pub fn all() -> Vec<Planted> {
     [snapshots(), loads(), ejections()].into_iter().flatten().collect()
 }
 
-/// Wrong uses of a snapshot.
+/// The defects in which a pick misuses a snapshot.
 fn snapshots() -> Vec<Planted> {
     let changing = |weights: &[u8]| Choose { changes: 2, ..Choose::new(Policy::Random, weights, 1) };
     let (panicking, warming) =
@@ -90,7 +91,7 @@ fn snapshots() -> Vec<Planted> {
     ]
 }
 
-/// Requests that are counted or compared wrongly.
+/// The defects in which in-flight requests are counted or compared wrongly.
 fn loads() -> Vec<Planted> {
     let alone = || Choose::new(Policy::Random, &[1], 1);
     let two = |weights: &[u8], requests| Choose::new(Policy::TwoChoices, weights, requests);
@@ -113,7 +114,7 @@ fn loads() -> Vec<Planted> {
     ]
 }
 
-/// Wrong ejections.
+/// The defects in the ejection of hosts.
 fn ejections() -> Vec<Planted> {
     let ejecting = |weights: &[u8], ejected, requests| Choose {
         ticks: 2,

@@ -93,12 +93,13 @@ fn admission_claims(model: &Choose, claims: &mut Claims<Choose>) {
     }
 }
 
-/// RB-S1. Defects like grpc-go#5274, where removed connections were still used.
+/// RB-S1: a pick does not use a snapshot that was replaced before it began. Compare grpc-go#5274, where
+/// removed connections were still used.
 pub fn no_replaced_snapshot(_: &Choose, before: &State, action: &Action, _: &State) -> bool {
     !matches!(action, Action::Look { is_behind: true, .. }) || !before.is_announced
 }
 
-/// RB-S2. A host is known to be down if the last two snapshots say so.
+/// RB-S2: a pick avoids hosts that are known to be down, which means down in both of the last two snapshots.
 pub fn no_host_that_is_down(model: &Choose, before: &State, action: &Action, _: &State) -> bool {
     let Action::Look { hosts, .. } = action else { return true };
     let snapshots = [&before.newest, &before.previous];
@@ -109,7 +110,8 @@ pub fn no_host_that_is_down(model: &Choose, before: &State, action: &Action, _: 
     !snapshots.iter().all(is_normal) || hosts.iter().all(is_up)
 }
 
-/// RB-S3. envoy#7478: requests failed although hosts were available.
+/// RB-S3: a pick returns a host whenever one is eligible. Compare envoy#7478, where requests failed although
+/// hosts were available.
 pub fn picks_if_it_can(model: &Choose, before: &State, action: &Action, _: &State) -> bool {
     let Some((snapshot, hosts)) = look(before, action) else { return true };
     let has_host = match (is_panic(model, snapshot), model.panic) {
@@ -120,7 +122,8 @@ pub fn picks_if_it_can(model: &Choose, before: &State, action: &Action, _: &Stat
     hosts.is_empty() != has_host
 }
 
-/// RB-S4. Envoy, *Panic threshold*; a threshold of 0 disables it.
+/// RB-S4: panic mode applies only below the threshold, so a threshold of 0 disables it. Source: Envoy, *Panic
+/// threshold*.
 pub fn panics_by_the_threshold(model: &Choose, before: &State, action: &Action, _: &State) -> bool {
     let Some((snapshot, hosts)) = look(before, action) else { return true };
     let uses_all = hosts.iter().any(|host| !snapshot[usize::from(host.0)].is_up());
@@ -128,21 +131,22 @@ pub fn panics_by_the_threshold(model: &Choose, before: &State, action: &Action, 
     is_panic(model, snapshot) || !uses_all && !refuses
 }
 
-/// RB-S5. Envoy, *Outlier detection*: `max_ejection_percent`. envoy#26877 and envoy#27909 report that this
-/// bound was exceeded.
+/// RB-S5: at most the configured percentage of hosts is ejected, as with `max_ejection_percent` in Envoy,
+/// *Outlier detection*. envoy#26877 and envoy#27909 report that this bound was exceeded.
 pub fn few_are_ejected(model: &Choose, state: &State) -> bool {
     let ejected = state.newest.iter().filter(|status| status.ejected > 0).count();
     ejected * 100 <= model.weights.len() * usize::from(model.ejected)
         && (ejected == 0 || available(model, &state.newest).next().is_some())
 }
 
-/// RB-S6. traefik#8157, caddy#6357.
+/// RB-S6: a host with weight zero is never picked. Compare traefik#8157 and caddy#6357.
 pub fn weight_zero_gets_nothing(model: &Choose, _: &State, action: &Action, _: &State) -> bool {
     let Action::Look { hosts, .. } = action else { return true };
     hosts.iter().all(|host| model.weights[usize::from(host.0)] > 0)
 }
 
-/// RB-S8. Mitzenmacher (2001) §1: two *distinct* hosts. Loads are compared by weight, as in nginx's `least_conn`.
+/// RB-S8: a pick compares *distinct* hosts (Mitzenmacher (2001) §1) and takes the least loaded. Loads are
+/// relative to weights, as in nginx's `least_conn`.
 pub fn least_loaded(_: &Choose, before: &State, action: &Action, after: &State) -> bool {
     let Some((candidates, host)) = decision(before, action, after) else { return true };
     let load = |candidate: &Candidate| i32::from(candidate.load.unwrap_or(0));
@@ -153,13 +157,14 @@ pub fn least_loaded(_: &Choose, before: &State, action: &Action, after: &State) 
     matches!(chosen[..], [chosen] if !candidates.iter().any(|other| is_less(other, chosen)))
 }
 
-/// RB-S9. linkerd2-proxy#4537: a cancelled request stayed counted. envoy#22390: a counter fell below zero.
+/// RB-S9: each host's counter equals its requests in flight. In linkerd2-proxy#4537 a cancelled request
+/// stayed counted, and in envoy#22390 a counter fell below zero.
 pub fn in_flight_is_conserved(_: &Choose, state: &State) -> bool {
     let served = |host: u8| state.requests.iter().filter(|at| **at == Request::Running(Host(host))).count();
     (0..).zip(&state.in_flight).all(|(host, counted)| i64::from(*counted) == served(host) as i64)
 }
 
-/// RB-S11. Envoy, *Slow start mode*: it is entered whenever a host becomes available.
+/// RB-S11: a host enters slow start whenever it becomes available. Source: Envoy, *Slow start mode*.
 pub fn starts_slowly(_: &Choose, before: &State, _: &Action, after: &State) -> bool {
     before.newest.iter().zip(&after.newest).all(|(before, after)| match (before.is_up(), after.is_up()) {
         (true, true) => after.warmth <= before.warmth + 1,
@@ -168,7 +173,8 @@ pub fn starts_slowly(_: &Choose, before: &State, _: &Action, after: &State) -> b
     })
 }
 
-/// RB-S18. triple-buffer#14: a reader saw the new version with old contents.
+/// RB-S18: a pick sees the contents of a single snapshot version. Compare triple-buffer#14, where a reader
+/// saw the new version with old contents.
 pub fn is_of_one_version(model: &Choose, before: &State, action: &Action, after: &State) -> bool {
     let (Action::Look { request, .. }, Some((snapshot, _))) = (action, look(before, action)) else {
         return true;
@@ -215,19 +221,19 @@ fn available<'s>(model: &'s Choose, snapshot: &'s [HostStatus]) -> impl Iterator
     members(model, snapshot).filter(|status| status.is_up())
 }
 
-/// Whether fewer members are available than the threshold demands.
+/// Whether the percentage of available members is below the panic threshold.
 fn is_panic(model: &Choose, snapshot: &[HostStatus]) -> bool {
     let percent = |part: usize, whole: usize| part * 100 < whole * usize::from(model.threshold);
     percent(available(model, snapshot).count(), members(model, snapshot).count())
 }
 
-/// The snapshot that a pick takes, and the hosts that it considers.
+/// If `action` is a `Look`, returns the snapshot that the request takes and the hosts that it considers.
 fn look<'s>(before: &'s State, action: &'s Action) -> Option<(&'s [HostStatus], &'s [Host])> {
     let Action::Look { is_behind, hosts, .. } = action else { return None };
     Some((if *is_behind { &before.previous } else { &before.newest }, hosts))
 }
 
-/// The hosts that were compared, and the one that was chosen.
+/// If `action` is a `Decide`, returns the hosts that were compared and the host that was chosen.
 fn decision<'s>(before: &'s State, action: &Action, after: &State) -> Option<(&'s [Candidate], Host)> {
     let Action::Decide { request } = action else { return None };
     match (&before.requests[usize::from(*request)], &after.requests[usize::from(*request)]) {

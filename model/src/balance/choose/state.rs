@@ -2,20 +2,21 @@
 
 use serde::{Deserialize, Serialize};
 
-/// A host, from 0.
+/// A host, numbered from 0.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Host(pub u8);
 
 /// One host in a snapshot.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct HostStatus {
-    /// Its health checks pass.
+    /// Whether the host's health checks pass.
     pub is_healthy: bool,
-    /// It finishes its requests and gets no new ones.
+    /// Whether the host is draining: it finishes its requests and gets no new ones.
     pub is_draining: bool,
     /// The ticks until an ejected host is admitted again; 0 if it is not ejected.
     pub ejected: u8,
-    /// The ticks since it was last admitted, up to the length of the slow start; 0 while it is down.
+    /// The host's progress in slow start: the ticks since its last admission, capped at the length of slow
+    /// start. 0 while the host is down.
     pub warmth: u8,
 }
 
@@ -31,28 +32,28 @@ impl HostStatus {
 pub struct Candidate {
     /// The host.
     pub host: Host,
-    /// Its weight in the snapshot, smaller during its slow start.
+    /// The host's weight in the snapshot, reduced during slow start.
     pub weight: u8,
-    /// Its requests in flight, once they were read.
+    /// The host's number of requests in flight; `None` until the pick has read it.
     pub load: Option<i8>,
 }
 
 /// The progress of a request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Request {
-    /// It has not begun.
+    /// The request has not begun.
     Waiting,
-    /// It compares hosts.
+    /// The request is comparing these hosts.
     Comparing(Vec<Candidate>),
-    /// There was no host for it.
+    /// The request was refused, because no host was eligible.
     Refused,
-    /// It has chosen a host, but is not counted as in flight yet.
+    /// The request has chosen this host, but is not counted as in flight yet.
     Chosen(Host),
-    /// Its host serves it.
+    /// The request is in flight at this host.
     Running(Host),
-    /// Its host has answered or failed, or its client has gone away.
+    /// The request has ended: its host answered or failed, or its client disconnected.
     Over,
-    /// It was cancelled while its host served it.
+    /// The request was cancelled while it was in flight.
     Cancelled,
 }
 
@@ -63,7 +64,8 @@ pub struct State {
     pub newest: Vec<HostStatus>,
     /// The snapshot before `newest`.
     pub previous: Vec<HostStatus>,
-    /// The version of the newest snapshot is published, so that no pick begins with the previous one.
+    /// Whether the newest snapshot's version number is published. If so, no new pick takes the previous
+    /// snapshot.
     pub is_announced: bool,
     /// Each host's in-flight counter.
     pub in_flight: Vec<i8>,

@@ -98,7 +98,8 @@ impl Choose {
         (0..self.weights.len() as u8).map(Host)
     }
 
-    /// The snapshot that a request may take: the previous one only while the newest is not announced.
+    /// The newest snapshot, or the previous one if `is_behind`. `None` if the previous one is requested after
+    /// the newest was announced.
     fn snapshot<'s>(&self, state: &'s State, is_behind: bool) -> Option<&'s [HostStatus]> {
         let is_replaced = self.planted == Some(Defect::B03) && state.previous != state.newest;
         let may_be_behind = !state.is_announced || is_replaced;
@@ -109,7 +110,7 @@ impl Choose {
         }
     }
 
-    /// The members, and the available members.
+    /// Returns two lists: all members of the snapshot, and the members that are available.
     fn members(&self, snapshot: &[HostStatus]) -> (Vec<Host>, Vec<Host>) {
         let members: Vec<Host> = self.hosts().filter(|host| self.is_member(snapshot, *host)).collect();
         let is_used = |host: &Host| snapshot[at(*host)].is_up() || self.planted == Some(Defect::Blind);
@@ -169,7 +170,7 @@ impl Choose {
         self.weights[at(host)] * (steps + 1)
     }
 
-    /// The host with the fewest requests for its weight; the first one on a tie.
+    /// The candidate with the lowest load relative to its weight; the first one on a tie.
     fn least(&self, candidates: &[Candidate]) -> Option<Host> {
         let [first, rest @ ..] = candidates else { return None };
         if rest.is_empty() {
@@ -251,7 +252,8 @@ impl Choose {
         }
     }
 
-    /// Resets the failure count of hosts that are down, because those failures belong to earlier requests.
+    /// Resets the failure count of each host that is down or has just come back up. Its failures stem from
+    /// requests that were sent before it went down.
     fn reset_failures(&self, next: &mut State, before: &[HostStatus]) {
         for (failures, (before, now)) in next.failures.iter_mut().zip(before.iter().zip(&next.newest)) {
             let (was_up, is_up) = (before.is_up(), now.is_up());
@@ -274,14 +276,16 @@ impl Choose {
         newest.iter_mut().for_each(|status| status.ejected = 0);
     }
 
-    /// Ejects the hosts that failed too often, as far as the bound allows, and never the last one.
+    /// Ejects the hosts that have reached the failure threshold, up to the ejection limit. The last available
+    /// host is never ejected.
     fn eject(&self, next: &mut State, before: &[HostStatus]) {
         let max_ejected = match self.planted {
             Some(Defect::Rounded) => (self.weights.len() * usize::from(self.ejected)).div_ceil(100),
             _ => self.weights.len() * usize::from(self.ejected) / 100,
         };
         for host in self.hosts() {
-            // The failures of a host that returns in this tick date from before its ejection.
+            // Do not eject a host that is readmitted in this tick: its failures date from before its
+            // ejection.
             let is_returning = !before[at(host)].is_up() && self.planted != Some(Defect::Grudge);
             let is_failing = self.failures > 0 && next.failures[at(host)] >= self.failures && !is_returning;
             let ejected = next.newest.iter().filter(|status| status.ejected > 0).count();
@@ -303,8 +307,8 @@ fn at(host: Host) -> usize {
 }
 
 /// The index of the next candidate whose load must be read. A single candidate is chosen without reading its
-/// load. Two are read in list order. More are read in order of host number, and the list order then only
-/// breaks ties.
+/// load. Two candidates are read in list order. Three or more are read in order of host number, and their
+/// list order only breaks ties.
 fn unread(candidates: &[Candidate]) -> Option<usize> {
     let mut unread = (0..candidates.len()).filter(|at| candidates[*at].load.is_none());
     match candidates.len() {

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 pub enum Action {
     /// The registry notifies the check that the instance is registered.
     Register {
-        /// The registration, from 1.
+        /// The number of the registration, counted from 1.
         incarnation: u8,
         /// The instance's status in the registry.
         status: Status,
@@ -24,9 +24,9 @@ pub enum Action {
     Probe,
     /// A result is recorded.
     Count {
-        /// The probe that the result answers, from 1; `None` for a report from the instance itself (a TTL
-        /// check). When a TTL expires, this identifies the deadline by the number of results before it was
-        /// set.
+        /// What produced the result. For a probing check, this is the probe's number, from 1. For a TTL
+        /// check, `None` is a report from the instance, and `Some(n)` is the expiry of the deadline that was
+        /// set after `n` results.
         probe: Option<u8>,
         /// The result. A probe that times out is critical.
         result: Status,

@@ -1,4 +1,5 @@
-//! The health check of one instance: when it is up, when it is not, and when it should be removed.
+//! The model of one instance's health check, which decides the instance's status and when to remove the
+//! instance.
 //!
 //! # The algorithm
 //!
@@ -58,12 +59,12 @@ use stateright::{Model, Property};
 pub struct Check {
     /// Consecutive failures after which an instance is critical (F in the property sentences).
     pub failures: u8,
-    /// Failures in a row after which an instance that was passing is in warning.
+    /// Consecutive failures after which a passing instance gets the status warning.
     pub warnings: u8,
     /// Consecutive successes after which an instance is no longer critical (S in the property sentences).
     pub successes: u8,
-    /// The flap threshold: an instance that has become critical this often is held there until `Calm`. 0
-    /// disables it.
+    /// The flap threshold. An instance that has become critical this many times stays critical until the
+    /// action `Calm`. 0 disables flap damping.
     pub falls: u8,
     /// Whether this is a TTL check: the instance reports its own status, and is not probed.
     pub reports: bool,
@@ -76,8 +77,8 @@ pub struct Check {
 }
 
 impl Check {
-    /// A probing check. Two failures or two successes change the status; an instance that became critical is
-    /// held until `Calm`.
+    /// A probing check. Two failures or two successes change the status. Flap damping keeps a critical
+    /// instance critical until the action `Calm`.
     pub fn probing() -> Self {
         Check {
             failures: 2,
@@ -96,7 +97,7 @@ impl Check {
         Check { failures: 1, successes: 1, reports: true, longest: 5, ..Check::probing() }
     }
 
-    /// Whether flap damping holds a critical instance in critical.
+    /// Whether flap damping currently prevents a critical instance from recovering.
     pub fn is_held(&self, state: &State) -> bool {
         self.falls > 0 && state.falls >= self.falls
     }

@@ -6,22 +6,22 @@ use crate::{Expectation, Scope};
 /// A planted defect. The ids are those of the table in [`crate::balance`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Defect {
-    /// The first result decides, whatever the thresholds.
+    /// The first result changes the status, regardless of the thresholds.
     B17,
-    /// Two layers each apply the threshold of failures.
+    /// The failure threshold is applied twice, so an instance becomes critical too late.
     Layered,
-    /// An instance that is critical stays so.
+    /// A critical instance never recovers.
     B19,
-    /// A result is recorded although its probe has timed out, or a TTL expires although the instance has
-    /// reported since.
+    /// A stale result is recorded: the result of a probe that has timed out, or a TTL expiry although the
+    /// instance has reported since.
     B23,
     /// A duplicate notification of a registration resets the check.
     Twice,
-    /// A late notification of an ended registration starts the check again.
+    /// A late notification of a registration that has already ended restarts the check.
     Resurrected,
-    /// The time in critical keeps accumulating although the instance recovered in between.
+    /// The removal timer is not reset when the instance recovers, so separate critical periods add up.
     Unforgotten,
-    /// The time until removal does not run for an instance that is critical from the start.
+    /// The removal timer never starts for an instance that is critical from its registration on.
     Untimed,
 }
 

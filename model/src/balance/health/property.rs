@@ -57,8 +57,8 @@ pub(super) fn claims(model: &Check, claims: &mut Claims<Check>) {
     }
 }
 
-/// RB-S12. Consul's documentation of health checks: `success_before_passing` and `failures_before_critical`; consul#10256,
-/// consul-esm#315.
+/// RB-S12: the status changes according to the thresholds. Sources: `success_before_passing` and
+/// `failures_before_critical` in Consul's documentation of health checks; consul#10256, consul-esm#315.
 pub fn honours_thresholds(model: &Check, before: &State, action: &Action, after: &State) -> bool {
     let Action::Count { .. } = action else { return true };
     let is_critical = after.status == Some(Status::Critical);
@@ -68,12 +68,13 @@ pub fn honours_thresholds(model: &Check, before: &State, action: &Action, after:
     }
 }
 
-/// RB-S13. The registry repeats its notifications after every leader change.
+/// RB-S13: a repeated notification of a registration changes nothing. The registry repeats its notifications
+/// after every leader change.
 pub fn registered_twice_is_once(model: &Check, before: &State, action: &Action, after: &State) -> bool {
     !is_registered_twice(model, before, action, after) || before == after
 }
 
-/// RB-S14. consul#4742.
+/// RB-S14: only the probe in flight and the latest TTL deadline affect the status. Compare consul#4742.
 pub fn no_stale_result(model: &Check, before: &State, action: &Action, _: &State) -> bool {
     match action {
         Action::Count { probe: Some(deadline), .. } if model.reports => {
@@ -85,7 +86,8 @@ pub fn no_stale_result(model: &Check, before: &State, action: &Action, _: &State
     }
 }
 
-/// RB-S15. Consul's `deregister_critical_service_after`.
+/// RB-S15: removal is requested only after the instance has been critical for the full period, as with
+/// Consul's `deregister_critical_service_after`.
 pub fn reaped_in_time(_: &Check, before: &State, action: &Action, _: &State) -> bool {
     let Action::Reap = action else { return true };
     let since = before.critical_since.map(usize::from);
@@ -94,12 +96,13 @@ pub fn reaped_in_time(_: &Check, before: &State, action: &Action, _: &State) -> 
     before.status == Some(Status::Critical) && since.is_some_and(is_critical)
 }
 
-/// RB-S16, for notifications that reach a check late: consul#3703.
+/// RB-S16: a late notification does not bring back a removed registration. Compare consul#3703.
 pub fn no_resurrection(model: &Check, before: &State, action: &Action, after: &State) -> bool {
     !is_registered_late(model, before, action, after) || after.status.is_none()
 }
 
-/// RB-L1, as a bound on the number of probes. haproxy#1234, consul-esm#101.
+/// RB-L1: an instance recovers within a bounded number of passing probes. Compare haproxy#1234 and
+/// consul-esm#101.
 pub fn admitted_in_time(model: &Check, before: &State, action: &Action, after: &State) -> bool {
     !a_good_result_counts(model, before, action, after)
         || model.is_held(before)
@@ -139,12 +142,14 @@ pub fn admitted_again(_: &Check, state: &State) -> bool {
     (1..state.results.len()).any(|at| is_critical(at - 1) && !is_critical(at))
 }
 
-/// RB-R5, and RB-L4 in final states: the check has requested the instance's removal.
+/// Whether the check has requested the instance's removal. RB-R5 must reach this, and RB-L4 requires it in
+/// final states.
 pub fn is_reaped(_: &Check, state: &State) -> bool {
     state.is_reaped
 }
 
-/// RB-R2: flap damping holds an instance in critical despite enough successes. consul#2890.
+/// RB-R2: flap damping keeps an instance critical although it has reached the success threshold. Compare
+/// consul#2890.
 pub fn suppressed(model: &Check, state: &State) -> bool {
     let is_critical = state.status == Some(Status::Critical);
     is_critical && model.is_held(state) && state.ends_in(model.successes, false)

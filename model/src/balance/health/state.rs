@@ -18,29 +18,29 @@ pub enum Status {
 pub struct Counted {
     /// The result.
     pub result: Status,
-    /// The status of the instance after it.
+    /// The status of the instance after this result.
     pub status: Status,
 }
 
-/// The whole state. It keeps the full history of a registration instead of counters; the rules and the claims
-/// read that history.
+/// The whole state. It keeps every result of the current registration instead of counters, and both the steps
+/// and the claims read those results.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct State {
     /// The latest registration that the check was notified of; 0 if there was none since its server started.
     pub incarnation: u8,
-    /// The status of the instance; `None`: it is not registered.
+    /// The status of the instance; `None` if the instance is not registered.
     pub status: Option<Status>,
-    /// The probes so far, in all registrations.
+    /// The number of probes sent so far, over all registrations.
     pub sent: u8,
-    /// The last probe has no result yet.
+    /// Whether the last probe still awaits its result.
     pub is_awaited: bool,
     /// The results since the registration.
     pub results: Vec<Counted>,
     /// The flap count: how often the instance became critical since the last `Calm`.
     pub falls: u8,
-    /// While the instance is critical: the number of results when that began.
+    /// While the instance is critical, the length that `results` had when the instance became critical.
     pub critical_since: Option<u8>,
-    /// The check has requested the removal of this registration.
+    /// Whether the check has requested the removal of this registration.
     pub is_reaped: bool,
 }
 

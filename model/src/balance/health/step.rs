@@ -51,7 +51,8 @@ impl Check {
         Some(next)
     }
 
-    /// Whether a result of this probe is current, and so is recorded.
+    /// Whether a result is recorded: it must come from the probe in flight, a TTL report, or the latest TTL
+    /// deadline.
     fn counts(&self, state: &State, probe: Option<u8>) -> bool {
         state.status.is_some()
             && match probe {
@@ -66,7 +67,7 @@ impl Check {
         let before = state.status.unwrap_or(Status::Critical);
         state.results.push(Counted { result, status: before });
         let status = self.judge(state, before, result);
-        state.results.last_mut().expect("it was just added").status = status;
+        state.results.last_mut().expect("a result was just pushed").status = status;
         state.status = Some(status);
         if status == before {
             return;
@@ -79,7 +80,7 @@ impl Check {
         }
     }
 
-    /// The status after `result`, which is the last of the results.
+    /// The instance's status after `result`, which is already the last element of `state.results`.
     fn judge(&self, state: &State, before: Status, result: Status) -> Status {
         let is_held = before == Status::Critical && self.is_held(state);
         match self.planted {

@@ -48,7 +48,8 @@ use stateright::{Model, Property};
 /// One key, with the bounds of a search. [`Keys::apply`] ignores `longest`.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Keys {
-    /// The number of sessions, all open at the start. The last one deletes its keys when it ends.
+    /// The number of sessions, all open at the start. The last session deletes the key if it ends while
+    /// holding it.
     pub sessions: u8,
     /// The maximum number of requests in one run.
     pub longest: u64,
@@ -75,7 +76,8 @@ impl Keys {
         requests
     }
 
-    /// The index of the initial state. The requests up to it have opened the sessions.
+    /// The log index of the initial state. The requests up to this index are the ones that opened the
+    /// sessions.
     fn first(&self) -> Index {
         Index(u64::from(self.sessions) + 1)
     }

@@ -10,11 +10,11 @@ pub enum Defect {
     Stolen,
     /// A session that has ended still holds its key.
     Outlives,
-    /// A key is free as soon as the session of its holder has ended.
+    /// The lock-delay is skipped: a key is free as soon as its holder's session has ended.
     Undelayed,
     /// Every holder has the token 1.
     Token,
-    /// A deleted key gets the index of a key that never existed.
+    /// Deleting a key resets its index to 1, the index of a key that never existed.
     Vanished,
 }
 

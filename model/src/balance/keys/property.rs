@@ -41,7 +41,8 @@ fn changes(_: &Keys, before: &State, _: &Action, after: &State) -> bool {
     before.entry != after.entry
 }
 
-/// RB-S17. Consul, *Blocking queries*: a client waits for an index greater than the last one.
+/// RB-S17: a key's index increases with every change and never decreases. Clients rely on this when they wait
+/// for a greater index (Consul, *Blocking queries*).
 pub fn index_grows(_: &Keys, before: &State, _: &Action, after: &State) -> bool {
     after.index() > before.index() || (after.index() == before.index() && before.entry == after.entry)
 }
@@ -79,8 +80,8 @@ fn is_granted(_: &Keys, before: &State, _: &Action, after: &State) -> bool {
     after.holder().is_some() && before.holder() != after.holder()
 }
 
-/// RB-S19. *Chubby* §2.4, sequencers. Requests are totally ordered, so it suffices that the token is the
-/// index of the granting request.
+/// RB-S19: each holder gets a greater fencing token (a sequencer in *Chubby* §2.4). Requests are totally
+/// ordered, so it suffices to check that the token is the index of the granting request.
 pub fn tokens_grow(_: &Keys, _: &State, _: &Action, after: &State) -> bool {
     after.holder().is_none_or(|holder| holder.token == after.now)
 }

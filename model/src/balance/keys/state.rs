@@ -18,11 +18,11 @@ pub struct Holder {
 /// The key, while it exists.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Entry {
-    /// Its value.
+    /// The key's value.
     pub value: u8,
-    /// The request that changed it last.
+    /// The index of the request that last changed the key.
     pub modified: Index,
-    /// Its holder.
+    /// The key's holder, if any.
     pub holder: Option<Holder>,
 }
 
@@ -61,10 +61,10 @@ pub struct State {
     pub open: Vec<bool>,
     /// The key, if it exists.
     pub entry: Option<Entry>,
-    /// The request that deleted the key; 0 if it exists, or never did.
+    /// The index of the request that deleted the key; 0 if the key exists or has never existed.
     pub deleted: Index,
-    /// A lock-delay may apply: the last holder's session has ended, and no session has acquired the key
-    /// since.
+    /// Whether a lock-delay may apply: the last holder's session has ended, and no session has acquired the
+    /// key since.
     pub is_resting: bool,
     /// The reply to the last request.
     pub reply: Option<Reply>,

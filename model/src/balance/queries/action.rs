@@ -6,9 +6,9 @@ use serde::{Deserialize, Serialize};
 /// One step. Replicas and watchers are numbered from 0.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Action {
-    /// The log gets an entry.
+    /// An entry is appended to the log.
     Append {
-        /// For each list, whether the entry changes it.
+        /// For each watched list, whether the entry changes that list.
         changes: [bool; LISTS],
     },
     /// A replica applies its next entry.
@@ -23,7 +23,7 @@ pub enum Action {
         /// The number of entries in the snapshot.
         length: u8,
     },
-    /// A watcher sends a blocking query for a result that is newer than its own.
+    /// A watcher sends a blocking query, which waits for a result newer than the watcher's last one.
     Ask {
         /// The watcher.
         watcher: u8,

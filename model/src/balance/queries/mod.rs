@@ -1,4 +1,5 @@
-//! Blocking queries: replicas of the registry follow one log, and watchers wait at them for the next change of a list.
+//! The model of blocking queries. Replicas of the registry apply one log, and watchers wait at a replica for
+//! the next change to a list of instances.
 //!
 //! # The algorithm
 //!
@@ -80,7 +81,7 @@ impl Model for Queries {
     type State = State;
     type Action = Action;
 
-    /// The watchers have sent their first queries to one of the replicas.
+    /// The initial states, in which each watcher has sent its first query to one of the replicas.
     fn init_states(&self) -> Vec<State> {
         let begin = |replica| State {
             log: Vec::new(),

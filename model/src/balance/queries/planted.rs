@@ -10,15 +10,15 @@ pub enum Defect {
     Rewound,
     /// A lagging server returns an older list than the client already has.
     Backwards,
-    /// A list gets the index of an entry that has changed another list.
+    /// A list's index advances for an entry that changed only another list.
     WrongIndex,
-    /// A server stops following the log.
+    /// A server stops applying the log.
     Stalled,
     /// A waiting client is not woken by a change.
     LostWake,
     /// Installing a snapshot wakes no watcher.
     BlindJump,
-    /// Each waiter wakes the next one, unless it is cancelled first.
+    /// Waiters are woken in a chain, each by the previous one, so a cancelled waiter leaves the rest asleep.
     C03,
 }
 

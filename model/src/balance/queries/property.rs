@@ -33,7 +33,7 @@ pub(super) fn claims(claims: &mut Claims<Queries>) {
         );
 }
 
-/// RB-S17, for replicas. consul#5358.
+/// RB-S17 for replicas: a replica's indices never decrease. Compare consul#5358.
 pub fn indices_grow(_: &Queries, before: &State, _: &Action, after: &State) -> bool {
     let replicas = before.replicas.iter().zip(&after.replicas);
     replicas
@@ -41,7 +41,8 @@ pub fn indices_grow(_: &Queries, before: &State, _: &Action, after: &State) -> b
         .all(|(old, new)| old <= new)
 }
 
-/// RB-S17, for watchers: also after a move to a replica that lags.
+/// RB-S17 for watchers: each answer is newer than the last, even after the watcher moves to a lagging
+/// replica.
 pub fn answers_are_newer(_: &Queries, before: &State, action: &Action, after: &State) -> bool {
     let Action::Hear { watcher } = *action else { return true };
     before.watchers[usize::from(watcher)].known < after.watchers[usize::from(watcher)].known
@@ -52,12 +53,13 @@ pub fn indices_follow_the_log(_: &Queries, state: &State) -> bool {
     state.replicas.iter().all(|replica| replica.indices == state.indices(replica.applied))
 }
 
-/// RB-L3, in final states.
+/// RB-L3 in final states: every replica has applied the whole log.
 pub fn replicas_converge(_: &Queries, state: &State) -> bool {
     state.replicas.iter().all(|replica| usize::from(replica.applied) == state.log.len())
 }
 
-/// RB-L5. shuttle#167: a waiter was cancelled, and the next one was never woken.
+/// RB-L5: every watcher eventually has the latest result. Compare shuttle#167, where a waiter was cancelled
+/// and the next one was never woken.
 pub fn watchers_have_the_last_answer(model: &Queries, state: &State) -> bool {
     let last = state.indices(state.log.len() as u8);
     (0..).zip(&state.watchers).all(|(number, watcher)| watcher.known == last[model.list(number)])

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 /// The maximum number of watched lists.
 pub const LISTS: usize = 2;
 
-/// The version of a list.
+/// The version of a watched list. It identifies the log entry that last changed the list.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Index(pub u8);
 
@@ -22,9 +22,9 @@ impl Index {
 /// A replica of the registry.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Replica {
-    /// The number of entries in its state.
+    /// The number of log entries that the replica has applied.
     pub applied: u8,
-    /// The index of each list in its state.
+    /// The index of each watched list at this replica.
     pub indices: [Index; LISTS],
 }
 
@@ -44,9 +44,9 @@ pub enum Call {
 /// A watcher.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Watcher {
-    /// The index of its last result; 0 before the first.
+    /// The index of the watcher's last result; 0 before the first result.
     pub known: Index,
-    /// Its query.
+    /// The state of the watcher's current query.
     pub call: Call,
 }
 

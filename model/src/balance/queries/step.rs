@@ -61,7 +61,7 @@ impl Queries {
         Some(())
     }
 
-    /// Wakes the queries for these lists that wait at `replica`.
+    /// Wakes each query that waits at `replica` for one of the lists flagged in `lists`.
     fn wake(&self, state: &mut State, replica: u8, lists: [bool; LISTS]) {
         let indices = state.replicas[usize::from(replica)].indices;
         for (number, watcher) in (0..).zip(&mut state.watchers) {

@@ -10,9 +10,9 @@ pub enum Action {
     Register {
         /// The instance.
         instance: u8,
-        /// Whether the instance has the model's single tag.
+        /// Whether the instance is tagged. The model has only one tag.
         is_tagged: bool,
-        /// The newest index that the owner has seen.
+        /// The newest registry index that the owner had seen when it sent the request.
         seen: Index,
     },
     /// An instance is removed.
@@ -22,7 +22,7 @@ pub enum Action {
         /// Remove only this registration; `None` removes whichever is current.
         registration: Option<Index>,
     },
-    /// A health check has a result.
+    /// A health check reports a result.
     Report {
         /// The instance.
         instance: u8,
@@ -30,7 +30,7 @@ pub enum Action {
         registration: Index,
         /// The sequence number of the result.
         number: Number,
-        /// The result.
+        /// Whether the health check passed.
         is_passing: bool,
     },
     /// An operator takes an instance out of service, or puts it back.

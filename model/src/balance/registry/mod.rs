@@ -59,12 +59,13 @@ pub struct Registry {
 }
 
 impl Registry {
-    /// A registry of `instances`, in runs of up to `longest` requests.
+    /// A registry with `instances` instances, in runs of up to `longest` requests.
     pub fn new(instances: u8, longest: u64) -> Self {
         Registry { instances, longest, planted: None }
     }
 
-    /// The requests that a search tries in `state`: each may have been sent at any moment before.
+    /// The requests that a search tries in `state`. They include delayed requests, sent at any earlier point
+    /// of the run.
     pub fn requests(&self, state: &State) -> Vec<Action> {
         let mut requests = Vec::new();
         let past = || (1..=state.now.0).map(Index);

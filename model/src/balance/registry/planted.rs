@@ -8,13 +8,13 @@ use crate::{Expectation, Scope};
 pub enum Defect {
     /// A registration takes effect even if it is stale.
     B21,
-    /// A health report applies to the current registration, whichever one it was meant for.
+    /// A health report is applied to the current registration, even if it was meant for an earlier one.
     B23,
-    /// A new instance passes until its check says otherwise.
+    /// A new instance counts as passing before its first health check.
     Unchecked,
     /// A repeated request creates a new registration.
     Anew,
-    /// A list that becomes empty gets the index of a list that never existed.
+    /// When a list becomes empty, its index is reset to that of a list that never existed.
     Vanished,
     /// Every request advances the index of every list.
     Crowd,

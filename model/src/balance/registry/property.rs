@@ -47,8 +47,9 @@ fn records(state: &State) -> impl Iterator<Item = &Record> {
     state.records.iter().flatten()
 }
 
-/// RB-S13. Consul, *Define health checks*: the initial status is critical, "to prevent services from being added to the service
-/// pool before they are confirmed to be healthy".
+/// RB-S13: an instance is passing only after a successful health check. Consul, *Define health checks*: the
+/// initial status is critical, "to prevent services from being added to the service pool before they are
+/// confirmed to be healthy".
 pub fn nothing_unchecked_passes(_: &Registry, state: &State) -> bool {
     records(state).all(|record| !record.is_passing || record.number > Number(0))
 }
@@ -76,7 +77,7 @@ fn is_late(_: &Registry, before: &State, action: &Action, _: &State) -> bool {
         .is_some_and(|record| record.registration != *registration || record.number >= *number)
 }
 
-/// RB-S16: a registration from before the instance's removal changes no record.
+/// RB-S16: a registration that was sent before the instance's removal changes no record.
 pub fn nothing_comes_back(model: &Registry, before: &State, action: &Action, after: &State) -> bool {
     !is_sent_before_removal(model, before, action, after) || before.records == after.records
 }
@@ -88,13 +89,14 @@ fn is_sent_before_removal(_: &Registry, before: &State, action: &Action, _: &Sta
     before.records[instance].is_none() && *seen < before.removed[instance]
 }
 
-/// RB-S17. Consul, *Blocking queries*: clients that see an index go back must start again, and miss changes until then.
+/// RB-S17: the index of a list never decreases. Otherwise clients miss changes until they reset their index
+/// (Consul, *Blocking queries*).
 pub fn indices_never_go_back(_: &Registry, before: &State, _: &Action, after: &State) -> bool {
     before.lists.iter().zip(&after.lists).all(|(before, after)| before <= after)
 }
 
-/// RB-S17, for blocking queries: a client that waits for a greater index is woken by every change of the
-/// list, and by nothing else.
+/// RB-S17: a list's index increases if and only if the list changes. So a blocking query is woken by every
+/// change to its list, and by nothing else.
 pub fn an_index_is_that_of_the_last_change(_: &Registry, before: &State, _: &Action, after: &State) -> bool {
     let indices = before.lists.iter().zip(&after.lists);
     let changes = LISTS.map(|list| before.members(list) != after.members(list));

@@ -3,7 +3,7 @@
 use super::Registry;
 use crate::Scope;
 
-/// The maximum number of requests in one run: with one instance, and with two.
+/// The maximum number of requests in one run: first for the scope with one instance, then for that with two.
 pub const MAX_REQUESTS: [u64; 2] = [7, 4];
 
 /// Every scope.

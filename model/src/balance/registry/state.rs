@@ -14,30 +14,30 @@ pub struct Number(pub u64);
 /// An instance that is registered.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Record {
-    /// The request that registered it.
+    /// The index of the request that registered the instance.
     pub registration: Index,
-    /// The request that last updated it.
+    /// The index of the request that last updated the instance.
     pub described: Index,
-    /// Whether it has the model's single tag.
+    /// Whether the instance is tagged. The model has only one tag.
     pub is_tagged: bool,
-    /// Its health check passes.
+    /// Whether the instance's health check passes.
     pub is_passing: bool,
     /// The sequence number of the check's last result.
     pub number: Number,
-    /// It is out of service.
+    /// Whether the instance is in maintenance mode.
     pub is_maintained: bool,
 }
 
-/// A list that clients read.
+/// A list of instances that clients can read, defined by two filters.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct List {
-    /// Only instances with the tag.
+    /// Whether the list has only tagged instances.
     pub is_tagged: bool,
-    /// Only instances that pass.
+    /// Whether the list has only passing instances.
     pub is_passing: bool,
 }
 
-/// Every list.
+/// Every combination of the two filters.
 pub const LISTS: [List; 4] = [
     List { is_tagged: false, is_passing: false },
     List { is_tagged: false, is_passing: true },
@@ -65,8 +65,8 @@ pub struct State {
     pub now: Index,
     /// Each instance, if it is registered.
     pub records: Vec<Option<Record>>,
-    /// For each instance, a tombstone: the index of its last deregistration, even if it was not registered
-    /// then. 0 if it is registered, or was never deregistered.
+    /// For each instance, a tombstone: the index of its last deregistration request, even one that found the
+    /// instance unregistered. 0 if the instance is registered now, or was never deregistered.
     pub removed: Vec<Index>,
     /// The index of each of [`LISTS`].
     pub lists: [Index; LISTS.len()],

@@ -80,7 +80,7 @@ impl Registry {
         Reply::Registered
     }
 
-    /// Sets the index of each list that has changed to that of the current request.
+    /// Sets the index of each changed list to the index of the current request.
     fn renumber(&self, before: &State, next: &mut State) {
         for (at, list) in LISTS.into_iter().enumerate() {
             let members = next.members(list);

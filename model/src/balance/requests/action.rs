@@ -24,7 +24,7 @@ pub enum Action {
     End {
         /// The request.
         request: u8,
-        /// How it ends.
+        /// The outcome of the attempt.
         fate: Fate,
     },
     /// The client gets the response or the error of the last attempt.
@@ -37,7 +37,7 @@ pub enum Action {
         /// The request.
         request: u8,
     },
-    /// The client goes away.
+    /// The client disconnects.
     Leave {
         /// The request.
         request: u8,

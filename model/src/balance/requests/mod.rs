@@ -60,8 +60,8 @@ pub struct Requests {
     pub hosts: u8,
     /// The maximum number of attempts per request, including the first.
     pub tries: u8,
-    /// The initial retry budget, which is also its cap. With 0 the budget starts empty and is capped at one
-    /// retry.
+    /// The initial retry budget, in whole retries, which is also the budget's cap. If this is 0, the budget
+    /// starts empty and is capped at one retry.
     pub burst: u8,
     /// The fraction of a retry that each request adds to the budget, in percent.
     pub percent: u8,

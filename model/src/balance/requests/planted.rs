@@ -6,9 +6,9 @@ use crate::{Expectation, Scope};
 /// A planted defect. The ids are those of the table in [`crate::balance`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Defect {
-    /// An attempt stays in flight after its client has gone.
+    /// An attempt stays in flight after its client has disconnected.
     B11,
-    /// A retry goes to any host, also to the one that has failed.
+    /// A retry may go to any host, including the one that has just failed.
     B15,
     /// Retries are not charged to the budget.
     Unbounded,

@@ -5,7 +5,7 @@ use super::action::Action;
 use super::state::{Client, Fate, State};
 use quorate_spec::Claims;
 
-/// Adds the claims.
+/// Adds the claims about attempts, retries and the retry budget.
 pub(super) fn claims(model: &Requests, claims: &mut Claims<Requests>) {
     claims
         .always(
@@ -37,7 +37,8 @@ pub(super) fn claims(model: &Requests, claims: &mut Claims<Requests>) {
     }
 }
 
-/// RB-S10. envoy#2259, envoy#31453, finagle's documentation of retry budgets.
+/// RB-S10: a retry goes to a different host, and retries stay within the budget. Sources: envoy#2259,
+/// envoy#31453, and finagle's documentation of retry budgets.
 pub fn retries_are_bounded(model: &Requests, state: &State) -> bool {
     let elsewhere = state.requests.iter().all(|request| {
         request
@@ -50,7 +51,8 @@ pub fn retries_are_bounded(model: &Requests, state: &State) -> bool {
     elsewhere && state.retries() * 100 <= earned
 }
 
-/// RFC 9110, section 9.2.2: a client repeats a request by itself only if that is safe, or if it was never applied.
+/// A non-idempotent request reaches at most one host. RFC 9110, section 9.2.2 allows an automatic retry only
+/// if the request is idempotent or was never applied.
 pub fn executed_once(_: &Requests, state: &State) -> bool {
     state
         .requests
@@ -59,13 +61,14 @@ pub fn executed_once(_: &Requests, state: &State) -> bool {
         .all(|request| request.tries.iter().filter(|one| one.fate != Fate::Unreached).count() <= 1)
 }
 
-/// RB-S9 for a single request: linkerd2-proxy#4537.
+/// RB-S9 for a single request: an attempt is in flight only while its client waits. Compare
+/// linkerd2-proxy#4537.
 pub fn nothing_is_left(_: &Requests, state: &State) -> bool {
     state.requests.iter().all(|request| request.client == Client::Waiting || request.running().is_none())
 }
 
-/// A request fails only if it cannot be retried. A client that gets a failure too early retries by itself,
-/// outside the budget.
+/// A request fails only if it cannot be retried. Otherwise its client would retry by itself, and bypass the
+/// retry budget.
 pub fn not_given_up(model: &Requests, before: &State, action: &Action, after: &State) -> bool {
     let Action::Reply { request } = action else { return true };
     let request = usize::from(*request);
@@ -76,7 +79,8 @@ pub fn not_given_up(model: &Requests, before: &State, action: &Action, after: &S
     !has_failed || !may_repeat || tries >= model.tries.min(model.hosts) || before.left < 100
 }
 
-/// RB-L1 for a single request: if each attempt has a deadline, the client gets a reply.
+/// RB-L1 for a single request: a waiting request can always make progress. Its client therefore gets a reply,
+/// provided that each attempt has a deadline.
 pub fn all_go_on(model: &Requests, state: &State) -> bool {
     state.requests.iter().filter(|request| request.client == Client::Waiting).all(|request| {
         request.running().is_some()
@@ -117,7 +121,7 @@ pub fn saved(_: &Requests, state: &State) -> bool {
     state.requests.iter().any(|request| request.client == Client::Served && request.tries.len() > 1)
 }
 
-/// A request failed that could have been retried if the budget had not been spent.
+/// Whether some request failed only because the retry budget was exhausted.
 pub fn spent(model: &Requests, state: &State) -> bool {
     state.requests.iter().any(|request| {
         let could = request.is_safe && request.tries.len() < usize::from(model.tries.min(model.hosts));

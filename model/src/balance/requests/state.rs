@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// A host, from 0.
+/// A host, numbered from 0.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Host(pub u8);
 
@@ -17,7 +17,7 @@ pub enum Fate {
     Unreached,
     /// The host failed after the request was sent.
     Broken,
-    /// The host took too long.
+    /// The attempt timed out.
     Late,
     /// The client no longer waits for the response.
     Abandoned,
@@ -28,34 +28,34 @@ pub enum Fate {
 pub struct Attempt {
     /// The host.
     pub host: Host,
-    /// Its status or outcome.
+    /// The attempt's status or outcome.
     pub fate: Fate,
 }
 
 /// The state of a request's client.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub enum Client {
-    /// It has not sent the request yet.
+    /// The client has not sent the request yet.
     #[default]
     Absent,
-    /// It waits.
+    /// The client waits for a reply.
     Waiting,
-    /// It has the answer of a host.
+    /// The client has received a host's response.
     Served,
-    /// It has received an error.
+    /// The client has received an error.
     Failed,
-    /// It has gone away.
+    /// The client has disconnected.
     Gone,
 }
 
 /// A request.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Request {
-    /// Its client.
+    /// The state of the request's client.
     pub client: Client,
     /// Whether the request is idempotent, so that it may be executed twice.
     pub is_safe: bool,
-    /// Its attempts so far.
+    /// The request's attempts so far.
     pub tries: Vec<Attempt>,
 }
 

@@ -32,7 +32,7 @@ impl Requests {
             Action::End { request, fate } => {
                 let request = next.requests.get_mut(usize::from(request))?;
                 request.running().filter(|_| fate != Fate::Running)?;
-                request.tries.last_mut().expect("it is running").fate = fate;
+                request.tries.last_mut().expect("a running request must have an attempt").fate = fate;
             }
             Action::Reply { request } => {
                 let client = self.reply(state, state.requests.get(usize::from(request))?)?;
@@ -65,7 +65,7 @@ impl Requests {
         may_repeat && is_untried && has_budget && request.tries.len() < usize::from(self.tries)
     }
 
-    /// Whether any host may get the request now.
+    /// Whether there is some host to which the request may be sent now.
     pub(super) fn may_try_any_host(&self, state: &State, request: &Request) -> bool {
         (0..self.hosts).any(|host| self.may_try(state, request, Host(host)))
     }
@@ -85,7 +85,7 @@ impl Requests {
         }
     }
 
-    /// Ends a request whose client no longer waits, and with it the attempt in flight.
+    /// Sets the final state of a request's client, and ends any attempt in flight with the outcome `fate`.
     fn close(&self, state: &mut State, request: u8, client: Client, fate: Fate) -> Option<()> {
         let request = state.requests.get_mut(usize::from(request))?;
         if request.client != Client::Waiting {
@@ -93,7 +93,7 @@ impl Requests {
         }
         request.client = client;
         if request.running().is_some() && self.planted != Some(Defect::B11) {
-            request.tries.last_mut().expect("it is running").fate = fate;
+            request.tries.last_mut().expect("a running request must have an attempt").fate = fate;
         }
         Some(())
     }

@@ -1,4 +1,5 @@
-//! Smooth weighted round robin: each cycle gives every host exactly its weight, and no host is far ahead of its share.
+//! The model of smooth weighted round robin. Each cycle picks every host as many times as its weight, and
+//! spreads those picks evenly.
 //!
 //! # The algorithm
 //!
@@ -58,7 +59,7 @@ impl Schedule {
         Schedule { hosts, heaviest, planted: None }
     }
 
-    /// Every snapshot: hosts that are up or down, with all weights.
+    /// Every possible host list: all combinations of weights, with each host up or down.
     fn snapshots(&self) -> Vec<Vec<Host>> {
         let host = || {
             let weights = 0..=self.heaviest;

@@ -25,18 +25,20 @@ pub(super) fn claims(claims: &mut Claims<Schedule>) {
         .when(is_cycle_over);
 }
 
-/// RB-S3. envoy#7478: requests failed although hosts were available.
+/// RB-S3: a pick returns a host whenever one is eligible. Compare envoy#7478, where requests failed although
+/// hosts were available.
 pub fn picks_if_it_can(_: &Schedule, _: &State, _: &Action, after: &State) -> bool {
     after.last.is_some() == (total(after) > 0)
 }
 
-/// RB-S6. traefik#8157, caddy#6357: when all weights were 0, the first host got every request.
+/// RB-S6: a host with weight zero is never picked. Compare traefik#8157 and caddy#6357: when all weights were
+/// 0, the first host got every request.
 pub fn weight_zero_gets_nothing(_: &Schedule, state: &State) -> bool {
     state.last.is_none_or(|host| state.hosts[usize::from(host)].weight > 0)
 }
 
-/// RB-S7. See the message of nginx's commit. A host with a negative credit is ahead of its share by
-/// `-credit / total` picks.
+/// RB-S7: credits sum to 0, no host is a full pick ahead of its share, and each cycle matches the weights. A
+/// host with a negative credit is `-credit / total` picks ahead. Source: the nginx commit cited in [`super`].
 pub fn smooth(model: &Schedule, state: &State) -> bool {
     let is_exact = state.hosts.iter().zip(&state.turns).all(|(host, turns)| *turns == weight(host));
     state.credits.iter().sum::<i8>() == 0
@@ -44,7 +46,7 @@ pub fn smooth(model: &Schedule, state: &State) -> bool {
         && (!is_cycle_over(model, state) || is_exact)
 }
 
-/// RB-L2, as a bound: every host is picked within one cycle.
+/// RB-L2 as a bounded claim: every healthy host with a positive weight is picked within one cycle.
 pub fn everybody_has_a_turn(model: &Schedule, state: &State) -> bool {
     let mut hosts = state.hosts.iter().zip(&state.turns);
     !is_cycle_over(model, state) || hosts.all(|(host, turns)| *turns > 0 || weight(host) == 0)

@@ -5,9 +5,9 @@ use serde::{Deserialize, Serialize};
 /// A host in a snapshot.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Host {
-    /// Its weight.
+    /// The host's weight.
     pub weight: i8,
-    /// Whether it is up, and so can be picked.
+    /// Whether the host is up, and so can be picked.
     pub is_up: bool,
 }
 
@@ -16,7 +16,7 @@ pub struct Host {
 pub struct State {
     /// The hosts.
     pub hosts: Vec<Host>,
-    /// Their credits.
+    /// Each host's credit. The host with the greatest credit is picked next.
     pub credits: Vec<i8>,
     /// How often each host was picked in this cycle.
     pub turns: Vec<i8>,

@@ -8,7 +8,7 @@ use crate::{Expectation, Scope};
 pub enum Defect {
     /// A new leader keeps its predecessor's deadlines.
     L15,
-    /// The leader waits one tick too few.
+    /// The leader proposes the expiry one tick too early.
     Early,
     /// The leader accepts a heartbeat after it has proposed the session's expiry.
     Closing,

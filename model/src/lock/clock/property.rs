@@ -24,13 +24,15 @@ pub(super) fn claims(claims: &mut Claims<Sessions>) {
         .sometimes("LK-R8", "a session expires in the second leader term", ended_later);
 }
 
-/// LK-S10. ZooKeeper's programmer's guide, *ZooKeeper Sessions*; etcd#9888. The first tick may come just
-/// after the last heartbeat, so the leader must count one tick more than the timeout.
+/// LK-S10: a session expires only after a full timeout without a heartbeat. The first tick may come just
+/// after the last heartbeat, so the leader must count one tick more than the timeout. Sources: ZooKeeper's
+/// programmer's guide, *ZooKeeper Sessions*; etcd#9888.
 pub fn no_premature_expiry(model: &Sessions, state: &State) -> bool {
     state.ended_after.is_none_or(|quiet| quiet > model.timeout)
 }
 
-/// LK-L2, as a bound on the delay. consul#1172: sessions took up to twice their timeout to expire.
+/// LK-L2: the leader proposes an expiry at most one tick after the timeout. Compare consul#1172, where
+/// sessions took up to twice their timeout to expire.
 pub fn in_time(model: &Sessions, _: &State, _: &Action, after: &State) -> bool {
     let is_over = |watch: &Watch| watch.closing || !after.is_open(watch.applied);
     after.servers.iter().all(|watch| is_over(watch) || watch.silence <= model.timeout + 1)

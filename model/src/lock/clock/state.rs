@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// A server, from 0.
+/// A server, numbered from 0.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Server(pub u8);
 
@@ -11,13 +11,13 @@ pub struct Server(pub u8);
 pub enum Entry {
     /// The session begins.
     Open,
-    /// The session writes something.
+    /// The session performs a write.
     Write,
     /// A server begins a leader term.
     Lead(Server),
     /// A leader's proposal to expire the session.
     Expire {
-        /// The leader's term: how many terms had begun when it proposed this.
+        /// The proposing leader's term, given as the number of terms that had begun by then.
         reign: u8,
         /// How many writes of the session the leader had applied.
         known: u8,
@@ -27,13 +27,14 @@ pub enum Entry {
 /// One server's progress in the log, and its timer for the session.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Watch {
-    /// How much of the log it has applied.
+    /// The number of log entries that the server has applied.
     pub applied: u8,
-    /// The ticks that it has counted, as leader, since the session's last heartbeat.
+    /// The ticks that the server has counted, as leader, since the session's last heartbeat.
     pub quiet: u8,
-    /// The ticks that have really passed since then. This differs from `quiet` only with a planted defect.
+    /// The ticks that have really passed since the last heartbeat. This differs from `quiet` only with a
+    /// planted defect.
     pub silence: u8,
-    /// It has proposed to expire the session.
+    /// Whether the server has proposed to expire the session.
     pub closing: bool,
 }
 
@@ -59,7 +60,7 @@ impl State {
         })
     }
 
-    /// How many writes of the session the first `upto` entries hold.
+    /// The number of the session's writes among the first `upto` log entries.
     pub fn writes(&self, upto: u8) -> u8 {
         self.log[..usize::from(upto)].iter().filter(|entry| **entry == Entry::Write).count() as u8
     }

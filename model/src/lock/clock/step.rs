@@ -39,7 +39,8 @@ impl Sessions {
     /// Whether the server must propose the session's expiry before its clock ticks again.
     fn is_due(&self, state: &State, server: Server) -> bool {
         let watch = state.servers[usize::from(server.0)];
-        // The last heartbeat may have arrived just before a tick.
+        // Wait for one tick beyond the timeout, because the last heartbeat may have arrived just before a
+        // tick.
         let limit = self.timeout - u8::from(self.planted == Some(Defect::Early));
         watch.quiet > limit && !watch.closing && state.is_open(watch.applied)
     }
@@ -60,7 +61,7 @@ impl Sessions {
         Some(())
     }
 
-    /// If `entry` expires the session, records for how long the leader had had no heartbeat.
+    /// If `entry` expires the session, records the leader's ticks since the session's last heartbeat.
     fn record_silence(&self, state: &mut State, entry: Entry) {
         let end = state.log.len() as u8;
         let leader = state.reigns(end).last();

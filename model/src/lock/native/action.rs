@@ -10,9 +10,9 @@ pub enum Action {
     Acquire {
         /// The client.
         client: Client,
-        /// The share of the capacity that it requests.
+        /// The share of the lock's capacity that the client requests.
         share: u8,
-        /// How long it is willing to wait.
+        /// How long the client is willing to wait.
         patience: Patience,
         /// Whether a lock-delay applies: the share stays taken for a while if the session expires.
         is_delayed: bool,
@@ -21,7 +21,7 @@ pub enum Action {
     Release {
         /// The client.
         client: Client,
-        /// The token that it was granted.
+        /// The fencing token that the client was granted.
         token: Token,
     },
     /// A client cancels its wait.
@@ -41,7 +41,7 @@ pub enum Action {
     },
     /// Time has passed.
     Elapsed {
-        /// Whether every limited wait and every lock-delay has timed out.
+        /// Whether enough time has passed to end every wait with a timeout, and every lock-delay.
         is_over: bool,
     },
 }

@@ -57,7 +57,7 @@ use stateright::{Model, Property};
 /// One lock, with the bounds of a search. [`Native::apply`] ignores all bounds except the capacity.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Native {
-    /// The sum of all shares that can be held at a time.
+    /// The lock's capacity: the maximum sum of the shares that are held at a time.
     pub capacity: u8,
     /// How many clients there are.
     pub clients: u8,
@@ -95,7 +95,7 @@ impl Model for Native {
     type Action = Action;
 
     fn init_states(&self) -> Vec<State> {
-        // Each session was opened by a request.
+        // Start the log position after the requests that opened the sessions, one for each client.
         let now = Token(self.clients.into());
         let open = (0..self.clients).map(Client).collect();
         vec![State { now, open, holders: Vec::new(), queue: Vec::new(), delayed: 0, reply: None }]

@@ -3,8 +3,8 @@
 use super::Native;
 use crate::{Expectation, Scope};
 
-/// A planted defect; `step.rs` implements it where it tests `self.planted`. The ids are those of the table in
-/// [`crate::lock`].
+/// A planted defect. Each is implemented in `step.rs`, at the tests of `self.planted`. The ids are those of
+/// the table in [`crate::lock`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Defect {
     /// The first waiter cancels, and the lock is not offered to the next one.
@@ -17,9 +17,10 @@ pub enum Defect {
     L11,
     /// A session ends, but keeps its share of the lock.
     L13,
-    /// A lock is granted although it is taken.
+    /// A lock is granted although other clients hold its whole capacity.
     Taken,
-    /// A client that holds a share and requests the whole capacity gets a successful reply.
+    /// A client that holds part of the capacity requests all of it, and is told that it succeeded without
+    /// getting more.
     Misled,
     /// A new request for a small share overtakes the waiters.
     Barging,
@@ -81,7 +82,7 @@ fn plant(
     says: &'static str,
     (property, steps): (&'static str, u32),
 ) -> Planted {
-    // With a capacity of 1, the counterexample simply shows two holders.
+    // Use capacity 1 for this defect, so that the counterexample is easy to read: a mutex with two holders.
     let capacity = if defect == Defect::Taken { 1 } else { 2 };
     let model = Native { planted: Some(defect), capacity, ..Native::new(steps.into()) };
     let expect = vec![(property, Expectation::Violated { steps })];

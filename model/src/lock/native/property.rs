@@ -46,8 +46,9 @@ pub(super) fn claims(claims: &mut Claims<Native>) {
         .sometimes("LK-R2", "a session ends while a client is waiting", ended_while_waiting);
 }
 
-/// LK-S1. Burrows, *The Chubby lock service* (OSDI'06) §2.4; Courtois et al., *Concurrent control with "readers" and
-/// "writers"* (1971) for the shares. A client that takes the whole capacity has the lock alone.
+/// LK-S1: only open sessions hold the lock, and their shares fit its capacity. So a client with the whole
+/// capacity holds the lock exclusively. Sources: Burrows, *The Chubby lock service* (OSDI'06) §2.4; for
+/// shares, Courtois et al., *Concurrent control with "readers" and "writers"* (1971).
 pub fn mutual_exclusion(model: &Native, state: &State) -> Result<(), String> {
     if let Some(hold) = state.holders.iter().find(|hold| !state.open.contains(&hold.client)) {
         return Err(format!("client {} holds the lock, but its session has ended", hold.client.0));
@@ -69,7 +70,7 @@ pub fn told_right(_: &Native, _: &State, action: &Action, after: &State) -> bool
     after.share(*client) == Some(*share)
 }
 
-/// LK-S3. Burrows §2.4: the sequencer.
+/// LK-S3: a later grant has a greater fencing token. Source: sequencers in Burrows §2.4.
 pub fn tokens_grow(_: &Native, before: &State, _: &Action, after: &State) -> bool {
     granted(before, after).all(|(_, token)| token > before.now)
 }
@@ -82,7 +83,7 @@ pub fn first_come_first_served(_: &Native, before: &State, _: &Action, after: &S
     granted(before, after).all(|(client, _)| waited(client) < left || left == usize::MAX)
 }
 
-/// LK-S8. Kleppmann, *How to do distributed locking* (2016).
+/// LK-S8: only the holder can release the lock. Source: Kleppmann, *How to do distributed locking* (2016).
 pub fn released_by_its_holder(_: &Native, before: &State, action: &Action, after: &State) -> bool {
     let Action::Release { client, .. } = action else { return true };
     let others = before.holders.iter().filter(|hold| hold.client != *client);
@@ -104,7 +105,8 @@ pub fn delay_honoured(_: &Native, before: &State, action: &Action, after: &State
         }
 }
 
-/// LK-L1, as an invariant: the step that frees capacity also grants it.
+/// LK-L1 as an invariant: the first waiter never waits while its share fits, because the step that frees
+/// capacity also grants it.
 pub fn nobody_waits_in_vain(model: &Native, state: &State) -> bool {
     state.queue.first().is_none_or(|next| state.taken() + next.share > model.capacity)
 }

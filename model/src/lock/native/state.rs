@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// A client with its session, from 0.
+/// A client and its session, numbered from 0.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Client(pub u8);
 
@@ -14,11 +14,11 @@ pub struct Token(pub u64);
 /// How long a client is willing to wait.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Patience {
-    /// Until it has the lock.
+    /// The client waits until it gets the lock.
     Endless,
-    /// Until a timeout.
+    /// The client waits until a timeout.
     Limited,
-    /// Not at all.
+    /// The client does not wait.
     None,
 }
 
@@ -27,9 +27,9 @@ pub enum Patience {
 pub struct Hold {
     /// The client.
     pub client: Client,
-    /// Its token.
+    /// The holder's fencing token.
     pub token: Token,
-    /// Its share of the capacity.
+    /// The holder's share of the lock's capacity.
     pub share: u8,
     /// Whether a lock-delay applies: the share stays taken for a while if the session expires.
     pub is_delayed: bool,
@@ -40,7 +40,7 @@ pub struct Hold {
 pub struct Wait {
     /// The client.
     pub client: Client,
-    /// The share of the capacity that it requests.
+    /// The share of the lock's capacity that the client requests.
     pub share: u8,
     /// Whether the wait can time out.
     pub is_limited: bool,
@@ -57,7 +57,7 @@ pub enum Reply {
     Waits,
     /// The client neither holds the lock nor waits for it.
     Free,
-    /// The client already holds, or waits for, a different share than the one that it requests.
+    /// The request is refused: the client already holds, or waits for, a share of a different size.
     Unfit,
     /// The session has ended.
     Expired,
@@ -76,7 +76,7 @@ pub struct State {
     pub holders: Vec<Hold>,
     /// The waiters, oldest first.
     pub queue: Vec<Wait>,
-    /// The capacity that expired sessions held and that is still blocked by a lock-delay.
+    /// The capacity that is blocked by lock-delays, because the sessions that held it have expired.
     pub delayed: u8,
     /// The reply to the last request.
     pub reply: Option<Reply>,
@@ -98,7 +98,7 @@ impl State {
         held.or_else(|| self.queue.iter().find(|wait| wait.client == client).map(|wait| wait.share))
     }
 
-    /// The part of the capacity that is taken.
+    /// The part of the lock's capacity that is not free.
     pub fn taken(&self) -> u8 {
         self.delayed + self.holders.iter().map(|hold| hold.share).sum::<u8>()
     }

@@ -28,6 +28,6 @@ pub enum Action {
     Move(Client, Server),
     /// A server applies the next entry.
     Apply(Server),
-    /// The leader fails. The next server has applied everything, and leads.
+    /// The leader fails, and the next server becomes leader with the whole log applied.
     Failover,
 }

@@ -68,7 +68,7 @@ use quorate_spec::{Actor, Claims, Diagram, Kind, Spec};
 use state::{Member, Phase, Server, State};
 use stateright::{Model, Property};
 
-/// The recipe with its bounds.
+/// The model of the lock recipe, with the bounds of a search.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Recipe {
     /// How many clients there are. Each takes the lock once.

@@ -11,11 +11,12 @@ pub enum Defect {
     L01,
     /// A client that got no reply creates another node.
     L03,
-    /// A client that got no reply looks for its node at a server that lags, and creates another.
+    /// A client that got no reply looks for its node at a lagging server, misses it, and creates a second
+    /// node.
     L03Sync,
-    /// A client releases the lock and forgets its node, although deleting the node failed.
+    /// A client considers the lock released although the deletion of its node failed, so the node remains.
     L05,
-    /// The lock is granted because no lower node exists, although the client's own is gone.
+    /// A client takes the lock because no lower node exists, although its own node has been deleted.
     L09,
     /// The token is a counter that wraps around.
     L11,
@@ -23,7 +24,7 @@ pub enum Defect {
     L17,
     /// A client that connects to another server does not register its watches there.
     L19,
-    /// A server accepts a client that has seen a later state than the server's own.
+    /// A lagging server accepts a client that has already seen a later state.
     Behind,
     /// The guarded resource accepts any token.
     Unfenced,

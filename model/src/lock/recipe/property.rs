@@ -74,8 +74,8 @@ pub(super) fn claims(model: &Recipe, claims: &mut Claims<Recipe>) {
     }
 }
 
-/// LK-S1. ZooKeeper's recipes, *Locks*. A client whose session has ended may still believe that it holds the
-/// lock; see [`two_believe`].
+/// LK-S1: at most one client with an open session holds the lock (ZooKeeper's recipes, *Locks*). A client
+/// whose session has ended may still believe that it holds the lock; see [`two_believe`].
 pub fn mutual_exclusion(_: &Recipe, state: &State) -> Result<(), Reason> {
     let holders = || state.believers().filter(|(client, _)| !state.has_ended(*client, state.end()));
     if holders().count() <= 1 {
@@ -86,13 +86,15 @@ pub fn mutual_exclusion(_: &Recipe, state: &State) -> Result<(), Reason> {
     }))
 }
 
-/// LK-S2. Kleppmann, *How to do distributed locking* (2016); Burrows, *The Chubby lock service* (OSDI'06) §2.4.
+/// LK-S2: the tokens of the writes that the guarded resource accepts never decrease. Sources: Kleppmann, *How
+/// to do distributed locking* (2016); Burrows, *The Chubby lock service* (OSDI'06) §2.4.
 pub fn fenced_writes(_: &Recipe, before: &State, _: &Action, after: &State) -> bool {
     before.accepted <= after.accepted
 }
 
-/// LK-S3. Burrows §2.4: the sequencer holds the lock's generation number. A lagging server may grant the lock
-/// to a client whose session has ended; the resource refuses its token.
+/// LK-S3: a later grant has a greater fencing token, like the lock generation number in Burrows §2.4. A
+/// lagging server may still grant the lock to a client whose session has ended. The guarded resource refuses
+/// that client's token.
 pub fn tokens_grow(_: &Recipe, before: &State, action: &Action, after: &State) -> Result<(), Reason> {
     let Some((client, _)) = granted(before, action, after) else { return Ok(()) };
     match before.granted {
@@ -107,7 +109,8 @@ pub fn tokens_grow(_: &Recipe, before: &State, action: &Action, after: &State) -
     }
 }
 
-/// LK-S4. ZooKeeper's recipes, *Locks*, step 3; the Jepsen analysis of etcd 3.4.3.
+/// LK-S4: a client's node exists when the client is granted the lock. Sources: ZooKeeper's recipes, *Locks*,
+/// step 3; the Jepsen analysis of etcd 3.4.3.
 pub fn holder_has_node(_: &Recipe, before: &State, action: &Action, after: &State) -> bool {
     granted(before, action, after).is_none_or(|(client, _)| {
         let upto = before.view(client);
@@ -115,7 +118,8 @@ pub fn holder_has_node(_: &Recipe, before: &State, action: &Action, after: &Stat
     })
 }
 
-/// LK-S7. CURATOR-45, which led to Curator's protected mode.
+/// LK-S7: a client has at most one node, and none once it is done. Compare CURATOR-45, which led to Curator's
+/// protected mode.
 pub fn no_orphan(_: &Recipe, state: &State) -> bool {
     state.members().all(|(client, member)| {
         let own = state.queue(state.end()).filter(|(_, owner)| *owner == client).count();
@@ -134,7 +138,7 @@ pub fn no_herd(_: &Recipe, state: &State) -> bool {
     watched.len() == count
 }
 
-/// LK-L1, in states where no further step is possible.
+/// LK-L1: in a state where no further step is possible, no client waits for a free lock.
 pub fn granted_in_the_end(_: &Recipe, state: &State) -> Result<(), Reason> {
     let head = state.queue(state.end()).next().map(|(_, owner)| owner);
     let stuck = waiting(state).find(|(client, _)| head.is_none_or(|owner| owner == *client));
@@ -154,7 +158,8 @@ pub fn expiry_is_reported(_: &Recipe, state: &State) -> bool {
     state.members().all(|(client, member)| member.phase != Phase::Done || has_released(client))
 }
 
-/// LK-S17, for one client. Hunt et al., *ZooKeeper* (ATC'10) §4.4: a client sees no state older than it has seen.
+/// LK-S17: a client never sees a state older than one that it has seen. Source: Hunt et al., *ZooKeeper*
+/// (ATC'10) §4.4.
 pub fn monotone_reads(_: &Recipe, _: &State, action: &Action, after: &State) -> bool {
     let Action::Move(client, _) = action else { return true };
     after.view(*client) >= after.clients[usize::from(client.0)].seen
@@ -187,7 +192,7 @@ pub fn unsure(_: &Recipe, state: &State) -> bool {
     state.clients.iter().any(|member| member.phase == Phase::Unsure)
 }
 
-/// LK-R5: after a client has changed servers, a watched node is already deleted on its watcher's server.
+/// LK-R5: some client has changed servers, and a watcher's server has already deleted the watched node.
 pub fn missed_while_away(model: &Recipe, state: &State) -> bool {
     state.moves < model.moves
         && waiting(state).any(|(client, before)| !state.exists(before, state.view(client)))

@@ -40,7 +40,7 @@ pub fn all() -> Vec<Scope<Recipe>> {
     ]
 }
 
-/// Three clients, with one fault of each kind.
+/// A larger scope: three clients, with one fault of each kind.
 pub fn deep() -> Scope<Recipe> {
     let model = Recipe { expiries: 1, losses: 1, moves: 1, failovers: 1, servers: 2, ..Recipe::new(3) };
     scope(

@@ -2,11 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
-/// A client with its session, from 0.
+/// A client and its session, numbered from 0.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Client(pub u8);
 
-/// A server, from 0. Server 0 leads at first.
+/// A server, numbered from 0. Server 0 is the first leader.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Server(pub u8);
 
@@ -28,37 +28,37 @@ pub enum Entry {
 /// A client's progress, as the client itself sees it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Phase {
-    /// It has not requested the lock yet.
+    /// The client has not requested the lock yet.
     Idle,
-    /// Its node is created, and the reply is in flight.
+    /// The client's node is created, and the reply is in flight.
     Asked(Token),
     /// The connection broke before the reply. The client does not know whether it has a node.
     Unsure,
-    /// It knows its node, and must list the queue.
+    /// The client knows its node, and must list the queue next.
     Queued(Token),
-    /// It watches its predecessor's node.
+    /// The client watches its predecessor's node.
     Waiting {
-        /// Its own node.
+        /// The client's own node.
         node: Token,
-        /// The node that it watches.
+        /// The predecessor's node, which the client watches.
         before: Token,
     },
-    /// It believes that it holds the lock.
+    /// The client believes that it holds the lock.
     Holding(Token),
-    /// It has released the lock.
+    /// The client has released the lock.
     Done,
-    /// It knows that its session has ended.
+    /// The client knows that its session has ended.
     Lost,
 }
 
 /// One client.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Member {
-    /// Its progress.
+    /// The client's progress through the recipe.
     pub phase: Phase,
-    /// The server that it is connected to.
+    /// The server that the client is connected to.
     pub server: Server,
-    /// The length of the log prefix whose effects it has seen.
+    /// The length of the longest log prefix whose effects the client has seen.
     pub seen: u8,
 }
 
@@ -71,9 +71,9 @@ pub struct State {
     pub servers: Vec<u8>,
     /// The clients.
     pub clients: Vec<Member>,
-    /// The greatest token that the guarded resource has accepted a write with.
+    /// The greatest token of any write that the guarded resource has accepted.
     pub accepted: Option<Token>,
-    /// The greatest token that a client was granted the lock with.
+    /// The greatest token that any client has been granted.
     pub granted: Option<Token>,
     /// The leader.
     pub leader: Server,
@@ -114,7 +114,7 @@ impl State {
         self.queue(upto).any(|(other, _)| other == token)
     }
 
-    /// How much of the log the server of `client` has applied.
+    /// The number of log entries that have been applied by the server that `client` is connected to.
     pub fn view(&self, client: Client) -> u8 {
         let server = self.clients[usize::from(client.0)].server;
         self.servers[usize::from(server.0)]

@@ -74,8 +74,8 @@ impl Recipe {
     }
 
     /// Looks for the client's node after a lost reply; a node's name identifies its owner. The client first
-    /// makes its server catch up with the leader (`sync`), because it has not seen the create, so a lagging
-    /// server may accept it.
+    /// makes its server catch up with the leader (`sync`). Otherwise a lagging server might not show the node
+    /// yet.
     fn retry(&self, state: &mut State, client: Client) -> Option<()> {
         if self.planted == Some(Defect::L03) {
             return self.create(state, client);
@@ -95,7 +95,7 @@ impl Recipe {
     /// Lists the queue and watches the predecessor in one step: ZooKeeper sets the watch with the read.
     fn list(&self, state: &mut State, client: Client) -> Option<()> {
         let node = match state.clients[usize::from(client.0)].phase {
-            // The reply comes from a server that has applied the creation.
+            // A server sends the reply only after it has applied the node's creation.
             Phase::Asked(node) if state.view(client) > node.0 => node,
             Phase::Queued(node) => node,
             _ => return None,
@@ -126,8 +126,8 @@ impl Recipe {
         }
     }
 
-    /// Sends the client back to list the queue. The deleted node may have belonged to an expired waiter, not
-    /// to the holder.
+    /// Delivers the watch event, after which the client must list the queue again. The deleted node may have
+    /// belonged to an expired waiter rather than to the holder.
     fn notify(&self, state: &mut State, client: Client) -> Option<()> {
         let Phase::Waiting { node, before } = state.clients[usize::from(client.0)].phase else { return None };
         (!state.exists(before, state.view(client))).then_some(())?;
@@ -137,7 +137,7 @@ impl Recipe {
         }
     }
 
-    /// The resource refuses a token that is smaller than one it has seen.
+    /// Writes to the guarded resource, which refuses a token smaller than one that it has already accepted.
     fn write(&self, state: &mut State, client: Client) -> Option<()> {
         let Phase::Holding(node) = state.clients[usize::from(client.0)].phase else { return None };
         let token = self.token(node);
@@ -166,8 +166,9 @@ impl Recipe {
         set(state, client, Phase::Lost)
     }
 
-    /// Moves a client to another server, which refuses if it is behind what the client has seen. The client
-    /// registers its watches again, and the server at once reports the changes that the client has missed.
+    /// Moves a client to another server. The server refuses the client if it lags behind what the client has
+    /// seen. Otherwise the client registers its watches again, and is notified at once of the changes that it
+    /// missed.
     fn relocate(&self, state: &mut State, client: Client, server: Server) -> Option<()> {
         let member = &mut state.clients[usize::from(client.0)];
         let is_behind = state.servers[usize::from(server.0)] < member.seen;
@@ -175,7 +176,7 @@ impl Recipe {
         state.moves = state.moves.checked_sub(1)?;
         member.server = server;
         if let (Some(Defect::L19), Phase::Waiting { node, .. }) = (self.planted, member.phase) {
-            // The watch is lost. Model that by waiting for the client's own node, which no other client
+            // L19 loses the watch. To model that, the client waits for its own node, which no other client
             // deletes.
             member.phase = Phase::Waiting { node, before: node };
         }

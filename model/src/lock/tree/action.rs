@@ -1,4 +1,4 @@
-//! The writes.
+//! The writes to the data tree, which are the actions of the model.
 
 use super::state::Session;
 use serde::{Deserialize, Serialize};
@@ -6,11 +6,11 @@ use serde::{Deserialize, Serialize};
 /// The lifetime of a new node.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Lifetime {
-    /// Until it is deleted.
+    /// The node exists until it is deleted.
     Persistent,
-    /// Until the session of its creator ends.
+    /// The node exists until its creator's session ends.
     Ephemeral,
-    /// Until its last child is deleted.
+    /// The node exists until its last child is deleted.
     Container,
 }
 
@@ -19,9 +19,9 @@ pub enum Lifetime {
 pub enum Operation {
     /// Creates a node.
     Create {
-        /// Its path; for a sequential node, the prefix of its path.
+        /// The node's path; for a sequential node, the prefix of its path.
         path: String,
-        /// Its lifetime.
+        /// The node's lifetime.
         lifetime: Lifetime,
         /// Whether a sequence number is appended to the path.
         sequential: bool,
@@ -30,21 +30,21 @@ pub enum Operation {
     Delete {
         /// The path.
         path: String,
-        /// The version that it must have.
+        /// The version that the node must have; `None` accepts any version.
         expected: Option<u64>,
     },
     /// Writes the data of a node.
     Set {
         /// The path.
         path: String,
-        /// The version that it must have.
+        /// The version that the node must have; `None` accepts any version.
         expected: Option<u64>,
     },
     /// Tests the version of a node.
     Check {
         /// The path.
         path: String,
-        /// The version that it must have.
+        /// The version that the node must have; `None` accepts any version.
         expected: Option<u64>,
     },
 }
@@ -61,12 +61,12 @@ pub enum Action {
     },
     /// A client writes.
     Write {
-        /// Its session.
+        /// The client's session.
         session: Session,
         /// The operations, which take effect together or not at all.
         operations: Vec<Operation>,
     },
-    /// The leader removes a container that is no longer used.
+    /// The leader removes a container node whose last child was deleted.
     Reap {
         /// The path.
         path: String,
@@ -76,7 +76,7 @@ pub enum Action {
         /// The number of the term.
         reign: u64,
     },
-    /// The leader has had no heartbeat from a session for its whole timeout.
+    /// The leader expires a session that has sent no heartbeat for its whole timeout.
     Expire {
         /// The session.
         session: Session,

@@ -119,7 +119,7 @@ impl Model for Tree {
     type State = State;
     type Action = Action;
 
-    /// Two sessions are open, and the first leader term has begun.
+    /// The initial state, in which two sessions are open and the first leader term has begun.
     fn init_states(&self) -> Vec<State> {
         let begin = [Action::Open, Action::Open, Action::Lead { reign: 1 }];
         let state = begin.iter().fold(State::new(), |state, action| self.apply(&state, action));

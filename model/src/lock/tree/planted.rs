@@ -6,17 +6,17 @@ use crate::{Expectation, Scope};
 /// A planted defect. The ids are those of the table in [`crate::lock`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Defect {
-    /// The numbers of sequential nodes wrap, after 2 instead of after 2,147,483,648.
+    /// The sequence numbers of nodes wrap around. The model wraps at 2, which stands for 2,147,483,648.
     L07,
     /// A lock's token is its node's sequence number, which restarts when the parent is created again.
     L11,
-    /// Whether the session is open is tested when a write is sent, not when it takes effect.
+    /// A write's session is checked when the write is sent, not when it takes effect.
     L13,
     /// Ending a session leaves one of its ephemeral nodes behind.
     L13Close,
     /// An expiry from an earlier term takes effect in a later one.
     L15Reign,
-    /// An expiry takes effect although the session has written since.
+    /// An expiry takes effect although the session has written since the expiry was proposed.
     L15Touch,
     /// A container is removed although a child was created after the leader proposed the removal.
     Reap,

@@ -38,8 +38,8 @@ pub(super) fn claims(claims: &mut Claims<Tree>) {
         .when_step(a_write_is_refused_or_reaps);
 }
 
-/// LK-S3. Burrows, *The Chubby lock service* (OSDI'06) §2.4: a sequencer distinguishes a later holder from an
-/// earlier one.
+/// LK-S3: a node that is created later has a greater creation index, which serves as the fencing token.
+/// Source: sequencers in Burrows, *The Chubby lock service* (OSDI'06) §2.4.
 pub fn tokens_grow(_: &Tree, before: &State, _: &Action, after: &State) -> bool {
     created_nodes(before, after).all(|node| node.created > before.now)
 }
@@ -52,27 +52,30 @@ pub fn owners_live(_: &Tree, state: &State) -> bool {
     })
 }
 
-/// LK-S9. Hunt et al. §2.1: the number is never smaller than that of any other sequential node ever created there.
+/// LK-S9: a new sequential node never has a smaller number than an earlier one under the same parent. Source:
+/// Hunt et al. §2.1.
 pub fn numbers_grow(_: &Tree, state: &State) -> bool {
     let mut numbered: Vec<(&str, u64, Point)> = numbered(state).collect();
     numbered.sort();
     numbered.windows(2).all(|pair| pair[0].0 != pair[1].0 || pair[0].2 < pair[1].2)
 }
 
-/// LK-S10. ZooKeeper's programmer's guide, *ZooKeeper Sessions*: expiry is decided by the cluster, and only for a client
-/// that it has not heard from.
+/// LK-S10: an expiry has no effect after a leader change or a later write of the session. The cluster may
+/// only expire a client that it has not heard from (ZooKeeper's programmer's guide, *ZooKeeper Sessions*).
 pub fn expiry_is_due(_: &Tree, before: &State, action: &Action, after: &State) -> bool {
     let Action::Expire { session, reign, known } = action else { return true };
     let has_ended = before.sessions.contains_key(session) && !after.sessions.contains_key(session);
     !has_ended || (*reign == before.reign && before.sessions.get(session) == Some(known))
 }
 
-/// LK-S11. The session is looked up when the write takes effect, not when it is sent (ZOOKEEPER-1208).
+/// LK-S11: every write of an ended session is refused. The session is checked when the write takes effect,
+/// not when it is sent (ZOOKEEPER-1208).
 pub fn no_late_write(_: &Tree, _: &State, _: &Action, after: &State) -> bool {
     after.reply == Some(Reply::Refused(0, Refusal::SessionExpired))
 }
 
-/// LK-S19. Hunt et al. §2.3: requests are linearizable; ZooKeeper's programmer's guide, *multi*.
+/// LK-S19: a refused write changes nothing, and every node's parent exists. Sources: Hunt et al. §2.3
+/// (requests are linearizable); ZooKeeper's programmer's guide, *multi*.
 pub fn whole(_: &Tree, before: &State, _: &Action, after: &State) -> bool {
     let is_refused = matches!(after.reply, Some(Reply::Refused(..)));
     (!is_refused || before.nodes == after.nodes)

@@ -14,28 +14,28 @@ pub struct Session(pub Point);
 /// The lifetime of a node.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Kind {
-    /// Until it is deleted.
+    /// The node exists until it is deleted.
     Persistent,
-    /// Until this session ends.
+    /// The node exists until this session ends.
     Ephemeral(Session),
-    /// Until its last child is deleted.
+    /// The node exists until its last child is deleted.
     Container,
 }
 
 /// One node.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Node {
-    /// Its lifetime.
+    /// The node's lifetime.
     pub kind: Kind,
-    /// The write that created it. For a lock, this is the fencing token.
+    /// The write that created the node. For a lock, this is the fencing token.
     pub created: Point,
-    /// The last write of its data.
+    /// The last write that changed the node's data.
     pub changed: Point,
     /// The last write that created or deleted a child.
     pub children_changed: Point,
-    /// How often its data was written.
+    /// How often the node's data was written.
     pub version: u64,
-    /// How many children it ever had: the number of the next sequential one.
+    /// How many children the node has ever had. This is the number of its next sequential child.
     pub births: u64,
 }
 
@@ -48,7 +48,7 @@ pub enum Refusal {
     NoNode,
     /// The node exists already.
     NodeExists,
-    /// The node has another version.
+    /// The node's version differs from the expected one.
     BadVersion,
     /// The node has children.
     NotEmpty,
@@ -59,11 +59,11 @@ pub enum Refusal {
 /// The outcome of one operation.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Outcome {
-    /// The node exists under this path.
+    /// The node was created with this path.
     Created(String),
-    /// The node is gone.
+    /// The node was deleted.
     Deleted,
-    /// The data has this version.
+    /// The node's data was written, and now has this version.
     Set(u64),
     /// The version is as expected.
     Checked,
@@ -72,7 +72,7 @@ pub enum Outcome {
 /// The reply to a write.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Reply {
-    /// A session is open.
+    /// This session was opened.
     Opened(Session),
     /// All operations took effect.
     Done(Vec<Outcome>),
@@ -80,7 +80,7 @@ pub enum Reply {
     Refused(u64, Refusal),
     /// The write took effect: the session ended, the container was removed, or the term began.
     Over,
-    /// The write came too late to have an effect.
+    /// The write was stale when it was applied, and had no effect.
     Void,
 }
 

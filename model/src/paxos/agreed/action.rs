@@ -65,14 +65,14 @@ pub enum Action {
         /// The read.
         read: ReadId,
     },
-    /// A read is assigned its read index.
+    /// A read is assigned its read index: the log position that a server must reach before it answers.
     ReadIndex {
         /// The read.
         read: ReadId,
         /// The index.
         index: Index,
     },
-    /// A server that has applied everything before a read's index answers the read from its state.
+    /// A server answers a read from its own state, once it has applied the log up to the read index.
     Read {
         /// The read.
         read: ReadId,

@@ -1,4 +1,4 @@
-//! The agreed log: the guarantees of a replicated log to the service that runs on it. This is the
+//! The agreed log: a model of what a replicated log guarantees to the service that runs on it. This is the
 //! specification of the production server.
 //!
 //! # The algorithm
@@ -93,7 +93,7 @@ pub struct Agreed {
     pub evictions: u64,
     /// How many reads there are.
     pub reads: u64,
-    /// Servers may install snapshots.
+    /// Whether servers may install snapshots.
     pub snapshots: bool,
     /// How many servers may crash and restart, counting from server 0.
     pub restarts: u8,

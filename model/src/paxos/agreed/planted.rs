@@ -17,7 +17,7 @@ pub enum Defect {
     P19Answer,
     /// An evicted client is treated as a new one, so its command takes effect after the eviction.
     P19Evicted,
-    /// A snapshot holds one entry more than its index says.
+    /// A snapshot contains one more entry than its index claims.
     P21Label,
     /// A server installs any snapshot, even one that is older than its state.
     P21Older,

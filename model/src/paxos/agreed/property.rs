@@ -88,8 +88,9 @@ pub fn snapshot_exact(_: &Agreed, state: &State) -> bool {
     state.servers.iter().all(|applied| applied.entries.len() as u64 == applied.upto.0)
 }
 
-/// PX-S17. Ongaro, *Consensus: Bridging Theory and Practice* §6.4. Given a total order of commands, this is
-/// all that linearizability requires of a read (Herlihy and Wing, *Linearizability* §2).
+/// PX-S17: a read reflects every reply that was sent before the read began (Ongaro, *Consensus: Bridging
+/// Theory and Practice* §6.4). Commands are totally ordered, so this suffices for linearizability (Herlihy
+/// and Wing, *Linearizability* §2).
 pub fn reads_see_answers(_: &Agreed, state: &State) -> Result<(), Reason> {
     let misses = |read: &Read| read.answer.is_some_and(|answer| answer < read.covers);
     let Some((id, read)) = state.reads.iter().find(|(_, read)| misses(read)) else { return Ok(()) };

@@ -4,7 +4,7 @@
 use quorate_flat::{Map, Set};
 use serde::{Deserialize, Serialize};
 
-/// A client of the log, from 0.
+/// A client of the log, numbered from 0.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Client(pub u64);
 
@@ -17,7 +17,7 @@ pub struct CommandId {
     pub sequence: u64,
 }
 
-/// A server, from 0.
+/// A server, numbered from 0.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Server(pub u8);
 
@@ -56,10 +56,10 @@ pub struct State {
 pub struct Applied {
     /// The index up to which the server claims to have applied the log.
     pub upto: Index,
-    /// The entries that its state holds, in the order in which they took effect there.
+    /// The entries that the server's state contains, in the order in which they took effect on this server.
     pub entries: Vec<Entry>,
-    /// The index of the snapshot that the state is based on; 0 for none. The server never applied the entries
-    /// before it individually.
+    /// The index of the snapshot that the server's state is based on; 0 for none. The server received the
+    /// entries before this index in the snapshot, instead of applying them one by one.
     pub installed: Index,
 }
 
@@ -68,21 +68,21 @@ pub struct Applied {
 pub struct Call {
     /// The number of attempts that are waiting for a reply.
     pub open: u64,
-    /// An attempt ended without a reply, so the client does not know the command's outcome.
+    /// Whether an attempt ended without a reply, which leaves the command's outcome unknown to the client.
     pub lost: bool,
     /// Every reply received. A reply is the command's output, modelled as the index at which the command took
     /// effect.
     #[serde(with = "quorate_spec::set")]
     pub answers: Set<Index>,
-    /// The client was refused because it had been evicted from the client table.
+    /// Whether the client was refused because it had been evicted from the client table.
     pub refused: bool,
 }
 
 /// One read, as its client sees it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Read {
-    /// The highest index that any reply had revealed when the read began. The read must see all entries
-    /// before it.
+    /// The highest log index that any reply had revealed when the read began. The read must see all entries
+    /// before this index.
     pub covers: Index,
     /// The read index: a server answers once it has applied everything before it.
     pub index: Option<Index>,

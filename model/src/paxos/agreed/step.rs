@@ -61,8 +61,8 @@ impl Agreed {
         }
     }
 
-    /// Appends a command that was submitted and is not in the log yet, if its client is still in the client
-    /// table.
+    /// Appends a submitted command to the log, unless the command is already there or its client has been
+    /// evicted.
     ///
     /// A command that a real log has chosen twice has one entry here, whatever the server did with the
     /// duplicate. If the server executed it again, the next reply, read or snapshot reveals that.
@@ -135,7 +135,8 @@ impl Agreed {
     }
 }
 
-/// Ends one attempt at a command. Returns `None` if no attempt is in flight, because a reply needs a request.
+/// Ends one attempt of a command, and returns the command's record. Returns `None` if no attempt is in
+/// flight.
 fn attempt(state: &mut State, stamp: CommandId) -> Option<&mut Call> {
     let call = state.calls.get_mut(&stamp)?;
     call.open = call.open.checked_sub(1)?;

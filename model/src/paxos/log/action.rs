@@ -53,12 +53,12 @@ pub enum Action {
         /// The value.
         value: Value,
     },
-    /// An acceptor syncs its disk: everything that it has written becomes durable.
+    /// An acceptor syncs its disk, which makes all its earlier writes durable.
     Sync {
         /// The acceptor.
         acceptor: Acceptor,
     },
-    /// An acceptor sends its promises and votes to the others.
+    /// An acceptor sends its promises and votes to the proposers and learners.
     Tell {
         /// The acceptor.
         acceptor: Acceptor,
@@ -68,7 +68,8 @@ pub enum Action {
         /// The replica.
         replica: Replica,
     },
-    /// The leader of a ballot, as distinguished learner, finds that a quorum has voted, and informs the replicas.
+    /// The leader of a ballot sees a quorum of votes in a slot, and tells the replicas that the slot is
+    /// decided. It acts as the distinguished learner.
     Decide {
         /// The ballot.
         ballot: Ballot,
@@ -98,26 +99,27 @@ pub enum Action {
     Install {
         /// The replica.
         replica: Replica,
-        /// The first slot that is not executed in the snapshot.
+        /// The first slot that the snapshot does not cover.
         upto: Slot,
     },
     /// A replica's acceptor forgets its votes below a slot.
     Compact {
         /// The replica.
         replica: Replica,
-        /// The first slot whose votes it keeps.
+        /// The first slot whose votes the acceptor keeps.
         upto: Slot,
     },
-    /// The leader of a ballot begins a read: it notes an index that covers every slot that may have been decided.
+    /// The leader of a ballot begins a read, and records a read index that covers every slot that may be
+    /// decided.
     ReadIndex {
         /// The read.
         read: u8,
         /// The ballot.
         ballot: Ballot,
-        /// The first slot that need not be executed.
+        /// The read index: a replica must execute all slots below it before it answers the read.
         index: Slot,
     },
-    /// An acceptor confirms to a leader that began a read that it has promised no ballot above the leader's.
+    /// An acceptor confirms the leader for a pending read: the acceptor has promised no higher ballot.
     Confirm {
         /// The read.
         read: u8,

@@ -106,7 +106,8 @@ fn promise(state: &State, acceptor: Acceptor, ballot: Ballot) -> DiagramMessage 
     });
     let votes: Vec<String> = votes.collect();
     let report = if votes.is_empty() { "no vote".to_owned() } else { votes.join(", ") };
-    // The key stays the same when the acceptor votes again.
+    // Only the label includes the reported votes. The message's key must not change when the acceptor votes
+    // again.
     DiagramMessage { label: format!("{} ({report})", base.label), ..base }
 }
 
@@ -129,7 +130,7 @@ fn acceptor_id(acceptor: Acceptor) -> String {
     format!("a{}", acceptor.0)
 }
 
-/// A replica shares the lane of its acceptor; an observer has its own.
+/// The diagram lane of a replica. A replica shares the lane of its acceptor, and an observer has its own.
 fn replica_id(model: &Log, replica: Replica) -> String {
     match replica.0.checked_sub(model.acceptors) {
         None => acceptor_id(Acceptor(replica.0)),

@@ -1,4 +1,4 @@
-//! Paxos over a log of slots: the specification of the production log.
+//! The model of Multi-Paxos, or "Paxos over slots": the specification of the production log.
 //!
 //! The production server, which executes the log for clients, refines another model: [`super::agreed`].
 //!
@@ -131,19 +131,22 @@ pub struct Log {
     pub commands: u8,
     /// Whether every command is already submitted in the initial state, which makes the search smaller.
     pub submitted_at_start: bool,
-    /// The number of proposers that start the ballots of a search, in turn. [`Log::apply`] has no such bound.
+    /// The number of proposers in a search. They own the ballots round-robin. [`Log::apply`] has no such
+    /// bound.
     pub proposers: u64,
-    /// Writes must be synced to become durable, and are sent only after that, unless a planted defect breaks this rule.
+    /// Whether disks are slow: a write becomes durable only when it is synced. A correct acceptor sends a
+    /// promise or vote only after the sync.
     pub disks: bool,
-    /// The number of acceptors, counting from 0, that have a replica which executes the log. If this and
-    /// `observers` are 0, the model only covers agreement.
+    /// The number of acceptors that also run a replica, which executes the log. They are the first acceptors.
+    /// If this field and `observers` are 0, the model only covers agreement.
     pub replicas: u8,
     /// The number of observers: replicas without an acceptor, which execute but never vote.
     pub observers: u8,
-    /// The number of replicas, counting from 0, that may restart in a search. If it is positive, every
-    /// observer may restart too. [`Log::apply`] has no such bound.
+    /// The number of replicas that may restart in a search, starting with replica 0. If this is positive,
+    /// every observer may restart too. [`Log::apply`] has no such bound.
     pub restarts: u8,
-    /// Lets a search take and install snapshots, and compact below them. [`Log::apply`] always allows it.
+    /// Whether a search takes and installs snapshots, and compacts the log. [`Log::apply`] always allows
+    /// these actions.
     pub snapshots: bool,
     /// The number of reads that a search tries, from 1. [`Log::apply`] has no such bound.
     pub reads: u8,
@@ -152,8 +155,8 @@ pub struct Log {
 }
 
 impl Log {
-    /// Three acceptors and majorities; two slots; two ballots, and so a change of leaders; one command, submitted at
-    /// any time, and the no-op; one learner.
+    /// Three acceptors with majority quorums, two slots and one learner. There are two ballots, so the leader
+    /// can change. The values are the no-op and one command, which may be submitted at any time.
     pub fn two_slots() -> Self {
         Log {
             acceptors: 3,
@@ -180,7 +183,7 @@ impl Log {
         Log { learners: 2, slots: 1, ..Log::two_slots() }
     }
 
-    /// As [`Log::two_slots`], with no-ops only: tests which slots are filled.
+    /// Like [`Log::two_slots`], but the no-op is the only value. This tests only whether slots get filled.
     pub fn holes() -> Self {
         Log { commands: 0, submitted_at_start: true, ..Log::two_slots() }
     }
@@ -221,7 +224,7 @@ impl Log {
         Log { slots: 1, reads: 1, submitted_at_start: false, ..Log::executing() }
     }
 
-    /// An acceptor's replica and an observer, which execute two slots or install each other's snapshots.
+    /// One ordinary replica and one observer. They execute two slots, or install each other's snapshots.
     pub fn observer() -> Self {
         Log { replicas: 1, observers: 1, restarts: 1, ..Log::snapshots() }
     }
@@ -232,7 +235,7 @@ impl Log {
 }
 
 impl Log {
-    /// The initial state. Depending on the configuration, clients have submitted everything.
+    /// The initial state. If `submitted_at_start` is set, every command is already submitted in it.
     pub fn start(&self) -> State {
         // An observer has no promises and votes, unless the planted defect treats it as an acceptor.
         let taken_for_acceptors = if self.planted == Some(Defect::P09Observer) { self.observers } else { 0 };
@@ -252,7 +255,7 @@ impl Log {
         start
     }
 
-    /// Whether any replicas execute.
+    /// Whether the model has replicas or observers that execute the log.
     pub fn executes(&self) -> bool {
         self.replicas > 0 || self.observers > 0
     }

@@ -22,8 +22,8 @@ pub enum Defect {
     P17,
     /// A replica executes a decided slot without waiting for the slots below.
     P17Skip,
-    /// A command that is decided in two slots is executed twice, because there is no client table. The other
-    /// P19 variants have a client table that forgets the command.
+    /// A command that is decided in two slots is executed twice, because there is no client table. In the
+    /// other P19 variants a client table exists, but loses the command.
     P19,
     /// The client table only remembers the last command, not the last command of every client.
     P19Last,
@@ -41,9 +41,9 @@ pub enum Defect {
     P23,
     /// A replica answers a read before it has executed up to the read index.
     P23Early,
-    /// A new leader takes a read index before it knows what earlier ballots have decided.
+    /// A new leader assigns a read index before it knows which slots earlier ballots have decided.
     P23Index,
-    /// An acknowledgement of one slot counts for every slot below it.
+    /// An acknowledgement of one slot is treated as an acknowledgement of all lower slots too.
     P27,
 }
 

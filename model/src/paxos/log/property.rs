@@ -1,5 +1,5 @@
-//! The claims. All are pure functions of the model's configuration and of states or steps, so they also apply to states
-//! that were abstracted from production code.
+//! The claims about Multi-Paxos. Each is a pure function of the configuration and of a state or step, so it
+//! also applies to states that were mapped from production code.
 
 mod durable;
 mod execution;
@@ -190,7 +190,7 @@ pub fn ballot_unique(_: &Log, before: &State, action: &Action, after: &State) ->
     unused && before.owner.iter().all(|(ballot, owner)| after.owner.get(ballot) == Some(owner))
 }
 
-/// PX-S6. Lamport's `Voting`, `OneValuePerBallot`; per slot.
+/// PX-S6: in a slot, all votes at one ballot are for one value. `OneValuePerBallot` in Lamport's `Voting`.
 pub fn one_value_per_ballot(_: &Log, state: &State) -> bool {
     votes(state).all(|(slot, ballot, value)| state.proposed.get(&(ballot, slot)) == Some(&value))
 }
@@ -200,8 +200,8 @@ pub fn promise_monotone(_: &Log, before: &State, _: &Action, after: &State) -> b
     before.promised.iter().zip(&after.promised).all(|(before, after)| before <= after)
 }
 
-/// PX-S8. *Paxos Made Simple* §2.2, P1a: an acceptor accepts at a ballot iff it has not answered a higher prepare. A
-/// vote raises the promise: Lamport's `Paxos`, `Phase2b`.
+/// PX-S8: an acceptor never votes below its promised ballot (*Paxos Made Simple* §2.2, P1a). A vote also
+/// raises the promise to the vote's ballot (`Phase2b` in Lamport's `Paxos`).
 pub fn promise_respected(_: &Log, before: &State, _: &Action, after: &State) -> bool {
     new_votes(before, after).all(|(acceptor, (_, ballot))| {
         before.promised(acceptor) <= ballot && ballot <= after.promised(acceptor)
@@ -224,8 +224,8 @@ pub fn accepted_ballot_monotone(_: &Log, before: &State, _: &Action, after: &Sta
     Ok(())
 }
 
-/// PX-S10. Lamport's `Voting`, `SafeAt`: for each proposal and each ballot below it, the acceptors that have voted
-/// there for another value, or still can, are too few for a quorum.
+/// PX-S10, `SafeAt` in Lamport's `Voting`: no other value can be chosen below a proposal's ballot. At each
+/// lower ballot, less than a quorum has voted or can still vote for another value.
 pub fn safe_at(model: &Log, state: &State) -> bool {
     state.proposed.iter().all(|((ballot, slot), value)| {
         let mut below = state.owner.keys().take_while(|lower| *lower < ballot);
@@ -245,8 +245,8 @@ pub fn quorums_intersect(model: &Log) -> bool {
     model.phase1 + model.phase2 > model.acceptors
 }
 
-/// PX-S12. *Paxos Made Simple* §2.2: a proposal needs promises of its ballot (or a higher one) from a majority, and a
-/// choice needs votes at one ballot from a majority; both must be distinct acceptors.
+/// PX-S12: a proposal needs promises of its ballot or a higher one from a majority of distinct acceptors.
+/// Choosing a value needs votes at one ballot from such a majority. *Paxos Made Simple* §2.2.
 pub fn quorum_distinct(model: &Log, before: &State, action: &Action, _: &State) -> bool {
     match action {
         Action::Propose { ballot, .. } => {
@@ -263,7 +263,7 @@ pub fn quorum_distinct(model: &Log, before: &State, action: &Action, _: &State) 
     }
 }
 
-/// PX-L2 at the end of a run. *Paxos Made Simple* §3: the gap is filled "immediately", with no-ops.
+/// PX-L2: at the end of a run the log has no hole. *Paxos Made Simple* §3 fills gaps with no-ops.
 pub fn no_hole(_: &Log, state: &State) -> Result<(), Reason> {
     let hole = |learned: &Map<Slot, Value>| {
         (0..).zip(learned.keys()).find(|(expected, slot)| slot.0 != *expected).map(|(expected, _)| expected)
@@ -276,20 +276,20 @@ pub fn no_hole(_: &Log, state: &State) -> Result<(), Reason> {
     })
 }
 
-/// PX-R1. Also the trigger of the claims about chosen values.
+/// PX-R1: some value is chosen. This is also the trigger of the claims about chosen values.
 pub fn something_is_chosen(model: &Log, state: &State) -> bool {
     decisions(model, state).next().is_some()
 }
 
-/// PX-R2: a value proposed at some ballot had a vote in the same slot at a lower one.
+/// PX-R2: a proposed value already had a vote in the same slot at a lower ballot.
 pub fn a_value_is_adopted(_: &Log, state: &State) -> bool {
     state.proposed.iter().any(|((ballot, slot), value)| {
         votes(state).any(|(voted_in, lower, vote)| voted_in == *slot && lower < *ballot && vote == *value)
     })
 }
 
-/// PX-R3: an acceptor promised a higher ballot before it voted for a proposal. (The model does not need the nack
-/// message.)
+/// PX-R3: an acceptor can no longer vote for a proposal, because it has promised a higher ballot. The model
+/// has no explicit rejection message.
 pub fn a_proposal_is_refused(_: &Log, state: &State) -> bool {
     state.proposed.keys().any(|(ballot, slot)| {
         let refuses =
@@ -298,8 +298,8 @@ pub fn a_proposal_is_refused(_: &Log, state: &State) -> bool {
     })
 }
 
-/// PX-R7: a proposer won a ballot, lost to the winner of a higher one, and won a still higher one. A proposer has won a
-/// ballot if it proposed there.
+/// PX-R7: a proposer led at one ballot, another proposer led at a higher ballot, and the first led again at a
+/// still higher one. A proposer has led at a ballot if it proposed a value at that ballot.
 pub fn a_leader_returns(_: &Log, state: &State) -> bool {
     let won = || state.proposed.keys().filter_map(|(ballot, _)| Some((*ballot, *state.owner.get(ballot)?)));
     won().any(|(first, leader)| {
@@ -310,13 +310,13 @@ pub fn a_leader_returns(_: &Log, state: &State) -> bool {
     })
 }
 
-/// PX-R5: the no-op is chosen somewhere.
+/// PX-R5: the no-op is chosen in some slot.
 pub fn a_noop_is_chosen(model: &Log, state: &State) -> bool {
     decisions(model, state).any(|(_, value)| value == Value::Noop)
 }
 
-/// The values that a phase-2 quorum has voted for at one ballot; learners are compared with them. A value is listed
-/// once per voter.
+/// The chosen values: those that a phase-2 quorum has voted for at one ballot. Each value is listed once per
+/// voter.
 pub fn chosen(model: &Log, state: &State) -> impl Iterator<Item = (Slot, Value)> {
     let quorum = model.phase2 as usize;
     let voted = votes(state)

@@ -22,7 +22,7 @@ fn scope(name: &'static str, says: &'static str, model: Log, reached: &[(&'stati
     Scope { name, says, model, depth: None, expect: expect.collect() }
 }
 
-/// Scopes for agreement: the log alone.
+/// The scopes that check only agreement, without disks or execution.
 fn agreement() -> Vec<(Tier, Scope<Log>)> {
     let reached = [("PX-R1", 6), ("PX-R2", 7), ("PX-R3", 5), ("PX-R5", 6)];
     let again = [("PX-R1", 6), ("PX-R2", 7), ("PX-R3", 5), ("PX-R5", 6), ("PX-R7", 8)];

@@ -1,5 +1,5 @@
-//! The state of Paxos over slots, named as in the papers. This file has the state for agreement; the
-//! submodules have that of the optional parts.
+//! The state of Multi-Paxos, with the names used in the papers. This file has the state for agreement. The
+//! submodules have the state for disks, execution and clients.
 
 mod client;
 mod disk;
@@ -29,15 +29,16 @@ pub struct Slot(pub u64);
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Incarnation(pub u64);
 
-/// An acceptor, from 0.
+/// An acceptor, numbered from 0.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Acceptor(pub u8);
 
-/// A learner, from 0.
+/// A learner, numbered from 0.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Learner(pub u8);
 
-/// A replica, from 0. Replica `i` belongs to acceptor `i`; a replica without an acceptor is an observer.
+/// A replica, numbered from 0. Replica `i` belongs to acceptor `i`; a replica without an acceptor is an
+/// observer.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Replica(pub u8);
 
@@ -46,12 +47,12 @@ pub struct Replica(pub u8);
 pub enum Value {
     /// Nothing to execute; fills a hole.
     Noop,
-    /// A client's command. The same number is the same request of the same client, however often it is sent.
+    /// A client's command, identified by its number. A retry has the same number.
     Command(u8),
 }
 
-/// The whole state. It only grows or rises, except that a crash loses unsynced writes in `disks`, and the progress of
-/// `replicas`.
+/// The whole state. Steps only add to it, except that a crash discards the unsynced writes in `disks` and the
+/// in-memory progress of `replicas`.
 ///
 /// The fields from `disks` on stay empty if the model only covers agreement.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -63,8 +64,8 @@ pub struct State {
     pub owner: Map<Ballot, Incarnation>,
     /// For each acceptor, the highest ballot that it has promised. Durable.
     pub promised: Vec<Ballot>,
-    /// For each acceptor, every vote that it ever cast: the 2b messages. Production code keeps the highest one of each
-    /// slot.
+    /// For each acceptor, every vote that it ever cast: the 2b messages. Production code keeps only the vote
+    /// with the highest ballot in each slot.
     pub votes: Vec<Map<(Slot, Ballot), Value>>,
     /// Every value proposed: the 2a messages.
     pub proposed: Map<(Ballot, Slot), Value>,
@@ -73,11 +74,12 @@ pub struct State {
     /// For each acceptor, its unsynced writes, and the promises and votes that it has sent. Empty if writes are durable
     /// and sent at once; `promised` and `votes` then hold everything.
     pub disks: Vec<Disk>,
-    /// The values that leaders found to be chosen: the messages by which a distinguished learner informs the replicas.
+    /// The values that leaders found to be chosen. These stand for the leaders' commit messages to the
+    /// replicas.
     pub decided: Map<Slot, Decision>,
     /// The replicas that execute, including observers.
     pub replicas: Map<Replica, Execution>,
-    /// Every snapshot that a replica ever took: the messages that carry them.
+    /// Every snapshot that any replica ever took. These stand for the messages that transfer snapshots.
     #[serde(with = "quorate_spec::set")]
     pub snapshots: Set<Snapshot>,
     /// The calls of clients and their answers. Recorded if replicas execute.
@@ -110,7 +112,8 @@ impl State {
         (0..self.promised.len() as u8).map(Acceptor)
     }
 
-    /// The acceptors, in order, that have sent a promise of `ballot` or a higher one, and so never again vote below it.
+    /// The acceptors that have sent a promise of `ballot` or a higher one, in order. They never again vote
+    /// below `ballot`.
     pub fn promisers(&self, ballot: Ballot) -> impl Iterator<Item = Acceptor> + '_ {
         self.acceptors().filter(move |acceptor| self.told_promise(*acceptor) >= ballot)
     }
@@ -131,7 +134,8 @@ impl State {
         self.votes[acceptor.0 as usize].get(&(slot, ballot)).copied()
     }
 
-    /// The report of `acceptor` about `slot` in its promise of `ballot`: its highest vote below that ballot.
+    /// The vote that `acceptor` reports for `slot` when it promises `ballot`: its highest vote below
+    /// `ballot`.
     ///
     /// # Panics
     /// If there is no such acceptor.

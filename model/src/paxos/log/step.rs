@@ -16,8 +16,8 @@ use execute::answer;
 use read::confirm;
 
 impl Log {
-    /// The state after `action`, or `None` if the action is impossible or changes nothing. Ballots, slots and commands
-    /// have no bounds here; only the enumeration of actions has.
+    /// The state after `action`, or `None` if the action is impossible or changes nothing. The search bounds
+    /// on ballots, slots and commands do not apply here.
     pub fn apply(&self, state: &State, action: Action) -> Option<State> {
         match action {
             Action::Submit { command } => self.submit(state, command),
@@ -85,18 +85,19 @@ impl Log {
         Some(next)
     }
 
-    /// Whether some phase-1 quorum shows that `value` may be proposed in `slot` at `ballot`: it is the value that they
-    /// report at the highest ballot, or they report nothing.
+    /// Whether `value` may be proposed in `slot` at `ballot`. Some phase-1 quorum must either report no vote
+    /// in the slot, or report `value` as its vote with the highest ballot.
     fn shown_safe(&self, state: &State, ballot: Ballot, slot: Slot, value: Value) -> bool {
         let submitted = match value {
             Value::Noop => true,
             Value::Command(command) => state.submitted.contains(&command),
         };
-        // An acceptor that compacted the slot is silent about it; silence is not a report that nothing was accepted.
+        // An acceptor that has compacted the slot reports nothing about it. That must not be read as "no
+        // vote".
         let silent = |acceptor: &Acceptor| slot < state.reports_from(*acceptor, ballot);
         let report = |acceptor| if silent(&acceptor) { None } else { state.report(acceptor, slot, ballot) };
         let heeded = |acceptor: &Acceptor| !silent(acceptor) || self.planted == Some(Defect::P21);
-        // A quorum whose highest report is at `highest` exists if enough acceptors promised and report nothing higher.
+        // Whether enough acceptors for a quorum have promised `ballot` and report no vote above `highest`.
         let quorum_up_to = |highest: Option<Ballot>| {
             let reported = |acceptor| report(acceptor).map(|(ballot, _)| ballot);
             let fitting = |acceptor: &Acceptor| heeded(acceptor) && reported(*acceptor) <= highest;

@@ -39,7 +39,7 @@ impl Log {
     }
 }
 
-/// Whether acceptors are distinguished by more than their promises and votes.
+/// Whether acceptors have state besides their promises and votes, so that they are not interchangeable.
 fn is_distinguished(state: &State) -> bool {
     !state.disks.is_empty() || !state.replicas.is_empty()
 }

@@ -14,9 +14,9 @@ pub enum Action {
         /// The number drawn.
         number: Number,
     },
-    /// An acceptor receives a proposal. It sends its agreement to all learners, or stays silent.
+    /// An acceptor receives a proposal. It either sends an `Agree` message to all learners, or stays silent.
     Receive(Proposal),
-    /// A learner receives an agreement.
+    /// A learner receives an acceptor's `Agree` message.
     Learn(Agree),
     /// An acceptor crashes permanently.
     Crash {

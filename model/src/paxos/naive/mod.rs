@@ -1,4 +1,5 @@
-//! Paxos as tutorials often describe it, which is not Paxos.
+//! A naive Paxos, as tutorials often describe it. It lacks ballots and phase 1, and is either unsafe or gets
+//! stuck.
 //!
 //! # The tutorial's description
 //!
@@ -56,32 +57,39 @@ use serde::{Deserialize, Serialize};
 use state::{Acceptor, Learner, Number, State};
 use stateright::{Model, Property};
 
-/// A reading (an interpretation) of the tutorial's description: the acceptor's rule, then the learner's rule.
+/// One interpretation ("reading") of the tutorial's description. Each has a rule for acceptors and a rule for
+/// learners.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Variant {
-    /// An acceptor adopts the first value; a learner takes the smallest value of any agreements.
+    /// An acceptor keeps the first value that it receives. A learner takes the smallest value that any
+    /// acceptor agreed to.
     N1,
-    /// An acceptor adopts the first value; a learner takes the smallest of two agreements, equal or not.
+    /// An acceptor keeps the first value that it receives. A learner waits for two acceptors to agree, even
+    /// to different values, and takes the smallest.
     N2,
-    /// An acceptor adopts the first value; a learner takes the value with two equal agreements.
+    /// An acceptor keeps the first value that it receives. A learner takes a value that two acceptors agreed
+    /// to.
     N3,
-    /// An acceptor overwrites its value; a learner takes the smallest value with two equal agreements.
+    /// An acceptor agrees to every value that it receives. A learner takes the smallest value that two
+    /// acceptors agreed to.
     N4,
-    /// An acceptor has a fixed state and agrees iff equal; a learner takes the smallest value of any
-    /// agreements.
+    /// An acceptor has a fixed value, and agrees only to that value. A learner takes the smallest value that
+    /// any acceptor agreed to.
     N5,
-    /// An acceptor answers with its own fixed state; a learner takes the smallest value of any answers.
+    /// An acceptor answers every proposal with its own fixed value. A learner takes the smallest value of any
+    /// answer.
     N6,
-    /// An acceptor adopts the first value; a learner takes the smallest value once all acceptors have agreed.
+    /// An acceptor keeps the first value that it receives. A learner waits for all acceptors to agree, and
+    /// takes the smallest value.
     N7,
 }
 
 impl Variant {
-    /// All readings, in order.
+    /// All variants, in order.
     pub const ALL: [Variant; 7] =
         [Variant::N1, Variant::N2, Variant::N3, Variant::N4, Variant::N5, Variant::N6, Variant::N7];
 
-    /// The name of the model with this reading: `naive-n1`.
+    /// The name of this variant's model, such as `naive-n1`.
     pub fn name(self) -> &'static str {
         match self {
             Variant::N1 => "naive-n1",
@@ -94,7 +102,7 @@ impl Variant {
         }
     }
 
-    /// Whether acceptors have their own state from the start.
+    /// Whether acceptors start with a fixed value of their own in this variant.
     fn has_own_state(self) -> bool {
         matches!(self, Variant::N5 | Variant::N6)
     }
@@ -103,16 +111,16 @@ impl Variant {
 /// The tutorial's Paxos in one [`Variant`], with the bounds of a search.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Naive {
-    /// The reading.
+    /// The interpretation of the tutorial that is modelled.
     pub variant: Variant,
-    /// The number of proposers. They draw numbers from 1 to this.
+    /// The number of proposers. Each draws a number between 1 and this count.
     pub proposers: u8,
     /// The number of learners.
     pub learners: u8,
     /// The number of acceptors that may crash.
     pub crashes: u8,
-    /// The acceptors' own states at the start; `None` tries all combinations. Only for readings in which acceptors have
-    /// their own state from the start.
+    /// The acceptors' initial values; `None` tries all combinations. Used only by the variants in which
+    /// acceptors start with a fixed value.
     pub start: Option<[Number; 3]>,
 }
 
@@ -146,7 +154,8 @@ impl Naive {
             }
         }
         if self.variant == Variant::N6 {
-            // The simplest refutation starts with states that no proposer can have proposed, so these come first.
+            // Try the highest initial values first: no proposer can propose them, which gives the simplest
+            // counterexample.
             own.reverse();
         }
         own

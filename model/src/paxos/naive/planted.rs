@@ -1,11 +1,11 @@
-//! The expected results of each reading.
+//! The scopes and expected results for each variant of the naive Paxos.
 //!
-//! The readings themselves are the defects, so none have to be planted.
+//! The variants themselves are the defects, so none have to be planted.
 
 use super::{Naive, Variant};
 use crate::{Expectation, Scope};
 
-/// Every scope in which the readings are checked, N1 to N7 in order.
+/// Every scope in which the variants are checked, N1 to N7 in order.
 pub fn all() -> Vec<(Variant, Scope<Naive>)> {
     Variant::ALL
         .into_iter()
@@ -13,7 +13,7 @@ pub fn all() -> Vec<(Variant, Scope<Naive>)> {
         .collect()
 }
 
-/// The scopes of one reading, the simplest first.
+/// The scopes of one variant, the simplest first.
 pub fn scopes(variant: Variant) -> Vec<Scope<Naive>> {
     let model = Naive::new(variant);
     let broken = |steps| Expectation::Violated { steps };

@@ -1,4 +1,5 @@
-//! The claims. They hold for Paxos; the table in [`super`] shows which of them each reading breaks.
+//! The claims about the naive Paxos. Real Paxos satisfies them; the table in [`super`] shows which of them
+//! each variant breaks.
 
 use quorate_spec::{Claims, Reason};
 
@@ -68,12 +69,12 @@ pub fn learned(_: &Naive, state: &State) -> bool {
     values(state).next().is_some()
 }
 
-/// Two learners have learned a value, so that they could differ.
+/// Whether two learners have each learned a value, so that agreement could be violated.
 pub fn two_have_learned(_: &Naive, state: &State) -> bool {
     values(state).count() >= 2
 }
 
-/// A learner had learned a value before the step.
+/// Whether some learner had already learned a value before the step.
 pub fn learned_before(model: &Naive, before: &State, _: &Action, _: &State) -> bool {
     learned(model, before)
 }

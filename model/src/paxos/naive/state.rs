@@ -26,16 +26,17 @@ pub struct State {
 /// One acceptor.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Acceptor {
-    /// "Its own state": given from the start, or adopted from a proposal, depending on the reading.
+    /// The value that the tutorial calls the acceptor's "own state". Depending on the variant, it is fixed
+    /// from the start or adopted from a proposal.
     pub own: Option<Number>,
-    /// Whether it has crashed. Messages to it stay undelivered.
+    /// Whether the acceptor has crashed. Messages to a crashed acceptor stay undelivered.
     pub crashed: bool,
 }
 
 /// One learner.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Learner {
-    /// The acceptors that are known to have agreed, each with its number.
+    /// The `Agree` messages that the learner has received: each acceptor with the number that it agreed to.
     #[serde(with = "quorate_spec::set")]
     pub agreed: Set<(u8, Number)>,
     /// The value that the learner considers decided.
@@ -45,19 +46,19 @@ pub struct Learner {
 /// A number on its way from a proposer to an acceptor.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Proposal {
-    /// The proposer that sent it, from 0.
+    /// The proposer that sent the proposal, numbered from 0.
     pub proposer: u8,
-    /// The acceptor that receives it, from 0.
+    /// The acceptor that receives the proposal, numbered from 0.
     pub acceptor: u8,
 }
 
-/// An agreement on its way from an acceptor to a learner. It does not identify the proposal, so two equal agreements in
-/// flight are one.
+/// A message by which an acceptor tells a learner that it agrees to a number. It does not identify the
+/// proposal, so two equal messages in flight merge into one.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Agree {
     /// The acceptor that agrees, from 0.
     pub acceptor: u8,
-    /// The learner that receives it, from 0.
+    /// The learner that receives the message, numbered from 0.
     pub learner: u8,
     /// The number agreed to.
     pub number: Number,

@@ -1,4 +1,4 @@
-//! The guard and effect of every step, including the differences between the readings.
+//! The guard and effect of every step, including the differences between the variants.
 
 use super::action::Action;
 use super::state::{Agree, Learner, Number, Proposal, State};
@@ -58,7 +58,8 @@ impl Naive {
         Some(next)
     }
 
-    /// The answer of an acceptor whose own state is `own`, if it gives one.
+    /// The number that an acceptor with the value `own` agrees to when it receives `proposed`; `None` if it
+    /// stays silent.
     fn answer(&self, own: &mut Option<Number>, proposed: Number) -> Option<Number> {
         match self.variant {
             Variant::N1 | Variant::N2 | Variant::N3 | Variant::N7 => {
@@ -85,7 +86,7 @@ impl Naive {
         Some(next)
     }
 
-    /// The value that a learner concludes from the agreements that it knows.
+    /// The value that a learner concludes from the `Agree` messages that it has received.
     fn conclude(&self, learner: &Learner) -> Option<Number> {
         let smallest = learner.agreed.iter().map(|(_, number)| *number).min();
         let acceptors =

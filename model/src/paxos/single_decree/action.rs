@@ -20,7 +20,7 @@ pub enum Action {
         acceptor: Acceptor,
         /// The ballot.
         ballot: Ballot,
-        /// The proposer that started it.
+        /// The proposer that started the ballot.
         proposer: Proposer,
     },
     /// `Phase2a(b, v)`: a proposer has a quorum of promises and proposes a value.
@@ -39,8 +39,8 @@ pub enum Action {
         /// The ballot and the value.
         vote: Vote,
     },
-    /// An acceptor crashes and restarts with its durable state. Lamport's text has no restarts, because all state is
-    /// durable.
+    /// An acceptor crashes and restarts with its durable state. Lamport's specification has no such action,
+    /// because all of its state is durable.
     Restart {
         /// The acceptor.
         acceptor: Acceptor,

@@ -7,7 +7,7 @@ use super::Paxos;
 use super::action::Action;
 use super::state::{Acceptor, Ballot, Message, Proposer, State};
 
-/// The diagram's lanes: proposers, acceptors, and one learner for all.
+/// The diagram's lanes: the proposers, the acceptors, and one lane that stands for all learners.
 pub(super) fn actors(model: &Paxos) -> Vec<Actor> {
     let proposers = (0..model.proposers).map(|number| Actor::new(format!("p{number}"), "proposer", number));
     let acceptors = (0..model.acceptors).map(|number| Actor::new(format!("a{number}"), "acceptor", number));
@@ -51,7 +51,7 @@ pub(super) fn picture(before: &State, action: &Action, after: &State) -> Diagram
     Diagram { actor: Some(actor), kind, label, receives, reads, sends, fault, ..Diagram::default() }
 }
 
-/// The promises for `ballot` that `proposer` has.
+/// The promises for `ballot` that were sent to `proposer`.
 fn promises(state: &State, proposer: Proposer, ballot: Ballot) -> Vec<DiagramMessage> {
     let is_own = |message: &&Message| match message {
         Message::Promise { ballot: to, proposer: by, .. } => (*to, *by) == (ballot, proposer),

@@ -1,5 +1,5 @@
-//! The values that a learner can conclude from the votes. Learners have no state here: a learner that received some of
-//! the votes could have concluded any of these values.
+//! The values that a learner could conclude from the votes. The model has no learner state. Instead it
+//! computes every value that a learner could conclude from some subset of the votes.
 
 use super::Paxos;
 use super::planted::Defect;
@@ -11,7 +11,8 @@ impl Paxos {
     pub fn learned(&self, state: &State) -> Set<Value> {
         match self.planted {
             Some(Defect::P15a) => {
-                // The value of the last vote received, once enough acceptors have voted for any value.
+                // Once a quorum has voted, even for different values, the learner takes whichever vote
+                // arrived last.
                 let enough = self.is_quorum(state, |_| true);
                 state.votes().filter(|_| enough).map(|(_, vote)| vote.value).collect()
             }

@@ -82,13 +82,13 @@ pub struct Paxos {
     pub acceptors: u8,
     /// The number of acceptors in a quorum.
     pub quorum: u8,
-    /// The number of proposers, which own the ballots in turn.
+    /// The number of proposers. They own the ballots round-robin.
     pub proposers: u8,
     /// The number of values that may be proposed.
     pub values: u8,
     /// The number of ballots that may be started.
     pub ballots: u8,
-    /// The number of restarts of acceptors.
+    /// The maximum number of acceptor restarts in one run.
     pub restarts: u8,
     /// The planted defect, if any.
     pub planted: Option<Defect>,
@@ -105,7 +105,8 @@ impl Paxos {
         (1..=self.values).map(Value)
     }
 
-    /// The proposers that may start `ballot`: one, in turn, unless the planted defect breaks the numbering.
+    /// The proposers that may start `ballot`. There is exactly one, assigned round-robin, unless a planted
+    /// defect makes proposers share ballots.
     pub fn owners(&self, ballot: Ballot) -> impl Iterator<Item = Proposer> + use<> {
         let shared = matches!(self.planted, Some(Defect::P11 | Defect::P11Ballots));
         let turn = ballot.0 % self.proposers;

@@ -31,11 +31,11 @@ pub enum Defect {
     P15b,
 }
 
-/// One defect, in a scope that shows it or in a scope that cannot show it.
+/// One defect, in a scope that either exposes it or is expected to miss it.
 pub struct Planted {
     /// The defect's id, such as `P01`.
     pub id: &'static str,
-    /// The property that must detect it; `None` if the variant behaves like the original there.
+    /// The property that must detect the defect; `None` if the defect is harmless in this scope.
     pub property: Option<&'static str>,
     /// The scope, with the expected results of its properties.
     pub scope: Scope<Paxos>,
@@ -55,7 +55,7 @@ impl Planted {
         Planted { id, property, scope: Scope { name, says, model, depth, expect: expect.collect() } }
     }
 
-    /// Makes the search complete, so that every other claim is expected to hold.
+    /// Removes the depth limit, so that every claim without an expected violation must hold.
     fn and_nothing_else(mut self) -> Self {
         self.scope.depth = None;
         self
@@ -124,7 +124,7 @@ fn of_acceptors() -> Vec<(Tier, Planted)> {
     ]
 }
 
-/// Defects that give one ballot to two proposers, and the two halves of that defect.
+/// The defect P11, which lets two proposers share a ballot, and each of its two halves alone.
 fn of_ballots() -> Vec<(Tier, Planted)> {
     let both = "two proposers share a ballot, both get promises, and they propose different values";
     let shared =

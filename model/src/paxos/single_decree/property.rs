@@ -68,7 +68,8 @@ pub(super) fn claims(model: &Paxos, claims: &mut Claims<Paxos>) {
     }
 }
 
-/// PX-S1. *Paxos Made Simple* §2.1; `Consistency` of the TLA+ `Voting`.
+/// PX-S1: at most one value is chosen or learned. *Paxos Made Simple* §2.1; `Consistency` of the TLA+
+/// `Voting`.
 pub fn agreement(model: &Paxos, state: &State) -> Result<(), String> {
     let mut decided = model.learned(state);
     decided.extend(model.chosen(state));
@@ -120,7 +121,7 @@ pub fn ballot_unique(_: &Paxos, state: &State) -> bool {
     started().all(|(ballot, proposer)| started().all(|(other, by)| other != ballot || by == proposer))
 }
 
-/// PX-S6. `OneValuePerBallot` of the TLA+ `Voting`.
+/// PX-S6: all proposals at one ballot are of one value. `OneValuePerBallot` of the TLA+ `Voting`.
 pub fn one_value_per_ballot(_: &Paxos, state: &State) -> bool {
     state.proposals().all(|(_, proposal)| {
         state.proposals().all(|(_, other)| other.ballot != proposal.ballot || other.value == proposal.value)
@@ -132,7 +133,8 @@ pub fn promise_monotone(_: &Paxos, before: &State, _: &Action, after: &State) ->
     before.acceptors.iter().zip(&after.acceptors).all(|(before, after)| before.promised <= after.promised)
 }
 
-/// PX-S8. *Paxos Made Simple* §2.2, P1a; a vote raises the promise: `Phase2b`.
+/// PX-S8: an acceptor never votes below its promised ballot (*Paxos Made Simple* §2.2, P1a). A vote also
+/// raises the promise to the vote's ballot (`Phase2b`).
 pub fn promise_respected(_: &Paxos, before: &State, action: &Action, after: &State) -> bool {
     let Action::Accept { acceptor, vote, .. } = action else { return true };
     let ballot = Some(vote.ballot);
@@ -171,8 +173,8 @@ pub fn vote_honest(_: &Paxos, before: &State, _: &Action, after: &State) -> Resu
     Ok(())
 }
 
-/// PX-S10. `SafeAt` of the TLA+ `Voting`: for each proposal and each ballot below it, the acceptors that have voted
-/// there for another value, or still can, are too few for a quorum.
+/// PX-S10, `SafeAt` of the TLA+ `Voting`: no other value can be chosen below a proposal's ballot. At each
+/// lower ballot, less than a quorum has voted or can still vote for another value.
 pub fn safe_at(model: &Paxos, state: &State) -> bool {
     state.proposals().all(|(_, proposal)| {
         (0..proposal.ballot.0).all(|lower| {
@@ -189,7 +191,7 @@ pub fn safe_at(model: &Paxos, state: &State) -> bool {
     })
 }
 
-/// PX-S11. Every two quorums intersect, which is arithmetic.
+/// PX-S11: any two quorums intersect. This depends only on the quorum size, not on a state.
 pub fn quorums_intersect(model: &Paxos) -> bool {
     2 * model.quorum > model.acceptors
 }
@@ -207,7 +209,7 @@ pub fn a_value_is_chosen(model: &Paxos, state: &State) -> bool {
     !model.chosen(state).is_empty()
 }
 
-/// PX-R2: a value is proposed that has a vote at a lower ballot.
+/// PX-R2: a proposed value already has a vote at a lower ballot.
 pub fn a_value_is_adopted(_: &Paxos, state: &State) -> bool {
     let adopts = |proposal: Vote| {
         move |(_, vote): (Acceptor, Vote)| vote.ballot < proposal.ballot && vote.value == proposal.value
@@ -215,8 +217,8 @@ pub fn a_value_is_adopted(_: &Paxos, state: &State) -> bool {
     state.proposals().any(|(_, proposal)| state.votes().any(adopts(proposal)))
 }
 
-/// PX-R3: an acceptor promised a higher ballot before it voted for a proposal. (The model does not need the nack
-/// message.)
+/// PX-R3: an acceptor can no longer vote for a proposal, because it has promised a higher ballot. The model
+/// has no explicit rejection message.
 pub fn a_proposal_is_refused(_: &Paxos, state: &State) -> bool {
     state.proposals().any(|(_, proposal)| {
         let refuses = |acceptor| {

@@ -3,20 +3,20 @@
 use quorate_flat::Set;
 use serde::{Deserialize, Serialize};
 
-/// A ballot, from 0.
+/// A ballot, numbered from 0.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Ballot(pub u8);
 
-/// A value that may be chosen, from 1.
+/// A value that may be chosen, numbered from 1.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Value(pub u8);
 
-/// A proposer, from 0. Lamport's text has no proposers, because a ballot has only one. Here they are named, so that a
-/// ballot with two proposers can be detected.
+/// A proposer, numbered from 0. Lamport's specification does not name proposers, because each ballot has only
+/// one. This model names them, so that it can detect a ballot with two proposers.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Proposer(pub u8);
 
-/// An acceptor, from 0.
+/// An acceptor, numbered from 0.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Acceptor(pub u8);
 
@@ -38,18 +38,18 @@ pub struct State {
     /// never.
     #[serde(with = "quorate_spec::set")]
     pub messages: Set<Message>,
-    /// The number of restarts of acceptors.
+    /// The number of acceptor restarts so far.
     pub restarts: u8,
 }
 
 /// The state of one acceptor.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Memory {
-    /// The highest ballot that it has promised (`maxBal`).
+    /// The highest ballot that the acceptor has promised (`maxBal`).
     pub promised: Option<Ballot>,
-    /// Its last vote (`maxVBal`, `maxVal`).
+    /// The acceptor's last vote (`maxVBal`, `maxVal`).
     pub accepted: Option<Vote>,
-    /// Its promise at its last restart. Only recorded for a property.
+    /// The acceptor's promised ballot at its last restart. Only the claim PX-R4 uses this field.
     pub promised_at_restart: Option<Ballot>,
 }
 
@@ -69,9 +69,9 @@ pub enum Message {
         acceptor: Acceptor,
         /// The ballot.
         ballot: Ballot,
-        /// The proposer that receives it.
+        /// The proposer that receives the promise.
         proposer: Proposer,
-        /// Its last vote (`mbal`, `mval`).
+        /// The acceptor's last vote (`mbal`, `mval`).
         reported: Option<Vote>,
     },
     /// Phase 2a: a proposer proposes a value at its ballot.
@@ -147,12 +147,12 @@ impl State {
 const LEAST: Vote = Vote { ballot: Ballot(0), value: Value(0) };
 
 impl Message {
-    /// The first proposal in the order of messages, after all promises.
+    /// The smallest `Propose` in the derived ordering of messages. All promises sort before it.
     const FIRST_PROPOSE: Message = Message::Propose { proposer: Proposer(0), vote: LEAST };
-    /// The first vote in the order of messages, after all proposals. Votes are last.
+    /// The smallest `Accept` in the derived ordering of messages. All other kinds of message sort before it.
     const FIRST_ACCEPT: Message = Message::Accept { acceptor: Acceptor(0), vote: LEAST };
 
-    /// The acceptor that sent it; `None` if a proposer did.
+    /// The acceptor that sent this message; `None` if a proposer sent it.
     pub fn sender(&self) -> Option<Acceptor> {
         match self {
             Message::Promise { acceptor, .. } | Message::Accept { acceptor, .. } => Some(*acceptor),

@@ -54,7 +54,8 @@ impl Paxos {
         Some(next)
     }
 
-    /// `Phase1b(a)`: the ballot is higher than any that the acceptor has promised.
+    /// `Phase1b(a)`: the acceptor promises the ballot, if it is higher than any that the acceptor has
+    /// promised.
     fn promise(
         &self,
         state: &State,
@@ -81,7 +82,8 @@ impl Paxos {
         Some(next)
     }
 
-    /// `Phase2a(b, v)`: nothing was proposed at the ballot yet, and a quorum of promises shows that the value is safe.
+    /// `Phase2a(b, v)`: the proposer proposes the value, if nothing was proposed at the ballot yet and a
+    /// quorum of promises shows that the value is safe.
     fn propose(&self, state: &State, proposer: Proposer, vote: Vote) -> Option<State> {
         let proposed = |(by, earlier): (Proposer, Vote)| by == proposer && earlier.ballot == vote.ballot;
         if state.proposals().any(proposed) || !self.shown_safe(state, proposer, vote) {
@@ -92,7 +94,8 @@ impl Paxos {
         Some(next)
     }
 
-    /// Whether some quorum of promises reports no vote, or reports the value at its highest ballot.
+    /// Whether `value` may be proposed: some quorum of promises either reports no vote, or reports `value` as
+    /// its vote with the highest ballot.
     ///
     /// A quorum that reports nothing above `highest` exists if enough promises report nothing above it.
     fn shown_safe(&self, state: &State, proposer: Proposer, Vote { ballot, value }: Vote) -> bool {
@@ -103,7 +106,7 @@ impl Paxos {
                 state.promises(ballot, proposer).filter(fitting).map(|(acceptor, _)| acceptor).collect();
             promisers.dedup();
             match self.planted {
-                // Promises are counted as they arrive, and one may arrive any number of times.
+                // P13 counts duplicates, so a single promise that arrives often enough makes a quorum.
                 Some(Defect::P13) => !promisers.is_empty(),
                 _ => promisers.len() >= self.quorum as usize,
             }
@@ -115,7 +118,8 @@ impl Paxos {
         quorum_up_to(None) || reports.any(|vote| vote.value == value && quorum_up_to(Some(vote.ballot)))
     }
 
-    /// `Phase2b(a)`: the acceptor has promised no higher ballot. Repeating a vote changes nothing.
+    /// `Phase2b(a)`: the acceptor votes, unless it has promised a higher ballot. Repeating a vote changes
+    /// nothing.
     fn accept(&self, state: &State, acceptor: Acceptor, proposer: Proposer, vote: Vote) -> Option<State> {
         let memory = state.acceptors.get(acceptor.0 as usize)?;
         if Some(vote.ballot) < memory.promised

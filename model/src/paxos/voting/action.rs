@@ -7,7 +7,7 @@ use super::state::{Acceptor, Ballot, Value};
 /// One step.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Action {
-    /// `IncreaseMaxBal(a, b)`: an acceptor gives up voting below a ballot.
+    /// `IncreaseMaxBal(a, b)`: an acceptor promises not to vote below a ballot.
     IncreaseMaxBal {
         /// The acceptor.
         acceptor: Acceptor,

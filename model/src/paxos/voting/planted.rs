@@ -11,9 +11,9 @@ use super::state::State;
 
 /// An invariant that is too weak to be inductive.
 pub struct Weaker {
-    /// Its name.
+    /// The invariant's name.
     pub name: &'static str,
-    /// Why it is too weak, in one sentence.
+    /// Why the invariant is too weak, in one sentence.
     pub says: &'static str,
     /// The invariant.
     pub holds: StateFn<Voting>,
@@ -35,7 +35,7 @@ pub fn all() -> [Weaker; 2] {
     ]
 }
 
-/// At most one value is chosen, and at one ballot one value is voted for.
+/// Whether at most one value is chosen, and all votes at one ballot are for the same value.
 pub fn agreement_alone(model: &Voting, state: &State) -> bool {
     agreement(model, state) && one_value_per_ballot(model, state)
 }

@@ -40,8 +40,8 @@ pub(super) fn claims(claims: &mut Claims<Voting>) {
         .sometimes("PX-R2", "a value is adopted from an earlier ballot", a_value_is_adopted);
 }
 
-/// The inductive invariant: `Inv` of the TLA+ `Voting` without `TypeOK`. It holds initially, every step from any state
-/// that satisfies it preserves it, and it implies [`agreement`]. So agreement needs no search of reachable states.
+/// The inductive invariant: `Inv` of the TLA+ `Voting`, without `TypeOK`. It holds initially, is preserved by
+/// every step, and implies [`agreement`]. So agreement follows without a search of the reachable states.
 pub fn inductive_invariant(model: &Voting, state: &State) -> bool {
     one_value_per_ballot(model, state) && votes_safe(model, state)
 }
@@ -66,7 +66,7 @@ pub fn stability(_: &Voting, before: &State, _: &Action, after: &State) -> bool 
     State::values().all(|value| !is_chosen(before, value) || is_chosen(after, value))
 }
 
-/// PX-S6. `OneValuePerBallot` of the TLA+ `Voting`.
+/// PX-S6: all votes at one ballot are for one value. `OneValuePerBallot` of the TLA+ `Voting`.
 pub fn one_value_per_ballot(_: &Voting, state: &State) -> bool {
     State::ballots().all(|ballot| {
         let voted_for =
@@ -75,18 +75,20 @@ pub fn one_value_per_ballot(_: &Voting, state: &State) -> bool {
     })
 }
 
-/// PX-S7. `maxBal` never decreases.
+/// PX-S7: an acceptor's promised ballot (`maxBal`) never decreases.
 pub fn promise_monotone(_: &Voting, before: &State, _: &Action, after: &State) -> bool {
     State::acceptors().all(|acceptor| before.promised(acceptor) <= after.promised(acceptor))
 }
 
-/// PX-S8. `VoteFor(a, b, v)`: `maxBal[a] <= b`, and afterwards `maxBal[a] = b`.
+/// PX-S8: an acceptor never votes below its promise. `VoteFor(a, b, v)` requires `maxBal[a] <= b`, and sets
+/// `maxBal[a] = b`.
 pub fn promise_respected(_: &Voting, before: &State, action: &Action, after: &State) -> bool {
     let Action::VoteFor { acceptor, ballot, .. } = action else { return true };
     before.promised(*acceptor) <= Some(*ballot) && Some(*ballot) <= after.promised(*acceptor)
 }
 
-/// PX-S10. `VotesSafe` of the TLA+ `Voting`: every value that has a vote at a ballot is safe there.
+/// PX-S10, `VotesSafe` of the TLA+ `Voting`: if a value has a vote at a ballot, it is safe at that ballot
+/// ([`is_safe_at`]).
 pub fn votes_safe(_: &Voting, state: &State) -> bool {
     State::acceptors().all(|acceptor| {
         let safe = |ballot| state.vote(acceptor, ballot).is_none_or(|value| is_safe_at(state, ballot, value));
@@ -94,12 +96,13 @@ pub fn votes_safe(_: &Voting, state: &State) -> bool {
     })
 }
 
-/// `SafeAt(b, v)`: at no ballot below `b` can a value other than `v` still be chosen.
+/// `SafeAt(b, v)`: no value other than `v` has been or can be chosen at a ballot below `b`.
 pub fn is_safe_at(state: &State, ballot: Ballot, value: Value) -> bool {
     (0..ballot.0).all(|lower| none_other_choosable_at(state, Ballot(lower), value))
 }
 
-/// `NoneOtherChoosableAt(b, v)`: a quorum of acceptors that have each voted for `v` at `b`, or cannot vote at `b`.
+/// `NoneOtherChoosableAt(b, v)`: whether there is a quorum in which each acceptor has voted for `v` at `b`,
+/// or cannot vote at `b`.
 pub fn none_other_choosable_at(state: &State, ballot: Ballot, value: Value) -> bool {
     let harmless = |acceptor: &Acceptor| match state.vote(*acceptor, ballot) {
         Some(vote) => vote == value,
@@ -108,7 +111,7 @@ pub fn none_other_choosable_at(state: &State, ballot: Ballot, value: Value) -> b
     State::acceptors().filter(harmless).count() >= QUORUM
 }
 
-/// `v \in chosen`: a quorum voted for it at one ballot.
+/// `v \in chosen`: whether a quorum has voted for `value` at one ballot.
 pub fn is_chosen(state: &State, value: Value) -> bool {
     State::ballots().any(|ballot| {
         State::acceptors().filter(|acceptor| state.vote(*acceptor, ballot) == Some(value)).count() >= QUORUM

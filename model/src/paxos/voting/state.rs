@@ -11,15 +11,15 @@ pub const VALUES: u8 = 2;
 /// The number of acceptors in a quorum.
 pub const QUORUM: usize = 2;
 
-/// A ballot, from 0.
+/// A ballot, numbered from 0.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Ballot(pub u8);
 
-/// A value, from 1.
+/// A value, numbered from 1.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Value(pub u8);
 
-/// An acceptor, from 0.
+/// An acceptor, numbered from 0.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Acceptor(pub u8);
 
@@ -33,9 +33,9 @@ pub struct State {
 /// One acceptor.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Memory {
-    /// It casts no vote below this ballot (`maxBal`).
+    /// The promised ballot: the acceptor casts no vote below it (`maxBal`).
     pub promised: Option<Ballot>,
-    /// Its vote at each ballot (`votes`).
+    /// The acceptor's vote at each ballot (`votes`).
     pub votes: [Option<Value>; BALLOTS],
 }
 

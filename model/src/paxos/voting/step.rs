@@ -42,13 +42,13 @@ fn vote_for(state: &State, acceptor: Acceptor, ballot: Ballot, value: Value) -> 
     Some(next)
 }
 
-/// `\E Q \in Quorum : ShowsSafeAt(Q, b, v)`.
+/// Whether some quorum shows that `value` is safe at `ballot`: `\E Q \in Quorum : ShowsSafeAt(Q, b, v)`.
 fn some_quorum_shows_safe(state: &State, ballot: Ballot, value: Value) -> bool {
     quorums().any(|quorum| shows_safe_at(state, &quorum, ballot, value))
 }
 
-/// `ShowsSafeAt(Q, b, v)`: the members no longer vote below `b`, and at the last ballot below `b` at which any member
-/// voted, if there is one, some member voted for `v`.
+/// `ShowsSafeAt(Q, b, v)`: no member of the quorum can still vote below `b`. If members have voted below `b`,
+/// one of them voted for `v` at the highest such ballot.
 fn shows_safe_at(state: &State, quorum: &[Acceptor; QUORUM], ballot: Ballot, value: Value) -> bool {
     let promised = quorum.iter().all(|member| state.promised(*member) >= Some(ballot));
     let voted_at = |lower: &Ballot| quorum.iter().any(|member| state.vote(*member, *lower).is_some());

@@ -6,8 +6,10 @@ use crate::permutations::permutations;
 
 impl Voting {
     /// The representative of all states that differ from `state` only by a permutation of acceptors and
-    /// values: the lesser of `state` and `state` with its two values swapped, each with its acceptors sorted.
-    /// No claim and no guard distinguishes acceptors or values.
+    /// values.
+    ///
+    /// It is the lesser of two states, each with its acceptors sorted: `state` itself, and `state` with its
+    /// two values swapped. No claim and no guard distinguishes acceptors or values.
     pub fn canonical(&self, state: &State) -> State {
         let sorted = |mut state: State| {
             state.acceptors.sort();

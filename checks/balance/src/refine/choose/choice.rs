@@ -1,5 +1,5 @@
-//! One decision of a picker, and what each policy promises about it. The loads are counted independently of
-//! the production code.
+//! One decision of a picker, and the guarantees that each policy gives for it. Host loads are counted here
+//! independently of the production code.
 
 use quorate_core::balance::{HostId, Policy};
 use serde::Serialize;
@@ -15,7 +15,7 @@ pub(super) struct Rival {
     pub(super) latency_us: Option<u32>,
 }
 
-/// A pick, with everything that it had to consider.
+/// One pick, with the policy, limit and host loads that it was based on.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub(super) struct Choice {
     pub(super) policy: Policy,
@@ -29,8 +29,8 @@ pub(super) struct Choice {
 }
 
 impl Choice {
-    /// RB-S3: a request is refused only if no eligible host is below its limit. In ribbon#259 a counter
-    /// overflowed, and no server was found any more.
+    /// RB-S3: a request is refused only if no eligible host is below its limit. Compare ribbon#259, where no
+    /// server was found after a counter overflowed.
     pub(super) fn is_total(&self) -> bool {
         let mut with_room = self.rivals.iter().filter(|rival| rival.requests < self.limit);
         match self.picked {
@@ -39,15 +39,15 @@ impl Choice {
         }
     }
 
-    /// Whether the policy must decide by load. If a host is at its limit, any host below the limit may be
-    /// picked instead.
+    /// Whether this pick must follow the hosts' loads. It need not if some host is at its request limit: then
+    /// any host below the limit may be picked.
     pub(super) fn compares_loads(&self) -> bool {
         let is_blind = matches!(self.policy, Policy::Random | Policy::RoundRobin | Policy::SmoothRoundRobin);
         !is_blind && self.rivals.len() > 1 && self.rivals.iter().all(|rival| rival.requests < self.limit)
     }
 
-    /// RB-S8: the pick respects the loads. Sources: Mitzenmacher for two choices, Finagle's `PeakEwma`, and
-    /// Mirrokni, Thorup and Zadimoghaddam for the ring.
+    /// RB-S8: the picked host's load is as low as the policy guarantees. Sources: Mitzenmacher for two
+    /// choices, Finagle's `PeakEwma`, and Mirrokni, Thorup and Zadimoghaddam for the hash ring.
     pub(super) fn follows_the_loads(&self) -> bool {
         let Some(picked) = self.rivals.iter().find(|rival| Some(rival.id) == self.picked) else {
             return false;

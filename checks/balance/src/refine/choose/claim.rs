@@ -1,4 +1,4 @@
-//! The claim that the production code refines the model, and the mapping.
+//! The refinement mapping from the production balancer to the model `choose`.
 
 use super::{
     planted,
@@ -15,7 +15,7 @@ use quorate_model::balance::choose::{
     state::{Candidate, Host, HostStatus, State},
 };
 
-/// The system, with the claim that it refines the model.
+/// The production balancer, with the claim that it refines the model `choose`.
 pub type Refining = Refinement<RefinesChoose>;
 
 /// The mapping from the production balancer to the model `choose`.
@@ -122,7 +122,7 @@ impl Mapping for RefinesChoose {
     }
 }
 
-/// Hosts count from 0 in both the production code and the model.
+/// Converts a production host id to the model's host. Both are numbered from 0.
 fn host(id: HostId) -> Host {
     Host(id.0 as u8)
 }

@@ -1,4 +1,4 @@
-//! The production publisher and a picker, in every short sequence of calls from one thread.
+//! Checks the production `Publisher` and `Picker` in every short sequence of calls from one thread.
 //!
 //! `system.rs` interleaves the steps of a pick, and so bypasses the two handles, `Publisher` and `Picker`.
 //! Here they are called as a user would call them. They cannot be cloned, so a state is the list of calls so
@@ -18,14 +18,15 @@ use quorate_spec::{Claims, Kind, Spec};
 use serde::Serialize;
 use stateright::Model;
 
-/// The maximum number of calls before the quiet phase.
+/// The maximum number of calls in a run, before its final quiet phase ([`Call::Rest`]).
 const CALLS: usize = 4;
-/// The number of requests in the quiet phase.
+/// The number of requests in the quiet phase that ends a run.
 const REQUESTS: u64 = 12;
 /// The limit on requests in flight at one host. A reload lowers it by one.
 const LIMIT: u32 = 2;
 
-/// The versions that can be published: the id, weight and health of each host. A run begins with the first.
+/// The host lists that can be published, with the id, weight and health of each host. A run begins with the
+/// first list.
 const VERSIONS: [&[(u64, u32, bool)]; 4] = [
     &[(0, 1, true), (1, 1, true)],
     &[(0, 2, true), (1, 1, false), (2, 1, true)],
@@ -33,7 +34,7 @@ const VERSIONS: [&[(u64, u32, bool)]; 4] = [
     &[(0, 1, true), (1, 2, true), (2, 3, true)],
 ];
 
-/// The latency of a host. The slowest host is still faster than two requests to the fastest.
+/// The latency of a host. The highest latency is less than twice the lowest.
 fn latency_us(host: HostId) -> u32 {
     1_000 + 400 * host.0 as u32
 }
@@ -49,14 +50,14 @@ pub const POLICIES: [(&str, Policy); 7] = [
     ("hash", Policy::Hash { points: 16, bound: 100 }),
 ];
 
-/// A balancer with this policy.
+/// The model of a publisher and a picker that use this policy.
 #[derive(Clone, Debug)]
 pub struct Handles(pub Policy);
 
 /// One step: a call to the publisher or the picker.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
 pub enum Call {
-    /// The hosts of this version are published.
+    /// The host list with this index in `VERSIONS` is published.
     Publish(usize),
     /// A request picks a host.
     Pick,
@@ -64,21 +65,22 @@ pub enum Call {
     End(Option<Outcome>),
     /// The clock ticks.
     Tick,
-    /// A reload switches to another policy and limit, or back.
+    /// A configuration reload switches to another policy and request limit, or back to the first ones.
     Reload,
-    /// The quiet phase that ends a run.
+    /// The quiet phase that ends a run: all requests end, ejections expire, and a fixed series of requests
+    /// follows.
     Rest {
-        /// Whether a host of weight 0 joins or leaves before each request, so that each request meets a new
+        /// Whether a host of weight 0 joins or leaves before each request, so that each request sees a new
         /// snapshot.
         churns: bool,
     },
 }
 
-/// The calls, and what the handles show after them.
+/// The calls so far, and the observable state of the publisher and the picker after them.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct State {
     calls: Vec<Call>,
-    /// The version that was published last.
+    /// The index in `VERSIONS` of the host list that was published last.
     version: usize,
     /// The hosts in the picker's snapshot, each with its weight or the reason why it gets no requests.
     shown: Vec<Result<u64, SkipReason>>,
@@ -95,11 +97,11 @@ pub struct State {
 /// The request counts of one host.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 struct Count {
-    /// The requests that have picked the host since it joined, and have not ended.
+    /// The expected count: the unfinished requests that picked the host after it last joined.
     held: u64,
     /// The requests that the production code counts for the host.
     counted: u64,
-    /// The number of further requests that the host admits.
+    /// The number of additional requests that the host would admit.
     free: u64,
 }
 
@@ -110,10 +112,10 @@ struct Balancer {
     version: usize,
     /// The configuration of the next reload.
     next: Config,
-    /// The requests in flight, each with whether its host has stayed a member since the pick.
+    /// The requests in flight. The flag says whether the picked host has been a member ever since the pick.
     picks: Vec<(Pick, bool)>,
     served: Set<u64>,
-    /// The hosts that have answered under peak EWMA since they joined.
+    /// The hosts for which peak EWMA has recorded a latency since they joined.
     timed: Set<u64>,
     choice: Option<Choice>,
 }
@@ -176,7 +178,8 @@ impl Balancer {
 
     fn rest(&mut self, churns: bool) {
         self.picks.clear();
-        // Up to three hosts have failed. They are ejected one after the other, each for a tick.
+        // Let all ejections expire. Up to three hosts have failed, and they are ejected in turn for one tick
+        // each.
         (0..4).for_each(|_| _ = self.publisher.tick());
         for request in 0..REQUESTS {
             if churns {
@@ -193,7 +196,7 @@ impl Balancer {
         }
     }
 
-    /// The requests that have picked a host since it joined, and have not ended.
+    /// The number of unfinished requests that picked `host` after it last joined.
     fn held(&self, host: HostId) -> u64 {
         self.picks.iter().filter(|(pick, has_stayed)| *has_stayed && pick.host() == host).count() as u64
     }
@@ -226,7 +229,7 @@ impl Handles {
         };
         balancer.publish(0, None);
         if matches!(self.0, Policy::PeakEwma { .. }) {
-            // Both hosts have answered once, so that the few calls of a run compare latencies.
+            // Give both hosts a latency sample first, so that even a short run compares latencies.
             let answer = Call::End(Some(Outcome::Answered));
             [Call::Pick, answer, Call::Pick, answer].into_iter().for_each(|call| balancer.perform(call));
         }
@@ -317,7 +320,7 @@ impl Spec for Handles {
 fn is_conserved(_: &Handles, state: &State) -> bool {
     let reloads = state.calls.iter().filter(|call| **call == Call::Reload).count() as u64;
     let limit = u64::from(LIMIT) - reloads % 2;
-    // A host may be above a lowered limit, but never above the initial one.
+    // A host may exceed a limit that a reload has lowered, but never the initial limit.
     state.counts.iter().all(|&Count { held, counted, free }| {
         counted == held && held <= u64::from(LIMIT) && free == limit.saturating_sub(held)
     })

@@ -1,4 +1,4 @@
-//! The production code refines the model `choose`, in the same scopes.
+//! Checks that the production balancer refines the model `choose`, in that model's scopes.
 
 mod choice;
 pub mod claim;
@@ -17,7 +17,7 @@ use quorate::{
 use quorate_model::balance::choose::{self, Choose};
 use quorate_spec::Spec;
 
-/// Adds the complete searches, and the planted defects.
+/// Registers the exhaustive searches and the planted defects of the production balancer.
 #[inline]
 pub fn register(registry: &mut Registry) {
     for (tier, scope) in choose::scopes::tiered() {

@@ -1,4 +1,4 @@
-//! Known defects, planted around the production code. The ids are those of the models.
+//! Known defects, injected around the production balancer. Each has the same id as in the model.
 
 use quorate_model::balance::choose::{Choose, Policy};
 
@@ -9,9 +9,9 @@ pub enum Defect {
     B03,
     /// A cancelled request stays counted.
     B11,
-    /// A host does not count the requests that it has not answered.
+    /// A request is not counted as in flight until its host has answered.
     B13,
-    /// The end of a request is counted twice.
+    /// A finished request is subtracted from the in-flight counter twice.
     C05,
 }
 
@@ -25,7 +25,7 @@ pub struct Planted {
     pub steps: u32,
     /// The defect.
     pub defect: Defect,
-    /// The smallest balancer in which the defect is caught.
+    /// The smallest balancer configuration that exposes the defect.
     pub scope: Choose,
 }
 

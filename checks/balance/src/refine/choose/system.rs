@@ -13,7 +13,7 @@ use quorate_spec::{Claims, Kind, Spec};
 use serde::{Deserialize, Serialize};
 use stateright::{Model, Property};
 
-/// A balancer with its bounds.
+/// The configuration of a production balancer, and the bounds of its search.
 #[derive(Clone, Debug)]
 pub struct System {
     /// The configuration.
@@ -63,7 +63,7 @@ pub struct State {
     pub newest: Members,
     /// The hosts of the previous snapshot.
     pub previous: Members,
-    /// Whether the version of the newest snapshot is published.
+    /// Whether the newest snapshot's version number is published, so that new picks must use that snapshot.
     pub is_announced: bool,
     /// For each host, its requests in flight and its consecutive failures.
     pub counters: Vec<(u64, u64)>,
@@ -91,7 +91,7 @@ pub enum Event {
     Read(u8),
     /// This request has read all the costs that it needs, and picks a host.
     Decide(u8),
-    /// This request is counted at its host.
+    /// The picked host's in-flight counter is incremented for this request.
     Count(u8),
     /// This request ends.
     End(u8, Outcome),
@@ -108,7 +108,7 @@ pub enum Event {
 const OUTCOMES: [Outcome; 5] =
     [Outcome::Answered, Outcome::Failed, Outcome::Late, Outcome::Abandoned, Outcome::Cancelled];
 
-/// How far a decision gets with the costs that are known.
+/// The result of running a decision with only the host costs that have been read so far.
 enum Progress {
     /// The decision needs the cost of this host.
     Asks(HostId),
@@ -128,8 +128,8 @@ fn progress(snapshot: &Snapshot, random: u64, costs: &[u64]) -> Option<Progress>
     Some(asked.map_or(Progress::Made(decision), Progress::Asks))
 }
 
-/// The hosts that a request considers, starting with the one that wins a tie. `each` is called on them in the
-/// order in which their costs are read.
+/// The hosts that a request considers, mapped by `each`. The host that wins a tie comes first in the result,
+/// but `each` is called in the order in which the costs are read.
 pub fn considered<T>(snapshot: &Snapshot, random: u64, each: impl FnMut(HostId) -> T) -> Vec<T> {
     let mut hosts = Vec::new();
     let idle = |host: &quorate_core::balance::Candidate| {
@@ -145,8 +145,8 @@ pub fn considered<T>(snapshot: &Snapshot, random: u64, each: impl FnMut(HostId) 
     hosts
 }
 
-/// The random numbers that matter: one for each distinct list of considered hosts. The candidates cover both
-/// halves of a number in twelfths, which assumes that no host has a probability below 1/12.
+/// One random number for each distinct list of hosts that a request can consider. Each 32-bit half is sampled
+/// at 12 evenly spaced values, which assumes that no host has a probability below 1/12.
 fn randoms(snapshot: &Snapshot) -> Vec<u64> {
     let half = |part: u64| (part << 32).div_ceil(12);
     let mut found: Vec<(Vec<HostId>, u64)> = Vec::new();
@@ -157,7 +157,7 @@ fn randoms(snapshot: &Snapshot) -> Vec<u64> {
         }
     }
     let is_first = |id: HostId| found.iter().any(|(hosts, _)| hosts.first() == Some(&id));
-    // A random policy must be able to begin with every host. A round-robin policy yields a single list.
+    // A random policy must be able to put each host first. A round-robin policy yields a single list.
     let mut weighty = snapshot.hosts.iter().filter(|host| host.weight > 0);
     let are_all = found.len() == 1 || weighty.all(|host| is_first(host.id));
     assert!(are_all, "a host's weight is too small: none of the sampled random numbers selects it");
@@ -271,7 +271,7 @@ impl Model for System {
         let mut members = Members::new(self.config);
         let hosts = self.ids().zip(&self.weights).map(|(id, weight)| Host::new(id.0, *weight));
         members.apply(&Change::Hosts(hosts.collect()));
-        // The slow start of the first hosts is over.
+        // Tick until the initial hosts have finished slow start.
         for _ in 0..self.config.slow_start {
             members.apply(&Change::Tick { failing: Vec::new() });
         }
@@ -347,7 +347,7 @@ impl Model for System {
         Some(next)
     }
 
-    /// Empty: the claims are stated through `Spec`, for Quorate's own engine.
+    /// Returns no stateright properties: the claims are stated through `Spec`, for Quorate's own engine.
     fn properties(&self) -> Vec<Property<Self>> {
         Vec::new()
     }
@@ -386,7 +386,7 @@ impl Spec for System {
     }
 }
 
-/// Checks the internal invariants of the members. Panics with the numbers that contradict each other.
+/// Checks the internal invariants of the host list. Panics with the inconsistent values if one is violated.
 fn consistent(_: &System, state: &State) -> bool {
     state.newest.check_invariants();
     true

@@ -14,11 +14,11 @@ use quorate_spec::{Claims, Kind, Spec};
 use serde::Serialize;
 use stateright::{Model, Property};
 
-/// The production code, with every combination of hosts that the model has.
+/// The production schedule, started from every combination of hosts that the model allows.
 #[derive(Clone, Debug)]
 pub struct System(Schedule);
 
-/// The hosts, and the position in their schedule.
+/// The state of the system: the hosts, and the current position in their round-robin schedule.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct Taken {
     /// The weight of each host, and whether it is up.
@@ -105,7 +105,7 @@ impl Spec for System {
         self.0.kind(turn)
     }
 
-    /// The claims are those of the model.
+    /// Adds no claims: the refinement check uses those of the model.
     fn claims(&self, _: &mut Claims<Self>) {}
 }
 

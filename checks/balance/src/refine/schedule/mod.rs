@@ -9,7 +9,7 @@ use quorate::{
 };
 use quorate_model::balance::schedule;
 
-/// Adds the complete search.
+/// Registers the exhaustive search of the round-robin schedule.
 #[inline]
 pub fn register(registry: &mut Registry) {
     for scope in schedule::scopes::all() {

@@ -19,18 +19,18 @@ pub struct Reader {
     known: Option<Zxid>,
     /// The highest zxid in any reply so far.
     seen: Zxid,
-    /// Whether a reply showed a change before the watch event for it arrived.
+    /// Whether the reader saw a change in a reply before it received the watch event for that change.
     is_fooled: bool,
     /// Whether the session has ended.
     is_over: bool,
 }
 
-/// The zxid that stands for a node that does not exist.
+/// A sentinel zxid, which means that the node does not exist.
 pub const ABSENT: Zxid = Zxid(0);
 
 /// The xid of a read with a watch.
 const WATCHING: i32 = 1;
-/// The xid of a read without a watch, which follows a `sync`.
+/// The xid of the read that follows a `sync` and sets no watch.
 pub const LOOKING: i32 = 2;
 
 impl Reader {
@@ -51,7 +51,7 @@ impl Reader {
         self.known
     }
 
-    /// Whether a reply showed a change before the watch event for it arrived.
+    /// Whether the reader saw a change in a reply before it received the watch event for that change.
     pub fn is_fooled(&self) -> bool {
         self.is_fooled
     }

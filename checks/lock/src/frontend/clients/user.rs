@@ -24,8 +24,8 @@ pub enum User<M> {
         /// Whether the user has held the lock, or has waited for it.
         has_queued: bool,
     },
-    /// The user has released the lock, failed or lost its session, as this last notice says. It does nothing
-    /// more.
+    /// The user is finished: it has released the lock, failed, or lost its session. The field is the last
+    /// notice that it received.
     Done(Notice),
 }
 
@@ -41,7 +41,7 @@ impl<M: Plain + Ord> User<M> {
         User::Busy { client: Box::new(Client::recover(&config, id, &())), does, has_queued: false }
     }
 
-    /// The production client, until the user is done.
+    /// The user's production client; `None` once the user is done.
     pub fn client(&self) -> Option<&Client<M>> {
         match self {
             User::Busy { client, .. } => Some(client),

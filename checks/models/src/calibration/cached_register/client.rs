@@ -8,7 +8,7 @@ use super::{
 use quorate_machine::{Connection, Effects, Input, Machine, NodeId};
 use serde::{Deserialize, Serialize};
 
-/// One operation of a client.
+/// An operation that a client performs on the register.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Operation {
     /// Reads the value, from the cache if there is one.
@@ -104,8 +104,8 @@ impl Client {
         }
     }
 
-    /// Sends the current operation. The first connection goes to the last server, the second to the server
-    /// before it.
+    /// Sends the current operation to a server. A client's first connection goes to the highest-numbered
+    /// server, and its second to the next lower one.
     fn ask(&mut self, effects: &mut Effects<Self>) {
         self.is_waiting = true;
         let write = (self.plan.first() == Some(&Operation::Write))

@@ -18,7 +18,7 @@ pub struct Write {
 pub struct State {
     /// The writes that took effect, in order.
     pub order: Vec<Write>,
-    /// How many of them each client knows to have taken effect, by client.
+    /// For each client, how many writes of `order` it knows to have taken effect.
     pub known: Vec<usize>,
 }
 
@@ -43,7 +43,7 @@ pub enum Action {
 pub struct CachedRegister {
     /// How many clients there are.
     pub clients: u16,
-    /// How often each of them writes.
+    /// How many writes each client makes.
     pub writes: u32,
     /// A planted defect: a write may take effect again, even after later writes.
     pub forgets_writes: bool,
@@ -60,8 +60,8 @@ impl CachedRegister {
         (0..clients).flat_map(move |client| (1..=writes).map(move |number| Write { client, number }))
     }
 
-    /// Whether the write may take effect now. A client begins a write only when it knows that its previous
-    /// one took effect.
+    /// Whether the write may take effect now. A client begins a write only after it has learned that its
+    /// previous write took effect.
     fn may_write(&self, state: &State, write: Write) -> bool {
         let is_done = state.order.contains(&write);
         let before = Write { number: write.number - 1, ..write };
@@ -70,7 +70,8 @@ impl CachedRegister {
         may_begin && (!is_done || self.forgets_writes) && state.order.len() < self.max_len()
     }
 
-    /// The maximum length of the order. With the planted defect, the order would otherwise be unbounded.
+    /// The maximum length of `State::order`. Without this bound, the planted defect could repeat writes
+    /// forever.
     fn max_len(&self) -> usize {
         usize::from(self.clients) * self.writes as usize + usize::from(self.forgets_writes)
     }
@@ -82,7 +83,7 @@ impl State {
     }
 }
 
-/// The index of a write in the order.
+/// The position of `write` in `State::order`, if the write has taken effect.
 fn index_of(state: &State, write: Write) -> Option<usize> {
     state.order.iter().position(|other| *other == write)
 }

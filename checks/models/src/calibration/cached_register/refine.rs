@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 /// A server or a client of the register.
 pub type Party = Member<Server, Client>;
 
-/// The answers that clients received, in terms of the order in which writes took effect.
+/// The order in which writes took effect, and the prefix of that order that each client has seen.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct History {
     order: Vec<Write>,
@@ -24,8 +24,8 @@ pub struct History {
 }
 
 impl History {
-    /// The number of writes that `notice` proves to have taken effect; `None` if it names a write that never
-    /// did.
+    /// The number of writes that must have taken effect, given `notice`. `None` if the notice refers to a
+    /// write that never took effect.
     fn point(&self, notice: &Notice) -> Option<usize> {
         let index_after = |write| Some(self.order.iter().position(|other| *other == write)? + 1);
         match notice {
@@ -42,7 +42,7 @@ impl Ghost<Party> for History {
             Observation::Published(Member::Client(notice)) => {
                 let (point, known) =
                     (self.point(notice).unwrap_or(usize::MAX), self.known.entry(at).or_default());
-                // A confirmation may be of an older write than the one that was read.
+                // A write may be confirmed after the client has read a newer value, so keep the maximum.
                 *known = if matches!(notice, Notice::Written(_)) { point.max(*known) } else { point };
             }
             _ => {}
@@ -50,8 +50,8 @@ impl Ghost<Party> for History {
     }
 }
 
-/// The refinement mapping. It takes the order of writes from the disk of server 0, and each client's
-/// knowledge from its results.
+/// The refinement mapping. The order of writes comes from the disk of server 0. What each client knows comes
+/// from the results that the client has reported.
 #[derive(Clone, Debug)]
 pub struct RefinesRegister {
     pub(super) register: CachedRegister,

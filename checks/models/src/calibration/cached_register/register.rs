@@ -4,7 +4,7 @@ use super::model::Write;
 use quorate_machine::{Replicated, Weigh};
 use serde::{Deserialize, Serialize};
 
-/// Holds the last write; `None` before the first.
+/// The register's state: the last write, or `None` before the first write.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Register(pub Option<Write>);
 

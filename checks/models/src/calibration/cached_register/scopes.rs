@@ -1,4 +1,4 @@
-//! The scopes in which servers and clients are searched, and those of the planted defects.
+//! The scopes (search bounds) for the register's servers and clients, with and without planted defects.
 
 use super::{
     client::{self, Next, Operation},
@@ -15,14 +15,14 @@ use quorate_spec::Spec;
 /// Servers and clients, with the claim that they refine the register.
 pub type Refining = Refinement<OnWorld<RefinesRegister>>;
 
-/// A world of servers and clients.
+/// A scope (the search bounds) for the register's servers and clients.
 pub type InScope = Scope<Party, History>;
 
-/// Two servers, of which the second lags, and one client per plan. Clients connect to the second server
-/// first.
+/// A scope with two servers, and one client for each list of operations in `plans`. Clients connect first to
+/// the second server, which lags.
 fn scope(name: &'static str, plans: &[&'static [Operation]], cuts: u8) -> InScope {
     const SERVERS: u16 = 2;
-    let clients = u16::try_from(plans.len()).expect("a scope has few clients");
+    let clients = u16::try_from(plans.len()).expect("the number of clients must fit in a u16");
     let server = server::Config { log: sequencer::Config::new(SERVERS), names_by_connection: false };
     let client = client::Config { servers: SERVERS, plans: plans.to_vec(), keeps_for_ever: false };
     let mut scope =
@@ -60,8 +60,9 @@ pub fn refining(scope: InScope) -> Refining {
     let plans = &scope.config.client.plans;
     let count = |plan: &&[Operation], operation| plan.iter().filter(|other| **other == operation).count();
     let writes = plans.iter().map(|plan| count(plan, Operation::Write)).max().unwrap_or(0);
-    let clients = u16::try_from(plans.len()).expect("a scope has few clients");
-    let register = CachedRegister::new(clients, u32::try_from(writes).expect("a plan is short"));
+    let clients = u16::try_from(plans.len()).expect("the number of clients must fit in a u16");
+    let register =
+        CachedRegister::new(clients, u32::try_from(writes).expect("a write count must fit in a u32"));
     let reads = plans.iter().any(|plan| plan.contains(&Operation::Read));
     let unread = register.kinds().into_iter().filter(|kind| kind.0 == "read" && !reads);
     let waived = unread.map(|kind| Waiver { kind, reason: "no client reads" }).collect();

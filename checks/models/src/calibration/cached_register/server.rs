@@ -13,10 +13,10 @@ use serde::{Deserialize, Serialize};
 /// The configuration of every server.
 #[derive(Clone, Debug)]
 pub struct Config {
-    /// The log.
+    /// The configuration of the log.
     pub log: sequencer::Config,
-    /// A planted defect: a server identifies a write by the connection over which it came, not just by its
-    /// client. A write that is resent over another connection then counts as a new write.
+    /// A planted defect: a write's id includes the connection that it arrived on, not only its client. A
+    /// write that is resent on another connection then counts as a new write.
     pub names_by_connection: bool,
 }
 
@@ -77,7 +77,7 @@ impl Connected for Server {
 }
 
 impl Server {
-    /// The input that the log receives, if this one concerns the log.
+    /// Translates an input of the server into an input of its log; `None` if the log is not involved.
     fn for_log(&mut self, input: Input<Self>) -> Option<Input<Sequencer<Register>>> {
         match input {
             Input::Start => Some(Input::Start),

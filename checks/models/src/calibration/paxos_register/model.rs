@@ -17,21 +17,21 @@ pub struct Envelope {
     pub message: Message,
 }
 
-/// A client, with the part of its history that linearizability depends on.
+/// A client's progress, with the data that the linearizability check needs.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Client {
-    /// It waits for its write.
+    /// The client waits for the reply to its write.
     Putting,
-    /// It waits for its read.
+    /// The client waits for the reply to its read.
     Getting {
         /// The number of completed operations of each client when the read began.
         after: Vec<u8>,
     },
-    /// It has read.
+    /// The client has completed its read.
     Done {
         /// The number of completed operations of each client when the read began.
         after: Vec<u8>,
-        /// The value that it read.
+        /// The value that the read returned.
         read: Proposal,
     },
 }
@@ -49,9 +49,9 @@ impl Client {
 /// The whole system.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct State {
-    /// The actors 0, 1, 2.
+    /// The servers, which have the actor numbers 0, 1 and 2.
     pub servers: Vec<Server>,
-    /// The actors from 3 on.
+    /// The clients, which have the actor numbers from 3 on.
     pub clients: Vec<Client>,
     /// Messages in flight, each with the number of its copies.
     pub network: Map<Envelope, u32>,
@@ -167,15 +167,16 @@ fn a_value_is_read(state: &State) -> bool {
     state.network.keys().any(|envelope| matches!(envelope.message, Message::GetOk(_)))
 }
 
-/// Whether there is an order of the operations in which every read returns the last write before it, and comes after all
-/// operations that were complete when it began. Writes have no such constraint, because all of them begin at the start.
+/// Whether the operations can be ordered so that every read returns the last write before it. A read must
+/// also follow all operations that had completed when it began. Writes need no such constraint, because they
+/// all begin in the initial state.
 fn linearizable(state: &State) -> bool {
     let reads = state.clients.iter().any(|client| matches!(client, Client::Done { .. }));
     !reads || in_some_order(&state.clients, &mut vec![0; state.clients.len()], None)
 }
 
-/// Whether the remaining operations can be ordered. `done` is the number of operations of each client that
-/// are already ordered, and `last` is the client with the last write so far.
+/// Whether the remaining operations can extend a partial linearization. `done` counts each client's
+/// operations that are already ordered, and `last` is the client whose write was ordered last.
 fn in_some_order(clients: &[Client], done: &mut [u8], last: Option<usize>) -> bool {
     if clients.iter().zip(&*done).all(|(client, done)| *done >= client.completed()) {
         return true;

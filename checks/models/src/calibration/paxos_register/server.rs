@@ -1,4 +1,4 @@
-//! One server: acceptor, and leader of the ballot of a client's request.
+//! One server. It is an acceptor, and it leads a ballot when a client sends it a write.
 
 use quorate_flat::{Map, Set};
 use serde::{Deserialize, Serialize};
@@ -7,10 +7,10 @@ use serde::{Deserialize, Serialize};
 pub(super) const SERVERS: u8 = 3;
 const MAJORITY: usize = 2;
 
-/// A round, and the server that leads it.
+/// A ballot: a round number, and the server that leads that round.
 pub type Ballot = (u32, u8);
 
-/// A proposed value: the write of the client with this actor number.
+/// A proposed value, identified by the actor number of the client that writes it.
 pub type Proposal = u8;
 
 /// A message between actors.
@@ -49,7 +49,7 @@ pub struct Server {
     pub accepts: Set<u8>,
     /// As an acceptor: the proposal that it accepted last.
     pub accepted: Option<(Ballot, Proposal)>,
-    /// Whether it knows that the proposal that it accepted last is chosen.
+    /// Whether this server knows that its last accepted proposal is chosen.
     pub is_decided: bool,
 }
 
@@ -109,7 +109,7 @@ impl Server {
         if next.prepares.len() == MAJORITY {
             let highest = next.prepares.values().max().copied().flatten();
             let proposal = highest.map(|(_, proposal)| proposal).or(next.proposal);
-            let proposal = proposal.expect("a leader campaigns with a proposal");
+            let proposal = proposal.expect("a leader in phase 1 must have a proposal");
             next.proposal = Some(proposal);
             next.accepted = Some((next.ballot, proposal));
             next.accepts.insert(me);
@@ -123,7 +123,7 @@ impl Server {
         next.accepts.insert(from);
         if next.accepts.len() == MAJORITY {
             next.is_decided = true;
-            let proposal = next.proposal.expect("a leader has a proposal");
+            let proposal = next.proposal.expect("a leader in phase 2 must have a proposal");
             broadcast(me, Message::Decided(next.ballot, proposal), out);
             out.push((proposal, Message::PutOk));
         }

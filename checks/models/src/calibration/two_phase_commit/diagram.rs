@@ -61,7 +61,7 @@ fn sent(before: &State, after: &State) -> Vec<DiagramMessage> {
     after.messages.difference(&before.messages).flat_map(copies).collect()
 }
 
-/// The message between the transaction manager and resource manager `rm`.
+/// The diagram's arrow for `message` between the transaction manager and resource manager `rm`.
 fn arrow(message: Messages, rm: usize) -> DiagramMessage {
     let (word, from, to) = match message {
         Messages::Prepared(_) => ("Prepared", rm_id(rm), TM.to_owned()),

@@ -1,4 +1,4 @@
-//! State, actions, steps and claims.
+//! The state, actions, transitions and claims of two-phase commit.
 
 use quorate_flat::Set;
 use quorate_spec::Kind;
@@ -8,35 +8,35 @@ use stateright::{Model, Property};
 /// The state of a resource manager.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum RmState {
-    /// It works on the transaction.
+    /// The resource manager is working on the transaction.
     Working,
-    /// It has promised to commit or abort as the transaction manager decides.
+    /// The resource manager has promised to commit or abort as the transaction manager decides.
     Prepared,
-    /// It has committed.
+    /// The resource manager has committed.
     Committed,
-    /// It has aborted.
+    /// The resource manager has aborted.
     Aborted,
 }
 
 /// The state of the transaction manager.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum TmState {
-    /// It has not decided.
+    /// The transaction manager has not decided yet.
     Init,
-    /// It has decided to commit.
+    /// The transaction manager has decided to commit.
     Committed,
-    /// It has decided to abort.
+    /// The transaction manager has decided to abort.
     Aborted,
 }
 
 /// A message that was sent.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Messages {
-    /// From a resource manager.
+    /// This resource manager tells the transaction manager that it is prepared.
     Prepared(usize),
-    /// From the transaction manager, to all.
+    /// The transaction manager tells all resource managers to commit.
     Commit,
-    /// From the transaction manager, to all.
+    /// The transaction manager tells all resource managers to abort.
     Abort,
 }
 
@@ -75,11 +75,12 @@ pub enum Action {
 /// The number of `Prepared` messages that the transaction manager waits for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Votes {
-    /// One from each resource manager.
+    /// The transaction manager waits for one message from each resource manager.
     All,
-    /// A planted defect: one message fewer. With 7 resource managers the shortest run to disagreement has 15 steps: 6
-    /// managers prepare, 6 messages are received, the transaction manager commits, one manager commits, and the last one
-    /// aborts.
+    /// A planted defect: the transaction manager waits for one message too few.
+    ///
+    /// With 7 resource managers the shortest run to disagreement has 15 steps: 6 managers prepare, 6 messages
+    /// are received, the transaction manager commits, one manager commits, and the last one aborts.
     AllButOne,
 }
 

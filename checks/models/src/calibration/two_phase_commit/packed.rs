@@ -1,4 +1,5 @@
-//! Two-phase commit on a state of one `u64`. Steps work on the bits directly, without unpacking them.
+//! Two-phase commit with its state packed into one `u64`. Steps work on the bits directly, without unpacking
+//! them.
 //!
 //! From bit 0 there are four bits for each resource manager: two for its state, one for its `Prepared` message, and one that
 //! says whether the transaction manager has received it. Then come two bits for the state of the transaction manager, and
@@ -53,7 +54,7 @@ impl PackedTwoPhaseCommit {
         1 << (self.tm_shift() + 3)
     }
 
-    /// The lowest bit of every manager's nibble.
+    /// A mask with the lowest bit set in each resource manager's four bits.
     fn ones(&self) -> u64 {
         ONES & ((1 << self.tm_shift()) - 1)
     }
@@ -79,7 +80,7 @@ impl PackedTwoPhaseCommit {
         }
     }
 
-    /// Whether some manager has this state, or with `all` whether every manager has it.
+    /// Whether any resource manager is in state `wanted`. If `all` is set, whether every one is.
     fn managers_are(&self, bits: u64, wanted: RmState, all: bool) -> bool {
         let differs = bits ^ (wanted as u64 * self.ones());
         let different = (differs | differs >> 1) & self.ones();

@@ -27,7 +27,8 @@ pub fn canonical(_: &TwoPhaseCommit, state: &State) -> (TmState, bool, bool, Vec
     (state.tm, commit, abort, managers)
 }
 
-/// The images of a state in which one pair of neighbouring managers is swapped. These swaps generate every permutation.
+/// The states that result from swapping two neighbouring resource managers. These swaps generate every
+/// permutation.
 pub fn swaps(_: &TwoPhaseCommit, state: &State) -> Vec<State> {
     (1..state.rms.len()).map(|second| swapped(state, second - 1, second)).collect()
 }

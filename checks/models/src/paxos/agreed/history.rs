@@ -1,4 +1,4 @@
-//! The history of a run on an agreed log, the same for every log.
+//! The history of a run on an agreed log. It has the same form for every log implementation.
 //!
 //! For each log, a [`LogReader`] translates observations into [`Fact`]s, and the history collects them.
 
@@ -8,10 +8,10 @@ use quorate_machine::{NodeId, RequestId};
 use serde::{Deserialize, Serialize};
 use std::{fmt::Debug, hash::Hash};
 
-/// Translates the observations of an agreed log that runs a ledger. A reader may keep state from earlier
-/// observations to interpret later ones.
+/// Translates observations of a log implementation, which replicates a ledger, into [`Fact`]s. A reader may
+/// keep state from earlier observations to interpret later ones.
 pub trait LogReader: Clone + Eq + Hash + Debug + Default + Serialize + Send + Sync + 'static {
-    /// The machine that offers the log.
+    /// The state machine that implements the log.
     type Log: Checkable;
 
     /// The facts that an observation at server `at` implies, in order.
@@ -53,19 +53,19 @@ pub enum Fact {
     Restarted(Snapshot),
     /// A command is answered with the ledger's sum before the command.
     Answered(RequestId, u64),
-    /// A read is answered from the state after this number of entries, with the ledger's sum there if the log
-    /// reports it.
+    /// A read is answered. The fields are the request, the number of log entries that the answer reflects,
+    /// and the ledger's sum if the log reports it.
     Read(RequestId, u64, Option<u64>),
     /// A request is refused because its client was evicted.
     Refused(RequestId),
-    /// A request gets no answer.
+    /// A request ends without a reply.
     Lost(RequestId),
 }
 
 /// The state after the first `upto` entries, as a snapshot holds it.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct Snapshot {
-    /// How many entries it claims to hold.
+    /// The number of log entries that the snapshot claims to cover.
     pub upto: u64,
     /// The amounts in the ledger.
     pub amounts: Vec<u32>,
@@ -74,9 +74,9 @@ pub struct Snapshot {
 /// The state of one server.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct Server {
-    /// The entries that took effect there.
+    /// The entries that have taken effect on this server.
     pub entries: Vec<Entry>,
-    /// How many of them came with a snapshot.
+    /// How many of `entries` the server received in a snapshot.
     pub installed: u64,
 }
 
@@ -85,7 +85,7 @@ pub struct Server {
 pub struct Call {
     /// The number of attempts that are waiting for a reply.
     pub open: u64,
-    /// An attempt got no answer.
+    /// Whether an attempt ended without a reply.
     pub lost: bool,
     /// The log indices that the replies correspond to.
     pub answers: Set<u64>,
@@ -96,13 +96,13 @@ pub struct Call {
 /// One read, as its client sees it.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct Read {
-    /// The highest index that replies had revealed when the read began.
+    /// The highest log index that any reply had revealed when the read began.
     pub covers: u64,
     /// The index of the state from which the read was answered.
     pub answer: Option<u64>,
 }
 
-/// The subject of a request.
+/// The operation that a request belongs to.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
 pub enum About {
     /// This command.
@@ -111,7 +111,7 @@ pub enum About {
     Read(u64),
 }
 
-/// The index recorded for a reply that matches no log position.
+/// A sentinel index, recorded for a reply that matches no position in the log.
 const NO_INDEX: u64 = u64::MAX >> 1;
 
 /// The accumulated facts of a run.
@@ -119,7 +119,7 @@ const NO_INDEX: u64 = u64::MAX >> 1;
 pub struct Past {
     /// The agreed entries, in order.
     pub order: Vec<Entry>,
-    /// The state of each server. A server without an entry has applied nothing.
+    /// The state of each server. A server that is missing from this map has applied nothing.
     pub servers: Map<NodeId, Server>,
     /// The commands that clients have submitted.
     pub calls: Map<CommandId, Call>,
@@ -135,7 +135,7 @@ impl Past {
         self.waiting.iter().filter(move |(_, (at, _))| *at == node).map(|(id, _)| *id)
     }
 
-    /// The command that a request is about.
+    /// The command that request `id` submits, if it is a pending command.
     pub fn command(&self, id: RequestId) -> Option<CommandId> {
         match self.waiting.get(&id)?.1 {
             About::Command(stamp) => Some(stamp),
@@ -143,7 +143,7 @@ impl Past {
         }
     }
 
-    /// Did the command take effect on this server, or was its client evicted there?
+    /// Whether server `node` has applied the command, or the eviction of the command's client.
     pub fn is_settled(&self, node: NodeId, stamp: CommandId) -> bool {
         let settles = |entry: &Entry| match entry {
             Entry::Command(done, _) => *done == stamp,
@@ -183,7 +183,8 @@ impl Past {
         }
     }
 
-    /// Ends an attempt. A read that ends without a reply is only removed from the waiting requests.
+    /// Ends the pending request `id`. For a command, `how` updates its record. A read is only removed from
+    /// `waiting`.
     fn end(&mut self, id: RequestId, how: impl FnOnce(&mut Call)) {
         let Some((_, About::Command(stamp))) = self.waiting.remove(&id) else { return };
         let call = self.calls.entry(stamp).or_default();
@@ -191,7 +192,8 @@ impl Past {
         how(call);
     }
 
-    /// The log index of a command whose reply is `sum`; [`NO_INDEX`] if the sum at that index differs.
+    /// The log index of a command that was answered with `sum`. [`NO_INDEX`] if the command is not in the
+    /// log, or the ledger's sum before it differs.
     fn index_of(&self, stamp: CommandId, sum: u64) -> u64 {
         let is_it = |entry: &Entry| matches!(entry, Entry::Command(other, _) if *other == stamp);
         let index = self.order.iter().position(is_it).map(|index| index as u64);
@@ -203,8 +205,8 @@ impl Past {
         amounts(self.order.iter().take(upto as usize)).map(u64::from).sum()
     }
 
-    /// The entries that a snapshot holds. If its ledger differs from the one after `upto` entries, they are
-    /// derived from its ledger.
+    /// The log entries that a snapshot contains. These are the first `upto` entries if the snapshot's ledger
+    /// matches them. Otherwise they are placeholder entries built from that ledger.
     fn held(&self, Snapshot { upto, amounts: held }: &Snapshot) -> Vec<Entry> {
         let claimed = self.order.get(..*upto as usize).unwrap_or_default();
         if amounts(claimed.iter()).eq(held.iter().copied()) {
@@ -227,7 +229,7 @@ fn amounts<'a>(entries: impl Iterator<Item = &'a Entry>) -> impl Iterator<Item =
     })
 }
 
-/// The history of a run on a log that `R` reads.
+/// The history of a run, collected through the log reader `R`.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct History<R> {
     /// The reader, with its state.

@@ -26,7 +26,7 @@ use quorate_model::paxos::agreed::{
 };
 use std::marker::PhantomData;
 
-/// The mapping, for one log and one number of servers.
+/// The refinement mapping to the agreed log, for one log implementation and a fixed number of servers.
 #[derive(Clone, Debug)]
 pub struct RefinesAgreed<R> {
     agreed: Agreed,
@@ -35,7 +35,7 @@ pub struct RefinesAgreed<R> {
 }
 
 impl<R> RefinesAgreed<R> {
-    /// The mapping of `servers` servers, in a scope that cannot reach the `waived` actions.
+    /// The mapping for `servers` servers. `waived` lists the model's actions that the scope cannot reach.
     pub fn new(servers: u8, waived: &[Waiver]) -> Self {
         // Refinement only uses the step function, which ignores every bound except `servers`. The other
         // bounds matter only for runs that the specification generates.
@@ -113,7 +113,7 @@ fn perform(server: Server, fact: &Fact, past: &Past, walk: &mut Walk<'_, Agreed>
 }
 
 fn server(node: NodeId) -> Server {
-    Server(u8::try_from(node.0).expect("a scope has fewer than 256 servers"))
+    Server(u8::try_from(node.0).expect("a scope must have fewer than 256 servers"))
 }
 
 fn stamp(stamp: history::CommandId) -> CommandId {

@@ -1,4 +1,4 @@
-//! Checks that each log on which a service can run refines the agreed log.
+//! Checks that each log implementation refines the model of the agreed log.
 //!
 //! | file | what it holds |
 //! |---|---|
@@ -28,18 +28,18 @@ use quorate::{
 use quorate_spec::{Spec, Tier};
 use serde::Serialize;
 
-/// A log in a world, with the claim that it refines the agreed log.
+/// The world of a log implementation, with the claim that it refines the agreed log.
 pub type Refining<R> = Refinement<OnWorld<RefinesAgreed<R>>>;
 
 /// A scope with its purpose.
 pub struct Named<R: LogReader> {
     /// The scope.
     pub scope: Scope<R::Log, History<R>>,
-    /// Its purpose, in one sentence.
+    /// The purpose of the scope, in one sentence.
     pub says: &'static str,
-    /// The model's actions that it cannot reach.
+    /// The model's actions that the scope cannot reach.
     pub waived: Vec<Waiver>,
-    /// The properties that it triggers.
+    /// The properties that the scope triggers.
     pub properties: &'static [&'static str],
 }
 
@@ -51,9 +51,9 @@ pub fn register(registry: &mut Registry) {
     registry.add(planted("P23", sequencer::stale_reads(), "sequencer", stale, 2));
 }
 
-/// The claim that the log which `R` reads refines the agreed log in `scope`.
+/// The claim that the log implementation `R::Log` refines the agreed log within `scope`.
 pub fn refining<R: LogReader>(scope: Scope<R::Log, History<R>>, waived: &[Waiver]) -> Refining<R> {
-    let servers = u8::try_from(scope.replicas).expect("a scope has fewer than 256 servers");
+    let servers = u8::try_from(scope.replicas).expect("a scope must have fewer than 256 servers");
     Refinement::new(WorldModel::new(scope), OnWorld(RefinesAgreed::new(servers, waived)))
 }
 

@@ -1,4 +1,4 @@
-//! The harness's sequencer: the meaning of its observations, and the scope in which it is searched.
+//! The refinement check of the harness's sequencer: how its observations translate to facts, and its scope.
 
 use super::{
     Named,
@@ -18,7 +18,7 @@ use serde::Serialize;
 type Log = Sequencer<Ledger>;
 type In = World<Log, History<Snapshots>>;
 
-/// The ledgers that snapshots hold, by the number of their entries.
+/// The ledger in each snapshot, keyed by the number of log entries that the snapshot covers.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub(super) struct Snapshots(Map<u64, Vec<u32>>);
 
@@ -81,7 +81,7 @@ fn history_entry(entry: &sequencer::Entry<u32>) -> Entry {
     }
 }
 
-/// The sequencer's scope, with all of its behaviours enabled.
+/// The sequencer's scope, with lost replies, snapshots, crashes and evictions all enabled.
 pub(super) fn scope() -> Named<Snapshots> {
     let mut scope = Scope::new("sequencer", 2, sequencer::Config { batch: 2, ..sequencer::Config::new(2) })
         .no_other_timers();

@@ -1,5 +1,5 @@
-//! The part of a history that goes beyond agreement: executed slots, snapshots, requests with their answers,
-//! reads, pre-votes and leadership transfers. Only the scopes of these mechanisms record it.
+//! The optional part of a run's history: executed slots, snapshots, requests with their answers, reads,
+//! pre-votes and leadership transfers. Scopes that check only agreement do not record it.
 
 use super::{History, slots};
 use crate::log::core::Part;
@@ -15,7 +15,7 @@ pub const VOTERS: u16 = 3;
 /// A majority of the voters.
 pub const QUORUM: usize = 2;
 
-/// Everything that is recorded beyond agreement.
+/// The history of execution, snapshots, client requests, pre-votes and leadership transfers.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct Execution {
     /// The value that was first announced for each slot, and the ballot at which it was chosen.
@@ -33,10 +33,10 @@ pub struct Execution {
     pub waiting: Map<u64, Waiting>,
     /// For each leader's ballot, one past the last slot that the leader assigned to a client's command.
     pub queued: Map<Ballot, Slot>,
-    /// The last round of probes of each ballot.
+    /// For each ballot, the number of its latest round of `Probe` messages.
     pub rounds: Map<Ballot, u64>,
-    /// For each ballot, the replicas that granted it a pre-vote, and whether each had lost contact with its
-    /// leader then.
+    /// For each ballot, the replicas that granted it a pre-vote. The flag says whether the granting replica
+    /// had lost contact with its leader.
     pub granted: Map<Ballot, Map<NodeId, bool>>,
     /// The replicas that a leader asked to take over.
     pub successors: Set<NodeId>,
@@ -47,26 +47,27 @@ pub struct Execution {
 /// What the history records about one replica.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct Replica {
-    /// The values of all slots that its state contains, whether it executed them or installed them with a snapshot.
+    /// The values of all slots that the replica has executed or installed with a snapshot.
     pub values: Vec<Value<u8>>,
-    /// The promise on its disk.
+    /// The promised ballot on the replica's disk.
     pub promised: Ballot,
-    /// The end of the last snapshot that it installed from another replica.
+    /// The end slot of the last snapshot that this replica installed from another one.
     pub installed: Slot,
-    /// The slots at which it has truncated its log, each with its promise at that time.
+    /// The slots at which the replica has truncated its log, each with its promised ballot at that time.
     pub cuts: Map<Slot, Ballot>,
-    /// The snapshot on its disk.
+    /// The values in the snapshot on the replica's disk.
     pub snapshot: Vec<Value<u8>>,
     /// The end slot of the snapshot that is being written, and its chunks so far.
     pub chunks: (Slot, Vec<Part>),
-    /// Whether the last role that it announced is leader.
+    /// Whether the replica's last announced role is leader.
     pub leads: bool,
-    /// One past the last slot that was ever sent to it in a `Learn` message.
+    /// One past the last slot that was ever sent to this replica in a `Learn` message.
     pub taught: Slot,
-    /// Whether it has lost contact with its leader: it requested pre-votes after it last promised another
-    /// replica's ballot.
+    /// Whether the replica has lost contact with its leader. This is set when it requests pre-votes, and
+    /// cleared when it promises another replica's ballot.
     pub misses: bool,
-    /// The promise on its disk at its last restart, if it had not voted at that ballot. A vote or a new promise resets it.
+    /// The ballot promised on disk at the last restart, unless the replica had voted at that ballot. A vote
+    /// or a new promise resets this field.
     pub unvoted: Ballot,
 }
 
@@ -79,12 +80,13 @@ pub enum Asked {
     Read(u64),
 }
 
-/// A client operation's position in real-time order, and its answers.
+/// A client operation: the operations that precede it in real time, and its answers.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct Call {
     /// The operations that had been answered before this one began.
     pub after: Set<Asked>,
-    /// The answers, by the slot of a command or the index of a read. An answer is the number of commands before it.
+    /// The answers, keyed by a command's slot or a read's index. Each is the number of commands before that
+    /// slot.
     pub answers: Map<Slot, u64>,
 }
 
@@ -97,12 +99,12 @@ pub struct Read {
     pub index: Slot,
     /// One past the last slot that any replica had announced before the read.
     pub known: Slot,
-    /// The replicas that have confirmed, since the read arrived, that they promised no ballot above the
-    /// leader's.
+    /// The replicas that have confirmed this leader since the read arrived: they had promised no higher
+    /// ballot.
     pub alive: Set<NodeId>,
-    /// The last round of probes at the ballot that began before the read; 0 if there was none.
+    /// The number of the leader's last round of probes before the read arrived; 0 if there was none.
     pub begun: u64,
-    /// The replicas that have answered a round that began after the read.
+    /// The replicas that have answered a round of probes that began after the read arrived.
     pub later: Set<NodeId>,
 }
 
@@ -116,15 +118,15 @@ pub struct Waiting {
     pub ballot: Ballot,
 }
 
-/// The number of commands among `values`, which is the result of a read of that state.
+/// The number of commands among `values`. A read returns this count.
 pub fn commands(values: &[Value<u8>]) -> u64 {
     values.iter().filter(|value| **value != Value::Noop).count() as u64
 }
 
 impl History {
-    /// The ballot at which `slot` was chosen, if `at` is the first replica to announce it. That is the ballot of `at`, if a
-    /// majority has voted at it. Otherwise a leader informed `at` before anyone announced the slot, and the ballot is the
-    /// highest one at which a majority has voted.
+    /// The ballot at which `slot` was chosen, given that replica `at` is the first to announce the slot. If a
+    /// majority has voted at the ballot of `at`, the result is that ballot. Otherwise `at` learned the slot
+    /// from a leader, and the result is the highest ballot at which a majority has voted.
     pub fn deciding(&self, at: NodeId, slot: Slot) -> Ballot {
         let voters = |ballot: Ballot| {
             let votes = self.votes.keys();
@@ -224,10 +226,10 @@ impl Execution {
         Some(Read { ballot, index, known, alive, begun, later: Set::new() })
     }
 
-    /// The lowest correct index of a read at `ballot`. It covers every slot that was decided at `ballot`, and
-    /// every slot that may have been decided earlier. To bound the latter, take the replicas that promised
-    /// `ballot`, and where the earlier votes of each end. The leader heard from a majority of them, so it
-    /// knows of the slots up to the second lowest end at least.
+    /// The lowest correct index of a read at `ballot`. It covers the slots decided at `ballot`, and the slots
+    /// that may have been decided earlier. For the latter, each replica that promised `ballot` has an end
+    /// slot, one past its last earlier vote. The leader heard from a majority (two replicas), so it knows at
+    /// least the second lowest of these end slots.
     fn lowest_index(&self, past: &History, ballot: Ballot) -> Slot {
         let own = self.decided.iter().filter(|(_, (at, _))| *at == ballot).map(|(slot, _)| slot.after(1));
         let voters = (0..VOTERS).map(NodeId).filter_map(|node| Some((node, self.replica(node)?)));
@@ -288,7 +290,7 @@ impl Execution {
             | Message::Fetch { .. }
             | Message::Introduce { .. }
             | Message::Known { .. } => {}
-            // Round 0 serves no read.
+            // A probe with round 0 does not confirm any read.
             Message::Probe { round: 0, .. } => {}
             Message::Probe { ballot, round } => {
                 let last = self.rounds.entry(*ballot).or_default();
@@ -329,9 +331,9 @@ impl Execution {
         replica.unvoted = Ballot::ZERO;
     }
 
-    /// Records a complete snapshot. If it goes beyond the slots that its replica has executed, there are two cases. Either
-    /// some replica has taken a snapshot up to the same slot, and this one was installed from there. Or the replica had
-    /// executed those slots itself, and crashed before it announced them.
+    /// Records a complete snapshot. It counts as installed if it goes beyond the replica's executed slots,
+    /// and some replica has taken a snapshot up to the same slot. Otherwise the replica executed those slots
+    /// itself, and perhaps crashed before it announced them.
     fn snapshot(&mut self, past: &History, at: NodeId, upto: Slot, cut: Slot) {
         let (of, parts) = std::mem::take(&mut self.of(at).chunks);
         if of != upto {
@@ -360,7 +362,8 @@ impl Execution {
         self.snapshots.iter().any(|(known, _)| *known == upto)
     }
 
-    /// Records that `at` executes a slot. The first execution of a slot decides it, and answers its client.
+    /// Records that replica `at` executes a slot. The first execution marks it as decided and answers its
+    /// client.
     fn execute(&mut self, past: &History, at: NodeId, slot: Slot, value: &Value<u8>) {
         let values = &mut self.of(at).values;
         let index = usize::try_from(slot.0).unwrap_or(usize::MAX);

@@ -114,7 +114,7 @@ impl Defect for P07 {
         input
     }
 
-    /// A promise replaces a higher one.
+    /// Lets a written promise overwrite a higher promise on disk.
     fn disk(&self) -> Persist {
         |durable, write| {
             durable.apply(write);

@@ -32,12 +32,12 @@ pub trait Defect: Send + Sync + 'static {
     /// A short description of the defect.
     fn what(&self) -> &'static str;
 
-    /// The defect's initial state at replica `id`.
+    /// The initial value of the state that the defect keeps at replica `id`.
     fn at(&self, _id: NodeId) -> Notes {
         Notes::default()
     }
 
-    /// The id that replica `id` uses for itself.
+    /// The id that replica `id` believes it has.
     fn name(&self, id: NodeId) -> NodeId {
         id
     }
@@ -52,7 +52,7 @@ pub trait Defect: Send + Sync + 'static {
         input
     }
 
-    /// Answers a request instead of the replica. `None` to let the replica handle it.
+    /// Answers a request in place of the replica, or returns `None` to let the replica handle the request.
     fn answers(&self, _replica: &Core, _request: &Request<u8>) -> Option<Response> {
         None
     }
@@ -74,9 +74,9 @@ pub type Persist = fn(&mut Durable<u8, Part>, &Write<u8, Part>);
 /// The state that a defect keeps between inputs.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct Notes {
-    /// This replica.
+    /// The id of the replica that has the defect.
     pub me: NodeId,
-    /// The replica that is to receive the answer.
+    /// The replica to which P11 redirects `Promise` and `Accepted` replies.
     pub asker: NodeId,
     /// The first slot that the last `Prepare` asked for, if that slot is already compacted.
     pub from: Option<Slot>,

@@ -1,4 +1,4 @@
-//! PX-S23: a replica that lost its disk is refused under its old id.
+//! PX-S23: a replica that has lost its disk may not rejoin the cluster under its old id.
 //!
 //! A replica that loses its disk loses its promises and votes. If it voted again, a second value could be
 //! chosen in a slot that its old vote had decided (*Paxos Made Live*, section 5.1). So every disk has an
@@ -39,7 +39,7 @@ fn one_was_admitted(model: &Model, world: &World) -> bool {
     })
 }
 
-/// The replica at which `event` happens, if that replica is not yet admitted.
+/// The replica at which `event` happens, if its disk has not been admitted to the cluster yet.
 fn newcomer(before: &World, event: &Event) -> Option<NodeId> {
     event.node().filter(|node| replica(before, *node).is_some_and(|core| !core.is_admitted()))
 }

@@ -1,4 +1,4 @@
-//! Reads, and requests that a leader must answer when it steps down.
+//! The claims about reads, and about the pending requests that a leader must answer when it steps down.
 //!
 //! A read takes no slot in the log. The leader records a read index, asks a quorum whether it still leads,
 //! and answers with the index (Ongaro, *Consensus: Bridging Theory and Practice*, section 6.4). That is
@@ -38,7 +38,8 @@ fn covers(step: &Step) -> bool {
     })
 }
 
-/// PX-S20: together with the leader, a majority has answered a round that began after the read.
+/// PX-S20: a majority, including the leader, has answered a round of probes that began after the read
+/// arrived.
 fn is_of_later_round(step: &Step) -> bool {
     let Some(execution) = execution(step.after) else { return true };
     step.seen().iter().all(|seen| match seen {
@@ -49,8 +50,8 @@ fn is_of_later_round(step: &Step) -> bool {
     })
 }
 
-/// A leader that steps down answers every pending read and transfer. Otherwise the client would wait for a
-/// replica that can no longer serve it.
+/// Adds the claim that a leader answers every pending read and leadership transfer when it steps down.
+/// Otherwise the client would wait for a replica that can no longer serve it.
 pub(super) fn owed_by_leaders(claims: &mut Claims<Model>) {
     claims
         .always(

@@ -1,4 +1,5 @@
-//! Claims about the crashes themselves: a crash loses exactly the unsynced writes, and restarted replicas campaign.
+//! Claims about the simulated crashes: a crash loses exactly the unsynced writes, and a restarted replica can
+//! campaign.
 
 use crate::log::history::{Model, World};
 use quorate::world::suffix_lost;

@@ -1,4 +1,4 @@
-//! Leadership transfer, and the graceful stop of a replica.
+//! The claims about leadership transfer, and about the graceful stop of a replica.
 //!
 //! A leader that hands over first finishes its own commands, then makes sure that its successor has every
 //! slot of its ballot, and only then asks it to campaign (Ongaro, *Consensus: Bridging Theory and Practice*,
@@ -42,8 +42,8 @@ fn is_done(step: &Step) -> bool {
     requests(step).iter().all(|(ballot, _)| is_finished(step.after, *ballot))
 }
 
-/// Whether every slot proposed at `ballot` is chosen, and its leader has assigned no later slot to a client's
-/// command.
+/// Whether the leader of `ballot` has no unfinished commands: all its proposals are chosen, and it has
+/// assigned no later slot to a command.
 fn is_finished(world: &World, ballot: Ballot) -> bool {
     let past: &History = world.ghost();
     let end = past.slots_of(ballot).last().map_or(Slot(0), |last| last.after(1));
@@ -51,7 +51,8 @@ fn is_finished(world: &World, ballot: Ballot) -> bool {
     named.is_none_or(|named| named <= end) && past.slots_of(ballot).all(|slot| past.is_chosen(slot))
 }
 
-/// PX-S21. The successor has a slot if its disk holds an entry for it, or a snapshot that covers it.
+/// PX-S21: the successor has every slot that the leader proposed. A slot counts if the successor's disk holds
+/// an entry for it, or a snapshot that covers it.
 fn is_ready(step: &Step) -> bool {
     let holds =
         |disk: &Durable<u8, Part>, slot: Slot| slot.0 < disk.log.offset() || disk.entry(slot).is_some();
@@ -81,7 +82,8 @@ fn transfers(model: &Model, world: &World) -> Vec<(u64, NodeId)> {
     transfers.map(|(id, asked)| (*id, asked.at)).collect()
 }
 
-/// Whether `node` holds back effects until its disk has caught up. The missing answer may be among them.
+/// Whether `node` is holding back effects until its disk has synced. The reply to a transfer may be among
+/// them.
 fn is_held(world: &World, node: NodeId) -> bool {
     world.node(node).driver().is_some_and(|driver| driver.writes_to_next_release().is_some())
 }
@@ -132,16 +134,16 @@ fn was_stopped(step: &Step) -> bool {
 fn is_stopped_well(step: &Step) -> bool {
     let Some(node) = step.event.node() else { return true };
     let (Some(was), Some(is)) = (replica(step.before, node), replica(step.after, node)) else { return true };
-    // Only a new promise counts as a campaign. A `Prepare` sent now may have been waiting for the disk since
-    // before the stop.
+    // Detect a campaign by a new promise, not by a `Prepare`. A `Prepare` that is sent now may have been
+    // waiting for a disk sync since before the stop.
     let campaigns = was.is_stopped() && is.promised() > was.promised() && is.promised().node == node;
     let led = was.standing() == ReplicaRole::Leader && was_stopped(step);
     let may_stop = is_outbid(step.event, was.promised()) || is_unanswered(step.event, was);
     !campaigns && (!led || may_stop || is_finished(step.after, was.promised()))
 }
 
-/// Whether `event` ends an election period in which no quorum answered the leader. Such a leader cannot
-/// finish its commands.
+/// Whether `event` is an election timeout at which the leader fails its quorum check. Such a leader cannot
+/// get its pending commands chosen.
 fn is_unanswered(event: &Event, leader: &Core) -> bool {
     let event = if let Event::CrashDuring { event, .. } = event { event } else { event };
     let is_end = matches!(event, Event::Timer { kind: TimerKind::Election, .. });
@@ -149,8 +151,8 @@ fn is_unanswered(event: &Event, leader: &Core) -> bool {
     is_end && *quorum_check && leader.answered().count() < usize::from(quorums.accept)
 }
 
-/// Whether `event` delivers a higher ballot to the leader of `ballot`. Such a leader cannot finish its
-/// commands. It notifies its clients, which retry at the next leader.
+/// Whether `event` delivers a higher ballot to the leader of `ballot`. Such a leader cannot get its pending
+/// commands chosen. It notifies its clients, which retry at the next leader.
 fn is_outbid(event: &Event, ballot: Ballot) -> bool {
     let event = if let Event::CrashDuring { event, .. } = event { event } else { event };
     let (Event::Deliver(envelope) | Event::Duplicate(envelope)) = event else { return false };

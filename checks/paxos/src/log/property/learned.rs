@@ -3,7 +3,8 @@
 use super::{Model, World, replica};
 use quorate_spec::Claims;
 
-/// *Paxos Made Simple*, section 2.3: once a value is chosen, no other value can be.
+/// Adds the claim that a learned value stays in the replica's log. *Paxos Made Simple*, section 2.3: once a
+/// value is chosen, no other value can be.
 pub(super) fn learned(claims: &mut Claims<Model>) {
     claims
         .always("keeps-learned", "a value that a replica has learned stays in its log", keeps_learned)

@@ -23,7 +23,7 @@ use stateright::Model as _;
 /// The number of timer rounds after which a world must have recovered.
 const ROUNDS: usize = 24;
 
-/// Whether links can fail in the scope, with no crashes and no observers.
+/// Whether the scope has link failures, but no crashes and no observers.
 pub(super) fn has_links(scope: &Scope) -> bool {
     scope.links > 0 && scope.crashes == 0 && scope.replicas == VOTERS
 }
@@ -53,7 +53,7 @@ fn is_terminal_after_a_request(model: &Model, world: &World) -> bool {
     world.left().next_request > 0 && is_terminal(model, world)
 }
 
-/// The settings of a run without new faults, in which failed links stay down.
+/// The settings for continuing a run without new faults. Links that have already failed stay down.
 fn fault_free(is_settled: fn(&Model, &World) -> bool) -> LivenessTimers<Wrapped, History> {
     LivenessTimers { rounds: ROUNDS, seldom: TimerKind::Election, links_stay_down: true, is_settled }
 }
@@ -62,8 +62,8 @@ fn is_led(model: &Model, world: &World) -> bool {
     model.settles(world, &fault_free(has_a_leader))
 }
 
-/// Whether a quorum answers some leader, and every replica that is connected to this leader in both
-/// directions has the same chosen prefix.
+/// Whether some leader is answered by a quorum, and its followers have caught up. Every replica with a
+/// working two-way link to the leader must have the leader's chosen prefix.
 fn has_a_leader(model: &Model, world: &World) -> bool {
     let is_connected = |one, other| !world.is_cut(one, other) && !world.is_cut(other, one);
     let leads = |core: &&Core| core.standing() == ReplicaRole::Leader;
@@ -82,8 +82,8 @@ fn is_answered(model: &Model, world: &World) -> bool {
     model.settles(world, &fault_free(no_request_waits))
 }
 
-/// The core answers a command at once with the slot assigned to it. Such a command counts as answered when
-/// that slot is chosen, or when its leader no longer leads.
+/// Whether every request is answered. The core's immediate reply to a command only assigns a slot, so a
+/// command counts as answered when that slot is chosen or its leader has stepped down.
 fn no_request_waits(_: &Model, world: &World) -> bool {
     let Some(execution) = execution(world) else { return true };
     let named = execution.queued.iter().all(|(ballot, end)| {
@@ -93,10 +93,11 @@ fn no_request_waits(_: &Model, world: &World) -> bool {
     named && execution.waiting.is_empty()
 }
 
-/// PX-L6: a snapshot that is being received is eventually installed, or becomes unnecessary because the
-/// receiver learned its slots from the log. The scope has one replica that sends snapshots, and a network
-/// that loses messages. Without message loss the claim would say little, because the slots themselves would
-/// always arrive.
+/// PX-L6: a snapshot that is being received is eventually installed, unless the receiver learns the same
+/// slots from the log first.
+///
+/// The scope has one replica that sends snapshots, and a network that loses messages. Without message loss
+/// the claim would say little, because the slots themselves would always arrive.
 pub(super) fn of_snapshots(claims: &mut Claims<Model>) {
     claims
         .always(

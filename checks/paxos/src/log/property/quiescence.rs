@@ -1,5 +1,5 @@
-//! Claims on quiescent worlds: no slot stays open below a chosen one (PX-L2), and no request stays unanswered
-//! (PX-L7).
+//! Claims about quiescent worlds: the log has no hole below a chosen slot (PX-L2), and no request stays
+//! unanswered (PX-L7).
 //!
 //! A leader must fill gaps in the log (*Paxos Made Simple*, section 3), and any server must answer its
 //! clients. A safety claim cannot check this, because a core that does nothing is safe.
@@ -17,7 +17,7 @@ use quorate_machine::NodeId;
 use stateright::Model as _;
 use std::borrow::Cow;
 
-/// Whether the scope is small enough to try all further events at every state.
+/// Whether the scope is small enough to test for quiescence, which tries every possible event in every state.
 pub(super) fn is_small(scope: &Scope) -> bool {
     let is_plain = scope.network == NetworkKind::Monotone && scope.crashes == 0;
     is_plain && scope.replicas == VOTERS && (keeps_execution(scope) || !scope.config.core.commit_messages)
@@ -37,10 +37,11 @@ fn at_rest_with_a_leader(model: &Model, world: &World) -> bool {
     first_unchosen(world).is_some() && is_at_rest(model, world)
 }
 
-/// Whether the world is at rest: no event changes a replica, the history or a budget. An event that only
-/// sends a message may have an effect when the message arrives, so the test continues from the world with
-/// that message. Messages without any effect are ignored, because the dead-message reduction may or may not
-/// have dropped them.
+/// Whether the world is quiescent: no possible event changes a replica, the history or a budget.
+///
+/// If an event only sends a message, the test continues from the resulting world, because delivering the
+/// message may have an effect. Messages without any effect are ignored, because the dead-message reduction
+/// may or may not have dropped them.
 fn is_at_rest(model: &Model, world: &World) -> bool {
     let is_same = |next: &World| {
         next.nodes() == world.nodes() && next.ghost() == world.ghost() && next.left() == world.left()
@@ -71,7 +72,8 @@ fn first_unchosen(world: &World) -> Option<Slot> {
     (highest.standing() == ReplicaRole::Leader).then(|| highest.chosen())
 }
 
-/// PX-L2: the last leader has learned every slot for which a quorum voted at one ballot, and with it all slots below.
+/// PX-L2: the last leader has learned every slot up to the highest chosen one. A slot is chosen if a quorum
+/// voted for it at one ballot.
 fn no_hole(_: &Model, world: &World) -> Result<(), String> {
     let Some(chosen) = first_unchosen(world) else { return Ok(()) };
     let votes = &world.ghost().votes;
@@ -87,7 +89,7 @@ fn no_hole(_: &Model, world: &World) -> Result<(), String> {
     })
 }
 
-/// PX-L7. At rest, a request may be unanswered for two reasons only:
+/// PX-L7. In a quiescent world, a request may be unanswered for two reasons only:
 /// * A majority has promised a ballot above that of the leader that received the request. The scope has no
 ///   `Reject` messages, so the leader never finds out.
 /// * The request is a transfer, and the election timer, which would abort it, has used up its budget.
@@ -123,7 +125,7 @@ fn is_answered(model: &Model, world: &World) -> bool {
     execution.waiting.iter().all(answered) && execution.queued.iter().all(chosen)
 }
 
-/// Whether request `id` of the scope's script is a transfer.
+/// Whether request `id` in the scope's fixed list of requests is a leadership transfer.
 pub(super) fn is_transfer(model: &Model, id: u64) -> bool {
     let request = usize::try_from(id).ok().and_then(|id| model.scope().requests.get(id));
     matches!(request, Some(Request::Transfer { .. }))
@@ -134,8 +136,8 @@ fn may_fire(model: &Model, world: &World, kind: TimerKind) -> bool {
     index.is_some_and(|index| world.left().timers[index] > 0)
 }
 
-/// Whether a majority has promised a higher ballot and `Reject` messages are off. The leader of `ballot` then
-/// cannot get anything chosen, and never finds out why.
+/// Whether a majority has promised a ballot above `ballot` while `Reject` messages are disabled. The leader
+/// of `ballot` then cannot get anything chosen, and never learns that it is deposed.
 fn is_deserted(model: &Model, world: &World, ballot: Ballot) -> bool {
     let voters = (0..VOTERS).map(NodeId).filter_map(|node| replica(world, node));
     let followers = voters.filter(|core| core.promised() <= ballot).count();

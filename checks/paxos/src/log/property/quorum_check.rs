@@ -1,4 +1,4 @@
-//! PX-L5: a leader that no quorum answers steps down, and a leader that is answered continues.
+//! PX-L5: a leader steps down if it hears from no quorum, and keeps leading otherwise.
 //!
 //! A leader that can send but not receive would otherwise keep the others from electing a new one, and leave
 //! its clients waiting (Ongaro, *Consensus: Bridging Theory and Practice*, section 6.2; Jensen, Howard and
@@ -44,7 +44,7 @@ fn is_answered(core: &Core) -> bool {
     core.answered().count() >= usize::from(core.config().quorums.accept)
 }
 
-/// If `event` fires the election timer of a leader, that leader.
+/// If `event` fires the election timer of a leader, returns that leader.
 fn ends<'w>(before: &'w World, event: &Event) -> Option<&'w Core> {
     let Event::Timer { node, kind: TimerKind::Election } = event else { return None };
     leads(before, *node)
@@ -54,7 +54,8 @@ fn ends_a_period(step: &Step) -> bool {
     ends(step.before, step.event).is_some()
 }
 
-/// A leader that is stopping, or that has unsynced writes, may step down even if a quorum has answered it.
+/// Whether a leader keeps leading after its election timeout if and only if a quorum has answered it. As an
+/// exception, a leader may always step down if it is stopping or has unsynced writes.
 fn continues_if_answered(step: &Step) -> bool {
     ends(step.before, step.event).is_none_or(|core| {
         let continues = leads(step.after, core.id()).is_some_and(|later| later.promised() == core.promised());
@@ -63,7 +64,8 @@ fn continues_if_answered(step: &Step) -> bool {
     })
 }
 
-/// If `event` delivers an answer at a leader's ballot: the sender, and the leader before the event.
+/// If `event` delivers a reply to a leader at its own ballot, returns the sender and the leader's state
+/// before the event.
 fn answer<'w>(before: &'w World, event: &Event) -> Option<(NodeId, &'w Core)> {
     let (Event::Deliver(envelope) | Event::Duplicate(envelope)) = event else { return None };
     let (Message::Accepted { ballot, .. } | Message::Alive { ballot, .. }) = &envelope.message else {
@@ -73,7 +75,7 @@ fn answer<'w>(before: &'w World, event: &Event) -> Option<(NodeId, &'w Core)> {
     (core.promised() == *ballot).then_some((envelope.from, core))
 }
 
-/// Whether the event happens at a replica that leads afterwards.
+/// Whether the event happens at a replica that is the leader after the event.
 fn acts(step: &Step) -> bool {
     step.event.node().is_some_and(|node| leads(step.after, node).is_some())
 }
@@ -88,7 +90,8 @@ fn remembers_answers(step: &Step) -> bool {
     answered(now) == wanted
 }
 
-/// If the heartbeat timer of a leader fires: the voters that have not answered it in the current period.
+/// If `event` fires a leader's heartbeat timer, returns the voters that have not answered it since its last
+/// election timeout.
 fn silent(before: &World, event: &Event) -> Vec<NodeId> {
     let Event::Timer { node, kind: TimerKind::Heartbeat } = event else { return Vec::new() };
     let Some(core) = leads(before, *node) else { return Vec::new() };

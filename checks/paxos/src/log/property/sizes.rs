@@ -1,4 +1,5 @@
-//! Size limits on messages and on the pinned log (PX-S22), and completion of snapshot transfers (PX-L6).
+//! Claims about size limits on messages and on the log kept for snapshot transfers (PX-S22), and about the
+//! completion of those transfers (PX-L6).
 //!
 //! A replica that receives a snapshot also needs the log after it, which the sender would otherwise truncate
 //! at its next snapshot. The receiver would have to start over, and might never finish (in *Paxos Made Live*,
@@ -55,14 +56,15 @@ fn is_light(step: &Step) -> bool {
         .all(|weights| weights.len() <= 1 || weights.iter().sum::<u64>() <= bound(step.model))
 }
 
-/// PX-L6, in scopes without crashes in which a single replica sends snapshots: no receiver has to start over.
+/// PX-L6: no replica has to restart a snapshot transfer. Applies to scopes without crashes in which a single
+/// replica sends snapshots.
 pub(super) fn finishes(claims: &mut Claims<Model>) {
     claims
         .every_step("PX-L6", "a snapshot that is being received is never abandoned for a newer one", goes_on)
         .on(is_overtaken_or_begins_anew);
 }
 
-/// PX-S22 for the log: the pinned part takes at most `pin_bytes`.
+/// PX-S22 for the log: the entries that are kept (pinned) for snapshot transfers take at most `pin_bytes`.
 pub(super) fn pins_within_limit(claims: &mut Claims<Model>) {
     claims
         .always(
@@ -89,8 +91,8 @@ fn is_overtaken_or_begins_anew(step: &Step) -> bool {
     is_overtaken(step) || !goes_on(step)
 }
 
-/// The largest pinned log of any replica, in bytes: the slots below the newest snapshot, except those that
-/// are always retained.
+/// The largest pinned log of any replica, in bytes. The pinned log consists of the slots below the newest
+/// snapshot, except the last `retain` slots, which are always kept.
 fn kept(model: &Model, world: &World) -> u64 {
     let retain = u64::from(model.scope().config.core.retain);
     let kept = world.nodes().iter().map(|node| {

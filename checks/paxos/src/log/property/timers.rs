@@ -20,7 +20,8 @@ pub(super) fn rearms(claims: &mut Claims<Model>) {
         .on(hears_of_leader);
 }
 
-/// The message, if `event` delivers a heartbeat or a probe of a current leader to a follower that may campaign.
+/// If `event` delivers a current leader's heartbeat or probe to a follower that may campaign, returns that
+/// message.
 fn heard<'e>(before: &World, event: &'e Event) -> Option<&'e Envelope<Message<u8, Part>>> {
     let (Event::Deliver(envelope) | Event::Duplicate(envelope)) = event else { return None };
     let (Message::Commit { ballot, .. } | Message::Probe { ballot, .. }) = &envelope.message else {

@@ -1,4 +1,4 @@
-//! The scopes in which a replica may lose its disk and come back under its old id with an empty one.
+//! The scopes in which a replica may lose its disk, and restart under its old id with an empty disk.
 
 use super::{scope, slots};
 use crate::log::{
@@ -16,12 +16,12 @@ fn epoch(id: NodeId, lost: u8) -> u64 {
     10 * (1 + u64::from(lost)) + u64::from(id.0)
 }
 
-/// A new disk, which no other replica knows.
+/// An empty disk with a new epoch, which no other replica has recorded.
 fn new_disk(id: NodeId, lost: u8) -> Durable<u8, Part> {
     Durable::blank(epoch(id, lost))
 }
 
-/// Like `new_disk`, but the first disks of all replicas except replica 1 are already admitted.
+/// Like `new_disk`, but every replica except replica 1 starts with a disk that is already admitted.
 fn new_beside_others(id: NodeId, lost: u8) -> Durable<u8, Part> {
     let mut disk = new_disk(id, lost);
     if lost == 0 && id != NodeId(1) {
@@ -30,7 +30,8 @@ fn new_beside_others(id: NodeId, lost: u8) -> Durable<u8, Part> {
     disk
 }
 
-/// The bound of [`lost_disk`]: replica 1 never campaigns and loses its disk with each crash, and the others keep theirs.
+/// The state constraint of [`lost_disk`]: replica 1 never campaigns, and loses its disk in each crash. The
+/// other replicas keep their disks.
 fn loses_one(world: &World) -> bool {
     let past = world.ghost();
     slots::<1>(world)
@@ -41,8 +42,8 @@ fn loses_one(world: &World) -> bool {
         })
 }
 
-/// Replica 1 joins two others with a new disk and may lose it, before or after its admission. The others lead, one after
-/// the other.
+/// Replica 1 joins two established replicas with a new disk. It may lose that disk before or after it is
+/// admitted. The other two replicas lead, one after the other.
 pub fn lost_disk() -> Scope {
     Scope {
         bound: Some(("1 slot, only replica 1 has a new disk, may lose it, and never campaigns", loses_one)),
@@ -71,7 +72,8 @@ pub fn lost_record() -> Scope {
     }
 }
 
-/// Three replicas with new disks admit each other. One of them may lose its disk, and one leads.
+/// Three replicas start with new disks and admit each other. One replica may lose its disk, and one becomes
+/// leader.
 pub fn new_disks() -> Scope {
     Scope {
         bound: Some(("1 slot", slots::<1>)),

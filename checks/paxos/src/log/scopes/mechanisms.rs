@@ -1,4 +1,5 @@
-//! The scopes that each search one mechanism of the core other than agreement.
+//! The scopes for the core's mechanisms other than agreement, such as snapshots and reads. Each covers one
+//! mechanism.
 
 mod purpose;
 
@@ -15,7 +16,7 @@ use quorate_machine::NodeId;
 use quorate_spec::Tier::{self, Full, Quick};
 use std::sync::Arc;
 
-/// A scope whose history includes execution.
+/// A scope whose history also records executed slots, snapshots and client requests.
 fn scope(name: &'static str, window: u32, campaigns: u8, commands: u8) -> Scope {
     Scope { past: History::with_execution, ..super::scope(name, window, campaigns, commands) }
 }
@@ -25,7 +26,7 @@ fn bound<const SLOTS: u64>(words: &'static str, scope: Scope) -> Scope {
 }
 
 /// A leader compacts its log. Another replica, which lacks the compacted slots, campaigns and installs the
-/// snapshot while it holds a vote for the slot after the snapshot.
+/// snapshot. Meanwhile it holds a vote for the first slot after the snapshot.
 pub fn snapshot() -> Scope {
     let mut scope = bound::<2>("2 slots", scope("snapshot", 2, 2, 2));
     scope.config.chunks = 1;
@@ -55,7 +56,8 @@ pub fn reads() -> Scope {
     scope
 }
 
-/// Two reads at one leader, with a command between them. The second read may come during the round of probes for the first.
+/// Two reads at one leader, with a command between them. The second read may arrive while the leader is still
+/// probing a quorum for the first.
 pub fn rounds() -> Scope {
     let mut scope = bound::<1>("1 slot", scope("rounds", 1, 1, 0));
     scope.config.core.reads = 2;
@@ -71,7 +73,7 @@ pub fn heartbeats() -> Scope {
     scope
 }
 
-/// A leader whose messages may go unanswered, so that it steps down at the end of an election period. Another
+/// A leader whose messages may go unanswered, so that it steps down at its next election timeout. Another
 /// replica may campaign meanwhile.
 pub fn quorum_check() -> Scope {
     let mut scope = bound::<1>("1 slot", scope("quorum-check", 1, 2, 1));
@@ -92,9 +94,10 @@ pub fn polite_quorum_check() -> Scope {
     scope
 }
 
-/// Up to two links fail, each in one direction, so that two of the three replicas still hear each other. The
-/// heartbeat and resend timers never fire in the search itself. They fire only in the fault-free runs that
-/// the liveness claims start from each terminal world.
+/// Up to two links fail, each in one direction, so that two of the three replicas can still communicate.
+///
+/// The heartbeat and resend timers never fire in the search itself. They fire only in the fault-free runs
+/// that the liveness claims start from each terminal world.
 pub fn one_way_links() -> Scope {
     let words = "5 messages in flight, only replica 0 campaigns, replica 2 requests no pre-votes, requests come after the \
                  first campaign, links heal once both have failed";
@@ -107,7 +110,7 @@ pub fn one_way_links() -> Scope {
     scope
 }
 
-/// The bound of [`one_way_links`].
+/// The state constraint that keeps the search of [`one_way_links`] small.
 fn one_way_links_bound(world: &World) -> bool {
     let past: &History = world.ghost();
     let executed = |node| past.execution.as_ref()?.replica(node);
@@ -119,7 +122,8 @@ fn one_way_links_bound(world: &World) -> bool {
         && (world.left().links != 1 || !world.down().is_none())
 }
 
-/// The bound of [`overtaken`]: replica 1 takes and receives no snapshot, and replica 2 does not vote.
+/// The state constraint of [`overtaken`]: replica 1 neither takes nor receives a snapshot, and replica 2 does
+/// not vote.
 fn overtakes(world: &World) -> bool {
     let past: &History = world.ghost();
     let disk = world.node(NodeId(1)).durable();
@@ -141,7 +145,7 @@ pub fn overtaken() -> Scope {
     scope
 }
 
-/// Like [`overtaken`], with one lost message, such as a chunk or the request for one.
+/// Like [`overtaken`], with one lost message, such as a snapshot chunk or a `Fetch`.
 pub fn lost_chunk() -> Scope {
     let words = "2 slots, 4 messages in flight, only replica 0 leads and compacts, replica 2 only learns";
     let few: BoundFn<Wrapped, History> = |world| world.network().len() <= 4 && overtakes(world);
@@ -152,7 +156,7 @@ pub fn lost_chunk() -> Scope {
     scope
 }
 
-/// A leader with a slow disk and a command in its queue is asked to hand over.
+/// A leader with a slow disk and a queued command is asked to transfer leadership.
 pub fn busy_transfer() -> Scope {
     let mut scope = bound::<2>("2 slots", scope("busy-transfer", 1, 1, 2));
     (scope.config.core.peer_window, scope.config.core.queue) = (1, 1);
@@ -190,7 +194,7 @@ pub fn pre_vote() -> Scope {
     scope
 }
 
-/// A leader that is asked to hand over.
+/// A leader is asked to transfer leadership to another replica.
 pub fn transfer() -> Scope {
     let mut scope = bound::<1>("1 slot", scope("transfer", 1, 2, 1));
     scope.config.core.peer_window = 1;
@@ -198,7 +202,7 @@ pub fn transfer() -> Scope {
     scope
 }
 
-/// A leader that is asked to hand over to a replica that missed the slot and first has to learn it.
+/// A leader is asked to transfer leadership to a replica that has missed a slot and must catch up first.
 pub fn catch_up_transfer() -> Scope {
     let mut scope: Scope = Scope { name: "catch-up-transfer", ..transfer() };
     scope.timers.insert(TimerKind::Election, 1);
@@ -252,7 +256,8 @@ pub fn wild_mechanisms(length: u8) -> Scope {
     scope
 }
 
-/// The requests of one part of a run: mostly commands. Each is sent once, to any replica, and many are refused.
+/// The requests for one segment of a long run: 30 commands, with a few reads and transfers among them. Each
+/// request is sent once, to any replica, so many are refused.
 fn script(part: u8) -> Vec<Request<u8>> {
     let commands = (1..=30).map(|command| Request::Submit(30 * part + command));
     let beside = |at: u8| match at {

@@ -1,4 +1,4 @@
-//! The lists of properties that the scopes of agreement report.
+//! The ids of the properties that each scope for agreement reports.
 
 pub(super) const SAFETY: [&str; 9] =
     ["refines", "PX-S1", "PX-S2", "PX-S3", "PX-S6", "PX-S10", "PX-R1", "PX-R2", "PX-R3"];

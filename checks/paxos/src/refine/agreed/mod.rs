@@ -1,4 +1,4 @@
-//! The Paxos server refines the agreed log, on which services run.
+//! Checks that the Paxos server refines the model of the agreed log, which services are built on.
 //!
 //! | file | what it holds |
 //! |---|---|

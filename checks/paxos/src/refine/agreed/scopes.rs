@@ -66,7 +66,8 @@ fn retry() -> Named<Notes> {
     }
 }
 
-/// A leader that compacts at once, and a server that missed the command.
+/// A leader compacts its log right after a command, and a server that missed the command catches up by
+/// snapshot.
 fn snapshot() -> Named<Notes> {
     let mut scope = Scope { clients: Some((1, ask_again_and_read)), ..server("agreed-snapshot", 1, 1) };
     scope.timers.insert(TimerKind::Capture, 2);
@@ -115,7 +116,7 @@ fn led_by_the_first(world: &World) -> bool {
     world.nodes().iter().all(|node| promised(node) == Ballot::ZERO || promised(node).node == NodeId(0))
 }
 
-/// The only command of a client.
+/// The request with which `client` submits its only command.
 fn execute(client: u64) -> Asked {
     let stamp =
         clients::CommandId { client: ClientId(client), sequence: Sequence(0), acknowledged: Sequence(0) };
@@ -130,7 +131,8 @@ fn ask_again_and_read(world: &World, asks: &mut Vec<Asked>) {
     }
 }
 
-/// Offers to open a session, which evicts the open one, and to send a command in the first session.
+/// Lists the possible requests: open a session, which evicts the current one, or send a command in the first
+/// session.
 fn ask_in_sessions(world: &World, asks: &mut Vec<Asked>) {
     asks.push(Request::Open);
     asks.extend(world.ghost().reader.first_session().map(|session| execute(session.0)));

@@ -40,7 +40,7 @@ pub(super) const SESSIONS: u32 = 1;
 /// What the mapping remembers about the log and the disks.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct Notes {
-    /// The values that were announced as chosen, each with its entry if it has an effect.
+    /// The values that were announced as chosen. Each has its entry in the model's log, if it has an effect.
     log: Vec<(Value<Command<u32>>, Option<Entry>)>,
     /// The open sessions, except those of static clients.
     sessions: Set<ClientId>,
@@ -50,8 +50,8 @@ pub struct Notes {
     evicted: Option<ClientId>,
     /// Whether a server has installed a snapshot whose last chunk is not on its disk yet.
     installs: bool,
-    /// For each server, its newest snapshot, and the ledger entries of the snapshot that it is receiving or
-    /// capturing.
+    /// For each server: its newest snapshot, and the ledger entries so far of the snapshot that it is
+    /// receiving or capturing.
     disks: Map<NodeId, (Snapshot, Vec<u32>)>,
 }
 
@@ -118,7 +118,8 @@ fn requested(id: RequestId, request: &Request<u32, ()>) -> Vec<Fact> {
     }
 }
 
-/// The fact that a response stands for. `Fact::Lost` means that the client learns nothing about its command.
+/// Translates a response into a [`Fact`]. `Fact::Lost` means that the client does not learn its command's
+/// outcome.
 fn replied(id: RequestId, response: &Response<u64, u64>, notes: &Notes) -> Option<Fact> {
     match response {
         Response::Done { output } => Some(Fact::Answered(id, *output)),
@@ -152,15 +153,15 @@ impl Notes {
         self.log.iter().take(slot.0 as usize).filter(|(_, entry)| entry.is_some()).count() as u64
     }
 
-    /// The facts that follow when a server announces these slots, including the delayed replies that waited
-    /// for them.
+    /// The facts that result when a server announces these slots as chosen. They include the replies that
+    /// were delayed until this announcement.
     fn announced(&mut self, first: Slot, values: &[Value<Command<u32>>], past: &Past) -> Vec<Fact> {
         let mut facts = Vec::new();
         for (slot, value) in (first.0 as usize..).zip(values) {
             let known = self.log.get(slot).cloned();
             let is_new = known.is_none();
-            // If another server announced a different value for this slot, the two have applied different
-            // entries.
+            // Reuse the recorded entry only if the value is the same. If servers disagree on a slot, they
+            // must map to different entries.
             let same = known.filter(|(known, _)| known == value);
             let entry = same.map_or_else(|| self.meaning(value), |(_, entry)| entry);
             if is_new {
@@ -171,7 +172,7 @@ impl Notes {
             let settles = |fact: &mut Fact| is_about(fact, entry, past);
             facts.extend(self.early.extract_if(.., settles));
         }
-        // The remaining replies belong to no slot that this server executed.
+        // The remaining delayed replies match none of the announced slots. Emit them as they are.
         facts.append(&mut self.early);
         self.evicted = None;
         facts
@@ -231,12 +232,13 @@ impl Notes {
     }
 }
 
-/// The session that is opened at this slot.
+/// The client id of the session that an `Open` command in this slot creates.
 fn session(slot: usize) -> ClientId {
     ClientId(slot as u64 + u64::from(STATIC_CLIENTS))
 }
 
-/// Whether `fact` is the reply to the command in `entry`, or to a command of the client that `entry` evicts.
+/// Whether `fact` is a reply that `entry` determines: `entry` is the answered command, or evicts that
+/// command's client.
 fn is_about(fact: &Fact, entry: Option<Entry>, past: &Past) -> bool {
     let (Fact::Answered(id, _) | Fact::Refused(id)) = fact else { return false };
     let Some(stamp) = past.command(*id) else { return false };

@@ -63,8 +63,9 @@ pub(super) fn fill(
     state.reads = reads.collect();
 }
 
-/// The model's state of one replica. Its executed slots come from the history, because the core keeps them in memory or
-/// not at all. The snapshot and the start of the log come from the disk, so that a defect there shows.
+/// The model's state of one replica. The executed slots come from the history, because the core does not
+/// persist them. The snapshot and the first slot of the log come from the disk, so that wrong disk contents
+/// are detected.
 fn execution(
     numbering: Numbering,
     node: NodeId,
@@ -96,7 +97,7 @@ fn replica(node: NodeId) -> model::Replica {
 }
 
 fn read(id: u64) -> u8 {
-    u8::try_from(id).expect("a scope has fewer than 256 requests")
+    u8::try_from(id).expect("a scope must have fewer than 256 requests")
 }
 
 fn operation(asked: Asked) -> model::Operation {
@@ -110,8 +111,8 @@ fn snapshot(upto: core::Slot, values: &[core::Value<u8>]) -> model::Snapshot {
     model::Snapshot { upto: slot(upto), object: object(values) }
 }
 
-/// The model's counter after these values. No command occurs twice here: retries are recognised by the server above the
-/// log.
+/// The state of the model's replicated counter after executing `values`. No command occurs twice in them,
+/// because retries are handled by the server, not by the core.
 fn object(values: &[core::Value<u8>]) -> model::Object {
     let commands = values.iter().filter_map(|value| match value {
         core::Value::Command(command) => Some(*command),
@@ -145,7 +146,8 @@ pub(super) fn witness(
             }
         }
         Observation::Restarted => step.restart(walk),
-        // Everything else is a step of agreement or a stutter. A single chunk of a snapshot is a stutter.
+        // Any other observation is mapped by the parent module or is a stuttering step, such as one snapshot
+        // chunk.
         Observation::Requested {
             request: Request::Submit(_) | Request::Transfer { .. } | Request::Stop,
             ..
@@ -171,7 +173,7 @@ struct Step<'a> {
     numbering: Numbering,
     at: NodeId,
     ghost: &'a History,
-    /// The execution before the observation.
+    /// The execution history before the observation.
     past: &'a Execution,
 }
 
@@ -180,7 +182,8 @@ impl Step<'_> {
         walk.state().replicas.get(&replica(self.at))
     }
 
-    /// The first execution of a slot decides it. A repeated execution is a stutter.
+    /// Takes the model actions for executing `slot`. The first execution anywhere also takes `Decide`. A
+    /// repeated execution is a stuttering step.
     fn execute(&self, slot: Slot, walk: &mut Walk<'_, Log>) {
         let is_first = !walk.state().decided.contains_key(&slot);
         if is_first {
@@ -239,7 +242,8 @@ impl Step<'_> {
         silent.into_iter().for_each(|read| walk.take(Action::Confirm { read, acceptor }));
     }
 
-    /// A read index that is too low maps to no `Read` action, so the mismatch shows as a missing answer.
+    /// Takes the `Read` action, unless the read index is too low. In that case the model lacks the answer,
+    /// and the refinement check fails.
     fn read(&self, id: u64, index: core::Slot, walk: &mut Walk<'_, Log>) {
         let begun = self.past.reads.get(&id);
         if begun.is_some_and(|begun| index >= begun.index) {

@@ -1,4 +1,4 @@
-//! The operations of clients with their responses, in real time, and the requests that clients may send next.
+//! The real-time history of client operations and their responses. Also generates the clients' next requests.
 
 use crate::server::{
     core::Asked,
@@ -41,11 +41,12 @@ pub struct Clients<A: Workload> {
     reads: Vec<Read<A>>,
     /// For each client, the lowest sequence number whose reply it has not acknowledged.
     acknowledged: Map<ClientId, Sequence>,
-    /// The sessions that were opened and not refused since.
+    /// The sessions that were opened, except those that a server has since refused as evicted.
     sessions: Vec<ClientId>,
 }
 
-/// The maximum number of commands in a session that can be evicted. [`number`] relies on it.
+/// The maximum number of commands that a non-static client sends in its session. [`number`] relies on this
+/// limit.
 const MAX_SESSION_COMMANDS: u64 = 3;
 
 impl<A: Workload> Clients<A> {
@@ -59,7 +60,7 @@ impl<A: Workload> Clients<A> {
 
     /// Records the response to an attempt. Returns the first response to the command.
     pub fn hear(&mut self, now: u32, key: (ClientId, Sequence), output: A::Output) -> A::Output {
-        let command = self.commands.get_mut(&key).expect("a command is sent before it is answered");
+        let command = self.commands.get_mut(&key).expect("an answered command must have been sent");
         command.done.get_or_insert((now, output)).1.clone()
     }
 
@@ -75,8 +76,8 @@ impl<A: Workload> Clients<A> {
         is_new && !is_static(client)
     }
 
-    /// Records that a session was refused. Returns whether it may have been evicted; static clients never
-    /// are.
+    /// Records that a server refused `client` as evicted. Returns `false` for a static client, which is never
+    /// evicted.
     pub fn evicted(&mut self, client: ClientId) -> bool {
         self.sessions.retain(|session| *session != client);
         !is_static(client)
@@ -87,10 +88,11 @@ impl<A: Workload> Clients<A> {
         self.acknowledged.get(&client).is_some_and(|wanted| sequence < *wanted)
     }
 
-    /// Checks whether the operations are linearizable. The error says why they are not, or that this is undecided.
+    /// Checks whether the operations are linearizable. The error explains a violation, or says that the check
+    /// ran out of budget.
     ///
     /// # Errors
-    /// If no order explains the responses, or the search for one was cut.
+    /// If no order explains the responses, or the search for an order exceeded `budget`.
     pub fn linearizable(&self, budget: u64) -> Result<(), String> {
         let history = self.history();
         match check(&A::OBJECT, &history, budget) {
@@ -148,7 +150,8 @@ impl<A: Workload> Clients<A> {
         Request::Execute { stamp, command: A::command(number(client, sequence)) }
     }
 
-    /// The next new command of a client, if it may have one more in flight.
+    /// The next new command of a client; `None` if the client has reached its limit of commands, in flight or
+    /// in total.
     pub fn next(&self, client: ClientId) -> Option<Asked<A>> {
         let (issued, wanted) = (self.issued(client), self.wanted(client));
         // A client whose session may be evicted has only one command in flight. After an eviction the outcome
@@ -158,8 +161,8 @@ impl<A: Workload> Clients<A> {
         (issued < wanted + max_in_flight && issued < max_commands).then(|| self.attempt(client, issued))
     }
 
-    /// The commands that a client may send again: those without a response, and the last one with a response, as if the
-    /// network had kept a copy.
+    /// The commands that a client may send again: every unanswered command, and the last answered one. The
+    /// latter models a duplicate that the network delayed.
     pub fn again(&self, client: ClientId) -> impl Iterator<Item = Asked<A>> {
         let last = self.wanted(client).saturating_sub(1);
         (last..self.issued(client)).map(move |sequence| self.attempt(client, sequence))

@@ -1,4 +1,4 @@
-//! Counts how often each mechanism acted.
+//! Counts how often each mechanism of the server was exercised in a run.
 
 use serde::Serialize;
 use std::hash::{Hash, Hasher};
@@ -42,7 +42,7 @@ mechanisms! {
     Stale "retry of an acknowledged command refused",
 }
 
-/// Counts of a run so far. They do not distinguish states: comparison and hashing ignore them.
+/// The counts of a run so far. Equality and hashing ignore them, so they do not make two states distinct.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Counts {
     counts: Vec<u32>,
@@ -51,12 +51,12 @@ pub struct Counts {
 }
 
 impl Counts {
-    /// Counts a mechanism once.
+    /// Adds one to the count of `mechanism`.
     pub fn note(&mut self, mechanism: Mechanism) {
         self.note_many(mechanism, 1);
     }
 
-    /// Counts a mechanism several times.
+    /// Adds `times` to the count of `mechanism`.
     pub fn note_many(&mut self, mechanism: Mechanism, times: u32) {
         self.counts.resize(NAMES.len(), 0);
         self.counts[mechanism as usize] += times;

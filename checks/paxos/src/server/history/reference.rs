@@ -1,4 +1,5 @@
-//! The reference execution of the log: the announced values, and the state that a correct server has after each of them.
+//! The reference execution of the log: the chosen values, and the state that a correct server has after each
+//! of them.
 //!
 //! It uses the production client table ([`Table`]), so a comparison with it cannot find a defect inside that table.
 
@@ -12,7 +13,7 @@ use quorate_flat::{Map, Set};
 use quorate_machine::Replicated;
 use serde::Serialize;
 
-/// The replicated state between two slots.
+/// The replicated state after a prefix of the log.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 #[serde(bound = "")]
 pub struct State<A: Replicated> {
@@ -27,17 +28,17 @@ pub struct State<A: Replicated> {
 #[serde(bound = "")]
 pub struct Reference<A: Replicated> {
     chosen: Vec<Value<Command<A>>>,
-    /// By slot, the state before it. The last entry is the state after the whole log.
+    /// The state before each slot, indexed by slot. The last element is the state after the whole log.
     states: Vec<Shared<State<A>>>,
-    /// By command, the slot in which it took effect.
+    /// For each command, the slot in which it took effect.
     executed: Map<(ClientId, Sequence), Slot>,
-    /// Whether two servers announced different values for one slot, or a server announced a slot before the one below it.
+    /// Whether two servers announced different values for one slot, or a server announced slots out of order.
     pub disagreed: bool,
-    /// The clients that had a command in the log during their session.
+    /// The clients whose session is in use: the log contains a command that they sent in that session.
     used: Set<ClientId>,
-    /// The number of evictions that could choose between a session in use and one that was never used.
+    /// The number of evictions at which the client table held both used and unused sessions.
     pub choices: u32,
-    /// Whether such an eviction chose the session in use.
+    /// Whether a used session was evicted while the client table held an unused one.
     pub unfair: bool,
 }
 
@@ -56,12 +57,12 @@ impl<A: Replicated> Default for Reference<A> {
     }
 }
 
-/// Counts of the newly announced values.
+/// The numbers of no-ops and of duplicate commands among newly announced values.
 #[derive(Clone, Copy, Default, Debug)]
 pub struct ReferenceEvent {
-    /// No-ops.
+    /// The number of no-ops.
     pub noops: u32,
-    /// Commands that had been executed in an earlier slot.
+    /// The number of commands that had already been executed in an earlier slot.
     pub repeated: u32,
 }
 
@@ -133,7 +134,7 @@ impl<A: Replicated> Reference<A> {
         self.states.push(Shared::new(State { machine, clients }));
     }
 
-    /// PX-S24: records whether evicting `evicted` from `sessions` passed over an unused session.
+    /// PX-S24: records whether `evicted` was in use while `sessions` still held an unused session.
     fn judge(&mut self, sessions: &Table<A::Output>, evicted: ClientId) {
         let others = sessions.clients().filter(|client| client.0 >= LIMITS.residents.into());
         let (used, unused): (Vec<_>, Vec<_>) = others.partition(|client| self.used.contains(client));

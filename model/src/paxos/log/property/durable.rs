@@ -26,8 +26,8 @@ pub(super) fn claims(model: &Log, claims: &mut Claims<Log>) {
     }
 }
 
-/// PX-S16. *Paxos Made Simple* §2.5: the state that an acceptor must remember is preserved during failures. A phase-2
-/// quorum holds every learned or decided value: as votes on disk at one ballot, or within the acceptors' own snapshots.
+/// PX-S16: a phase-2 quorum durably holds every learned or decided value, either as votes at one ballot or in
+/// the acceptors' own snapshots. *Paxos Made Simple* §2.5: an acceptor's state must survive failures.
 pub fn acknowledged_is_durable(model: &Log, state: &State) -> bool {
     let mut acknowledged = learned_or_decided(state);
     acknowledged.all(|(slot, value)| {

@@ -44,9 +44,9 @@ pub(super) fn claims(model: &Log, claims: &mut Claims<Log>) {
     }
 }
 
-/// PX-S13. *Paxos Made Moderately Complex* §2.1, invariants R1 to R3: replicas perform the decided commands in the
-/// order of slots, without a gap, and so agree. The decided commands are derived from the votes, not from the leaders'
-/// messages.
+/// PX-S13: replicas execute the chosen commands in slot order without a gap, so they agree (*Paxos Made
+/// Moderately Complex* §2.1, invariants R1 to R3). The chosen commands are derived from the votes, not from
+/// the leaders' messages.
 pub fn executed_prefix(model: &Log, state: &State) -> bool {
     let chosen = chosen_log(model, state);
     state.replicas.values().all(|execution| {
@@ -90,8 +90,7 @@ pub fn a_snapshot_is_installed(_: &Log, state: &State) -> bool {
     state.replicas.values().any(|execution| execution.installed > Slot(0))
 }
 
-/// PX-R8: a command is answered from a slot in which it did not take effect, because it had taken effect in an earlier
-/// one.
+/// PX-R8: a retried command is answered from its second slot, after it took effect in an earlier slot.
 pub fn a_retry_is_answered(model: &Log, state: &State) -> bool {
     let chosen = chosen_log(model, state);
     let first = |value| chosen.iter().find(|(_, other)| **other == value).map(|(slot, _)| *slot);
@@ -106,7 +105,7 @@ fn chosen_log(model: &Log, state: &State) -> Map<Slot, Value> {
     chosen(model, state).collect()
 }
 
-/// The commands chosen below `upto` and below the first gap, each at its first occurrence.
+/// The distinct chosen commands in slot order, up to slot `upto` or the first gap in the log.
 fn commands(chosen: &Map<Slot, Value>, upto: Slot) -> Vec<u8> {
     let contiguous = (0..upto.0).map_while(|slot| chosen.get(&Slot(slot)));
     firsts(contiguous.filter_map(|value| match value {

@@ -14,15 +14,19 @@ pub(super) fn claims(model: &Log, claims: &mut Claims<Log>) {
     }
 }
 
-/// PX-S17. Herlihy and Wing, *Linearizability* §2: the calls can be put into one order that agrees with the counter, in
-/// which every answered call precedes all calls that began after its answer. The order has every answered call, and may
-/// have any pending command. All answers to one call must be equal.
+/// PX-S17: the client calls are linearizable as operations on a counter (Herlihy and Wing, *Linearizability*
+/// §2).
+///
+/// There must be an order of the calls in which every answered call precedes all calls that began after its
+/// answer. The order contains every answered call, and may contain pending commands. All answers to one call
+/// must be equal.
 pub fn linearizable(_: &Log, state: &State) -> Result<(), Reason> {
     let calls: Vec<_> = state.calls.iter().map(|(operation, call)| (*operation, call)).collect();
     if can_follow(&calls, &Set::new(), 0) { Ok(()) } else { Err(contradiction(&calls)) }
 }
 
-/// Explains a violation by the first call whose replies contradict each other or the number of commands.
+/// Explains a violation. It reports the first call whose replies differ from each other, or are impossible
+/// for the number of commands.
 fn contradiction(calls: &[(Operation, &Call)]) -> Reason {
     let is_command = |operation: &&Operation| matches!(operation, Operation::Command(_));
     for (operation, call) in calls {
@@ -46,7 +50,8 @@ fn contradiction(calls: &[(Operation, &Call)]) -> Reason {
     Reason::new("no order of the calls explains their replies")
 }
 
-/// Whether the calls that are not in `done` can be ordered, if the calls in `done` have left the counter at `count`.
+/// Whether the remaining calls can extend a partial linearization. `done` holds the calls that are already
+/// ordered, and `count` is the counter's value after them.
 fn can_follow(calls: &[(Operation, &Call)], done: &Set<Operation>, count: u64) -> bool {
     let mut left = calls.iter().filter(|(operation, _)| !done.contains(operation));
     if left.clone().all(|(_, call)| call.answers.is_empty()) {
@@ -61,7 +66,7 @@ fn can_follow(calls: &[(Operation, &Call)], done: &Set<Operation>, count: u64) -
     })
 }
 
-/// Whether there are two replies: to two calls, or both to one call.
+/// Whether at least two replies have been given, to the same call or to different calls.
 fn two_answers_are_given(_: &Log, state: &State) -> bool {
     state.calls.values().map(|call| call.answers.len()).sum::<usize>() > 1
 }

@@ -5,7 +5,7 @@ use quorate_flat::{Map, Set};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// An operation. Each is called once, by its own client; a retry is the same call.
+/// A client operation. Each operation has its own client and is called once; a retry counts as the same call.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Operation {
     /// A command: fetch-and-add.
@@ -29,8 +29,9 @@ pub struct Call {
     /// The calls that were answered before this one began. This is the real-time order.
     #[serde(with = "quorate_spec::set")]
     pub after: Set<Operation>,
-    /// Every answer, by the slot from which it was given. For a command, this is the slot that holds it, so a command
-    /// in two slots may be answered twice; for a read, it is the read index. Empty while the call is pending.
+    /// Every answer, keyed by a log position; empty while the call is pending. For a command the key is its
+    /// slot, so a command that is decided in two slots may have two answers. For a read the key is the read
+    /// index.
     pub answers: Map<Slot, u64>,
 }
 

@@ -4,26 +4,27 @@ use super::{Acceptor, Ballot, Slot, State, Value};
 use quorate_flat::{Map, Set};
 use serde::{Deserialize, Serialize};
 
-/// The state of one acceptor that is not yet durable, and the state that it has sent.
+/// An acceptor's slow disk: the writes that are not durable yet, and the promises and votes that were sent.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Disk {
-    /// The highest ballot that the acceptor has promised, synced or not. Its guards use this ballot.
+    /// The highest ballot that the acceptor has promised, synced or not. The acceptor checks messages against
+    /// it.
     pub promised: Ballot,
-    /// The votes that it has written but not synced.
+    /// The votes that the acceptor has written but not synced.
     pub unsynced: Map<(Slot, Ballot), Value>,
-    /// The promises and votes that it has sent.
+    /// The promises and votes that the acceptor has sent.
     pub told: Revealed,
-    /// The ballot promised on its disk at its last restart, unless it had already voted at that ballot. Only recorded
-    /// for a property.
+    /// The ballot promised on disk at the acceptor's last restart, unless the acceptor had already voted at
+    /// that ballot. Only the claim PX-R4 uses this field.
     pub promised_at_restart: Ballot,
 }
 
 /// Everything that the messages of one acceptor reveal: its promises (1b) and its votes (2b).
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Revealed {
-    /// The highest promise that it has sent.
+    /// The highest promise that the acceptor has sent.
     pub promised: Ballot,
-    /// The votes that it has sent.
+    /// The votes that the acceptor has sent.
     #[serde(with = "quorate_spec::set")]
     pub votes: Set<(Slot, Ballot)>,
 }
@@ -40,7 +41,8 @@ impl State {
         self.disks.get(acceptor.0 as usize)
     }
 
-    /// The highest ballot that `acceptor` has promised, synced or not. Its guards use this ballot.
+    /// The highest ballot that `acceptor` has promised, synced or not. The acceptor checks messages against
+    /// it.
     ///
     /// # Panics
     /// If there is no such acceptor.

@@ -4,7 +4,7 @@ use super::{Acceptor, Ballot, Replica, Slot, State, Value};
 use quorate_flat::Map;
 use serde::{Deserialize, Serialize};
 
-/// A decided slot: the message of a leader to the replicas.
+/// A leader's announcement to the replicas that a slot is decided.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Decision {
     /// The first ballot whose leader counted a quorum of votes.
@@ -13,8 +13,8 @@ pub struct Decision {
     pub value: Value,
 }
 
-/// The replicated state. It remembers every command that took effect, so that any error is visible. The reply to a
-/// command is its position, so the object is a counter with fetch-and-add; a read returns the count.
+/// The replicated state: a counter with fetch-and-add. A command returns the number of commands before it,
+/// and a read returns the count. The state lists every executed command, so that any error is visible.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Object {
     /// The commands that took effect, in order.
@@ -23,10 +23,11 @@ pub struct Object {
     pub table: Map<u8, u64>,
 }
 
-/// The state after some slots, sent to replicas that lack them, and used for restarts.
+/// A snapshot: the replicated state after a prefix of the log. Lagging replicas install it, and restarts
+/// begin from it.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Snapshot {
-    /// The first slot that it does not include.
+    /// The first slot that the snapshot does not cover.
     pub upto: Slot,
     /// The state.
     pub object: Object,
@@ -35,17 +36,20 @@ pub struct Snapshot {
 /// A replica's execution of the log.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Execution {
-    /// The first slot that it has not executed. In memory.
+    /// The first slot that the replica has not executed. Kept in memory only.
     pub executed: Slot,
-    /// The resulting state. In memory.
+    /// The replicated state after the executed slots. Kept in memory only.
     pub object: Object,
-    /// Its newest snapshot. Durable.
+    /// The replica's newest snapshot. It survives a restart.
     pub snapshot: Option<Snapshot>,
-    /// The slot of the last snapshot that it installed from another replica; 0 for none. Only recorded for a property.
+    /// The end slot of the last snapshot installed from another replica; 0 for none. Only claims use this
+    /// field.
     pub installed: Slot,
-    /// Every compaction: the slot below which its acceptor forgot its votes, with its promise at that time. Promises up
-    /// to that ballot had reported the votes. Promises above it report nothing for those slots, which does not mean "no
-    /// vote". Durable.
+    /// Every compaction: the slot below which the acceptor discarded its votes, and its promised ballot at
+    /// that time. This field survives a restart.
+    ///
+    /// Promises up to that ballot had reported the votes. Higher promises report nothing for those slots,
+    /// which does not mean "no vote".
     pub compacted: Map<Slot, Ballot>,
 }
 
@@ -69,8 +73,8 @@ impl State {
         self
     }
 
-    /// The slot below which a promise of `ballot` by `acceptor` reports nothing, because the votes there were compacted
-    /// before the promise.
+    /// The first slot that `acceptor` reports on when it promises `ballot`. Its votes in earlier slots were
+    /// compacted before that promise.
     pub fn reports_from(&self, acceptor: Acceptor, ballot: Ballot) -> Slot {
         let Some(execution) = self.replicas.get(&Replica(acceptor.0)) else { return Slot(0) };
         let earlier = execution.compacted.iter().rev().find(|(_, promised)| **promised < ballot);

@@ -4,7 +4,7 @@ use crate::paxos::log::Log;
 use crate::paxos::log::planted::Defect;
 use crate::paxos::log::state::{Acceptor, Ballot, Replica, Slot, State, Value};
 
-/// Records the promise of `ballot`. If disks are not slow, it is durable and sent at once.
+/// Records the promise of `ballot`. In a model without slow disks, the promise is durable and sent at once.
 pub(super) fn write_promise(state: &mut State, acceptor: Acceptor, ballot: Ballot) {
     match state.disks.get_mut(acceptor.0 as usize) {
         Some(disk) => disk.promised = ballot,
@@ -20,7 +20,8 @@ pub(super) fn write_vote(state: &mut State, acceptor: Acceptor, key: (Slot, Ball
     };
 }
 
-/// Makes all writes of `acceptor` durable. Syncing only some of them needs no action: an earlier sync does the same.
+/// Makes all writes of `acceptor` durable. The model needs no partial sync, because an earlier full sync has
+/// the same effect.
 pub(super) fn sync(state: &State, acceptor: Acceptor) -> Option<State> {
     let disk = state.disk(acceptor)?;
     if disk.promised == state.promised(acceptor) && disk.unsynced.is_empty() {
@@ -34,7 +35,8 @@ pub(super) fn sync(state: &State, acceptor: Acceptor) -> Option<State> {
     Some(next)
 }
 
-/// `replica` loses its memory: its acceptor loses unsynced writes, its execution everything that is not in a snapshot.
+/// Restarts `replica`. Its acceptor loses all unsynced writes, and its executed state falls back to its
+/// snapshot.
 pub(super) fn restart(state: &State, replica: Replica) -> Option<State> {
     let mut next = state.clone();
     let index = replica.0 as usize;
@@ -54,7 +56,7 @@ pub(super) fn restart(state: &State, replica: Replica) -> Option<State> {
 }
 
 impl Log {
-    /// `acceptor` sends everything on its disk. Receivers may ignore the part that they do not need.
+    /// `acceptor` sends all promises and votes on its disk. Receivers may ignore those that they do not need.
     pub(super) fn tell(&self, state: &State, acceptor: Acceptor) -> Option<State> {
         let disk = state.disk(acceptor)?;
         let mut told = disk.told.clone();

@@ -1,11 +1,11 @@
-//! Deciding, executing and answering.
+//! The steps that decide a slot, execute it, and answer its client.
 
 use crate::paxos::log::Log;
 use crate::paxos::log::planted::Defect;
 use crate::paxos::log::state::{Ballot, Decision, Object, Operation, Replica, Slot, State, Value};
 
 impl Log {
-    /// The leader of `ballot` has counted a quorum of votes in `slot`.
+    /// Marks `slot` as decided, if the leader of `ballot` has received a quorum of votes for it.
     pub(super) fn decide(&self, state: &State, ballot: Ballot, slot: Slot) -> Option<State> {
         let value = *state.proposed.get(&(ballot, slot))?;
         if state.decided.contains_key(&slot) || !self.counted(state, ballot, slot) {
@@ -33,7 +33,7 @@ impl Log {
         Some(next)
     }
 
-    /// A command takes effect when it is first executed; the client table detects repetitions.
+    /// Executes `command`, unless the client table shows that it has already been executed.
     fn run(&self, object: &mut Object, command: u8) {
         if object.table.contains_key(&command) && self.planted != Some(Defect::P19) {
             return;

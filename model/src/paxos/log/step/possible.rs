@@ -11,7 +11,7 @@ impl Log {
         actions.extend(unsubmitted.map(|command| Action::Submit { command }));
         for ballot in (1..=self.ballots).map(Ballot) {
             if !state.owner.contains_key(&ballot) {
-                // It does not matter which proposer starts a ballot, so each ballot has one owner, in turn.
+                // It does not matter which proposer starts a ballot, so try only one, assigned round-robin.
                 actions.push(Action::Prepare { ballot, owner: self.owner(ballot) });
                 continue;
             }
@@ -70,7 +70,7 @@ impl Log {
             return;
         }
         for ballot in state.owner.keys() {
-            // The lowest index that is allowed; a higher one only delays the answer.
+            // Try only the lowest allowed read index, because a higher one merely delays the answer.
             let read_index = |index| Action::ReadIndex { read, ballot: *ballot, index: Slot(index) };
             let allowed = |action: &Action| self.apply(state, *action).is_some();
             actions.extend((0..=self.slots).map(read_index).find(allowed));

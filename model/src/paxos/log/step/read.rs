@@ -1,14 +1,16 @@
-//! Reads that take no slot, by read index. Ongaro describes them for Raft: *Consensus: Bridging Theory and Practice*,
-//! §6.4.
+//! Reads that use a read index instead of a log slot. Ongaro describes them for Raft: *Consensus: Bridging
+//! Theory and Practice*, §6.4.
 
 use crate::paxos::log::Log;
 use crate::paxos::log::planted::Defect;
 use crate::paxos::log::state::{Acceptor, Ballot, Call, Operation, Read, Replica, Slot, State};
 
 impl Log {
-    /// The leader of `ballot` begins `read`. Its index must cover everything that may have been decided and answered:
-    /// the slots decided at its own ballot, and those that a phase-1 quorum reported. The leader does not know of slots
-    /// decided at a higher ballot; but if there are any, too few acceptors will confirm.
+    /// The leader of `ballot` begins `read`. The read index must cover the slots decided at `ballot`, and the
+    /// slots that a phase-1 quorum reported.
+    ///
+    /// The leader does not know of slots decided at a higher ballot. But if there are any, too few acceptors
+    /// will confirm the read.
     pub(super) fn read_index(&self, state: &State, read: u8, ballot: Ballot, index: Slot) -> Option<State> {
         if state.reads.contains_key(&read) || state.promisers(ballot).count() < self.phase1 as usize {
             return None;

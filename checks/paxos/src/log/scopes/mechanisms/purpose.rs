@@ -57,7 +57,7 @@ pub(super) fn of(name: &str) -> Purpose {
     }
 }
 
-/// The scopes in which a leader is cut off, or a receiver is slow.
+/// The purposes of the scopes in which a leader is isolated, or the receiver of a snapshot is slow.
 fn under_strain(name: &str) -> Purpose {
     match name {
         "quorum-check" => (
@@ -121,7 +121,7 @@ fn under_strain(name: &str) -> Purpose {
     }
 }
 
-/// The scopes in which a leader hands over, or a replica stops.
+/// The purposes of the scopes in which a leader transfers leadership, or a replica stops.
 fn transfer_or_stop(name: &str) -> Purpose {
     match name {
         "transfer" => (
