@@ -50,7 +50,7 @@ fn send_to_peer(balance: &mut Balance<ServiceList<Vec<Answering>>, ()>) {
 }
 
 /// Nanoseconds per input of a health check. Half of the inputs are timers that start a probe, and half are
-/// probe results. If `shrinks`, the driver frees its buffers after each input.
+/// probe results. If `shrinks` is set, the driver frees its buffers after each input.
 fn check_cost(count: u64, shrinks: bool) -> f64 {
     let mut out = Vec::new();
     let mut check = Driver::<Health>::start(&health::Config::default(), NodeId(0), &(), &mut out);
@@ -95,7 +95,7 @@ fn request_cost(count: u64) -> f64 {
     })
 }
 
-/// Nanoseconds for a publish that changes the health of one host.
+/// Nanoseconds to publish a change in the health of one host.
 fn publish_cost(hosts: u64) -> f64 {
     let ((mut publisher, _), mut is_healthy) = (balancer(Policy::TwoChoices, hosts), true);
     each(5, || {

@@ -14,7 +14,7 @@ use stateright::Checker;
 use std::hash::Hash;
 use std::hint::black_box;
 
-/// Benchmarks our fingerprint search, untyped and typed, and stateright's search.
+/// Benchmarks three searches of `model`: our type-erased engine, our monomorphised engine, and stateright.
 fn with_stateright<M>(group: &mut BenchmarkGroup<'_, WallTime>, model: &M)
 where
     M: Spec + Clone + Send + Sync + 'static,
@@ -33,7 +33,7 @@ where
     });
 }
 
-/// Our search with the frontier stored as bytes.
+/// Benchmarks our search with the states of the frontier serialised to bytes.
 fn encoded<M>(group: &mut BenchmarkGroup<'_, WallTime>, model: &M)
 where
     M: Spec + Sync,

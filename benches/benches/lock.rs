@@ -22,7 +22,7 @@ const CHILDREN: u64 = 100;
 /// The bytes of data of each node.
 const DATA: usize = 16;
 
-/// A tree, and the index of the next log entry.
+/// The lock service's node tree, and the index of the next log entry to apply to it.
 struct Log {
     tree: Tree,
     index: u64,
@@ -41,7 +41,7 @@ impl Log {
             log.apply(&log.create(format!("/{folder:06}")));
         }
         for node in 0..nodes - folders {
-            // The multiplier is coprime to the number of folders, so it visits them all in turn.
+            // The multiplier is coprime to the number of folders, so the nodes are spread over all folders.
             log.apply(&log.create(format!("/{:06}/{node:09}", node * 7_919 % folders)));
         }
         log
@@ -103,8 +103,8 @@ fn cycle_cost(sessions: u64, cycles: u64) -> f64 {
     }
     let sessions: Vec<SessionId> = (1..=sessions).map(SessionId).collect();
     sessions.iter().for_each(|session| drop(apply(&lock_entry(*session, 0, acquire()))));
-    // The first holder's token is the zxid of its acquire. Each later token is that of the release that
-    // granted the lock.
+    // The first holder's fencing token is the zxid of its acquire request. Each later holder's token is the
+    // zxid of the release that passed the lock on.
     let mut token = Zxid(sessions.len() as u64 + 1);
     let mut at = 2 * sessions.len() as u64;
     let is_contended = sessions.len() > 1;
@@ -120,7 +120,7 @@ fn cycle_cost(sessions: u64, cycles: u64) -> f64 {
     })
 }
 
-/// Acquire-release cycles per second through three servers in this thread, with one lock per client.
+/// Acquire-release cycles per second on three servers that run in this thread. Each client has its own lock.
 fn through_servers(clients: usize, cycles: usize) -> f64 {
     let mut trio = Applied::<Service>::start(clients);
     let mut sessions = vec![SessionId(0); clients];
@@ -182,7 +182,7 @@ fn summary() {
         let request = ReadRequest { query: Query::Children("/000001".to_owned()), identities: Vec::new() };
         let list = each(10_000, |_| drop(black_box(log.tree.query(&request))));
         let (view, snapshot) = timed(|| log.tree.view());
-        // The most expensive write is a create that splits a page.
+        // The most expensive write is a create that splits a page of the tree's copy-on-write map.
         let mut write = |at| match at % 2 {
             0 => drop(log.apply(&log.set(folder(at)))),
             _ => log.create_and_delete(folder(at)),

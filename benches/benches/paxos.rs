@@ -1,4 +1,5 @@
-//! Decided entries per second of the log, compared with omnipaxos and raft-rs, and the cost of the server on top of it.
+//! Measures how many entries per second our Paxos log decides, compared with omnipaxos and raft-rs. Also
+//! measures the overhead of the server on top of the log.
 //!
 //! The setup is the same for all: three replicas in one thread, commands of 100 bytes, messages passed in
 //! memory, storage in memory, no syncs, a perfect network, each library's own batching, and growing logs. A
@@ -43,7 +44,7 @@ fn shared() -> Batch<u8> {
     owned().into()
 }
 
-/// The record of a client's command in the log of a server.
+/// Wraps a client's command in the record that a server stores in its log.
 fn record<C>(command: C) -> Command<C> {
     let stamp = CommandId { client: ClientId(0), sequence: Sequence(0), acknowledged: Sequence(0) };
     Command::Execute { stamp, command }
@@ -54,7 +55,7 @@ fn entries(window: usize) -> usize {
     if window == 1 { 50_000 } else { 200_000 }
 }
 
-/// One run, as decided entries per second.
+/// Performs one run, and returns the decided entries per second.
 fn once<T: Trio>(command: &T::Command, window: usize) -> f64 {
     let mut trio = T::start(window);
     decide(&mut trio, command, 1000, window);
@@ -62,7 +63,8 @@ fn once<T: Trio>(command: &T::Command, window: usize) -> f64 {
     entries(window) as f64 / time.as_secs_f64()
 }
 
-/// A replicated log to measure: its name, the kind of commands, and a run with a given window.
+/// A replicated log to measure: its name, the kind of commands, and a function that performs one run with a
+/// given number of commands in flight.
 struct Contender {
     name: &'static str,
     command: &'static str,
@@ -163,7 +165,7 @@ fn bench<T: Trio>(group: &mut BenchmarkGroup<'_, WallTime>, name: &str, command:
 
 fn main() {
     let arguments: Vec<String> = std::env::args().collect();
-    // If the flag is given: the path after it, if any.
+    // Returns `None` if the flag is absent, and otherwise the optional path that follows the flag.
     let after = |flag: &str| {
         let at = arguments.iter().position(|argument| argument == flag)?;
         Some(arguments.get(at + 1).filter(|argument| !argument.starts_with('-')))

@@ -69,11 +69,11 @@ pub struct Applied<A: Replicated> {
     pub host: Host<A>,
     /// The next command number of each client.
     next: Vec<u64>,
-    /// Reused to avoid allocations.
+    /// A buffer for the messages being delivered, reused to avoid allocations.
     reading: Vec<Envelope<A>>,
 }
 
-/// The shell of the three servers.
+/// The simulated environment of the three servers: their network, disks and clients.
 pub struct Host<A: Replicated> {
     /// The server that is currently running.
     node: NodeId,
@@ -120,7 +120,7 @@ impl<A: Replicated> Applied<A> {
         }
     }
 
-    /// Lets an idle client send its next command, and returns the client; `None` if no client is idle.
+    /// Sends `command` from an idle client, and returns that client's id; `None` if no client is idle.
     pub fn send(&mut self, command: A::Command) -> Option<u32> {
         self.send_from(|_| command)
     }

@@ -30,10 +30,10 @@ pub fn timed<T>(act: impl FnOnce() -> T) -> (T, Duration) {
     (value, now() - start)
 }
 
-/// One contender of a [`race`]: it does its work the given number of times.
+/// A workload that competes in a [`race`]. Its argument is the number of iterations to run.
 pub type Lap<'a> = Box<dyn FnMut(u64) + 'a>;
 
-/// The contender that repeats `act`.
+/// Makes a workload that calls `act` once per iteration.
 pub fn lap<'a>(mut act: impl FnMut() + 'a) -> Lap<'a> {
     Box::new(move |count| (0..count).for_each(|_| act()))
 }

@@ -1,5 +1,5 @@
-//! Quorate's Paxos log under its driver. Writes are only counted, and become durable once a replica has
-//! handled its inbox. The machine keeps the log in memory, as omnipaxos does.
+//! The bench adapter for Quorate's Paxos log. Writes are counted but not stored, and become durable once a
+//! replica has handled its inbox. The replica keeps the log in memory, as omnipaxos does.
 
 use crate::trio::Trio;
 use quorate_core::paxos::{
@@ -7,16 +7,16 @@ use quorate_core::paxos::{
 };
 use quorate_machine::{Driver, NodeId, RequestId, Shell};
 
-/// Three replicas. The first is the leader, and it sends separate commit messages if `COMMITS`.
+/// Three replicas, of which the first is the leader. If `COMMITS` is set, it sends separate commit messages.
 pub struct Ours<C: Payload, const COMMITS: bool> {
     drivers: Vec<Driver<Replica<C>>>,
     host: Host<C>,
     requests: u64,
-    /// Reused to avoid allocations.
+    /// A buffer for the messages being delivered, reused to avoid allocations.
     reading: Vec<(NodeId, Message<C>)>,
 }
 
-/// The shell of the three replicas.
+/// The simulated environment of the three replicas: their network and disks.
 struct Host<C: Payload> {
     /// The replica that is currently running.
     node: NodeId,
@@ -78,8 +78,8 @@ impl<C: Payload, const COMMITS: bool> Ours<C, COMMITS> {
         trio
     }
 
-    /// Runs an election period without requests: the given number of leader heartbeats, each of which is answered, and
-    /// the election timer, if it is armed. Returns the number of messages.
+    /// Runs one election period without requests, and returns the number of messages. The leader sends
+    /// `heartbeats` heartbeats, each of which is answered, and the election timer fires if it is armed.
     ///
     /// # Panics
     /// If the first replica does not lead.

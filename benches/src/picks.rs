@@ -59,16 +59,17 @@ pub const HOSTS: [u64; 3] = [10, 1_000, 100_000];
 /// The number of picks in one round of a measurement.
 pub const PICKS: u64 = 200_000;
 
-/// A contender that calls `pick` on a balancer of `hosts` hosts.
+/// A workload that calls `pick` on a balancer of `hosts` hosts.
 pub fn picking(policy: Policy, hosts: u64, pick: impl Fn(&mut Picker, &mut u64) + 'static) -> Lap<'static> {
     let ((_, mut picker), mut state) = (balancer(policy, hosts), 1);
     lap(move || pick(&mut picker, &mut state))
 }
 
-/// Another project's balancer: its name, and its contender for a given number of hosts.
+/// Another project's balancer: its name, and a function that builds its workload for a given number of hosts.
 pub type Peer = (&'static str, fn(u64) -> Lap<'static>);
 
-/// Prints the time of a pick for each policy and each peer. Ratios are to the fastest peer.
+/// Prints the time of a pick for each of our policies and each other project's balancer. Ratios are relative
+/// to the fastest of those other balancers.
 pub fn table<const N: usize>(sizes: [u64; N], peers: &[Peer]) {
     let columns = sizes.map(|hosts| {
         let ours = POLICIES

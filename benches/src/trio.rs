@@ -12,7 +12,7 @@ pub trait Trio {
     /// Submits a command to the leader.
     fn submit(&mut self, command: Self::Command);
 
-    /// Lets every replica handle its received messages and send its own, once.
+    /// Runs one round, in which every replica handles the messages that it has received and sends new ones.
     fn exchange(&mut self);
 
     /// The number of submitted entries that the leader knows to be decided.

@@ -43,7 +43,7 @@ const seen = async (whole) => {
   return { ways: ways.size, through: through.length, labels: labels.size, cut: cut.length, ops: ops.size };
 };
 
-/** The steps that have a column of their own. */
+/** Scrolls through the open diagram, and collects the steps that are shown individually rather than folded. */
 const shownSteps = async () => {
   const stage = document.querySelector(".stage");
   const all = new Set();

@@ -45,7 +45,7 @@ fn balance() {
 }
 
 #[test]
-fn each_protocol_has_models_and_production_code_with_and_without_defects() {
+fn the_quick_tier_checks_each_protocols_models_and_code_with_and_without_defects() {
     let registry = quorate_checks::registry();
     for protocol in ["paxos", "lock", "balance"] {
         let breaks = |check: &Check| {

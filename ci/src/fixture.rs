@@ -50,7 +50,8 @@ impl Fixture {
         )
     }
 
-    /// Adds or replaces a library. `rest` ends its manifest, and `ROOT` in it stands for the path to the root.
+    /// Adds or replaces a library. `rest` is appended to its manifest, with `ROOT` replaced by the path to
+    /// the workspace root.
     pub(crate) fn package(&mut self, directory: &str, name: &str, rest: &str) -> &mut Fixture {
         let rest = rest.replace("ROOT/", &"../".repeat(directory.split('/').count()));
         let manifest = format!("[package]\nname = '{name}'\nversion = '0.1.0'\nedition = '2024'\n{rest}\n");

@@ -11,7 +11,7 @@ use std::process::{Child, Command, Stdio};
 
 /// Prints a line. A closed pipe is ignored, because the exit code still gives the result.
 pub(crate) fn print(line: &str) {
-    // The test runner captures only the macro.
+    // In tests use `println!`, because the test runner does not capture direct writes to stdout.
     if cfg!(test) { println!("{line}") } else { drop(writeln!(std::io::stdout(), "{line}")) }
 }
 
@@ -20,7 +20,7 @@ pub(crate) fn fail_on(problems: &[String]) -> Result<()> {
     if problems.is_empty() { Ok(()) } else { bail!("{}", problems.join("\n")) }
 }
 
-/// A path as one word of a shell command.
+/// Quotes a path for use as one word of a shell command.
 pub(crate) fn quote(path: impl AsRef<Path>) -> Result<String> {
     Ok(shlex::try_quote(&path.as_ref().to_string_lossy())?.into_owned())
 }
@@ -28,11 +28,11 @@ pub(crate) fn quote(path: impl AsRef<Path>) -> Result<String> {
 /// The state of a running step.
 pub(crate) struct Job<'a> {
     pub root: &'a Path,
-    /// The tests that passed and failed in its commands.
+    /// The numbers of tests that passed and that failed in this step's commands.
     pub tests: (u64, u64),
     /// Lines to print below the result of the step.
     pub notes: Vec<String>,
-    /// The missing tool because of which the step was skipped.
+    /// The name of the missing tool, if the step was skipped for lack of one.
     pub skipped: Option<&'static str>,
     /// A directory in which commands are looked up before `PATH`.
     pub programs: Option<PathBuf>,
@@ -42,7 +42,7 @@ pub(crate) struct Job<'a> {
 /// A running command. Dropping it kills the process.
 struct Process {
     child: Child,
-    /// The offset of its output in the log.
+    /// The offset in the job's log at which this process's output begins.
     offset: usize,
 }
 
@@ -87,7 +87,7 @@ impl<'a> Job<'a> {
         let offset = usize::try_from(log.metadata()?.len())?;
         let mut command = Command::new("bash");
         command.args(["-e", "-o", "pipefail", "-c", line]).current_dir(self.root);
-        // None of these variables is part of cargo's fingerprints, so the steps share one build.
+        // None of these variables makes cargo rebuild anything, so all steps share one build.
         command.envs([
             ("CARGO_TERM_COLOR", "never"),
             ("CARGO_TERM_PROGRESS_WHEN", "never"),

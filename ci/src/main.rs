@@ -1,4 +1,4 @@
-//! The gate of this repository.
+//! The CI gate of this repository: the checks that a change must pass.
 //!
 //! | module | job |
 //! |---|---|

@@ -1,4 +1,5 @@
-//! Pins the verdicts and state counts of the full tier, so that a check cannot disappear or shrink unnoticed.
+//! Compares the verdicts and state counts of the full tier with a committed file, so that a check cannot
+//! disappear or shrink unnoticed.
 
 use crate::job::{fail_on, print};
 use anyhow::{Context, Result, ensure};

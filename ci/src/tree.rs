@@ -9,7 +9,8 @@ use std::process::Command;
 /// File contents by path. A path is relative to the root, and uses `/` on every system.
 pub(crate) type Files = BTreeMap<String, String>;
 
-/// Reads the text files that git tracks or would track. Outside a git checkout, it reads all but build output.
+/// Reads the text files that git tracks or would track. Outside a git checkout, reads all text files except
+/// build output.
 pub(crate) fn read(root: &Path) -> Result<Files> {
     let paths = if root.join(".git").exists() { listed_by_git(root)? } else { walked(root)? };
     // This skips binary files, and tracked files that have been deleted.

@@ -10,7 +10,7 @@ use quorate_benches::trio::{Trio, decide};
 use quorate_core::batch::Batch;
 use std::time::Duration;
 
-/// Heartbeats in an election period.
+/// The number of heartbeats in one election period.
 const BEATS: usize = 5;
 
 /// One measurement.
@@ -27,16 +27,16 @@ pub(crate) struct Effort {
     runs: usize,
     /// The number of commands in one run.
     commands: usize,
-    /// The number of pages of 64 KiB in the captured state.
+    /// The number of 64 KiB pages in the state that the snapshot bench uses.
     pub(crate) pages: usize,
-    /// The number of captures.
+    /// The number of snapshots to take.
     pub(crate) captures: usize,
 }
 
 impl Effort {
-    /// The effort for published figures.
+    /// The amount of work for published figures.
     pub(crate) const FULL: Effort = Effort { runs: 5, commands: 200_000, pages: 16 * 1024, captures: 5 };
-    /// The effort for a smoke test.
+    /// The amount of work for a smoke test.
     pub(crate) const SMOKE: Effort = Effort { runs: 1, commands: 1000, pages: 64, captures: 2 };
 }
 
@@ -128,7 +128,7 @@ fn latency_once(commands: usize, per_second: u64) -> [f64; 3] {
     [0.5, 0.99, 0.999].map(at)
 }
 
-/// The total CPU time in ns divided by the number of messages, and the number of messages per command.
+/// Returns the CPU time per message in ns, and the number of messages per command.
 fn message_cost(effort: &Effort, window: usize) -> (f64, f64) {
     let runs: Vec<(f64, f64)> = (0..effort.runs)
         .map(|_| {
@@ -144,7 +144,7 @@ fn message_cost(effort: &Effort, window: usize) -> (f64, f64) {
     (median(runs.iter().map(|run| run.0).collect()), median(runs.iter().map(|run| run.1).collect()))
 }
 
-/// The CPU time in ns of an election period without requests, and its number of messages.
+/// Returns the CPU time in ns, and the number of messages, of one election period without requests.
 fn idle_cost(effort: &Effort, checks: bool) -> (f64, f64) {
     let periods = (effort.commands / BEATS).max(1);
     let runs: Vec<(f64, f64)> = (0..effort.runs)
@@ -161,7 +161,8 @@ fn idle_cost(effort: &Effort, checks: bool) -> (f64, f64) {
 
 /// The bytes retained and the number of allocations per command, counted by `paxos_footprint`.
 fn footprint(effort: &Effort, window: usize) -> (f64, f64) {
-    // Just below a power of two, where queues have the least spare capacity.
+    // The full command count is just below a power of two, so that spare capacity in the queues adds little
+    // to the result.
     let commands = (effort.commands * 5).to_string();
     let output = std::process::Command::new(env!("CARGO_BIN_EXE_paxos_footprint"))
         .args([window.to_string(), commands])

@@ -14,7 +14,7 @@ const PAGE_BYTES: usize = 64 * 1024;
 /// Pages in one chunk of a snapshot: 1 MiB.
 const CHUNK: usize = 16;
 
-/// Pages of bytes. Each command changes one of them.
+/// A state machine that holds pages of bytes. Each command changes one page.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 struct Paged {
     pages: Vec<Batch<u8>>,
@@ -62,19 +62,19 @@ impl Replicated for Paged {
 /// affect. Each is the median over all snapshots.
 #[derive(Clone, Copy, Debug, Default, serde::Serialize)]
 pub(crate) struct Stalls {
-    /// A command while no snapshot is being taken.
+    /// The longest command while no snapshot is being taken.
     pub(crate) quiet_ms: f64,
-    /// A command while a snapshot is being taken.
+    /// The longest command while a snapshot is being taken.
     pub(crate) command_ms: f64,
     /// The command that starts a snapshot, by taking a copy-on-write view of the state.
     pub(crate) first_ms: f64,
-    /// A step that writes one chunk.
+    /// The longest step that writes one chunk of a snapshot.
     pub(crate) part_ms: f64,
     /// The step that writes the last chunk, and frees the previous snapshot.
     pub(crate) last_ms: f64,
-    /// Restoring the state from a snapshot.
+    /// The time to restore the state from a snapshot.
     pub(crate) restored_ms: f64,
-    /// The number of steps of one capture.
+    /// The number of steps, one per chunk, that a snapshot takes.
     pub(crate) chunks: usize,
     pub(crate) gigabytes: f64,
 }
@@ -100,8 +100,8 @@ impl SingleNode {
         node
     }
 
-    /// Handles one input and everything that follows from it, until no write is pending. Returns the longest single
-    /// call, in ms.
+    /// Handles one input and everything that follows from it, until no write is pending. Returns the duration
+    /// in ms of the longest single call of the driver.
     fn step(&mut self, act: impl FnOnce(&mut Driver<Server<Paged>>, &mut Vec<Output<Server<Paged>>>)) -> f64 {
         let ((), mut longest) = timed(|| act(&mut self.driver, &mut self.out));
         while !self.out.is_empty() {
@@ -130,14 +130,14 @@ impl SingleNode {
     }
 }
 
-/// Fills the state, and captures it repeatedly, with changes to every page in between.
+/// Fills the state and takes repeated snapshots of it. Every page changes between two snapshots.
 pub(crate) fn measure(effort: &Effort) -> Stalls {
     let pages = effort.pages;
     let mut node = SingleNode::new(pages);
     (0..pages).for_each(|page| _ = node.command(page));
     let mut captures: Vec<Capture> = Vec::new();
     let mut page = 0;
-    // The first capture does not count, because it has no previous snapshot to free.
+    // The first snapshot is not measured, because it has no previous snapshot to free.
     while captures.len() <= effort.captures {
         captures.push(capture(&mut node, pages, &mut page));
     }
@@ -159,7 +159,7 @@ pub(crate) fn measure(effort: &Effort) -> Stalls {
     }
 }
 
-/// The longest step of each kind, in ms, from the end of one capture to the end of the next.
+/// The longest step of each kind, in ms, from the end of one snapshot to the end of the next.
 #[derive(Default)]
 struct Capture {
     quiet: f64,

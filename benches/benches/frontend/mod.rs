@@ -46,7 +46,7 @@ impl Cluster {
     }
 
     /// Makes all writes durable immediately. Returns the number of messages sent to clients, and the last
-    /// one.
+    /// such message.
     fn sync(&mut self) -> (usize, Option<Message>) {
         let (mut count, mut last) = (0, None);
         loop {

@@ -5,11 +5,11 @@
 use quorate_benches::picks::{PICKS, POLICIES, balancer, send};
 use std::process::Command;
 
-/// The flag with which this program runs under cachegrind. It is followed by a policy's index and the number
-/// of picks.
+/// The flag that makes this program only perform picks, for cachegrind to measure. Its arguments are a
+/// policy's index and the number of picks.
 const FLAG: &str = "--only-pick";
 
-/// Makes the picks that the command line requests. Returns false if it requests none.
+/// If the command line has [`FLAG`], performs the requested picks and returns true.
 pub(crate) fn run_if_asked() -> bool {
     let numbers =
         std::env::args().skip_while(|argument| argument != FLAG).filter_map(|number| number.parse().ok());

@@ -1,4 +1,4 @@
-//! The groups of benches, and the meaning of each.
+//! The criterion groups of benches, and what each group measures.
 
 /// The name of each group in criterion, and the work that it times.
 pub(super) const GROUPS: [(&str, &str); 8] = [

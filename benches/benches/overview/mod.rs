@@ -16,8 +16,8 @@ use std::fmt::Write;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// Runs `benches` under criterion. After a measuring run, prints a summary of the groups whose names begin
-/// with `subject`, and writes the page.
+/// Runs `benches` under criterion. If criterion measured (rather than only tested) them, prints a summary of
+/// the groups whose names begin with `subject`, and writes the HTML page.
 pub(crate) fn run(subject: &str, benches: impl FnOnce(&mut Criterion)) {
     let folder = folder();
     let mut criterion = Criterion::default()

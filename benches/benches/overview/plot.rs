@@ -1,4 +1,4 @@
-//! Panels as horizontal bars. Each panel has its own scale, which begins at 0.
+//! Draws bench results as horizontal bar charts. Each chart (a panel) has its own scale, which begins at 0.
 
 use super::results::Panel;
 use plotters::prelude::*;

@@ -1,4 +1,4 @@
-//! Criterion's results, sorted into panels whose times can be compared.
+//! Reads criterion's results, and groups comparable benches into panels.
 
 use super::groups::PEERS;
 use serde_json::Value;
@@ -15,7 +15,7 @@ pub(super) struct Bar {
     pub(super) is_peer: bool,
 }
 
-/// The benches of one group with one parameter, the fastest first.
+/// The benches that share a criterion group and a parameter, the fastest first.
 pub(super) struct Panel {
     pub(super) group: String,
     pub(super) title: String,
@@ -23,7 +23,7 @@ pub(super) struct Panel {
 }
 
 impl Panel {
-    /// The time of a bench, with its ratio to that of the fastest peer.
+    /// Formats the time of a bench, with its ratio to the time of the fastest bench of another project.
     pub(super) fn figure(&self, bar: &Bar) -> String {
         let time = format!("{:.1?}", Duration::from_secs_f64(bar.ns / 1e9)).replace(".0ns", "ns");
         match self.bars.iter().find(|bar| bar.is_peer) {

@@ -1,4 +1,4 @@
-//! omnipaxos, with its own storage in memory.
+//! The bench adapter for omnipaxos, using that crate's in-memory storage.
 
 use omnipaxos::messages::Message;
 use omnipaxos::storage::{Entry, NoSnapshot};
@@ -7,7 +7,7 @@ use omnipaxos_storage::memory_storage::MemoryStorage;
 use quorate_benches::trio::Trio;
 use std::fmt::Debug;
 
-/// A command as an entry.
+/// A command, wrapped as an omnipaxos log entry.
 #[derive(Clone, Debug)]
 pub(crate) struct Item<C>(C);
 

@@ -1,4 +1,4 @@
-//! raft-rs, with its own storage in memory and appends batched.
+//! The bench adapter for raft-rs, using that crate's in-memory storage and batched appends.
 
 use quorate_benches::trio::Trio;
 use raft::eraftpb::{Entry, Message};
@@ -26,7 +26,7 @@ impl Raft {
         }
     }
 
-    /// Processes a `Ready` as in the project's own example.
+    /// Processes a node's `Ready` in the same way as the example of raft-rs.
     fn ready(&mut self, node: usize) {
         if !self.nodes[node].has_ready() {
             return;

@@ -12,12 +12,12 @@ use std::collections::BinaryHeap;
 use std::path::{Path, PathBuf};
 
 const HOSTS: u64 = 10;
-/// A host count at which "least requests" compares a sample of the hosts rather than all.
+/// A host count so large that the least-requests policy compares only a sample of the hosts.
 const MANY: u64 = 200;
 /// The requests that a host serves at a time.
 const WORKERS: usize = 4;
-/// The slowdown factor of the slow hosts. With a much larger one, an even split would overload them
-/// permanently.
+/// The slowdown factor of the slow hosts. With a much larger factor, an even split of the requests would
+/// overload these hosts permanently.
 const SLOWER: f64 = 2.0;
 const REQUESTS: usize = 400_000;
 /// The offered load as a fraction of the system's capacity.
@@ -42,7 +42,8 @@ impl Random {
         ((self.next() >> 11) + 1) as f64 / (1_u64 << 53) as f64
     }
 
-    /// Milliseconds of work: at least 1, 3 on average, and more than 50 for one request in 350.
+    /// Draws a service time in milliseconds: at least 1, 3 on average, and more than 50 for one request in
+    /// 350.
     fn work_ms(&mut self) -> f64 {
         self.share().powf(-1.0 / 1.5).min(1_000.0)
     }
@@ -85,8 +86,8 @@ fn latencies(policy: Policy, hosts: u64) -> Vec<f64> {
     all
 }
 
-/// After each of 140 picks, the largest deviation of a host's request count from its share. The weights are
-/// 5, 1 and 1.
+/// Makes 140 picks among hosts with weights 5, 1 and 1. Returns, for each pick, the largest difference
+/// between a host's request count and its weighted share.
 fn errors(policy: Policy) -> Vec<f64> {
     let weights = [5_u32, 1, 1];
     let config = Config { policy, ..Config::default() };
@@ -104,8 +105,8 @@ fn errors(policy: Policy) -> Vec<f64> {
     picks.collect()
 }
 
-/// The errors of smooth round robin, in requests: the largest overshoot and undershoot of a host's share
-/// since the start of a cycle, and the largest error in any window of picks.
+/// How far smooth round robin deviates from the weights, in requests. Returns the largest overshoot and
+/// undershoot of a host's share since the start of a cycle, and the largest deviation in any window of picks.
 fn share_errors(weights: &[u64]) -> [f64; 3] {
     let (schedule, total) = (Schedule::new(weights), weights.iter().sum::<u64>() as f64);
     let mut hosts = vec![(0.0, 0.0_f64, 0.0_f64); weights.len()];
@@ -122,7 +123,7 @@ fn share_errors(weights: &[u64]) -> [f64; 3] {
     })
 }
 
-/// Prints the errors of smooth round robin.
+/// Prints how far smooth round robin deviates from the weights.
 pub(crate) fn shares() {
     println!(
         "\n| smooth round robin, in requests | overshoot | undershoot | error in any window |\n|---|--:|--:|--:|"
@@ -156,7 +157,8 @@ pub(crate) fn summary(policies: &[(&'static str, Policy)]) {
         let all = latencies(*policy, HOSTS);
         let at = |share: f64| all[((all.len() as f64 * share) as usize).min(all.len() - 1)];
         println!("| {name} | {} |", row(at));
-        // The points are evenly spaced in the number of nines, because the policies differ in the tail.
+        // The points are evenly spaced in nines (90 %, 99 %, 99.9 %), because the policies differ in tail
+        // latency.
         let points = (0..=80).map(|point| f64::from(point) / 20.0);
         lines.push((name, points.map(|nines| (nines, at(1.0 - 10_f64.powf(-nines)))).collect()));
     }

@@ -7,7 +7,7 @@ use crate::figures::Figure;
 #[derive(serde::Serialize)]
 pub(crate) struct Rate {
     pub(crate) name: &'static str,
-    /// `owned` or `shared`.
+    /// The kind of command payload: `owned` (copied on clone) or `shared` (reference-counted).
     pub(crate) command: &'static str,
     /// The number of commands that a client keeps in flight.
     pub(crate) window: usize,

@@ -19,7 +19,7 @@ use quorate_core::{
 use quorate_machine::{Connection, Driver, NodeId, Output, Replicated, RequestId};
 use std::{hint::black_box, sync::Arc, time::Instant};
 
-/// The instances of each service.
+/// The number of instances of each service.
 pub(crate) const INSTANCES: u64 = 10;
 
 /// A tag that is short enough to be stored inline in a record, and one that is not.
@@ -57,13 +57,14 @@ fn changes(instances: u64, count: u64) -> impl Iterator<Item = Command> {
 /// The number of changes in one round of a measurement.
 const CHANGES: u64 = 20_000;
 
-/// The commands for all rounds, generated in advance so that this is not timed.
+/// A source of commands for all rounds. They are generated in advance, so that generating them is not timed.
 fn prepared(services: u64) -> impl FnMut() -> Command {
     let mut all = changes(services * INSTANCES, (ROUNDS + 1) * CHANGES).collect::<Vec<_>>().into_iter();
     move || all.next().expect("one command for each change")
 }
 
-/// Applies a change directly to the registry, in one of the first `changed` services.
+/// A workload that applies changes directly to the registry. Each change affects one of the first `changed`
+/// services.
 fn applying(services: u64, changed: u64, tag: &str) -> Lap<'static> {
     let (mut registry, mut next, mut index) =
         (filled(services, tag), prepared(changed), services * INSTANCES);
@@ -73,22 +74,22 @@ fn applying(services: u64, changed: u64, tag: &str) -> Lap<'static> {
     })
 }
 
-/// Submits a change to a server, which logs and applies it.
+/// A workload that submits changes to a server, which logs and applies them.
 fn serving(services: u64) -> Lap<'static> {
     let (mut server, mut next) = (Server::start(), prepared(services));
     (0..services * INSTANCES).for_each(|at| _ = server.change(register(at / INSTANCES, at % INSTANCES)));
     lap(move || _ = server.change(next()))
 }
 
-/// Answers a query that lists ten instances.
+/// A workload that answers queries, each of which lists ten instances.
 fn answering(services: u64) -> Lap<'static> {
     let (registry, query) = (filled(services, SHORT), list(services / 2));
     lap(move || _ = black_box(registry.query(&query)))
 }
 
-/// The path from a log entry to the first pick that reflects it, without a network: the entry is applied, the
-/// instances are queried, and a balancer publishes the changes. Nine of the ten instances are in maintenance,
-/// and the entry toggles the last one.
+/// A workload that covers the path from a log entry to the first pick that reflects it, without a network.
+/// The entry is applied, the instances are queried, and a balancer publishes the changes. Nine of the ten
+/// instances are in maintenance mode, and the entry toggles that mode for the tenth.
 pub(crate) fn routing(services: u64) -> Lap<'static> {
     let (mut registry, query, mut index) = (filled(services, SHORT), list(0), services * INSTANCES);
     let (mut publisher, mut picker) = open(Config::default()).expect("a valid configuration");

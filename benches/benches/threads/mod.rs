@@ -1,4 +1,4 @@
-//! The cost of picks while a second thread also picks, or publishes.
+//! The cost of load-balancer picks while a second thread also picks, or publishes changes to the hosts.
 
 use quorate_benches::clock::{ROUNDS, lap, median, race};
 use quorate_benches::picks::{PICKS, POLICIES, ask, balancer, name, send};
@@ -31,12 +31,12 @@ fn speed_up(pickers: [&Picker; 2], run: impl Fn(&mut Picker, &mut u64) + Sync) -
     2.0 * seconds(1) / seconds(2)
 }
 
-/// A baseline that shares no memory, and takes about as long as a pick.
+/// A baseline workload of pure arithmetic. It shares no memory, and takes about as long as a pick.
 fn alone(_: &mut Picker, state: &mut u64) {
     (0..12).for_each(|_| _ = black_box(ask(state)));
 }
 
-/// Nanoseconds per tracked pick while another thread publishes as fast as it can.
+/// Nanoseconds per pick, with in-flight tracking, while another thread publishes changes as fast as it can.
 fn during_publishes(policy: Policy) -> f64 {
     let ((mut publisher, mut picker), mut state) = (balancer(policy, HOSTS), 1);
     let is_over = AtomicBool::new(false);

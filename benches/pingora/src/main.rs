@@ -15,7 +15,8 @@ fn addresses(hosts: u64) -> impl Iterator<Item = String> {
     (0..hosts).map(|host| format!("10.{}.{}.{}:80", host / 62_500, host / 250 % 250, host % 250))
 }
 
-/// One Pingora pick. Pingora does not track requests in flight, and only its consistent hashing uses the key.
+/// A workload that makes Pingora picks. Pingora does not track requests in flight, and only its consistent
+/// hashing uses the request's key.
 fn peer<S>(hosts: u64) -> Lap<'static>
 where
     S: BackendSelection + 'static,

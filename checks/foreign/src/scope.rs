@@ -1,4 +1,4 @@
-//! Checks of foreign systems by random runs.
+//! Builds checks that test third-party crates by random runs.
 
 use crate::PROTOCOL;
 use quorate::foreign::{Foreign, Replayed};
@@ -20,7 +20,7 @@ pub(crate) struct Sampled {
     pub(crate) seeds: Range<u64>,
     /// The number of events in a run.
     pub(crate) steps: usize,
-    /// The property under which the result is listed: the id of a claim.
+    /// The id of the claim under which the check's result is reported.
     pub(crate) property: &'static str,
     /// Kinds of events that must occur.
     pub(crate) exercised: &'static [&'static str],

@@ -8,7 +8,7 @@ use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-/// The hash of a node's start and of all inputs since then, in order.
+/// The hash of a node's start parameters and of all its inputs since then, in order.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct InputHash(pub u128);
 
@@ -28,7 +28,7 @@ impl Serialize for InputHash {
 pub struct Envelope<M> {
     /// The name of the message, as in the crate.
     pub name: &'static str,
-    /// The name with the most informative fields, as the label of an arrow.
+    /// The message's name and most informative fields, to label its arrow in a diagram.
     pub label: Arc<str>,
     /// The whole message as text.
     pub text: Arc<str>,
@@ -81,7 +81,8 @@ impl<M> Serialize for Envelope<M> {
 /// kinds.
 pub type Weights = &'static [(&'static str, usize)];
 
-/// Picks an enabled kind by weight, and then an event of that kind. Kinds without a weight never occur.
+/// Picks one of the enabled event kinds by weight, and then an event of that kind. Kinds without a weight are
+/// never picked.
 pub fn draw<F: Foreign>(
     weights: Weights,
     model: &Replayed<F>,

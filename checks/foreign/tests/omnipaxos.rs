@@ -55,7 +55,8 @@ fn broken(claim: &str, cluster: Cluster) -> Vec<Event> {
     }
 }
 
-/// Two nodes that are only connected through a third one, which restarts with a defective disk.
+/// Three nodes in a chain: the outer two cannot reach each other, and the middle one restarts with `defect`
+/// on its disk.
 fn chain(defect: Defect) -> Cluster {
     Cluster { parted: true, defect, ..cluster([1, 0, 1], [1, 0, 1], [0, 1, 0], 0) }
 }
@@ -80,20 +81,20 @@ fn two_leaders_disconnected_from_each_other_agree() {
 }
 
 #[test]
-fn two_leaders_agree_up_to_depth_twelve() {
+fn agreement_holds_with_two_leaders_in_all_runs_of_up_to_twelve_steps() {
     let report = bounded("two leaders, two commands", cluster([1, 0, 1], [1, 0, 1], [0; 3], 0), 12);
     assert!(report.findings.iter().all(|finding| finding.triggers > 0), "every claim is triggered");
 }
 
 #[test]
-fn a_storage_that_forgets_promises_is_found_in_three_steps() {
+fn a_disk_that_forgets_promises_causes_a_violation_in_three_steps() {
     let cluster = Cluster { defect: Defect::ForgetsPromise, ..cluster([1, 0, 0], [1, 0, 0], [0, 1, 0], 0) };
     let run = broken("promises", cluster);
     assert_eq!(run, [Event::Lead(1), deliver(1, 2, "Prepare"), Event::Restart(2)]);
 }
 
 #[test]
-fn a_storage_that_loses_an_acknowledged_entry_is_found_in_fourteen_steps() {
+fn a_disk_that_loses_an_acknowledged_entry_causes_a_violation_in_fourteen_steps() {
     let run = broken("agreement", chain(Defect::LosesLastEntry));
     assert_eq!(
         run,

@@ -5,7 +5,7 @@ use quorate::foreign::caught;
 use stateright::util::HashableHashSet;
 use stateright::{Checker, Model, Property};
 
-/// The message for a finding that has changed, with instructions.
+/// The failure message for a reported defect that no longer reproduces as described. It says what to update.
 fn changed(finding: &str, what: &str) -> String {
     format!(
         "finding {finding}: {what}. stateright behaves differently from the version in the report. Read its entry in \
@@ -13,7 +13,8 @@ fn changed(finding: &str, what: &str) -> String {
     )
 }
 
-/// Counts up to 50, or wraps to 0 there. Each test has its own `properties`.
+/// A model that counts up to 50, and then stops or, if `wraps` is set, returns to 0. Each test sets its own
+/// `properties`.
 #[derive(Clone)]
 struct Count {
     wraps: bool,
@@ -70,7 +71,7 @@ impl Model for Sets {
 }
 
 #[test]
-fn adjacent_sets_hash_without_their_lengths_so_a_violation_is_missed() {
+fn stateright_misses_a_violation_because_it_hashes_sets_without_their_lengths() {
     let checker = Sets.checker().spawn_bfs().join();
     let states = checker.unique_state_count();
     let passes = caught(|| checker.assert_properties());
@@ -105,7 +106,7 @@ fn an_eventually_property_is_not_reported_on_a_cycle_that_never_satisfies_it() {
 }
 
 #[test]
-fn a_depth_limited_search_passes_as_if_it_were_complete() {
+fn stateright_passes_a_depth_limited_search_as_if_it_were_complete() {
     let properties = vec![Property::always("below 40", |_: &Count, n: &u32| *n < 40)];
     let checker = Count { wraps: false, properties }.checker().target_max_depth(10).spawn_bfs().join();
     let states = checker.unique_state_count();

@@ -1,4 +1,5 @@
-//! Tests of the systems: event lists with equal projections behave alike, and cached systems agree with replayed ones.
+//! Tests the adapters of the third-party crates. Runs that reach equal projections must behave alike
+//! afterwards, and cached systems must agree with replayed ones.
 
 use quorate::engine::{Options, search};
 use quorate::foreign::{Foreign, Replayed, sample_projection};
@@ -23,7 +24,7 @@ fn states_with_equal_projections_behave_alike() {
 }
 
 #[test]
-fn a_search_over_rebuilt_nodes_replays_only_to_audit_its_cache() {
+fn a_search_with_cached_nodes_replays_events_only_to_spot_check_the_cache() {
     let model = Replayed::new(raft::scopes::small());
     let report = search(&model, &Options::single());
     assert_eq!(report.failures(), Vec::<String>::new());

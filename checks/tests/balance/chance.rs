@@ -35,8 +35,8 @@ fn snapshot(policy: Policy, weights: &[u32]) -> Snapshot {
     Snapshot::of(&members, |_| ())
 }
 
-/// Panics unless `happened` out of `of` trials is within six standard deviations of what `probability`
-/// predicts.
+/// Asserts that `happened` successes in `of` trials are within six standard deviations of the expected
+/// number, if each trial succeeds with `probability`.
 fn assert_likely(seed: u64, what: &str, happened: u64, of: u64, probability: f64) {
     let (expected, of) = (of as f64 * probability, of as f64);
     let deviation = (of * probability * (1.0 - probability)).sqrt();

@@ -1,4 +1,5 @@
-//! The production code in lockstep with the models, in long runs.
+//! Checks that the balancer's production code refines its models, in long random runs that proptest
+//! generates.
 
 use quorate::lockstep::Choices;
 use quorate_checks::balance::refine::lockstep;
@@ -11,7 +12,7 @@ fn a_health_check_refines_the_model_in_runs_picked_by_proptest() {
 }
 
 #[test]
-fn requests_refine_the_model_in_runs_picked_by_proptest() {
+fn request_retries_refine_the_model_in_runs_picked_by_proptest() {
     let choices = Choices { cases: 300, longest: 80, seed: 7 };
     let found = lockstep::requests(choices, &["refines", "deadline", "total-deadline"]);
     found.expect("the requests refine the model");
@@ -24,7 +25,7 @@ fn the_registry_refines_the_model_in_runs_picked_by_proptest() {
 }
 
 #[test]
-fn keys_refine_the_model_in_runs_picked_by_proptest() {
+fn the_key_value_store_refines_the_model_in_runs_picked_by_proptest() {
     let choices = Choices { cases: 300, longest: 40, seed: 7 };
     lockstep::keys(choices, &["refines"]).expect("the keys refine the model");
 }

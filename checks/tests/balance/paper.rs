@@ -11,7 +11,7 @@ use quorate_core::balance::{
 };
 use std::collections::BTreeSet;
 
-/// The source, its statement, and the test of that statement.
+/// Each row has a source, a statement from it, and the name of the test for that statement.
 pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "Envoy, Panic threshold",
@@ -46,12 +46,12 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "nginx, 52327e0627f4",
         "The distribution over a cycle is exactly that of the weights.",
-        "a_long_cycle_matches_the_weights_exactly",
+        "smooth_round_robin_matches_the_weights_exactly_over_a_long_cycle",
     ),
     (
         "Mirrokni et al., 1",
         "No server has more than its share of the load, times 1 + epsilon, rounded up.",
-        "a_ring_keeps_every_host_within_its_bound",
+        "consistent_hashing_keeps_every_host_within_its_load_bound",
     ),
     (
         "Mirrokni et al., 1",
@@ -61,7 +61,7 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "Finagle, PeakEwma",
         "It reacts quickly to a latency spike, and cautiously to a recovery.",
-        "a_latency_spike_counts_at_once_and_decays",
+        "a_latency_spike_raises_the_estimate_at_once_and_then_decays",
     ),
     (
         "Mitzenmacher, The Power of Two Choices, 1",
@@ -218,9 +218,10 @@ fn smooth_round_robin_matches_nginx() {
     assert_eq!(cycle, [0, 0, 1, 0, 2, 0, 0]);
 }
 
-/// A cycle that is too long to store as a list uses the strided schedule.
+/// If a cycle of smooth round robin is too long to store as a list, the balancer computes it by strides
+/// instead.
 #[test]
-fn a_long_cycle_matches_the_weights_exactly() {
+fn smooth_round_robin_matches_the_weights_exactly_over_a_long_cycle() {
     for weights in [vec![1_000_003, 2, 999_983, 17], (1..=2_000).collect::<Vec<u64>>()] {
         let turns = Schedule::new(&weights);
         assert!(
@@ -244,7 +245,7 @@ fn a_long_cycle_matches_the_weights_exactly() {
 
 /// The requests never end, and use only three keys, so they all prefer the same few hosts.
 #[test]
-fn a_ring_keeps_every_host_within_its_bound() {
+fn consistent_hashing_keeps_every_host_within_its_load_bound() {
     let policy = Policy::Hash { points: 32, bound: 125 };
     let mut members = Members::new(Config { policy, ..Config::default() });
     members.apply(&Change::Hosts(vec![Host::new(0, 1), Host::new(1, 2), Host::new(2, 1)]));
@@ -274,7 +275,7 @@ fn only_the_keys_of_a_removed_host_move() {
 }
 
 #[test]
-fn a_latency_spike_counts_at_once_and_decays() {
+fn a_latency_spike_raises_the_estimate_at_once_and_then_decays() {
     let decay = Decay::new(10).expect("the decay time is positive");
     let fast = Latency::default().after(1_000, 0, decay);
     let slow = fast.after(50_000, 1, decay);
@@ -285,8 +286,8 @@ fn a_latency_spike_counts_at_once_and_decays() {
     assert_eq!(Latency::from_word(slow.to_word()), slow);
 }
 
-/// With n = 100,000 requests that never end, ln n / ln ln n is 4.7, and ln ln n / ln 2 is 3.5. Both hold up
-/// to a constant.
+/// Theory predicts a maximum load of ln n / ln ln n = 4.7 for random picks, and ln ln n / ln 2 = 3.5 for two
+/// choices, each up to a constant. Here n = 100,000 requests that never end.
 #[test]
 fn a_second_choice_greatly_lowers_the_maximum_load() {
     let busiest = |policy| {

@@ -1,4 +1,5 @@
-//! Each known defect of load balancers is planted in a model and, as a mutant, in the core.
+//! Tests that each known defect of load balancers is planted twice: in a model, and as a patch (mutant) of
+//! the production code.
 
 use quorate::registry::{Check, Expect, Registry};
 use serde_json::Value;
@@ -7,7 +8,7 @@ use serde_json::Value;
 const KNOWN: &str = "B01 B03 B05 B07 B09 B11 B13 B15 B17 B19 B21 B23 B25 C01 C03 C05";
 
 #[test]
-fn the_table_of_known_defects_names_a_variant_and_a_mutant_that_violate_each_property() {
+fn every_known_defect_has_a_model_variant_and_a_mutant_that_violate_the_listed_property() {
     let mut models = Registry::new("quorate", "the models");
     quorate_model_checks::balance::register(&mut models);
     let mutants: Vec<Value> =

@@ -1,4 +1,4 @@
-//! The shared parts of a balancer, in every interleaving of its threads.
+//! loom tests of the balancer's state that threads share.
 //!
 //! loom runs each scenario once for every order in which its threads can interact, and for every value that a
 //! load may return. Each test asserts a minimum number of interleavings. The deliberately wrong `Discipline`
@@ -116,7 +116,8 @@ fn fill_at_once<D: Discipline>() {
     );
 }
 
-/// One thread reloads to a hash ring with a limit of one request, while another sends a request.
+/// One thread reloads the configuration to a hash ring with a limit of one request, while another thread
+/// sends a request.
 fn reload_and_pick() {
     let (mut publisher, mut picker) = open_under::<Sound>(config()).expect("the configuration is valid");
     publisher.publish(&[Change::Hosts(vec![Host::new(1, 1)])]);
@@ -130,13 +131,13 @@ fn reload_and_pick() {
 }
 
 #[test]
-fn a_request_that_begins_during_a_reload_counts_for_the_new_limit() {
+fn a_request_that_begins_during_a_config_reload_counts_towards_the_new_in_flight_limit() {
     let count = interleavings(reload_and_pick);
     assert!(count >= 4, "exhaustive at 2 threads, 1 pick, 1 reload: {count} interleavings");
 }
 
-/// One thread reloads to or from a hash ring, while a request begins and ends. Four picks of one key then
-/// show whether the ring's total of requests in flight is back at 0.
+/// One thread switches the policy to or from a hash ring, while a request begins and ends on another. Four
+/// picks of one key then show whether the ring's count of requests in flight is back at 0.
 fn reload_and_count(was_ring: bool) {
     let ring = Config { policy: Policy::Hash { points: 1, bound: 125 }, ..config() };
     let (old, new) = if was_ring { (ring, config()) } else { (config(), ring) };
@@ -150,14 +151,14 @@ fn reload_and_count(was_ring: bool) {
         .and_then(|mut it| it.reload(ring))
         .expect("the configuration is valid");
     let picks = [(); 4].map(|()| picker.pick(0).expect(WRONG_PERMITS));
-    // With too low a total, the second pick would overflow to the other host. With too high a total, the
-    // third would not.
+    // If the ring's in-flight count were too low, the second pick would overflow to the other host. If it
+    // were too high, the third pick would not overflow.
     let stays = picks.each_ref().map(|pick| pick.host() == picks[0].host());
     assert_eq!(stays, [true, true, false, true], "the ring's total of requests in flight is wrong");
 }
 
 #[test]
-fn a_rings_in_flight_total_is_exact_after_a_reload() {
+fn the_hash_rings_in_flight_count_is_exact_after_a_concurrent_config_reload() {
     for was_ring in [false, true] {
         let count = interleavings(move || reload_and_count(was_ring));
         assert!(count >= 4, "exhaustive at 2 threads, 1 request, 1 reload: {count} interleavings");
@@ -192,7 +193,7 @@ fn requests_are_counted_until_they_end_or_are_dropped() {
     assert!(count >= 10, "exhaustive at 2 threads, 2 requests: {count} interleavings");
 }
 
-/// Planted C01: the version is announced before the snapshot is in place.
+/// Planted defect C01: the publisher increments the version before it has stored the new snapshot.
 struct AnnouncedFirst;
 
 impl Discipline for AnnouncedFirst {
@@ -222,7 +223,7 @@ impl Discipline for EndedTwice {
     const ENDS_WHEN_DROPPED: bool = Sound::ENDS_WHEN_DROPPED;
 }
 
-/// Planted B11: a request that is dropped stays counted.
+/// Planted defect B11: a dropped request still counts as in flight.
 struct Leaking;
 
 impl Discipline for Leaking {
@@ -239,7 +240,7 @@ fn planted_c01_a_version_announced_before_its_snapshot_is_caught() {
 }
 
 #[test]
-fn planted_a_counter_that_loses_a_request_is_caught() {
+fn a_planted_non_atomic_in_flight_counter_is_caught() {
     let message = failure_message(answer_and_drop::<ReadThenWritten>);
     assert!(message.contains("the in-flight count is wrong"), "{message}");
 }

@@ -1,5 +1,5 @@
-//! The cached register: servers on a log, ordered connections that may be cut, and clients that change
-//! servers.
+//! Tests of the cached-register example, which has servers on a replicated log, ordered connections that may
+//! be cut, and clients that change servers.
 
 use quorate::engine::{Options, Report, search};
 use quorate_checks::calibration::cached_register::scopes::{

@@ -33,7 +33,7 @@ fn two_phase_commit_has_the_known_counts() {
 }
 
 #[test]
-fn seven_managers_have_the_known_counts_packed_or_not_on_one_or_two_threads() {
+fn two_phase_commit_with_7_managers_has_the_known_state_count_packed_or_not_on_1_or_2_threads() {
     for threads in [1, 2] {
         let rich = search(&TwoPhaseCommit::new(7), &options(threads));
         let packed = PackedTwoPhaseCommit(TwoPhaseCommit::new(7)).search(&options(threads));
@@ -50,7 +50,7 @@ fn seven_managers_have_the_known_counts_packed_or_not_on_one_or_two_threads() {
 }
 
 #[test]
-fn eight_and_nine_managers_have_the_known_counts_with_packed_states() {
+fn two_phase_commit_with_8_and_9_managers_has_the_known_state_counts() {
     let eight = PackedTwoPhaseCommit(TwoPhaseCommit::new(8)).search(&options(1));
     holds(&eight);
     assert_eq!((eight.unique_states, eight.transitions + 1, eight.depth), (1_745_408, 18_507_778, 26));
@@ -89,8 +89,8 @@ fn the_paxos_register_has_the_known_count() {
 
 #[test]
 fn witnesses_are_the_same_at_any_number_of_threads() {
-    // The search uses one thread for small levels and several for large ones. With seven managers it switches
-    // in both directions.
+    // The search uses one thread for small breadth-first levels and several for large ones. With seven
+    // managers it switches from one thread to several, and back.
     let runs = |threads| {
         let report = search(&TwoPhaseCommit::new(7), &options(threads));
         let witness = |id: &str| {

@@ -1,4 +1,4 @@
-//! The harness compared with known results.
+//! Tests the harness on models whose state counts and verdicts are known.
 
 mod cached_register;
 mod counts;

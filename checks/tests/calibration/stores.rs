@@ -1,5 +1,5 @@
-//! Compares the state stores of a search: whole states and fingerprints, encoded and packed states, states
-//! and orbits.
+//! Tests that a search gives the same results however it stores states: whole or as fingerprints, encoded or
+//! packed, and with or without symmetry reduction.
 
 use quorate::engine::{
     Options, Store, Symmetry, graph, search, search_encoded, search_model, search_symmetric,
@@ -23,7 +23,7 @@ fn audit() -> Options {
 }
 
 #[test]
-fn eight_timers_have_256_states() {
+fn the_eight_timers_model_has_256_states() {
     let report = search(&EightTimers, &audit());
     assert_eq!(report.failures(), Vec::<String>::new());
     assert_eq!(report.unique_states, 256);
@@ -31,7 +31,7 @@ fn eight_timers_have_256_states() {
 }
 
 #[test]
-fn stateright_finds_only_nine_states_and_an_audit_reports_the_broken_hash() {
+fn a_broken_hash_limits_stateright_to_nine_states_and_is_reported_by_our_audit() {
     let theirs = stateright_version().checker().spawn_bfs().join();
     assert_eq!(theirs.unique_state_count(), 9);
     theirs.assert_properties();

@@ -3,7 +3,8 @@
 use quorate_spec::{Claims, Kind, Spec, StateFn};
 use stateright::Model;
 
-/// Counts from 0; `Up` adds one, `Jump` adds ten, and at `size` only a step back to 0 is left.
+/// A counter that starts at 0. `Up` adds one, and `Jump` adds ten. At `size`, the only possible step leads
+/// back to 0.
 #[derive(Clone, Debug)]
 pub(crate) struct Ring {
     /// The greatest number.

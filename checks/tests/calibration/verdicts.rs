@@ -1,4 +1,5 @@
-//! A search that was cut, or that never triggered a claim, is not green, and the report says why.
+//! Tests that a search does not pass if it hit a limit or never triggered a claim, and that the report says
+//! why.
 
 use crate::toy::{Ring, Step};
 use quorate::engine::{Ended, Limits, Options, Report, Stop, search};
@@ -44,7 +45,7 @@ fn an_untriggered_claim_is_vacuous_and_triggers_are_counted() {
 }
 
 #[test]
-fn a_claim_on_steps_is_also_checked_on_steps_to_known_states() {
+fn a_step_claim_is_also_checked_on_steps_to_already_visited_states() {
     let report = search(&Ring::new(100), &single());
     assert_eq!(report.finding("near").unwrap().triggers, report.transitions);
 }
@@ -59,7 +60,7 @@ fn a_model_without_initial_states_is_not_green() {
 }
 
 #[test]
-fn every_limit_gives_a_bounded_verdict_that_names_it() {
+fn hitting_any_limit_gives_a_bounded_verdict_that_names_the_limit() {
     let limit = |limits: Limits| {
         let report = search(&Ring::new(1_000_000), &Options { limits, ..single() });
         let Ended::Bounded { limit, frontier } = &report.ended else { panic!("expected a bounded search") };
@@ -123,7 +124,7 @@ fn a_search_that_stops_at_the_first_violation_leaves_the_rest_undecided() {
 }
 
 #[test]
-fn stop_all_decided_continues_while_a_claim_can_still_be_violated() {
+fn a_search_set_to_stop_when_all_claims_are_decided_continues_while_one_can_still_fail() {
     let ring = Ring { closed: false, ..Ring::new(40) };
     let report = search(&ring, &Options { stop: Stop::AllDecided, ..single() });
     assert!(report.ended.is_complete(), "claims that hold are decided only at the end");

@@ -94,7 +94,7 @@ fn audit_accepts_a_correct_hash_and_detects_a_broken_one() {
 }
 
 #[test]
-fn an_unknown_name_is_an_error_that_names_the_known_ones() {
+fn an_unknown_protocol_or_property_is_an_error_that_lists_the_valid_names() {
     let folder = Folder::new();
     let ran = folder.run(&["check", "raft"]).exits(2);
     assert!(

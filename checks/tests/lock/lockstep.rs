@@ -1,4 +1,5 @@
-//! The production code in lockstep with the models, in long runs.
+//! Checks that the lock service's production code refines its models, in long random runs that proptest
+//! generates.
 
 use quorate::lockstep::{Choices, choice_driven, choice_driven_for};
 use quorate_checks::lock::{

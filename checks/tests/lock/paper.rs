@@ -8,7 +8,7 @@ use quorate_core::lock::{
 };
 use quorate_machine::{NodeId, Replicated};
 
-/// The section, its statement, and the test of that statement.
+/// Each row has a section of a source, a statement from it, and the name of the test for that statement.
 pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "ATC'10 2.1",
@@ -71,7 +71,7 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "Guide, sessions",
         "Expiry is managed by the cluster: a session that the cluster still hears from does not expire.",
-        "a_stale_expiry_has_no_effect",
+        "an_outdated_session_expiry_command_has_no_effect",
     ),
     (
         "Guide, access control",
@@ -87,7 +87,8 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     ("", "The table names each of its tests once.", "every_obligation_is_listed_once"),
 ];
 
-/// The section, its statement, and the reason why it has no test here.
+/// Each row has a section of a source, a statement from it, and the reason why the statement has no test
+/// here.
 pub(crate) const ELSEWHERE: &[(&str, &str, &str)] = &[
     ("ATC'10 2.1", "Watches are one-time triggers.", "Watches belong to the servers, and not to the tree."),
     (
@@ -315,7 +316,7 @@ fn expiry_deletes_the_sessions_ephemeral_nodes() {
 }
 
 #[test]
-fn a_stale_expiry_has_no_effect() {
+fn an_outdated_session_expiry_command_has_no_effect() {
     let mut log = Log::new();
     log.apply(Command::Lead { reign: 1, leader: NodeId(0) });
     log.create("/a", Lifetime::Ephemeral);

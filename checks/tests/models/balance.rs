@@ -45,7 +45,7 @@ fn every_claim_that_must_hold_is_violated_by_some_planted_defect() {
     assert_eq!(unbroken(&keys::Keys::new(2, 1), &broken), [""; 0]);
 }
 
-/// The claims of `model` that must hold and are not among those `broken`.
+/// The ids of the claims of `model` that must hold, except those listed in `broken`.
 fn unbroken<M: Spec>(model: &M, broken: &[&str]) -> Vec<&'static str> {
     let mut claims = Claims::default();
     model.claims(&mut claims);

@@ -45,7 +45,7 @@ where
     report
 }
 
-/// Searches scopes, and again with stateright's own checker.
+/// Searches each scope with our engine and with stateright's checker, and compares the results.
 pub(crate) fn all_agree<M>(scopes: Vec<Scope<M>>)
 where
     M: Spec + Clone + Send + Sync + 'static,
@@ -58,7 +58,8 @@ where
     }
 }
 
-/// Searches planted variants. Each must be caught by its property, in the expected number of steps.
+/// Searches models with planted defects. Each must violate its expected property, in the expected number of
+/// steps.
 pub(crate) fn all_caught<M>(planted: impl IntoIterator<Item = (&'static str, Scope<M>)>)
 where
     M: Spec + Sync,

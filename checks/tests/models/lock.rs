@@ -22,7 +22,7 @@ fn every_planted_defect_is_caught_by_its_property_in_the_known_number_of_steps()
 }
 
 #[test]
-fn taking_the_lock_without_listing_again_is_safe_with_only_two_clients() {
+fn the_recipe_defect_of_not_relisting_children_is_harmless_with_only_two_clients() {
     let planted = recipe::planted::all()
         .into_iter()
         .find(|planted| planted.id == "L01")

@@ -8,5 +8,5 @@ mod expected;
 mod lock;
 mod paxos;
 
-// Links the optimised instances of the searches.
+// Link this crate for its optimised instantiations of the generic search functions.
 use quorate_checks as _;

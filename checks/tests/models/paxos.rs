@@ -14,8 +14,8 @@ use quorate_spec::Spec;
 use std::fmt::Debug;
 use std::hash::Hash;
 
-/// The number of states up to a symmetry. Each state found is compared with all its images: up to the
-/// symmetry they must have the same successors, and every claim must have the same value in them.
+/// Counts the states under symmetry reduction. The search also verifies the symmetry: each state and its
+/// permutations must have equivalent successors, and give every claim the same value.
 fn orbits<M>(
     model: &M,
     canonical: fn(&M, &M::State) -> M::State,

@@ -1,5 +1,6 @@
-//! The reductions of a search are sound. Dropping dead messages leaves every abstract state reachable.
-//! Choosing crashes in advance (`foretold`) leaves every abstract state without unsynced writes reachable.
+//! Tests that two reductions of the search lose no state of the Paxos model. Dropping messages that can never
+//! have an effect keeps every model state reachable. Choosing crashes in advance (`foretold`) keeps every
+//! model state without unsynced writes reachable.
 
 use quorate::{
     engine::{Ended, Options, fingerprint, search},
@@ -23,8 +24,8 @@ use std::{
     hash::Hash,
 };
 
-/// Three scopes that are small enough for a search without reductions: two ballots, one ballot with a crash, and one leader
-/// that announces what is chosen. Each has one command.
+/// Three scopes that are small enough to search without reductions, each with one command. They have two
+/// ballots, one ballot with a crash, and one leader that announces chosen values.
 fn unreduced() -> [Scope; 3] {
     [campaigns(scopes::duel(), 2), campaigns(scopes::crash(), 1), campaigns(scopes::gap(), 1)].map(
         |mut scope| {
@@ -46,13 +47,13 @@ fn dropping_dead_messages_leaves_every_abstract_state_reachable() {
             (report.unique_states, model.adequacy().image)
         });
         assert!(lean.0 < whole.0, "{name}: the reduction removed no state");
-        // Every run of the reduced world is a run of the unreduced one. So if both reach the same number of
-        // abstract states, they reach the same ones.
+        // Every run with the reduction is also a run without it. So if both searches reach the same number of
+        // abstract states, they reach the same states.
         assert_eq!(lean.1, whole.1, "{name}: some abstract state is no longer reached");
     }
 }
 
-/// The reachable abstract states of the worlds without unsynced writes.
+/// The model states that `scope` reaches at moments when no replica has unsynced writes.
 fn synced_states(scope: Scope) -> HashSet<impl Debug + Eq + Hash> {
     let model = refining(scope);
     let mut queue = VecDeque::<World>::from(model.init_states());
@@ -76,7 +77,7 @@ fn synced_states(scope: Scope) -> HashSet<impl Debug + Eq + Hash> {
 }
 
 #[test]
-fn choosing_crashes_in_advance_leaves_every_synced_state_reachable() {
+fn choosing_crashes_in_advance_keeps_every_state_without_unsynced_writes_reachable() {
     for (count, least) in tier().select([(Quick, (1, 20)), (Full, (2, 100))]) {
         let mut scope = campaigns(scopes::crash(), count);
         scope.requests.truncate(1);

@@ -1,6 +1,6 @@
-//! Stored runs of a correct core that an overly strong claim would reject. They guard the claims against
-//! being strengthened by mistake: every event must be possible, the last one must trigger the claim, and no
-//! claim may be violated.
+//! Replays stored runs of the correct Paxos core, to detect claims that were made too strong by mistake. In
+//! each run, every event must be enabled, the last event must trigger the given claim, and no claim may be
+//! violated.
 //!
 //! | run | what happens | what the claim must allow |
 //! |---|---|---|
@@ -23,7 +23,7 @@ use stateright::Model;
 /// trigger `claim`.
 fn replay(run: &str, claim: &str) {
     let mut scope = scopes::wild_mechanisms(1);
-    // The stored runs need these mechanisms switched off.
+    // The stored runs only replay with the quorum check, the message size limit and log pinning switched off.
     let config = &mut scope.config.core;
     (config.quorum_check, config.message_bytes, config.pin_bytes) = (false, 0, 0);
     replay_in(&scope, run, claim);
@@ -64,12 +64,12 @@ fn replay_in(scope: &Scope, run: &str, claim: &str) {
 }
 
 #[test]
-fn a_stopping_leader_may_lose_its_quorum_before_it_has_finished() {
+fn a_leader_that_is_shutting_down_may_lose_its_quorum_before_its_commands_finish() {
     replay_in(&scopes::wild_mechanisms(1), include_str!("decisive/stops-20377.jsonl"), "stops");
 }
 
 #[test]
-fn a_stopping_leader_may_hear_of_a_higher_ballot_before_it_has_finished() {
+fn a_leader_that_is_shutting_down_may_see_a_higher_ballot_before_its_commands_finish() {
     replay(include_str!("decisive/stops-3592.jsonl"), "stops");
     replay(include_str!("decisive/stops-5038.jsonl"), "stops");
     replay(include_str!("decisive/stops-7345.jsonl"), "stops");
@@ -81,7 +81,7 @@ fn a_leader_may_crash_right_after_it_asked_its_successor_to_campaign() {
 }
 
 #[test]
-fn a_new_leader_counts_windows_from_its_floor() {
+fn a_new_leaders_flow_control_window_may_start_above_slots_that_a_follower_lacks() {
     replay(include_str!("decisive/window-4700.jsonl"), "window");
     replay(include_str!("decisive/window-5444.jsonl"), "window");
     replay(include_str!("decisive/window-6639.jsonl"), "window");

@@ -1,4 +1,5 @@
-//! The demonstration run is found, is as short as removing single events can make it, and is the same every time.
+//! Tests the Paxos run that the explorer shows as a demonstration. Random runs must find it, shrinking must
+//! shorten it, and it must be the same every time.
 
 use quorate::registry::{SelectedRun, find};
 use quorate::trace::{CheckInfo, Recorder, Trace, verify};

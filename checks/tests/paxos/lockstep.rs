@@ -7,7 +7,7 @@ use quorate_checks::paxos::{
 };
 
 #[test]
-fn the_core_follows_every_kind_of_step_of_the_model() {
+fn the_core_can_perform_every_kind_of_model_action_in_lockstep() {
     quorate::test::check(random::following());
 }
 

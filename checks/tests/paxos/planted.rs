@@ -1,10 +1,10 @@
-//! Each defect planted around the core has a scope that catches it.
+//! Tests which of the defects that are planted in wrappers around the Paxos core are expected to be caught.
 
 use quorate_checks::paxos::log::defects;
 use std::collections::BTreeSet;
 
 #[test]
-fn the_defect_table_lists_the_expected_catches_and_escapes() {
+fn the_defect_table_lists_which_defects_must_be_caught_and_which_survive() {
     let caught: BTreeSet<_> =
         defects::all().iter().filter(|case| case.steps.is_some()).map(|case| case.id).collect();
     let escaped: BTreeSet<_> =

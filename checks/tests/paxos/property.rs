@@ -1,4 +1,4 @@
-//! The scope of a mechanism catches defects in that mechanism.
+//! Tests that the scopes for pre-votes and for reads catch defects planted in those mechanisms.
 
 use quorate::engine::{Options, search};
 use quorate::verdict::Verdict;
@@ -55,7 +55,8 @@ broken!(
     fn input(&self, _: &mut Notes, replica: &mut Core, input: Input<Core>) -> Input<Core> {
         match input {
             Input::Message { from, message: Message::Promise { ballot, chosen, first, accepted, more } } => {
-                // Without the reported votes, the leader believes that nothing may have been chosen before its ballot.
+                // Remove the votes from the promise, so that the leader believes that nothing was chosen
+                // before its ballot.
                 let accepted = if replica.chosen() == Slot(0) { Vec::new() } else { accepted };
                 Input::Message { from, message: Message::Promise { ballot, chosen, first, accepted, more } }
             }
@@ -70,7 +71,7 @@ fn a_campaign_without_pre_votes_is_caught() {
 }
 
 #[test]
-fn a_read_index_below_the_reports_of_phase_1_is_caught() {
+fn a_read_index_that_ignores_the_votes_reported_in_phase_1_is_caught() {
     let violated = violated(scopes::planted(&Stale, scopes::reads()));
     assert!(violated.contains(&"read-index") && violated.contains(&"PX-S17"), "{violated:?}");
 }

@@ -9,7 +9,7 @@ use quorate_checks::paxos::{
 
 #[test]
 fn an_interrupted_search_does_not_pass() {
-    // The result of a search that was cut must not look like one that holds.
+    // An interrupted search must not be reported as if its claims hold.
     let mut registry = Registry::new("quorate", "the refinement checks");
     log::register(&mut registry);
     let mut context = Context { traces: None, ..Context::default() };
@@ -27,7 +27,7 @@ fn actions_that_the_core_never_performs_are_reported() {
     scope.timers.clear();
     let model = refining(scope);
     let report = quorate::engine::search(&model, &quorate::engine::Options::default());
-    // The two requests are refused, one after the other.
+    // Three states: the initial one, and one after each of the two refused requests.
     assert_eq!(report.unique_states, 3);
     let missed = model.adequacy().missed();
     assert_eq!(missed.len(), 5, "{missed:?}");

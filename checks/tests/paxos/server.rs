@@ -1,4 +1,4 @@
-//! The server in a world: its random runs, and its planted defects.
+//! Tests of the Paxos server on a simulated network: its random runs, and its planted defects.
 
 use quorate::registry::{Check, Conclusion, Context, Expect, Judgement, PropertyResult, Registry};
 use quorate::simulate::Plan;
@@ -15,9 +15,9 @@ fn silent() -> Context {
     Context { traces: None, ..Context::default() }
 }
 
-/// The control for the planted defects: the layer that plants them causes no violation by itself.
+/// A control experiment: the wrapper that plants defects must violate nothing if no defect is selected.
 #[test]
-fn the_defect_layer_alone_violates_nothing() {
+fn the_defect_injecting_wrapper_violates_nothing_without_a_defect() {
     let plan = Plan { seeds: 0..100, steps: 1_000 };
     let check = random(scopes::planted(Defect::Nothing, scopes::wild()), "nothing", "", plan);
     let result = run(&check, &silent()).remove(0);
@@ -29,7 +29,7 @@ fn the_defect_layer_alone_violates_nothing() {
 }
 
 #[test]
-fn random_runs_fail_if_a_mechanism_never_acts() {
+fn random_runs_fail_if_a_protocol_feature_is_never_exercised() {
     let check = random(scopes::wild(), "short", "", Plan { seeds: 0..3, steps: 40 });
     let result = run(&check, &silent()).remove(0);
     assert!(matches!(result.judgement, Judgement::Unmet(_)), "{:?}", result.judgement);
@@ -38,7 +38,7 @@ fn random_runs_fail_if_a_mechanism_never_acts() {
 }
 
 #[test]
-fn a_defect_is_not_caught_by_violating_another_property() {
+fn a_planted_defect_does_not_count_as_caught_if_it_violates_the_wrong_property() {
     let result = run(&caught(Defect::AtProposalOnly, "other", "PX-S1"), &silent()).remove(0);
     assert!(matches!(result.judgement, Judgement::Unmet(_)), "{:?}", result.judgement);
     assert!(result.sentence.is_some_and(|sentence| sentence.contains("and not PX-S1")));

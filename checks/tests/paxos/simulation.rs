@@ -1,4 +1,4 @@
-//! Random runs of the core in a scope that no search finishes.
+//! Random runs of the Paxos core, in a scope that is too large for an exhaustive search.
 
 use quorate::registry::{Check, Context, Judgement, PropertyResult};
 use quorate::simulate::Plan;
@@ -12,7 +12,7 @@ fn run(check: &Check, context: &Context) -> PropertyResult {
 }
 
 #[test]
-fn random_runs_fail_if_a_mechanism_never_acts() {
+fn random_runs_fail_if_a_protocol_feature_is_never_exercised() {
     let plan = Plan { seeds: 0..2, steps: 5 };
     let runs = random::mechanisms(scopes::wild_mechanisms(1), plan);
     let result = run(&runs.into(), &Context { traces: None, ..Context::default() });

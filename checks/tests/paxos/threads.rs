@@ -1,4 +1,4 @@
-//! The parts of a replica that threads share, in every interleaving.
+//! loom tests of the request channel and the status that a replica shares between threads.
 //!
 //! loom runs each scenario once for every order in which its threads can reach a lock or an atomic, and for
 //! every value that a load may return under the memory model. Each test states its bound, and asserts a
@@ -43,8 +43,8 @@ fn numbered(number: u16) -> Status {
     Status { chosen: Slot(number.into()), leader, standing: ReplicaRole::Leader, promised }
 }
 
-/// One thread publishes the statuses up to `last` while another reads `reads` times. No read is torn or goes
-/// back.
+/// One thread publishes the statuses up to `last`, while another reads the status `reads` times. No read may
+/// be torn, or older than the previous read.
 fn publish_and_read<D: Discipline>(last: u16, reads: usize) {
     let (mut publisher, reader) = board::<Status, D>(numbered(0));
     let publisher = thread::spawn(move || (1..=last).for_each(|number| publisher.publish(numbered(number))));
@@ -59,8 +59,8 @@ fn publish_and_read<D: Discipline>(last: u16, reads: usize) {
     publisher.join().expect("the publisher ends");
 }
 
-/// Two threads acquire the only permit twice each. They never hold it together, and it is available at the
-/// end.
+/// Two threads acquire the only permit twice each. They must never hold it together, and it must be free at
+/// the end.
 fn contend_for_permit<D: Discipline>() {
     let window = Window::<D>::new(1);
     let inside = Arc::new(AtomicUsize::new(0));
@@ -108,7 +108,7 @@ fn a_permit_is_exclusive_and_is_returned() {
 }
 
 #[test]
-fn closing_the_window_wakes_every_waiter() {
+fn closing_wakes_every_thread_that_waits_for_a_permit() {
     let count = interleavings(None, || {
         let window = Window::<Sound>::new(0);
         let waiting = |window: Window| thread::spawn(move || window.acquire().map(drop));
@@ -122,8 +122,8 @@ fn closing_the_window_wakes_every_waiter() {
     assert!(count >= 20, "exhaustive at 3 threads: {count} interleavings");
 }
 
-/// Two clients share a window of one permit. Each gets the slot of its own command, and then reads a status
-/// in which that slot is chosen.
+/// Two clients share a single in-flight permit. Each must get the slot of its own command, and then read a
+/// status in which that slot is chosen.
 #[test]
 fn every_client_gets_the_outcome_of_its_command() {
     let count = interleavings(Some(3), || {
@@ -187,8 +187,8 @@ fn closing_wakes_the_receiver_and_lets_it_answer_queued_requests() {
     assert!(count >= 20, "exhaustive at 2 threads: {count} interleavings");
 }
 
-/// With a window of one permit, the first ticket is dropped while a second client waits for the permit. The
-/// receiver must see only the second request, and answers it.
+/// The channel has a single in-flight permit. The first client cancels its request by dropping the ticket,
+/// while a second client waits for the permit. The receiver must see only the second request.
 fn cancel<D: Discipline>() {
     let (mut receiver, handle) = open::<Status, u16, Slot, D>(numbered(0), 1);
     let given_up = handle.submit(1).expect("the channel is open");
@@ -206,7 +206,7 @@ fn cancel<D: Discipline>() {
 }
 
 #[test]
-fn a_cancelled_request_frees_its_permit_and_is_never_taken() {
+fn a_cancelled_request_frees_its_permit_and_never_reaches_the_receiver() {
     let count = interleavings(None, cancel::<Sound>);
     assert!(count >= 40, "exhaustive at 2 threads: {count} interleavings");
 }
@@ -214,7 +214,7 @@ fn a_cancelled_request_frees_its_permit_and_is_never_taken() {
 /// A client cancels its request while the receiver takes and answers it. In either order, no request stays
 /// pending, the permit is returned, and the next request is served.
 #[test]
-fn cancelling_during_the_answer_leaks_nothing() {
+fn cancelling_a_request_while_it_is_answered_leaks_neither_request_nor_permit() {
     let count = interleavings(None, || {
         let (mut receiver, handle) = open::<Status, u16, Slot, Sound>(numbered(0), 1);
         let ticket = handle.submit(1).expect("the channel is open");
@@ -253,10 +253,10 @@ fn an_answer_wakes_its_client() {
     assert!(count >= 1000, "exhaustive at 3 threads: {count} interleavings");
 }
 
-/// One client submits and another closes, while the receiver serves until the channel is drained. The first
-/// client either gets its answer or is refused at submission.
+/// One client submits a request and another closes the channel, while the receiver serves until the channel
+/// is drained. The request must be either answered or refused at submission.
 #[test]
-fn closing_during_a_submit_answers_or_refuses_it() {
+fn a_request_submitted_while_the_channel_closes_is_answered_or_refused() {
     let (answered, refused) = (Arc::new(Counter::new(0)), Arc::new(Counter::new(0)));
     let seen = (Arc::clone(&answered), Arc::clone(&refused));
     let count = interleavings(None, move || {
@@ -298,7 +298,7 @@ impl Discipline for RelaxedPublish {
     const WITHDRAWS: bool = Sound::WITHDRAWS;
 }
 
-/// The other half of C01: the reader loads the version with relaxed ordering.
+/// Planted C01, on the reader's side: the version is loaded with relaxed ordering.
 struct RelaxedRead;
 
 impl Discipline for RelaxedRead {
@@ -380,19 +380,19 @@ impl Discipline for CancelledStaysQueued {
 }
 
 #[test]
-fn planted_an_answer_without_a_wake_up_is_caught() {
+fn a_planted_lost_wake_up_after_an_answer_is_caught() {
     let message = failure_message(answer_in_reverse_order::<NoAnswerWakeUp>);
     assert!(message.contains("deadlock"), "{message}");
 }
 
 #[test]
-fn planted_a_cancelled_request_that_is_taken_is_caught() {
+fn a_planted_defect_that_delivers_a_cancelled_request_is_caught() {
     let message = failure_message(cancel::<CancelledStaysQueued>);
     assert!(message.contains("the receiver took a cancelled request"), "{message}");
 }
 
 #[test]
-fn planted_a_lost_wake_up_is_caught() {
+fn a_planted_lost_wake_up_after_a_permit_is_returned_is_caught() {
     let message = failure_message(contend_for_permit::<NoPermitWakeUp>);
     assert!(message.contains("deadlock"), "{message}");
 }

@@ -42,8 +42,8 @@ fn holds(check: &Check) {
     assert_eq!(outcome.results[0].judgement, Judgement::Met, "{:?}", outcome.results[0].sentence);
 }
 
-/// In this situation ZooKeeper's clients get `ConnectionLoss`, and must find out whether their write took
-/// effect.
+/// If the leader changes during a write, ZooKeeper's clients get `ConnectionLoss` and must find out whether
+/// the write took effect. Our client gets its reply.
 #[test]
 fn a_client_gets_its_reply_across_a_leader_change() {
     let election = Member::Server(forwarder::Timer::Log(TimerKind::Election));

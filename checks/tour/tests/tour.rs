@@ -20,7 +20,8 @@ fn the_tour_checks_each_protocol_lists_skipped_checks_and_names_a_counterexample
         let lines = text.lines().skip_while(|line| !line.starts_with(&format!("{protocol}: "))).skip(1);
         let rows: Vec<&str> = lines.take_while(|line| line.starts_with('✓')).collect();
         for label in ["  model  ", "  production code  "] {
-            // An empty column prints nothing. Six words are three counts, the states, the time and its unit.
+            // An empty column prints nothing, so count the words. The row needs six: three property counts,
+            // the state count, the time and its unit.
             let holds_and_refutes = |row: &&str| {
                 row.split_once(label.trim_end()).is_some_and(|(_, rest)| rest.split_whitespace().count() >= 6)
             };

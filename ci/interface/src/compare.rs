@@ -1,4 +1,4 @@
-//! Compares two sets of facts.
+//! Compares the recorded public interface with the current one. Each is a set of facts about public items.
 
 use crate::record::{AND, EXHAUSTIVE, Fact, Facts, IF, SELF};
 use anyhow::{Result, ensure};
@@ -20,7 +20,7 @@ impl<'a> Comparison<'a> {
     }
 
     pub(crate) fn ensure_compatible(&self) -> Result<()> {
-        // The members of a removed item are not listed.
+        // If a whole item was removed, report only the item and not each of its members.
         let is_removed = |owner: &str| about(self.current, owner, SELF).next().is_none();
         let listed = self.broken.iter().filter(|fact| fact.member == SELF || !is_removed(&fact.owner));
         let breaks: Vec<String> = listed.map(|fact| self.explain(fact)).collect();
@@ -33,7 +33,8 @@ impl<'a> Comparison<'a> {
         Ok(())
     }
 
-    /// A new enum, or a new struct whose fields are all public, could never be extended without `#[non_exhaustive]`.
+    /// Fails if a new enum, or a new struct with only public fields, lacks `#[non_exhaustive]`. Such a type
+    /// could never be extended.
     pub(crate) fn ensure_new_types_can_grow(&self) -> Result<()> {
         let exhaustive = self.added.iter().filter(|fact| fact.member == EXHAUSTIVE);
         let list: String = exhaustive.map(|fact| format!("exhaustive: {}\n", fact.owner)).collect();
@@ -57,13 +58,14 @@ impl<'a> Comparison<'a> {
     }
 }
 
-/// The facts about one member. There are several if impls for different type arguments have a member of that name.
+/// The facts about one member of `owner`. There can be several, if impls for different type arguments each
+/// have a member of that name.
 fn about<'f>(facts: &'f Facts, owner: &str, member: &str) -> impl Iterator<Item = &'f Fact> {
     let first = Fact { owner: owner.to_owned(), member: member.to_owned(), text: String::new() };
     facts.range(first..).take_while(move |fact| fact.owner == owner && fact.member == member)
 }
 
-/// Whether `now` states the same as `before`, on no further condition.
+/// Whether the fact `now` implies the fact `before`: it has the same text, and no additional condition.
 fn implies(now: &Fact, before: &Fact) -> bool {
     fn split(fact: &Fact) -> (&str, BTreeSet<&str>) {
         let (statement, conditions) = fact.text.split_once(IF).unwrap_or((&fact.text, ""));

@@ -1,4 +1,4 @@
-//! States the public interface of the libraries as facts.
+//! Describes the public interface of the libraries as a set of facts, each of which users' code may rely on.
 
 use crate::index::{Index, Key, Target};
 use crate::names::Names;
@@ -25,7 +25,8 @@ pub(crate) fn interface(index: &Index, names: &Names) -> Facts {
     }
     for (key, item) in index.items() {
         match &item.inner {
-            // Rustdoc copies a blanket impl to every type that it applies to. The original is enough.
+            // Rustdoc copies a blanket impl to every type that it applies to. Skip the copies, and describe
+            // only the original.
             ItemEnum::Impl(block) if block.blanket_impl.is_none() && !block.is_negative => {
                 describer.block(key, block)
             }
@@ -73,7 +74,8 @@ impl<'a> Describer<'a> {
         }
     }
 
-    /// Describes an item that has no identity of its own. `context` is the head of the impl that holds it, if needed.
+    /// Describes an item, such as a function or a constant, as a member of the current owner. `context` is
+    /// the header of the enclosing impl, or empty.
     fn member(&mut self, name: &str, key: Key, mut printer: Printer<'_>, context: &str) {
         let text = match &self.index.item(key).inner {
             ItemEnum::Function(function) => {
@@ -229,7 +231,7 @@ impl<'a> Describer<'a> {
         }
     }
 
-    /// The type or trait of ours that a mention stands for, through any type aliases.
+    /// Resolves a reference to a type or trait of this workspace, following type aliases.
     fn named(&self, mention: Key) -> Option<(Key, &'a str)> {
         let Target::Ours(key) = self.index.resolve(mention) else { return None };
         match &self.index.item(key).inner {
@@ -238,7 +240,8 @@ impl<'a> Describer<'a> {
         }
     }
 
-    /// Describes an impl as part of the first type or trait of ours that its head mentions.
+    /// Describes an impl block. Its facts belong to the first type or trait of this workspace that its header
+    /// mentions.
     fn block(&mut self, key: Key, block: &Impl) {
         let ours = |id: Id| self.named(key.with(id));
         let implementor = mentions(&block.for_).into_iter().take(1).find_map(ours);
@@ -268,12 +271,14 @@ impl<'a> Describer<'a> {
         if UNSTABLE_TRAITS.contains(&name.as_str()) {
             return;
         }
-        // With `_` for the trait itself, the derived impls of a generic type have one text and share a line.
+        // Write `_` for the implemented trait in the bounds. All derived impls of a generic type then have
+        // the same text, and share one line of the record.
         let suffix = format!(": {name}");
         let shorten =
             |text: String| text.strip_suffix(&suffix).map_or(text.clone(), |rest| format!("{rest}: _"));
         printer.predicates = printer.predicates.into_iter().map(shorten).collect();
-        // The bounds of an auto trait follow from private fields, so they may become fewer.
+        // An auto trait's bounds follow from private fields, so record them as conditions that a later
+        // release may drop.
         self.state(&name, head + &printer.clause(if block.is_synthetic { IF } else { " where " }));
         printer.predicates.clear();
         for item in items.filter(|item| matches!(self.index.item(*item).inner, ItemEnum::AssocType { .. })) {

@@ -1,11 +1,11 @@
-//! Uses git's history, where there is one, to notice that facts were deleted from the record.
+//! Uses the git history, if there is one, to detect facts that were deleted from the recorded interface.
 
 use crate::record::{self, EXTENSION, Facts, HEADER};
 use anyhow::{Context, Result, ensure};
 use std::path::Path;
 use std::process::Command;
 
-/// Fails if `recorded` lacks a fact that the record had in the last release.
+/// Fails if `recorded` lacks a fact that was recorded in the last release.
 pub(crate) fn ensure_nothing_dropped(directory: &Path, recorded: &Facts) -> Result<()> {
     for release in releases(directory) {
         let dropped = &facts_at(directory, &release)? - recorded;
@@ -20,7 +20,8 @@ pub(crate) fn ensure_nothing_dropped(directory: &Path, recorded: &Facts) -> Resu
     Ok(())
 }
 
-/// On a branch, the commit where it left `main`. On `main`, where every commit is a release, the last two commits.
+/// The commits that count as the last release. On a branch, that is the merge base with `main`. On `main`,
+/// where every commit is a release, it is the last two commits.
 fn releases(directory: &Path) -> Vec<String> {
     let commit = |arguments: &[&str]| git(directory, arguments).map(|output| output.trim().to_owned());
     let head = commit(&["rev-parse", "--verify", "HEAD"]);
@@ -32,7 +33,7 @@ fn releases(directory: &Path) -> Vec<String> {
     }
 }
 
-/// The record of an earlier commit, without the files that have another format.
+/// The facts that were recorded at `commit`. Files in another format version are skipped.
 fn facts_at(directory: &Path, commit: &str) -> Result<Facts> {
     let files = git(directory, &["ls-tree", "--name-only", commit])
         .with_context(|| format!("git cannot list {commit}"))?;

@@ -11,7 +11,8 @@ pub(crate) struct Key {
 }
 
 impl Key {
-    /// The key of an `id` that this item mentions. Use [`Index::resolve`] if it may belong to another library.
+    /// The key of the item `id` in the same library as `self`. Use [`Index::resolve`] if another library may
+    /// define it.
     pub(crate) fn with(self, id: Id) -> Key {
         Key { id, ..self }
     }
@@ -20,13 +21,13 @@ impl Key {
 /// What a name refers to.
 #[derive(Clone)]
 pub(crate) enum Target {
-    /// An item of a library that is compared.
+    /// An item of one of this workspace's libraries whose interface is checked.
     Ours(Key),
-    /// An item of any other library, by a name that omits that library's private modules.
+    /// An item of any other library. Its name omits that library's inner modules.
     Foreign(String),
 }
 
-/// One name can stand for a different item in each namespace.
+/// A Rust namespace. One name can refer to a different item in each namespace.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Namespace {
     Type,
@@ -46,7 +47,7 @@ impl From<ItemKind> for Namespace {
 
 pub(crate) type Exports = BTreeMap<(String, Namespace), Target>;
 
-/// All libraries that are compared.
+/// The rustdoc data of all libraries whose interface is checked.
 pub(crate) struct Index {
     libraries: Vec<Crate>,
     definitions: BTreeMap<(Vec<String>, Namespace), Key>,
@@ -95,7 +96,7 @@ impl Index {
         self.definitions.get(&(path.to_vec(), Namespace::Type)).copied()
     }
 
-    /// Follows a mention of an item to the library that defines it.
+    /// Resolves a reference to an item, which another library may define.
     pub(crate) fn resolve(&self, mention: Key) -> Target {
         let json = &self.libraries[mention.library];
         if json.index.get(&mention.id).is_some_and(|item| item.crate_id == 0) {
@@ -115,7 +116,8 @@ impl Index {
         exports
     }
 
-    /// Adds the names that `exports` does not have yet. Globs come last, because every other name shadows them.
+    /// Adds the public names of `parent` to `exports`, unless they are already there. Glob imports come last,
+    /// because every other name shadows them.
     fn collect(&self, parent: Key, visited: &mut BTreeSet<Key>, exports: &mut Exports) {
         let children = match &self.item(parent).inner {
             _ if !visited.insert(parent) => return,
@@ -161,11 +163,13 @@ impl Index {
     }
 }
 
-/// Names of the standard library that only its top-level module tells apart.
+/// Names that several modules of the standard library define, so the top-level module must be kept to tell
+/// them apart.
 const AMBIGUOUS: [&str; 9] =
     ["Error", "Result", "Write", "Ordering", "Iter", "IterMut", "IntoIter", "Entry", "Weak"];
 
-/// Drops the inner modules of a path, which another project may rearrange in any release.
+/// Shortens the path of another project's item by dropping its inner modules, which that project may
+/// rearrange in any release.
 fn foreign_name(path: &[String]) -> String {
     let is_standard = |library: &str| matches!(library, "std" | "core" | "alloc");
     match path {

@@ -1,4 +1,5 @@
-//! Compares the public interface of a workspace's libraries with the record of what has been released.
+//! Detects breaking changes, by comparing the public interface of a workspace's libraries with the recorded
+//! interface of earlier releases.
 //!
 //! ```text
 //! rustdoc ─► index ─► names ─► describe ─► facts today ─┐

@@ -1,4 +1,5 @@
-//! Gives each module, type and trait the one name by which all facts refer to it.
+//! Assigns one canonical name to each module, type and trait, so that the interface record always refers to
+//! it in the same way.
 //!
 //! An item that a recorded path leads to keeps that path as its name. A new item is named by a public path, if possible
 //! in the module that defines it. An item that appears in the interface without a public path, such as a sealed trait,
@@ -14,7 +15,8 @@ const UNEXPORTED: &str = "::_::";
 #[derive(Clone)]
 pub(crate) struct Names {
     names: BTreeMap<Key, String>,
-    /// The modules whose exports are listed. A module has several entries if recorded modules were merged into it.
+    /// The modules whose exports are described, by name. A module has several names if several released
+    /// modules were merged into it.
     pub(crate) modules: BTreeMap<String, Key>,
 }
 
@@ -33,7 +35,7 @@ impl Names {
         let mut reachable = names.clone();
         reachable.assign_new_exports(index);
         names.assign_unexported(index, |key, _| reachable.get(key).is_none());
-        // A type that was recorded without a path may have been given one since.
+        // A type that had no public path when it was recorded may have one now. It keeps its recorded name.
         let vacant = Vec::from_iter(
             unexported.into_iter().filter(|name| names.iter().all(|(_, taken)| taken != *name)),
         );
@@ -81,7 +83,8 @@ impl Names {
         }
     }
 
-    /// Walks the modules. Paths within the defining module come first, and shorter paths before longer ones.
+    /// Names each exported item that has no name yet. Prefers a path within the defining module, and then the
+    /// shortest path.
     fn assign_new_exports(&mut self, index: &Index) {
         let candidates = |path: &str, module: Key| -> Vec<_> {
             let candidate = |((name, _), target): ((String, Namespace), Target)| {
@@ -104,9 +107,10 @@ impl Names {
     }
 }
 
-/// Gives recorded names back to the items without a public path that were renamed.
+/// Restores the recorded names of renamed items that have no public path, such as sealed traits.
 ///
-/// No path tells which item has replaced one. It is taken to be the new item that fits most recorded facts.
+/// Without a public path, nothing links the old name to the new one. So the replacement is assumed to be the
+/// new item that matches the most recorded facts.
 pub(crate) fn undo_private_renames(recorded: &Facts, mut current: Facts) -> Facts {
     let unexported = |facts: &Facts| -> BTreeSet<String> {
         facts.iter().filter(|fact| fact.owner.contains(UNEXPORTED)).map(|fact| fact.owner.clone()).collect()

@@ -1,4 +1,4 @@
-//! Facts, and the files that record them: one for each library.
+//! The recorded public interface: its facts, and their file format. There is one file for each library.
 //!
 //! ```text
 //! format 1
@@ -15,34 +15,36 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
-/// The first line of each file. Raise the number only if the same interface is described by other facts from now on,
-/// and create the record again from the last release.
+/// The first line of each record file. Raise the version only if this program starts to describe an unchanged
+/// interface differently. Then regenerate the record from the last release.
 pub(crate) const HEADER: &str = "format 1";
 pub(crate) const EXTENSION: &str = ".txt";
 
-/// The member that declares its owner.
+/// The member name of the fact that declares a module, type or trait itself.
 pub(crate) const SELF: &str = "self";
-/// The member that lists all variants of an enum or all fields of a struct, if a user's code can rely on that list.
+/// The member name of the fact that lists all variants of an enum or all fields of a struct. Only types that
+/// users can match or construct exhaustively have this fact.
 pub(crate) const EXHAUSTIVE: &str = "exhaustive";
-/// Begins the conditions of a fact. A fact still holds if it loses conditions.
+/// Separates a fact's text from its conditions. Removing a condition is a compatible change.
 pub(crate) const IF: &str = " if ";
 /// Separates conditions and bounds.
 pub(crate) const AND: &str = " and ";
 
-/// One thing that a user's code may rely on.
+/// One statement about the public interface that a user's code may rely on.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Fact {
     /// The path of a module, type or trait.
     pub(crate) owner: String,
     /// An export, field, variant, method or implemented trait of the owner.
     pub(crate) member: String,
-    /// What the member is.
+    /// The member's description, such as its signature or type.
     pub(crate) text: String,
 }
 
 pub(crate) type Facts = BTreeSet<Fact>;
 
-/// Prints facts below their owners. Members with the same text share a line.
+/// Formats facts, grouped by their owning module, type or trait. Members with the same description share a
+/// line.
 pub(crate) fn print<'f>(facts: impl IntoIterator<Item = &'f Fact>) -> String {
     let mut owners: BTreeMap<&str, BTreeMap<&str, Vec<&str>>> = BTreeMap::new();
     for Fact { owner, member, text } in facts {
@@ -101,7 +103,8 @@ pub(crate) fn write(directory: &Path, facts: &Facts) -> Result<()> {
     Ok(())
 }
 
-/// The packages that the file `exempt` names, one on each line. Their libraries are not compared.
+/// Reads the file `exempt`, which names one package per line. The interfaces of these packages are not
+/// checked.
 pub(crate) fn exempt(directory: &Path) -> Result<BTreeSet<String>> {
     let file = directory.join("exempt");
     let contents = fs::read_to_string(&file).with_context(|| format!("cannot read {}", file.display()))?;

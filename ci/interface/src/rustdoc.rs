@@ -23,7 +23,8 @@ pub(crate) fn document(metadata: &Metadata, exempt: &BTreeSet<String>) -> Result
         .collect();
     ensure!(!libraries.is_empty(), "{} has no library to compare", metadata.workspace_root);
 
-    // `RUSTC_BOOTSTRAP` reruns build scripts. In the usual target directory that would rebuild the whole workspace.
+    // Use a separate target directory. Setting `RUSTC_BOOTSTRAP` reruns build scripts, which would rebuild
+    // the whole workspace in the usual one.
     let target = metadata.target_directory.join("quorate/interface");
     let output = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
         .current_dir(&metadata.workspace_root)

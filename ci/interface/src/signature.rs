@@ -13,12 +13,12 @@ use rustdoc_types::{
 };
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Prints what one item mentions, with the generic parameters that are in scope there.
+/// Prints the types in one item's signature, with the generic parameters that are in scope for that item.
 #[derive(Clone)]
 pub(crate) struct Printer<'a> {
     index: &'a Index,
     names: &'a Names,
-    /// The item, which tells the library that ids belong to.
+    /// The item being printed. It determines the library in which rustdoc ids are looked up.
     item: Key,
     /// The type that is printed as `Self`.
     owner: Option<Key>,
@@ -60,14 +60,15 @@ impl<'a> Printer<'a> {
         parameters
     }
 
-    /// The bounds declared so far after `keyword`, or nothing if there are none.
+    /// Prints `keyword` followed by the bounds declared so far, or nothing if there are no bounds.
     pub(crate) fn clause(&self, keyword: &str) -> String {
         let predicates = Vec::from_iter(self.predicates.iter().map(String::as_str));
         if predicates.is_empty() { String::new() } else { format!("{keyword}{}", predicates.join(AND)) }
     }
 
     fn declare_parameters(&mut self, parameters: &[GenericParamDef]) -> String {
-        // The parameter of an `impl Trait` argument is printed where the argument is.
+        // Skip the synthetic parameter of an `impl Trait` argument, which is printed in the argument list
+        // instead.
         let is_synthetic = |kind: &_| matches!(kind, GenericParamDefKind::Type { is_synthetic: true, .. });
         let parameters = Vec::from_iter(parameters.iter().filter(|parameter| !is_synthetic(&parameter.kind)));
         for parameter in &parameters {
@@ -114,7 +115,8 @@ impl<'a> Printer<'a> {
             .collect()
     }
 
-    /// A printer within `for<…>`, and the text of that prefix.
+    /// Enters a `for<…>` binder. Returns a printer with the binder's parameters in scope, and the binder's
+    /// text.
     fn binder(&self, parameters: &[GenericParamDef]) -> (Self, String) {
         let mut inner = self.clone();
         let declared = inner.declare_parameters(parameters);
@@ -167,7 +169,8 @@ impl<'a> Printer<'a> {
         Vec::from_iter(types.into_iter().map(|ty| self.ty(ty))).join(", ")
     }
 
-    /// The types of the arguments in parentheses, and the result. A receiver is marked, because only a method has one.
+    /// Prints a function's argument types and return type. A `self` receiver is marked, to tell a method from
+    /// an associated function.
     pub(crate) fn signature(&self, signature: &FunctionSignature) -> String {
         let receiver =
             if signature.inputs.first().is_some_and(|(name, _)| name == "self") { "self: " } else { "" };
@@ -202,7 +205,7 @@ impl<'a> Printer<'a> {
         format!("{}{}", name.unwrap_or("_"), angled([arguments, constraints].concat()))
     }
 
-    /// Binds the parameters of the item `key` to the `given` arguments, or else to their defaults.
+    /// Binds the generic parameters of the item `key` to the `given` arguments, or else to their defaults.
     fn instantiate(&self, key: Key, generics: &Generics, given: Vec<String>) -> (Self, Vec<String>) {
         let mut inner = Printer { item: key, bindings: BTreeMap::new(), ..self.clone() };
         let (mut given, mut arguments) = (given.into_iter().peekable(), Vec::new());
@@ -231,7 +234,8 @@ impl<'a> Printer<'a> {
         }
     }
 
-    /// The positional arguments, and the sorted constraints on associated items.
+    /// Prints generic arguments. Returns the positional arguments, and the sorted constraints on associated
+    /// items.
     fn angle_bracketed(&self, arguments: Option<&GenericArgs>) -> (Vec<String>, Vec<String>) {
         let Some(GenericArgs::AngleBracketed { args, constraints }) = arguments else {
             return Default::default();
@@ -294,7 +298,8 @@ impl<'a> Printer<'a> {
     }
 }
 
-/// The keywords before `fn`, except `const`, which is a fact of its own because a function may gain it.
+/// The keywords before `fn`, except `const`. That is recorded separately, because making a function `const`
+/// is a compatible change.
 pub(crate) fn qualifiers(header: &FunctionHeader) -> String {
     let abi = if header.abi == Abi::Rust { String::new() } else { format!("extern {:?} ", header.abi) };
     format!(

@@ -8,10 +8,11 @@ use std::path::Path;
 
 const PAGE: &str = "docs/performance.md";
 
-/// The parts of the page by name. It is written only after all benches have succeeded, so the figures are from one run.
+/// The file that stores each bench's output, by section name. It is written only after all benches have
+/// succeeded, so all figures are from one run.
 const SAVED: &str = "target/quorate/performance.json";
 
-/// The name of each part, and the command that prints it.
+/// The name of each generated section of docs/performance.md, and the command that prints it.
 const BENCHES: [(&str, &str); 4] = [
     ("engine", "cargo run --profile bench --bin engine_peers"),
     ("paxos", "cargo bench --bench paxos -- --summary"),
@@ -19,7 +20,8 @@ const BENCHES: [(&str, &str); 4] = [
     ("balance", "cargo bench --bench balance -- --summary"),
 ];
 
-/// Writes the figures of the last measurement into the page. With `measure`, it measures first.
+/// Writes the figures of the last measurement into docs/performance.md. If `measure` is set, runs the benches
+/// first.
 pub(crate) fn write(root: &Path, measure: bool) -> Result<()> {
     if measure {
         run_benches(root, &BENCHES)?;
@@ -38,7 +40,7 @@ fn run_benches(root: &Path, benches: &[(&str, &str)]) -> Result<()> {
         let file = format!("target/quorate/gate/performance-{name}.md");
         job.run(&format!("{command} > {file}"))?;
         let output = fs::read_to_string(root.join(file))?;
-        // A bench also prints the absolute paths of the plots that it draws.
+        // Drop the lines in which a bench prints the absolute paths of its plots.
         let lines: Vec<&str> =
             output.lines().filter(|line| !line.contains(&*root.to_string_lossy())).collect();
         let tables = lines.join("\n").replace("\n\n\n", "\n");

@@ -1,4 +1,5 @@
-//! Writes the table of trusted code into docs/assurance.md: the code in which a defect could make a wrong result look green.
+//! Writes the table of trusted code into docs/assurance.md. Code is trusted if a defect in it could make a
+//! failing check pass.
 
 use crate::tree::{self, Files};
 use anyhow::{Context, Result, ensure};
@@ -218,7 +219,7 @@ pub(crate) fn write(root: &Path) -> Result<()> {
     super::replace(root, PAGE, [("trusted", table(&tree::read(root)?, PARTS)?.as_str())])
 }
 
-/// Fails if a part names code or a test that does not exist.
+/// Builds the table. Fails if a row names a module or a test that does not exist.
 fn table(files: &Files, parts: &[Part]) -> Result<String> {
     let mut table = "| part | assumption | lines | tested by |\n|---|---|--:|---|\n".to_owned();
     for Part { name, assumption, code, tests } in parts {
@@ -243,14 +244,14 @@ fn table(files: &Files, parts: &[Part]) -> Result<String> {
     Ok(table)
 }
 
-/// Whether a file is the module or one of its submodules, other than a module of tests.
+/// Whether the file `path` belongs to `module` or one of its submodules. Test modules do not count.
 fn is_in(path: &str, module: &str) -> bool {
     let Some(path) = path.strip_suffix(".rs").map(|path| format!("{path}/")) else { return false };
     let (start, end) = module.split_once("/*").unwrap_or((module, ""));
     path.starts_with(&format!("{start}/")) && path.contains(&format!("{end}/")) && !path.contains("/tests/")
 }
 
-/// The lines of a file without comments, blank lines and its inline module of tests.
+/// Counts the lines of a file, excluding comments, blank lines and the inline test module.
 fn code_lines(text: &str) -> usize {
     let lines: Vec<&str> =
         text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with("//")).collect();
@@ -268,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn only_code_is_counted_and_missing_modules_fail() {
+    fn line_counts_exclude_comments_and_tests_and_a_missing_module_is_an_error() {
         let source = "//! Text.\n\nfn f() {\n    // Why.\n    g();\n}\n#[cfg(test)]\nmod tests {\n}\n";
         let paths = ["a/src/x/step.rs", "a/src/y/step/vote.rs", "a/src/y/stepper.rs", "a/tests/t.rs"];
         let files = paths.map(|path| (path.to_owned(), source.to_owned())).into();

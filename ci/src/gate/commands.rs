@@ -127,7 +127,8 @@ fn treatment(line: &str) -> Result<Treatment> {
     Ok(Treatment::Run { line: line.to_owned(), code })
 }
 
-/// The program that a command runs, and its arguments. This looks through `cargo run`.
+/// The program that a command runs, and its arguments. For `cargo run`, this is the program that cargo
+/// starts.
 fn invocation<'a>(words: &'a [&'a str]) -> (&'a str, &'a [&'a str]) {
     match words {
         ["cargo", "run", rest @ ..] => {
@@ -142,7 +143,7 @@ fn invocation<'a>(words: &'a [&'a str]) -> (&'a str, &'a [&'a str]) {
     }
 }
 
-/// The reason why a command is not run here, if there is one.
+/// If the gate covers this command in another way, returns the reason for not running it here.
 fn covering_step(program: &str, arguments: &[&str], line: &str) -> Result<Option<&'static str>> {
     let parse = |prefix: &[&str]| Command::try_parse_from(prefix.iter().chain(arguments));
     Ok(match (program, arguments) {
@@ -204,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn cargo_bench_is_resolved_but_not_built() {
+    fn a_documented_cargo_bench_command_has_its_target_checked_but_is_not_run() {
         run_block("sh\ncargo bench --bench lock -- --summary").unwrap();
         assert_fails(run_block("sh\ncargo bench --bench missing"), "no bench target named `missing`");
     }
@@ -215,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_listed_commands_get_special_treatment() {
+    fn only_known_commands_are_skipped_or_run_as_servers() {
         let is = |line| treatment(line).unwrap();
         for line in ["cargo run -- explore", "quorate explore paxos --port 0"] {
             assert_eq!(is(line), Treatment::Serve(line.to_owned()));

@@ -22,7 +22,7 @@ pub(super) fn npm(job: &mut Job<'_>, script: &str) -> Result<()> {
     Ok(())
 }
 
-/// Checks that the committed page is what its source builds.
+/// Checks that the committed HTML page of the explorer equals a fresh build from its sources.
 pub(super) fn build(job: &mut Job<'_>) -> Result<()> {
     let page = job.root.join(PAGE);
     let committed = fs::read(&page).with_context(|| format!("cannot read {PAGE}"))?;

@@ -49,7 +49,8 @@ fn unpack(job: &mut Job<'_>, scratch: &Path) -> Result<String> {
             program = Some(path);
         }
     }
-    // A package has no profiles, and an unoptimised search would take an hour. They are at the end of the root manifest.
+    // Packaging drops the build profiles, and an unoptimised search would take an hour. So copy the profiles
+    // from the end of the root manifest.
     let manifest = fs::read_to_string(job.root.join("Cargo.toml"))?;
     config += manifest.find("\n[profile.").map_or("", |start| &manifest[start..]);
     fs::write(scratch.join("config.toml"), config)?;
@@ -57,7 +58,8 @@ fn unpack(job: &mut Job<'_>, scratch: &Path) -> Result<String> {
     Ok(format!("--path {} --config {directory}/config.toml", quote(program)?))
 }
 
-/// Both installations use the debug profile and one target directory, so they share the build of third-party crates.
+/// Installs `quorate` from `source`, and runs it. All installations use the debug profile and one target
+/// directory, so third-party crates are built only once.
 fn install_and_try(job: &mut Job<'_>, source: &str, prefix: &Path) -> Result<()> {
     fs::create_dir_all(prefix.join("empty"))?;
     let prefix = quote(prefix)?;
@@ -75,7 +77,8 @@ mod tests {
     use crate::fixture::{Fixture, assert_fails};
     use crate::job::Job;
 
-    /// Stands in for `quorate`: `explore` answers every request with the status that the library gives.
+    /// A fake `quorate` program. Its `explore` command answers every request with the HTTP status that the
+    /// test's library defines.
     const PROGRAM: &str = r#"
         use std::io::{BufRead, BufReader, Write};
         fn main() {
@@ -91,7 +94,7 @@ mod tests {
             }
         }"#;
 
-    /// Runs a step with a private cargo home and without a network.
+    /// Creates a job that has a private cargo home and no network access.
     fn job(fixture: &Fixture) -> Job<'_> {
         let mut job = Job::new(&fixture.root, "step");
         let (cargo, home) = (env!("CARGO"), fixture.root.join("target/home"));
@@ -119,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn both_installations_are_tried() {
+    fn the_program_is_installed_and_run_both_from_git_and_from_packages() {
         let fixture = committed_workspace();
         install(&mut job(&fixture)).unwrap();
         assert_eq!(fixture.read("target/quorate/gate/step.log").matches("Open http://127.0.0.1:").count(), 2);

@@ -1,4 +1,4 @@
-//! The steps of the fast and the deep gate.
+//! The steps of the two CI gates: the fast one before each merge, and the deep one that takes hours.
 //!
 //! All steps of the fast gate share one build, so none may change a profile or the features of a dependency. For the same
 //! reason a program is selected with `--bin` and never with `-p`, which would resolve features for that package alone.
@@ -70,7 +70,8 @@ pub(crate) const DEEP: Plan = &[&[&[
     Step::new("commands", commands::run),
 ]]];
 
-/// Uses the test profile, because the bench profile would compile every package again.
+/// Runs each bench once. It uses the test profile, because the bench profile would compile every package
+/// again.
 const BENCH_SMOKE: Step = Step::shell(
     "bench-smoke",
     "cargo test --locked --bench '*' && cargo test --locked -p quorate-benches --doc",
@@ -78,8 +79,8 @@ const BENCH_SMOKE: Step = Step::shell(
 
 const PACKAGE: Step = Step::new("package", install::package);
 
-/// Runs the full tier with the program that `cargo test` built, which detects integer overflow, and compares the results
-/// with the pinned ones.
+/// Runs the full tier of checks, and compares the results with the expected ones in the repository. It uses
+/// the program that `cargo test` built, which has overflow checks.
 fn full_tier(job: &mut Job<'_>) -> Result<()> {
     let program = quote(tree::metadata(job.root)?.target_directory.join("debug/quorate"))?;
     job.run(&format!("rm -f {CHECK_JSON} && {program} check --json {CHECK_JSON}"))?;

@@ -6,14 +6,16 @@ use clap::builder::{PossibleValue, PossibleValuesParser};
 use std::path::Path;
 use std::time::Instant;
 
-/// Stages that run one after another. The lanes of a stage run concurrently, and the steps of a lane in order.
+/// A schedule of steps. Its stages run one after another. Each stage has lanes that run concurrently, and
+/// each lane is a sequence of steps.
 pub(crate) type Plan = &'static [&'static [&'static [Step]]];
 
 pub(crate) struct Step {
     name: &'static str,
     action: Action,
     alias: Option<&'static str>,
-    /// A step of an earlier stage that must have passed. Selecting this step also selects that one.
+    /// The name of a step in an earlier stage that must have passed. Selecting this step also selects that
+    /// prerequisite.
     needs: Option<&'static str>,
     runs_by_default: bool,
 }
@@ -53,7 +55,7 @@ impl Step {
 struct Outcome {
     name: &'static str,
     ok: bool,
-    /// The tests that passed and failed.
+    /// The numbers of tests that passed and that failed.
     tests: (u64, u64),
 }
 
@@ -140,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn names_select_steps_and_their_prerequisites() {
+    fn naming_a_step_runs_it_and_its_prerequisites() {
         assert_eq!(steps_run(&[]), "build\ntest\nlint\n");
         assert_eq!(steps_run(&["tests"]), "build\ntest\n");
         assert_eq!(steps_run(&["slow"]), "slow\n");
@@ -155,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn a_whole_run_without_tests_fails() {
+    fn a_full_gate_run_fails_if_it_ran_no_tests() {
         const NO_TESTS: Plan = &[&[&[Step::shell("lint", "true")]]];
         assert_fails(run(&Fixture::new().root, NO_TESTS, &[]), "no test ran");
     }

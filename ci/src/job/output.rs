@@ -54,7 +54,7 @@ test result: ok. 12 passed; 0 failed; 0 ignored
     }
 
     #[test]
-    fn the_excerpt_has_the_failures_or_else_the_last_lines() {
+    fn the_log_excerpt_shows_the_failures_or_else_the_last_lines() {
         let error = "error: test failed, to rerun pass `--test driver`";
         assert_eq!(excerpt(FAILED, 9), ["---- bad stdout ----", "seed 7 breaks it", error]);
         assert_eq!(excerpt("Checking a\na.rs:1:1: error: unused\n", 9), ["a.rs:1:1: error: unused"]);

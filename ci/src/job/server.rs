@@ -15,7 +15,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 impl Job<'_> {
     /// Starts a server, fetches `/` from the loopback address that it prints, and stops it.
     ///
-    /// The line must `exec` the server, because only the shell's own process is killed.
+    /// The command must start the server with `exec`, because only the shell's own process is killed
+    /// afterwards.
     pub(crate) fn serve(&mut self, line: &str) -> Result<()> {
         let mut process = self.spawn(line)?;
         let start = Instant::now();

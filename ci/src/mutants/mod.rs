@@ -34,7 +34,8 @@ pub(crate) fn run(root: &Path, ids: &[String], trace: bool, write: bool) -> Resu
     fail_on(&problems)
 }
 
-/// The step of the fast gate: runs some of the mutants that changed, and names the others.
+/// The fast gate's mutation step. Runs some of the mutants that changed since their last recorded search, and
+/// lists the changed ones that it skips.
 pub(crate) fn run_changed(job: &mut Job<'_>) -> Result<()> {
     let (mutants, records) = (patch::read_all(job.root)?, record::read(job.root)?);
     let (now, later) = select::changed(&mutants, &records);
@@ -52,7 +53,8 @@ pub(crate) fn run_changed(job: &mut Job<'_>) -> Result<()> {
     fail_on(&problems)
 }
 
-/// Updates the fields of the records that come from the patches, and drops the records of deleted patches.
+/// Copies each patch's metadata into its record in checks/mutants.json, and drops the records of deleted
+/// patches.
 pub(crate) fn refresh(root: &Path) -> Result<()> {
     let mutants = patch::read_all(root)?;
     record::write(root, &mutants, &record::read(root)?)?;
@@ -95,11 +97,12 @@ fn compare(mutants: &[Mutant], records: &Records, found: &Records) -> Vec<String
     problems
 }
 
-/// Returns the records of the mutants that were detected, and a problem for each of the others.
+/// Searches each mutant. Returns a record for each detected mutant, and an error message for each of the
+/// others.
 fn search_all(root: &Path, mut mutants: Vec<&Mutant>, trace: bool) -> Result<(Records, Vec<String>)> {
     let workspace = Workspace::open(root)?;
     let (mut found, mut problems) = (Records::new(), Vec::new());
-    // Consecutive mutants of one file leave the least to compile again.
+    // Run the mutants of one source file consecutively, to minimise recompilation.
     mutants.sort_by_key(|&mutant| (&mutant.program, mutant.files.keys().next()));
     for group in mutants.chunk_by(|one, other| one.program == other.program) {
         let baselines = baselines(&workspace, group);
@@ -115,7 +118,8 @@ fn search_all(root: &Path, mut mutants: Vec<&Mutant>, trace: bool) -> Result<(Re
     Ok((found, problems))
 }
 
-/// Searches the scopes of the mutants of one program with the unmodified core.
+/// Runs the baselines for a group of mutants that share a search program: searches each of their scopes with
+/// the unmodified core.
 fn baselines(workspace: &Workspace, group: &[&Mutant]) -> Result<BTreeMap<String, Report>> {
     let (start, name) = (Instant::now(), &group[0].program);
     let program = workspace.build(name, &Files::new())?;
@@ -132,7 +136,7 @@ fn baselines(workspace: &Workspace, group: &[&Mutant]) -> Result<BTreeMap<String
     Ok(reports)
 }
 
-/// Checks that a mutant is detected as its header says.
+/// Checks that the search detects a mutant with the property and the step count that its patch header states.
 fn detect(workspace: &Workspace, mutant: &Mutant, baseline: &Report, trace: bool) -> Result<Searched> {
     let Mutant { id, program, scope, property, steps, .. } = mutant;
     let passes = baseline.ended == "complete" && baseline.violated.is_empty();

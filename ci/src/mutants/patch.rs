@@ -1,4 +1,5 @@
-//! Reads a mutant: a unified diff of the core, below a header that names the search that must detect it.
+//! Reads a mutant's patch file. The file has a header that names the search that must detect the mutant,
+//! followed by a unified diff of the core.
 //!
 //! `checks/mutants/README.md` describes the header.
 
@@ -21,11 +22,13 @@ pub(super) struct Mutant {
     pub scope: String,
     /// The property that the search must find violated.
     pub property: String,
-    /// The property that the defect endangers, if another one is violated first.
+    /// The property that the defect ultimately breaks, if the search finds a violation of another property
+    /// first.
     pub rule: Option<String>,
     /// The length of the shortest counterexample.
     pub steps: u64,
-    /// The first line that the patch removes, or the line above the first one that it adds.
+    /// The source line that locates the defect: the first line that the patch removes, or else the line above
+    /// its first addition.
     pub line: String,
     /// The patched files.
     pub files: Files,
@@ -93,7 +96,7 @@ fn parse(root: &Path, id: &str, text: &str) -> Result<Mutant> {
     Ok(Mutant { fingerprint: format!("{:08x}", checksum.finalize()), ..mutant })
 }
 
-/// See [`Mutant::line`]. Comments and lines of punctuation do not count.
+/// Finds the source line for [`Mutant::line`]. Skips comments, and lines that have only punctuation.
 fn first_changed_line<'a>(patch: &'a Patch<'a, str>) -> &'a str {
     let text = |(Line::Context(text) | Line::Delete(text) | Line::Insert(text)): &Line<'a, str>| *text;
     let is_code = |text: &str| text.contains(char::is_alphanumeric) && !text.trim().starts_with("//");

@@ -29,11 +29,11 @@ pub(super) struct Record {
     pub searched: Searched,
 }
 
-/// The part of a record that only a search can give.
+/// The fields of a mutant's record that come from running its search.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub(super) struct Searched {
     pub bounds: String,
-    /// The states of the scope with the unmodified core.
+    /// The number of states that the scope has with the unmodified core.
     pub states: u64,
     /// The [`Mutant::fingerprint`] at the time of the search.
     #[serde(default, skip_serializing_if = "String::is_empty")]
@@ -63,7 +63,8 @@ pub(super) fn read(root: &Path) -> Result<Records> {
     Ok(records.into_iter().map(|record| (record.id.clone(), record)).collect())
 }
 
-/// Writes a record for each mutant that has a result in `records`, with the present fields of its patch.
+/// Writes the record file. It lists each mutant that has a result in `records`, with the current metadata of
+/// its patch.
 pub(super) fn write(root: &Path, mutants: &[Mutant], records: &Records) -> Result<()> {
     let record = |mutant: &Mutant| Some(Record::new(mutant, records.get(&mutant.id)?.searched.clone()));
     let records: Vec<Record> = mutants.iter().filter_map(record).collect();

@@ -4,19 +4,20 @@ use super::patch::Mutant;
 use super::record::Records;
 use std::collections::BTreeSet;
 
-/// Each mutant costs an incremental build and a search.
+/// The maximum number of mutants in one run of the fast gate. Each costs an incremental build and a search.
 const MAX_MUTANTS: usize = 6;
-/// Each program costs a full build.
+/// The maximum number of search programs in one run of the fast gate. Each costs a full build.
 const MAX_PROGRAMS: usize = 2;
 
-/// Splits the mutants whose patch or patched code changed since their recorded search into those that run now, and those
-/// that are left to the deep gate.
+/// Finds the mutants whose patch or patched code has changed since their recorded search. Returns those to
+/// run now, and those that are left to the deep gate.
 pub(super) fn changed<'a>(mutants: &'a [Mutant], records: &Records) -> (Vec<&'a Mutant>, Vec<&'a Mutant>) {
     let is_recorded = |mutant: &Mutant| {
         records.get(&mutant.id).is_some_and(|record| record.searched.fingerprint == mutant.fingerprint)
     };
     let mut changed: Vec<&Mutant> = mutants.iter().filter(|mutant| !is_recorded(mutant)).collect();
-    // Each further change to the code rotates the list, so that the same few mutants do not always come first.
+    // Rotate the list by a hash of the code, so that successive changes do not always select the same few
+    // mutants.
     let fingerprints: String = changed.iter().map(|mutant| mutant.fingerprint.as_str()).collect();
     let offset = crc32fast::hash(fingerprints.as_bytes()) as usize % changed.len().max(1);
     changed.rotate_left(offset);
@@ -62,7 +63,7 @@ mod tests {
     }
 
     #[test]
-    fn the_selection_is_bounded_and_depends_on_the_code() {
+    fn the_number_of_selected_mutants_is_limited_and_the_choice_varies_with_the_code() {
         let (all, records) = (mutants("one"), Records::new());
         let (now, later) = changed(&all, &records);
         assert_eq!((now.len(), later.len()), (MAX_MUTANTS, 40 - MAX_MUTANTS));

@@ -18,7 +18,7 @@ steps: 2
  }
 ";
 
-/// A search that reports a violation unless the limit is 1.
+/// A fake search program, which reports a violation unless the core's `limit()` returns 1.
 const PROGRAM: &str = r##"fn main() {
     let steps = quorate_core::limit();
     let violated = if steps == 1 { String::new() } else { format!(r#"{{"property":"S1","steps":{steps}}}"#) };
@@ -42,7 +42,7 @@ fn every_patch_of_this_repository_applies_and_matches_its_record() {
 }
 
 #[test]
-fn a_mutant_must_be_detected_as_its_header_and_its_record_say() {
+fn a_mutant_run_fails_if_its_result_differs_from_the_patch_header_or_the_record() {
     let fixture = fixture();
     let run = |write| run(&fixture.root, &[], false, write);
     assert_fails(run(false), "wrong-limit: has no record");
@@ -86,7 +86,7 @@ fn the_fingerprint_changes_with_code_but_not_with_comments() {
 }
 
 #[test]
-fn refresh_updates_the_fields_of_the_patch_and_keeps_those_of_the_search() {
+fn refresh_updates_a_records_patch_metadata_and_keeps_its_search_results() {
     let fixture = fixture();
     let stale = r#"[{"id":"wrong-limit","what":"","scope":"","property":"","steps":0,"file":"","line":"","patch":"",
         "bounds":"as searched","states":5,"fingerprint":"old"}]"#;

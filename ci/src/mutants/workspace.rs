@@ -14,7 +14,8 @@ use std::process::Command;
 
 const DIRECTORY: &str = "target/quorate/mutants";
 
-/// The directories that are copied. The loom build is among them because it reaches the core's files by a relative path.
+/// The directories that are copied rather than linked. `checks/loom` is copied because it includes the core's
+/// files by a relative path.
 const COPIED: [&str; 2] = ["impl/core", "checks/loom"];
 
 /// The packages that are compiled again for each mutant. With incremental builds in small units, only the functions that
@@ -47,7 +48,7 @@ pub(super) struct Workspace {
 }
 
 impl Workspace {
-    /// Waits until no other process uses the mirror.
+    /// Opens the mirror of the workspace, after waiting until no other process uses it.
     pub(super) fn open(root: &Path) -> Result<Workspace> {
         fs::create_dir_all(root.join(DIRECTORY))?;
         let lock = File::create(root.join(DIRECTORY).with_extension("lock"))?;
@@ -117,7 +118,8 @@ impl Workspace {
                 let bytes = patched
                     .get(&path)
                     .map_or_else(|| fs::read(&source), |text| Ok(text.clone().into_bytes()))?;
-                // Cargo compiles every file that is newer than the last build, so an unchanged one is not written.
+                // Write the file only if it changed, because a new modification time would make cargo compile
+                // it again.
                 if !fs::read(&copy).is_ok_and(|old| old == bytes) {
                     fs::write(&copy, bytes)?;
                 }
@@ -143,7 +145,7 @@ fn symlink(_: &Path, _: &Path) -> Result<()> {
 /// Searches a scope. With `trace`, prints the counterexample.
 pub(super) fn search(program: &Path, scope: &str, trace: bool) -> Result<Report> {
     let mut command = Command::new(program);
-    // A mutant may panic thousands of times in one search.
+    // Disable backtraces, because a mutant may panic thousands of times in one search.
     command.arg(scope).args(trace.then_some("--trace")).env("RUST_BACKTRACE", "0");
     let output = command.output().with_context(|| format!("cannot run {}", program.display()))?;
     let errors = String::from_utf8_lossy(&output.stderr);

@@ -30,7 +30,7 @@ pub(super) fn attributes(workspace: &Workspace, findings: &mut Findings) -> Resu
     for (path, source) in &workspace.sources {
         for attribute in &source.attributes {
             let text = &attribute.text;
-            // The attribute itself, or those that `cfg_attr` applies.
+            // Check the attribute itself or, for `cfg_attr`, each attribute inside it.
             let names = text.split(',').take(if text.starts_with("cfg_attr(") { usize::MAX } else { 1 });
             let has = |name| names.clone().any(|part| part.split(['=', ')']).next() == Some(name));
             let allows_unsafe =
@@ -50,8 +50,8 @@ pub(super) fn attributes(workspace: &Workspace, findings: &mut Findings) -> Resu
     Ok(())
 }
 
-/// Only `Driver` calls `Machine::handle`, because it enforces the contract of a machine. A machine that wraps another may
-/// call it from its own `handle` or `drive`.
+/// Checks that only `Driver` calls `Machine::handle`, because the driver enforces the machine's contract. A
+/// machine that wraps another may also call it, from its own `handle` or `drive`.
 pub(super) fn driver(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
     let others = [
         "impl/core/src/",
@@ -80,7 +80,8 @@ pub(super) fn driver(workspace: &Workspace, findings: &mut Findings) -> Result<(
     Ok(())
 }
 
-/// A function that builds or registers checks is `#[inline]`, so that a program compiles only the checks that it runs.
+/// Checks that each function that builds or registers checks is `#[inline]`, so that a program compiles only
+/// the checks that it runs.
 pub(super) fn inline_checks(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
     for (path, source) in workspace.sources.iter().filter(|(path, _)| is_below(path, &CHECK_SOURCES)) {
         let with_registry = functions_using(source, &["Registry"]);
@@ -102,7 +103,8 @@ pub(super) fn inline_checks(workspace: &Workspace, findings: &mut Findings) -> R
     Ok(())
 }
 
-/// The functions that name one of these types of the harness. Models have types with the same names.
+/// The indices of the functions that use one of `types` from the crate `quorate`. Types of the same name from
+/// other crates do not count.
 fn functions_using(source: &Source, types: &[&str]) -> BTreeSet<usize> {
     let is_type = |segments: &[String]| {
         segments[0] == "quorate" && segments.iter().any(|name| types.contains(&name.as_str()))
@@ -116,7 +118,8 @@ fn functions_using(source: &Source, types: &[&str]) -> BTreeSet<usize> {
     uses.filter_map(|reference| reference.at.function).collect()
 }
 
-/// A property id has one wording within a protocol. Wordings may differ after their first colon.
+/// Checks that each property id has the same description throughout a protocol. Descriptions may differ after
+/// their first colon.
 pub(super) fn wordings(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
     let mut first: BTreeMap<(&str, &str), (&str, &str, &Position)> = BTreeMap::new();
     for (path, source) in &workspace.sources {
@@ -148,7 +151,7 @@ pub(super) fn wordings(workspace: &Workspace, findings: &mut Findings) -> Result
     Ok(())
 }
 
-/// Every `#[test]` is in a module of a target that `cargo test` runs.
+/// Checks that every `#[test]` is in a module of a target that `cargo test` runs.
 pub(super) fn tests_that_never_run(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
     let crates = workspace.crates();
     let tested = crates.iter().filter(|krate| krate.target.test).flat_map(|krate| krate.modules.values());
@@ -165,7 +168,7 @@ pub(super) fn tests_that_never_run(workspace: &Workspace, findings: &mut Finding
     Ok(())
 }
 
-/// Tests use virtual time or wait for a condition.
+/// Checks that no test sleeps. Tests must use virtual time or wait for a condition.
 pub(super) fn sleeping_tests(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
     for (path, source) in &workspace.sources {
         for call in source.calls.iter().filter(|call| call.name == "sleep" && call.at.is_test(path)) {
@@ -175,7 +178,7 @@ pub(super) fn sleeping_tests(workspace: &Workspace, findings: &mut Findings) -> 
     Ok(())
 }
 
-/// Source files stay short. Clippy limits the length of functions.
+/// Checks the length of source files. Clippy checks the length of functions.
 pub(super) fn file_sizes(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
     let is_source = |path: &str| {
         [".rs", ".ts", ".tsx", ".mjs", ".js", ".css"].iter().any(|extension| path.ends_with(extension))

@@ -15,7 +15,8 @@ const CONTRIBUTING: &str = "docs/contributing.md";
 /// Directories that differ between machines.
 const MACHINE_DIRECTORIES: [&str; 4] = ["home", "root", "tmp", "work"];
 
-/// Package registries by name and top-level domain, which are split so that this file passes its own rule.
+/// Package registries, by name and top-level domain. The two parts are separate strings, so that this file
+/// does not violate the rule against registry hosts.
 const REGISTRIES: [(&str, &str); 6] = [
     ("crates", "io"),
     ("debian", "org"),
@@ -29,7 +30,7 @@ fn pages(workspace: &Workspace) -> impl Iterator<Item = (&String, &String)> {
     workspace.files.iter().filter(|(path, _)| path.ends_with(".md"))
 }
 
-/// A page covers one topic.
+/// Checks the size limit of documentation pages, which keeps each page to one topic.
 pub(super) fn page_sizes(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
     for (path, text) in pages(workspace).filter(|(_, text)| text.len() > MAX_PAGE_BYTES) {
         findings.add(path, 1, format!("has {} bytes; the limit is {MAX_PAGE_BYTES}", text.len()));
@@ -37,7 +38,8 @@ pub(super) fn page_sizes(workspace: &Workspace, findings: &mut Findings) -> Resu
     Ok(())
 }
 
-/// A relative link leads to an existing file, and to an existing heading if it names one in a page.
+/// Checks that each relative Markdown link leads to an existing file, and that its anchor, if any, names an
+/// existing heading.
 pub(super) fn links(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
     for (path, text) in pages(workspace) {
         for (event, range) in Parser::new_ext(text, Options::ENABLE_TABLES).into_offset_iter() {
@@ -82,7 +84,8 @@ fn anchors(page: &str) -> BTreeSet<String> {
     anchors
 }
 
-/// The first column of the dependency table names every direct dependency of the workspace and the explorer, and no other.
+/// Checks that the dependency table in docs/contributing.md lists exactly the direct dependencies of the
+/// workspace and the explorer.
 pub(super) fn dependency_table(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
     let dependencies =
         workspace.metadata.workspace_packages().into_iter().flat_map(|package| &package.dependencies);
@@ -117,7 +120,8 @@ pub(super) fn dependency_table(workspace: &Workspace, findings: &mut Findings) -
     Ok(())
 }
 
-/// No file names a path of one machine or the host of a package registry. Lock files and built pages are exempt.
+/// Checks that no file contains a machine-specific path or the host of a package registry. Lock files and
+/// built pages are exempt.
 pub(super) fn machine_paths(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
     let directories = MACHINE_DIRECTORIES.map(|name| format!("/{name}/"));
     let hosts = REGISTRIES.map(|(name, domain)| format!("{name}.{domain}"));
@@ -143,7 +147,8 @@ pub(super) fn machine_paths(workspace: &Workspace, findings: &mut Findings) -> R
     Ok(())
 }
 
-/// Every public module of the harness has an example, and no example there hides a line that a reader would have to write.
+/// Checks that every public module of the harness has a doc example, and that these examples have no hidden
+/// lines.
 pub(super) fn harness_examples(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
     for krate in
         workspace.crates().iter().filter(|krate| krate.target.name == "quorate" && krate.target.is_lib())

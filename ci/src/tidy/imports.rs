@@ -10,7 +10,7 @@ const PROTOCOLS: [&str; 3] = ["paxos", "lock", "balance"];
 const BY_PROTOCOL: [&str; 5] =
     ["quorate_model", "quorate_core", "quorate_core_loom", "quorate_checks", "quorate_model_checks"];
 
-/// In `checks/`, only a module `refine` uses both the model and the core.
+/// Checks that, within `checks/`, only the `refine` modules use both the model crate and the core crate.
 pub(super) fn model_meets_core(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
     let is_mapping = |path: &str| path.contains("/src/refine/") || path.ends_with("/src/refine.rs");
     for (path, source) in
@@ -25,7 +25,7 @@ pub(super) fn model_meets_core(workspace: &Workspace, findings: &mut Findings) -
     Ok(())
 }
 
-/// Whether the file `path` may use a protocol.
+/// Whether the file `path` may import the code of `protocol`.
 fn may_use(path: &str, protocol: &str) -> bool {
     let directories = ["model/src/", "impl/core/src/", "checks/models/src/", "checks/tests/", "checks/"];
     let Some((directory, rest)) =
@@ -34,10 +34,11 @@ fn may_use(path: &str, protocol: &str) -> bool {
         return true;
     };
     match rest.split(['/', '.']).next().unwrap_or_default() {
-        // Random runs of a service on top of Paxos.
+        // Files named `*_on_paxos.rs` check another service on top of Paxos, so they may import Paxos.
         _ if protocol == "paxos" && path.starts_with("checks/") && path.ends_with("_on_paxos.rs") => true,
         own if PROTOCOLS.contains(&own) => own == protocol,
-        // `node` joins the protocols. Other shared modules of the model and the core use none.
+        // The module `node` combines the protocols. The other shared modules of the model and the core may
+        // not import any protocol.
         module => directory.starts_with("checks/") || ["lib", "node", "renamed"].contains(&module),
     }
 }
@@ -69,8 +70,8 @@ pub(super) fn protocols(workspace: &Workspace, findings: &mut Findings) -> Resul
     Ok(())
 }
 
-/// The first line on which one module imports another, for each pair in a crate. A module and its descendants may use each
-/// other freely, and a re-export is not an import.
+/// Maps each pair (importing module, imported module) in a crate to the line of the first such import.
+/// Re-exports, and imports between a module and its descendants, do not count.
 fn edges<'a>(krate: &'a Crate<'_>) -> BTreeMap<(&'a [String], &'a [String]), usize> {
     let mut edges = BTreeMap::new();
     for (from, (_, source)) in krate.modules.iter().filter(|(module, _)| **module != ["renamed"]) {
@@ -84,7 +85,7 @@ fn edges<'a>(krate: &'a Crate<'_>) -> BTreeMap<(&'a [String], &'a [String]), usi
     edges
 }
 
-/// No two files import each other, so one of them can be read first.
+/// Checks that no two files import each other, so that a reader can understand one before the other.
 pub(super) fn mutual(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
     for krate in workspace.crates() {
         let edges = edges(&krate);
@@ -99,8 +100,9 @@ pub(super) fn mutual(workspace: &Workspace, findings: &mut Findings) -> Result<(
     Ok(())
 }
 
-/// Within a core, imports run from `step` over the roles and `state` to `message`. Within a model, `state` and `action`
-/// import neither `step` nor `property`, and those two do not import each other.
+/// Checks the layering of modules. In a core, imports may only go down the order `step`, role modules,
+/// `state`, `message`. In a model, `state` and `action` import neither `step` nor `property`, and `step` and
+/// `property` do not import each other.
 pub(super) fn layers(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
     let height = |module: &str| match module {
         "message" | "error" | "log" | "quorum" => 0,
@@ -134,8 +136,9 @@ pub(super) fn layers(workspace: &Workspace, findings: &mut Findings) -> Result<(
     Ok(())
 }
 
-/// The core gets its synchronisation primitives from `sync.rs`, which switches between `std` and loom. Loom would not see
-/// any others. `Arc` is exempt, because it is the same type in both builds.
+/// Checks that the core takes its synchronisation primitives from `sync.rs`, which switches between `std` and
+/// loom. Loom could not test primitives from anywhere else. `Arc` is exempt, because it is the same type in
+/// both builds.
 pub(super) fn synchronisation(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
     let is_restricted = |path: &str| path.starts_with("impl/core/src/") && path != "impl/core/src/sync.rs";
     for (path, source) in workspace.sources.iter().filter(|(path, _)| is_restricted(path)) {
@@ -152,7 +155,8 @@ pub(super) fn synchronisation(workspace: &Workspace, findings: &mut Findings) ->
             }
         }
         for attribute in source.attributes.iter().filter(|attribute| attribute.text.contains("feature=")) {
-            // These two leave the lock service, which shares nothing between threads, out of the loom build.
+            // These two files may test a feature. They use it to exclude the lock service, which shares
+            // nothing between threads, from the loom build.
             if !["impl/core/src/lib.rs", "impl/core/src/renamed.rs"].contains(&path.as_str()) {
                 findings.add(
                     path,

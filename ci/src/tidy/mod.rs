@@ -1,4 +1,5 @@
-//! The design rules that clippy cannot express. Clippy's share is in the root manifest and the `clippy.toml` files.
+//! The design rules that clippy cannot express. The rules that it can are in the root manifest and the
+//! `clippy.toml` files.
 
 mod code;
 mod documents;

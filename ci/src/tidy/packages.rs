@@ -8,8 +8,9 @@ use std::collections::BTreeSet;
 const PROTOCOL_CHECKS: &str =
     "checks/faults checks/harness checks/models checks/spec impl/core impl/flat impl/machine model";
 
-/// The workspace members that a package may depend on, also in its tests. Packages are named by their directory, and a
-/// final `/` stands for all packages in and below one. The first matching row applies.
+/// Each row has a package, and the workspace members that it and its tests may depend on. Packages are named
+/// by their directory; a trailing `/` matches all packages in and below that directory. The first matching
+/// row applies.
 const ALLOWED: &[(&str, &str)] = &[
     ("impl/flat", ""),
     ("impl/machine", "impl/flat"),
@@ -36,7 +37,7 @@ const ALLOWED: &[(&str, &str)] = &[
     ("ci/", "checks/ ci/ impl/ model"),
 ];
 
-/// The only third-party crates that these packages may depend on outside tests.
+/// Each row has a package, and the only third-party crates that it may depend on outside tests.
 const ONLY: &[(&str, &str)] = &[
     ("model", "serde stateright"),
     ("impl/wire", "crc32fast postcard thiserror"),
@@ -44,7 +45,8 @@ const ONLY: &[(&str, &str)] = &[
     ("impl/core", "foldhash serde smol_str thiserror"),
 ];
 
-/// The crates that these packages must not depend on outside tests, even indirectly, and the reason.
+/// Each row has a package, the crates that it must not depend on outside tests (even indirectly), and the
+/// reason.
 const NEVER: &[(&str, &str, &str)] = &[
     ("impl/", "loom stateright", "production code does not depend on a checker"),
     ("impl/core", "getrandom mio rand rand_core tokio", "a core has no runtime and no randomness"),
@@ -108,7 +110,8 @@ pub(super) fn directions(workspace: &Workspace, findings: &mut Findings) -> Resu
     Ok(())
 }
 
-/// For each package that `from` depends on outside tests, the names on a shortest path to it.
+/// For each direct or indirect non-test dependency of `from`, the package names on a shortest dependency
+/// chain to it.
 fn chains<'a>(metadata: &'a Metadata, from: &'a Package) -> Vec<Vec<&'a str>> {
     let (mut found, mut seen, mut next) = (vec![(&from.id, Vec::new())], BTreeSet::new(), 0);
     while let Some((id, chain)) = found.get(next).cloned() {
@@ -135,7 +138,8 @@ pub(super) fn nesting(workspace: &Workspace, findings: &mut Findings) -> Result<
     Ok(())
 }
 
-/// Each dependency is named in the code or in a doc example of its package. `ci/features` exists only for its dependencies.
+/// Checks that each package uses all its dependencies, in code or in doc examples. `ci/features` is exempt,
+/// because it exists only to list dependencies.
 pub(super) fn unused_dependencies(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
     let crates = workspace.crates();
     for package in workspace

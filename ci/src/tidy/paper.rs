@@ -1,4 +1,5 @@
-//! Compares the tests of a paper's statements with the tables that list them.
+//! Checks the `paper` test modules, which test statements from papers. Their tables of statements must match
+//! their tests.
 //!
 //! A test module `paper`, and any module below it, may have a table `OBLIGATIONS` whose rows end in the name of a test. It
 //! must list each test of its module and of the submodules that have no table, exactly once. The rows of a table
@@ -54,7 +55,8 @@ pub(super) fn obligations(workspace: &Workspace, findings: &mut Findings) -> Res
     Ok(())
 }
 
-/// The last string and the line of each row, if the file has a constant table of this name.
+/// Reads the constant table `name`, if the file has one. Returns the last string and the line number of each
+/// row.
 fn rows(source: &Source, name: &str) -> Option<Vec<(String, usize)>> {
     let table = source.items.iter().find_map(|item| match item {
         Item::Const(constant) if constant.ident == name => Some(&*constant.expr),

@@ -13,7 +13,7 @@ pub(super) struct Source {
     pub identifiers: BTreeMap<String, usize>,
     /// The attributes, including those inside macro calls. Doc comments are left out.
     pub attributes: Vec<Attribute>,
-    /// The modules that it declares with `mod name;`, by their path below this file.
+    /// The modules that the file declares with `mod name;`, each as a module path relative to the file.
     pub modules: Vec<Vec<String>>,
     pub references: Vec<Reference>,
     pub calls: Vec<Call>,
@@ -32,9 +32,9 @@ pub(super) struct Position {
 }
 
 pub(super) struct Attribute {
-    /// Its contents without spaces, such as `tokio::test(start_paused=true)`.
+    /// The attribute's contents without spaces, such as `tokio::test(start_paused=true)`.
     pub text: String,
-    /// The identifier after the next `fn`.
+    /// The name of the first function after the attribute.
     pub function: String,
     pub line: usize,
 }
@@ -59,7 +59,7 @@ pub(super) struct Call {
 pub(super) struct Function {
     pub name: String,
     pub line: usize,
-    /// Whether it is compiled in the crate that calls it, because it is `#[inline]` or generic.
+    /// Whether the function is compiled in the crate that calls it, because it is `#[inline]` or generic.
     pub is_compiled_by_caller: bool,
 }
 
@@ -70,7 +70,7 @@ impl Attribute {
 }
 
 impl Position {
-    /// Whether this is test code, in the file `path`.
+    /// Whether this position in the file `path` is in test code.
     pub(super) fn is_test(&self, path: &str) -> bool {
         is_test_file(path) || self.modules.iter().any(|module| module == "tests")
     }
@@ -97,7 +97,8 @@ impl Source {
         Ok(Source { items: file.items, ..source })
     }
 
-    /// Collects identifiers and attributes from the tokens, where the bodies of macro calls are visible too.
+    /// Collects identifiers and attributes from the raw tokens. Unlike the syntax tree, these include the
+    /// bodies of macro calls.
     fn scan(&mut self, tokens: TokenStream) {
         let tokens: Vec<TokenTree> = tokens.into_iter().collect();
         for (index, token) in tokens.iter().enumerate() {
@@ -200,7 +201,7 @@ impl Visit<'_> for Source {
         self.function(&item.attrs, &item.sig, &item.block);
     }
 
-    // The paths in these refer to no item.
+    // Skip attributes and visibilities, because their paths are not uses of an item.
     fn visit_attribute(&mut self, _: &syn::Attribute) {}
     fn visit_visibility(&mut self, _: &syn::Visibility) {}
 

@@ -4,7 +4,8 @@ use super::{RULES, Rule, code, documents, findings, imports, packages, paper, un
 use crate::fixture::{Fixture, repository};
 use std::process::Command;
 
-/// Asserts that `rule` is in use, and that its findings begin with these texts.
+/// Asserts that `rule` is listed in `RULES`, and that the violations it reports begin with the `expected`
+/// texts.
 #[track_caller]
 fn expect(fixture: &Fixture, rule: Rule, expected: &[&str]) {
     assert!(RULES.iter().any(|other| std::ptr::fn_addr_eq(*other, rule)), "the rule is missing from RULES");
@@ -37,7 +38,7 @@ fn vendor(fixture: &Fixture, crates: &[(&str, &str)]) -> &'static str {
 }
 
 #[test]
-fn dependencies_run_one_way() {
+fn forbidden_dependencies_between_packages_are_reported() {
     let mut fixture = package("model", "quorate-model", &[]);
     let exclude = vendor(&fixture, &[("tokio", ""), ("timer", "[dependencies]\ntokio.path = '../tokio'")]);
     fixture
@@ -110,7 +111,7 @@ fn an_unoptimised_dependency_of_the_harness_is_found() {
 }
 
 #[test]
-fn only_mappings_use_both_model_and_core() {
+fn only_refinement_mappings_may_import_both_the_model_and_the_core() {
     let both = "use quorate_model::lock;\nfn f() { quorate_core::lock::g() }";
     let files = [
         ("src/refine/tree.rs", both),
@@ -125,7 +126,7 @@ fn only_mappings_use_both_model_and_core() {
 }
 
 #[test]
-fn only_node_joins_protocols() {
+fn only_the_node_module_may_import_several_protocols() {
     let files = [
         ("src/lib.rs", "mod paxos; mod lock; mod node; mod pages;"),
         ("src/paxos.rs", "use crate::{pages, paxos::A};"),
@@ -183,7 +184,7 @@ fn a_lower_layer_may_not_import_a_higher_one() {
 }
 
 #[test]
-fn synchronisation_that_loom_cannot_see_is_found() {
+fn synchronisation_primitives_that_bypass_loom_are_reported() {
     let text = "use std::sync::{Arc, Mutex};\n#[cfg(not(feature = \"loom\"))] fn f() {}";
     let fixture = package("impl/core", "quorate-core", &[("src/sync.rs", text), ("src/cell.rs", text)]);
     let expected =
@@ -224,7 +225,7 @@ fn functions_that_instantiate_checks_must_be_inline() {
 }
 
 #[test]
-fn a_property_has_one_wording_in_a_protocol() {
+fn two_descriptions_of_one_property_id_in_a_protocol_are_reported() {
     let model = "fn f() { claims.always(\"S1\", \"agreement: on values\", g);\nI { property: (\"S1\", \"inductive\") } }";
     let files = [
         ("src/paxos/property.rs", model),
@@ -273,7 +274,7 @@ fn long_files_and_pages_are_found() {
 }
 
 #[test]
-fn paper_tables_match_their_tests() {
+fn mismatches_between_a_papers_table_of_statements_and_its_tests_are_reported() {
     let paper = "mod own; mod part;\nconst OBLIGATIONS: T = &[(\"1\", \"a\"),\n(\"2\", \"a\"),\n(\"3\", \"c\")];\n\
                  const ELSEWHERE: T = &[(\"4\", \"It needs a disk.\"),\n(\"5\", \"later\")];";
     let files = [
@@ -347,7 +348,7 @@ fn public_modules_of_the_harness_need_complete_examples() {
 
 /// Runs clippy with the lints and the configuration files of this repository.
 #[test]
-fn clippy_finds_the_violations_that_are_left_to_it() {
+fn clippy_enforces_the_rules_that_tidy_does_not_check() {
     if !Command::new("cargo")
         .args(["clippy", "--version"])
         .output()

@@ -31,7 +31,8 @@ struct Dependency {
     index: usize,
 }
 
-/// The units of a cargo command. This compiles nothing, so `RUSTC_BOOTSTRAP` does not invalidate any build.
+/// The units that a cargo command would build. Listing them compiles nothing, so setting `RUSTC_BOOTSTRAP`
+/// does not invalidate any build.
 fn units(workspace: &Workspace, command: &str) -> Result<Vec<Unit>> {
     let mut cargo = Command::new("cargo");
     cargo.args(command.split(' ')).args(["-Zunstable-options", "--unit-graph"]).env("RUSTC_BOOTSTRAP", "1");
@@ -42,12 +43,13 @@ fn units(workspace: &Workspace, command: &str) -> Result<Vec<Unit>> {
         String::from_utf8_lossy(&output.stderr)
     );
     let mut units = serde_json::from_slice::<Graph>(&output.stdout)?.units;
-    // The profiles `dev` and `test` share their artifacts if their settings agree.
+    // Ignore the profile's name, because `dev` and `test` share their artifacts if their settings agree.
     units.iter_mut().for_each(|unit| unit.profile["name"] = Value::Null);
     Ok(units)
 }
 
-/// `cargo test` reuses everything that `cargo run` and `cargo run --bin quorate` build. `ci/features` explains how.
+/// Checks that `cargo test` reuses everything that `cargo run` and `cargo run --bin quorate` build.
+/// `ci/features` explains how.
 pub(super) fn shared_build(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
     let tested = units(workspace, "test")?;
     for command in ["build --bin tour", "build --bin quorate"] {
@@ -68,7 +70,8 @@ pub(super) fn shared_build(workspace: &Workspace, findings: &mut Findings) -> Re
     Ok(())
 }
 
-/// No library that a search links is unoptimised. The search would reuse its generic instances, and run several times as long.
+/// Checks that every library that a search links is optimised. Otherwise the search would reuse that
+/// library's unoptimised generic instantiations, and run several times as long.
 pub(super) fn optimised_dependencies(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
     let units = units(workspace, "build")?;
     let is_linked = |index: &usize| units[*index].mode == "build" && units[*index].target.is_lib();

@@ -1,4 +1,4 @@
-//! The input and the output of the rules.
+//! The parsed workspace that the tidy rules inspect, and the list of violations that they report.
 
 use super::source::{Reference, Source};
 use crate::tree::{self, Files};
@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 pub(super) struct Findings(BTreeSet<(String, usize, String)>);
 
 impl Findings {
-    /// Reports a violation. A finding about a whole file has line 1.
+    /// Reports a violation. Use line 1 for a violation that concerns the whole file.
     pub(super) fn add(&mut self, file: &str, line: usize, message: impl Into<String>) {
         self.0.insert((file.to_owned(), line, message.into()));
     }
@@ -82,7 +82,8 @@ impl Workspace {
 }
 
 impl Crate<'_> {
-    /// The path of a reference from the crate root, if it begins with `crate`, `self`, `super` or a child of `module`.
+    /// Converts a reference in `module` to a path from the crate root. Returns `None` unless the reference
+    /// begins with `crate`, `self`, `super` or a child of `module`.
     pub(super) fn absolute(&self, module: &[String], reference: &Reference) -> Option<Vec<String>> {
         let mut path = [module, &reference.at.modules].concat();
         let first = &reference.segments[0];
@@ -101,7 +102,8 @@ impl Crate<'_> {
         Some(path)
     }
 
-    /// The module that defines the item at an absolute path. It follows at most `hops` re-exports by name.
+    /// The module that defines the item at an absolute path. Follows at most `hops` re-exports, and no glob
+    /// imports.
     pub(super) fn definition(&self, path: &[String], hops: usize) -> Option<&[String]> {
         let (module, (_, source)) =
             (0..=path.len()).rev().find_map(|depth| self.modules.get_key_value(&path[..depth]))?;

@@ -36,7 +36,7 @@ fn main() -> ExitCode {
     }
 }
 
-/// Measures everything, prints the table, and writes the JSON.
+/// Runs all measurements, prints the table, and writes the JSON file.
 fn compare(path: Option<&str>) -> ExitCode {
     let rows: Vec<table::Row> = table::PLAN
         .iter()
@@ -56,7 +56,8 @@ fn compare(path: Option<&str>) -> ExitCode {
     ExitCode::SUCCESS
 }
 
-/// Samples every engine. The runs are interleaved, so that noise on the machine affects all alike.
+/// Measures each engine repeatedly. The runs are interleaved, so that noise on the machine affects all
+/// engines alike.
 fn rounds(subject: Subject, engines: &[(Engine, usize)]) -> Vec<Vec<Sample>> {
     let mut samples = vec![Vec::new(); engines.len()];
     for _ in 0..ROUNDS {

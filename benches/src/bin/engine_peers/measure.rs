@@ -31,7 +31,7 @@ impl Subject {
     const ALL: [Subject; 5] =
         [Subject::Rich8, Subject::Packed8, Subject::Rich9, Subject::Packed9, Subject::Register3];
 
-    /// Its name on the command line.
+    /// The subject's name on the command line.
     pub(crate) fn name(self) -> &'static str {
         match self {
             Subject::Rich8 => "2pc-8",
@@ -51,24 +51,25 @@ impl Subject {
 /// The engine that runs the search.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Engine {
-    /// Ours, with fingerprints, compiled once for all models.
+    /// Quorate's default engine: it stores fingerprints, and is type-erased.
     Quorate,
-    /// Ours, with fingerprints, monomorphised for the model's types.
+    /// Quorate's fingerprint search, monomorphised for the model's types.
     Typed,
-    /// Ours, with the frontier stored as bytes.
+    /// Quorate's search, with the states of the frontier serialised to bytes.
     Encoded,
-    /// Ours, with the packed bytes of the state instead of a fingerprint, if the state packs.
+    /// Quorate's search, storing each state's packed bytes instead of a fingerprint. Only for packable
+    /// states.
     Exact,
-    /// Ours, comparing whole states: the cost of an audit.
+    /// Quorate's audit mode, which compares whole states instead of fingerprints.
     Audit,
-    /// Ours, searching symmetry classes, with every check of the canonical form.
+    /// Quorate's search with symmetry reduction, including all soundness checks of the canonical form.
     Orbits,
     /// stateright's `spawn_bfs`.
     Stateright,
 }
 
 impl Engine {
-    /// Its name on the command line.
+    /// The engine's name on the command line.
     pub(crate) fn name(self) -> &'static str {
         match self {
             Engine::Quorate => "quorate",
@@ -110,7 +111,7 @@ pub(crate) struct Sample {
 }
 
 impl Sample {
-    /// The sample as one line, for the process that started the measurement.
+    /// Formats the sample as one line, for the parent process to read.
     pub(crate) fn to_line(self) -> String {
         format!("{} {} {} {}", self.states, self.cpu, self.wall, self.memory)
     }
@@ -124,7 +125,7 @@ impl Sample {
     }
 }
 
-/// Measures in this process.
+/// Searches `subject` with `engine` in this process, and returns the time and memory used.
 pub(crate) fn measure(subject: Subject, engine: Engine, threads: usize) -> Sample {
     let packed = |managers| PackedTwoPhaseCommit(TwoPhaseCommit::new(managers));
     match (subject, engine) {
@@ -202,7 +203,8 @@ fn kilobytes(key: &str) -> f64 {
 fn cpu_seconds() -> f64 {
     let stat = std::fs::read_to_string("/proc/self/stat").expect("time is measured on Linux");
     let after_name = stat.rsplit(')').next().expect("the name is in parentheses");
-    // Fields 14 and 15 of proc(5), counted from 1 with the name as the second: user and system time, in hundredths.
+    // Fields 14 and 15 in proc(5) are the user and system time, in hundredths of a second. The name is field
+    // 2.
     let ticks: f64 =
         after_name.split_whitespace().skip(11).take(2).filter_map(|n| n.parse::<f64>().ok()).sum();
     ticks / 100.0

@@ -4,8 +4,8 @@ use crate::measure::{Engine, Sample, Subject};
 use serde_json::{Value, json};
 use std::fmt::Write;
 
-/// Every subject, with its engines and their thread counts. A subject's first engine is the baseline for its
-/// ratios.
+/// Each model to measure, with the engines and thread counts to use. The first engine of a model is the
+/// baseline for its ratios.
 pub(crate) const PLAN: &[(Subject, &[(Engine, usize)])] = &[
     (
         Subject::Rich8,
@@ -36,7 +36,7 @@ pub(crate) const PLAN: &[(Subject, &[(Engine, usize)])] = &[
     (Subject::Packed9, &[(Engine::Exact, 1), (Engine::Exact, 2)]),
 ];
 
-/// The medians of one subject.
+/// The median measurements of all engines on one model.
 pub(crate) struct Row {
     subject: Subject,
     cells: Vec<(Engine, usize, Sample)>,
@@ -94,7 +94,7 @@ pub(crate) fn text(rows: &[Row]) -> String {
     text
 }
 
-/// The same numbers as JSON.
+/// The table's numbers, as JSON.
 pub(crate) fn json(rows: &[Row]) -> String {
     let cells = rows.iter().flat_map(|row| {
         row.cells.iter().map(|(engine, threads, cell)| {

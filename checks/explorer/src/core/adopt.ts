@@ -9,8 +9,8 @@ const MAX_LANES = 24;
 
 function entries(v: Value): Map<string, Value> | null {
   const s = shape(v);
-  // TLC writes a function over names as a record, so a record counts as a map if all its values have the same
-  // shape.
+  // TLC writes a TLA+ function with string keys as a record. So a record counts as a map if all its values
+  // are of the same kind (sets, records and so on).
   if (s.is === "record") return new Set(s.fields.map(([, value]) => shape(value).is)).size === 1 ? new Map(s.fields) : null;
   if (s.is !== "map") return null;
   const out = new Map<string, Value>();
@@ -21,7 +21,10 @@ function entries(v: Value): Map<string, Value> | null {
   return out;
 }
 
-/** The variables usable as lanes: maps or uniform records with at least two keys, and the same keys in every state. */
+/**
+ * The state variables whose keys can serve as diagram lanes: maps or uniform records that have at least two
+ * keys, and the same keys in every state.
+ */
 export function laneVars(trace: Trace): string[] {
   return trace.vars.filter((name) => {
     const first = entries(trace.states.get(0)[name]);
@@ -33,8 +36,8 @@ export function laneVars(trace: Trace): string[] {
 }
 
 /**
- * Adds a lane for each key of a variable, and shows its values as spans. A step goes on the one lane that its
- * action names, or else on the one lane whose value it changes.
+ * Adds a diagram lane for each key of a variable, and shows the key's values as bars. A step is placed on the
+ * lane that its action names, or else on the only lane whose value it changes.
  */
 export function adopt(trace: Trace, name: string): Trace {
   const at = (i: number): Map<string, Value> => entries(trace.states.get(i)[name]) ?? new Map<string, Value>();
@@ -60,7 +63,7 @@ export function adopt(trace: Trace, name: string): Trace {
   return { ...trace, actors: ids.map((id) => ({ id, name: id, role: name })), steps, spans };
 }
 
-/** The nondeterministic picks of the step's action, as text. */
+/** The values that step `i`'s action chose nondeterministically (`mbt::nondetPicks`), as text. */
 function picked(trace: Trace, i: number): string[] {
   const picks = trace.states.get(i)["mbt::nondetPicks"];
   return typeof picks === "object" && picks !== null ? Object.values(picks).map((v) => show(v).replace(/^Some\((.*)\)$/, "$1").replace(/^"|"$/g, "")) : [];

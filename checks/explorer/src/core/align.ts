@@ -12,7 +12,7 @@ export type Pair =
   | { is: "onlyB"; b: number };
 
 export interface Alignment {
-  /** Steps 0 to `prefix` are the same in both. */
+  /** Steps 0 to `prefix` are the same in both runs. */
   prefix: number;
   pairs: Pair[];
 }
@@ -23,10 +23,14 @@ export const stepKey = (trace: Trace, i: number): string => {
   return s === undefined ? "" : `${s.actor ?? ""}|${s.kind}|${stepWords(trace, i)}`;
 };
 
-// Above this many cells the exact comparison would freeze the page; greedy matching is used instead.
+// If the comparison table would have more cells than this, exact alignment would freeze the page, so greedy
+// matching is used instead.
 const CELLS = 4_000_000;
 
-/** Aligns two runs: shared prefix first, then a longest common subsequence, then equal steps that only moved. */
+/**
+ * Aligns two runs. Matches their common prefix, then a longest common subsequence, and then equal steps at
+ * different positions.
+ */
 export function align(a: Trace, b: Trace): Alignment {
   const x = Array.from({ length: a.length }, (_, i) => stepKey(a, i));
   const y = Array.from({ length: b.length }, (_, i) => stepKey(b, i));

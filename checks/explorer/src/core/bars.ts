@@ -5,15 +5,15 @@ import type { Trace } from "./itf.ts";
 export interface Bar {
   kind: "span" | "op" | "op refused";
   actor: string;
-  /** Bars that overlap are on different tracks, one below the other. */
+  /** The bar's row below its lane. Bars that overlap in time are on different rows (tracks). */
   track: number;
   from: number;
-  /** Absent if the bar lasts to the end of the run. */
+  /** The step at which the bar ends; absent if it lasts to the end of the run. */
   to?: number;
   label: string;
-  /** Step in which an operation took effect. */
+  /** The operation's linearisation point: the step at which it took effect. */
   point?: number;
-  /** The step at which the next bar on this track starts. The label may extend up to it. */
+  /** The step at which the next bar on this track starts. This bar's label may extend up to that step. */
   next?: number;
 }
 
@@ -23,12 +23,15 @@ export interface Bars {
   tracks: ReadonlyMap<string, number>;
 }
 
-/** The index of the last track. Further overlapping operations share it. */
+/** The highest track index. Operations that overlap on all tracks share this last one. */
 const LAST_TRACK = 3;
 
 const known = new WeakMap<Trace, Bars>();
 
-/** The bars of a run: spans first, then operations, each on the first track that is free when it begins. */
+/**
+ * Lays out the bars of a run: role spans first, then client operations. Each gets the first track that is
+ * free when it begins.
+ */
 export function barsOf(trace: Trace): Bars {
   let made = known.get(trace);
   if (!made) known.set(trace, (made = make(trace)));

@@ -6,7 +6,10 @@ import type { Trace } from "./itf.ts";
 /** The direct causes of every step, in increasing order. Step 0 is the cause of any step that has no other. */
 export type Causes = readonly (readonly number[])[];
 
-/** Computes the direct causes. A step that belongs to no actor is ordered with everything: nothing is known to be independent of it. */
+/**
+ * Computes each step's direct causes. A step without an actor is ordered relative to all other steps, because
+ * it may affect any of them.
+ */
 export function directCauses(trace: Trace): Causes {
   const last = new Map<string, number>();
   const messages = new Map(trace.messages.map((m) => [m.id, m]));

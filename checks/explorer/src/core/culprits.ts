@@ -7,12 +7,12 @@ import { splitPath } from "./value.ts";
 import { because, firstSign, verdictStep } from "./words.ts";
 
 export interface Culprits {
-  /** The steps before the verdict step that wrote the offending values, or that violated another property first. */
+  /** The steps before the violation that wrote the offending values, or that violated another property first. */
   steps: ReadonlySet<number>;
-  /** The ids of the actors that took those steps, or that own the conflicting values. */
+  /** The ids of the actors that took one of `steps`, or whose state holds an offending value. */
   actors: ReadonlySet<string>;
   /**
-   * True if the run is stuck in a terminal state and these actors are still waiting. The last step is then
+   * True if the run is stuck in a terminal state in which `actors` are still waiting. The last step is then
    * not at fault.
    */
   waiting: boolean;
@@ -33,15 +33,15 @@ function find(trace: Trace): Culprits {
   const end = verdictStep(trace);
   const actorOf = (i: number): string[] => [trace.steps[i]?.actor ?? []].flat();
   const owners = trace.evidence.flatMap((e) => ownerOf(trace, splitPath(e.path))?.actor.id ?? []);
-  // In a terminal state, the evidence shows which actors are waiting. If the claim gives no explanation, the
-  // evidence was found by comparison and may belong to any actor, so none is marked.
+  // In a terminal state, the claim's evidence shows which actors are waiting. If the claim gives no
+  // explanation, the checker has only guessed the evidence, so no actor is marked.
   if (isEnd(trace)) return { ...none, actors: new Set(because(trace) === "" ? [] : owners), waiting: true };
   const sign = firstSign(trace);
   const signs = sign === undefined ? [] : [sign.at, ...sign.again];
   const written = trace.evidence.map((e) => e.since).filter((i) => i > 0 && i < end);
   const actors = [...owners, ...trace.evidence.flatMap((e) => (ownerOf(trace, splitPath(e.path)) ? [] : actorOf(e.since))), ...signs.flatMap(actorOf)];
-  // The receiver of a bad message is often the victim, so for a receive only the step is marked. A step that
-  // the specification forbids is always blamed on its actor.
+  // The receiver of a bad message is often the victim, so an actor is not blamed for a final receive step.
+  // The exception is a step that the specification forbids.
   const last = trace.steps[end]?.recv === undefined || trace.check.property === "refines" ? actorOf(end) : [];
   return { steps: new Set([...written, ...signs]), actors: new Set(actors.length > 0 ? actors : last), waiting: false };
 }

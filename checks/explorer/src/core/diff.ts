@@ -3,8 +3,8 @@
 import { canonical, joinPath, same, shape, show, type Value } from "./value.ts";
 
 /**
- * One location at which two values differ. `inside` means that both values have the location, and something
- * below it differs.
+ * One location at which two values differ. The kind `inside` means that both values have this location, and
+ * differ somewhere below it.
  */
 export interface Change {
   /** The name of the location within its parent: a field, a key, an index, or a set element. */
@@ -12,9 +12,9 @@ export interface Change {
   kind: "added" | "removed" | "changed" | "inside";
   before?: Value;
   after?: Value;
-  /** The differences below this location, for `inside`. */
+  /** The differences below this location, if the kind is `inside`. */
   under: Change[];
-  /** For an entry of a map: its key as a value. For lists: positions before and after, -1 where absent. */
+  /** `key` is the key of a map entry. `from` and `to` are a list element's old and new index, or -1 if absent. */
   key?: Value;
   from?: number;
   to?: number;
@@ -80,8 +80,8 @@ function elements(a: Value[], b: Value[]): Change[] {
   ];
 }
 
-// Above this many pairs of elements, lists are compared by position, after removing their common prefix and
-// suffix.
+// If two lists have more pairs of elements than this, they are compared by position, after their common
+// prefix and suffix are removed.
 const CELLS = 40_000;
 
 // Most list elements keep their order (a log grows, a queue is popped, a bag gains and loses elements), so
@@ -94,7 +94,8 @@ function items(a: Value[], b: Value[]): Change[] {
   const [m, n] = [a.length - end, b.length - end];
   const out: Change[] = [];
   let [i, j] = [start, start];
-  // A list of non-record values with unchanged length is treated as an array, whose indices are meaningful.
+  // A list of non-record values whose length is unchanged is treated as an array, and compared index by
+  // index.
   const places = m === n && !a.slice(start, m).some((v) => shape(v).is === "record");
   for (const [k, l] of [...(places ? [] : matches(a, b, start, m, n)), [m, n] as const]) {
     const level = k - i === l - j;
@@ -143,13 +144,13 @@ function alike(a: Value, b: Value): boolean {
   return x.fields.filter(([k, v]) => later.has(k) && same(v, later.get(k))).length * 2 > x.fields.length;
 }
 
-/** The number of innermost differences. */
+/** The number of leaves in a diff tree. */
 export function size(change: Change | null): number {
   if (change === null) return 0;
   return change.kind === "inside" ? change.under.reduce((n, c) => n + size(c), 0) : 1;
 }
 
-/** The innermost differences with their paths. */
+/** The leaves of a diff tree, with their paths. */
 export function flat(change: Change | null, names: string[] = []): { path: string; change: Change }[] {
   if (change === null) return [];
   const here = change.name === "" ? names : [...names, change.name];

@@ -5,7 +5,7 @@ import { show } from "./value.ts";
 import type { Trace } from "./itf.ts";
 import { actorName, checkWords, claimWords, count, flipsAt, groupOf, message, outcome, shell, stepWords, verdictStep } from "./words.ts";
 
-/** Steps beyond this are cut from the Markdown, with a line that says so. */
+/** The maximum number of steps in the Markdown table. A note reports any omitted steps. */
 export const LONGEST_TABLE = 200;
 
 /** The trace as Markdown: verdict, steps, a Mermaid `sequenceDiagram`, and the command that replays it. */
@@ -63,7 +63,10 @@ export function mermaid(trace: Trace): string[] {
   return out;
 }
 
-/** The Rust test embedded in the file, if any. The page cannot generate one, because that needs the model. */
+/**
+ * The Rust regression test embedded in the trace file, if any. The explorer's page cannot generate one,
+ * because it lacks the model.
+ */
 export function rustTest(trace: Trace): string | undefined {
   const given = (trace.raw["harness"] as Record<string, unknown> | undefined)?.["rust_test"];
   return typeof given === "string" ? given : undefined;

@@ -1,6 +1,7 @@
-// Which steps get a column of their own, and which runs of uneventful steps fold into one.
+// Decides which steps get their own column in the diagram, and which uneventful steps are collapsed (folded)
+// into one column.
 
-/** A column of the axis: one step (`from == to`) or a folded run of steps. */
+/** A column of the diagram: one step (`from == to`), or a collapsed range of steps. */
 export interface Column {
   from: number;
   to: number;
@@ -10,8 +11,8 @@ export interface Column {
 export const SHORTEST_FOLD = 3;
 
 /**
- * The columns for `length` states. Every sequence of at least `SHORTEST_FOLD` steps that `keep` rejects is
- * folded into one column.
+ * Computes the diagram's columns for `length` states. If `keep` rejects at least `SHORTEST_FOLD` consecutive
+ * steps, they are collapsed into one column.
  */
 export function fold(length: number, keep: (i: number) => boolean): Column[] {
   const out: Column[] = [];

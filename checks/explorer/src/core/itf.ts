@@ -23,17 +23,17 @@ export interface Message {
   src: string;
   dst: string;
   sent: number;
-  /** Steps at which it arrived; several when it was duplicated, none while it is in flight or once it is lost. */
+  /** The steps at which the message arrived: several if it was duplicated, none if it is in flight or lost. */
   recv: number[];
   fate: Fate;
-  /** Step at which it was lost, if known. */
+  /** The step at which the message was lost, if known. */
   lost?: number;
 }
 
 export interface Step {
   token: string;
   kind: string;
-  /** The step in words, without any Debug text. */
+  /** A readable description of the step, without Rust `Debug` output. */
   label: string;
   actor?: string;
   recv?: string;
@@ -45,7 +45,7 @@ export interface Step {
   necessary?: boolean;
   /** The serialised event, which the checker uses for replay. */
   event?: Value;
-  /** For refinement: the specification's actions that this step maps to, `stutter`, or the reason why none matches. */
+  /** In a refinement check: the specification actions that this step maps to, `stutter`, or why none matches. */
   refines?: string;
 }
 
@@ -57,7 +57,7 @@ export interface Property {
   kind: string;
   /** One character per state: T holds, F fails, ? not evaluated, . does not apply. */
   values: string;
-  /** The claim's explanation of each failure, by state, where it gives one. */
+  /** The claim's explanation of each failure, by state index. Failures without an explanation have no entry. */
   why: Record<number, string>;
 }
 
@@ -79,7 +79,7 @@ export interface Alternative {
   taken: boolean;
   /** False when the action would change nothing. */
   effect: boolean;
-  /** True when it leads out of the bounds of the search. */
+  /** True if the action leads out of the bounds of the search. */
   outside: boolean;
   /** The names of the properties that fail in the successor state. */
   breaks: string[];
@@ -105,9 +105,9 @@ export interface Span {
 }
 
 export interface Expected {
-  /** The specification's state, reached by its own steps. */
+  /** The state that the specification reaches by taking the mapped actions. */
   state?: Value;
-  /** The specification's state that the code's state maps to, if it differs from `state`. */
+  /** The abstraction of the code's state, if it differs from `state`. */
   found?: Value;
   mismatch: string[];
   action?: string;
@@ -125,7 +125,7 @@ export interface Check {
   /** The property in one sentence. */
   text: string;
   expect: string;
-  /** Why the check fails, if this run is not what it expects. */
+  /** Why the check fails, if this run is not the expected result. */
   unmet?: string;
   verdict: string;
   at?: number;
@@ -157,7 +157,7 @@ export interface Trace {
   messages: Message[];
   steps: Step[];
   properties: Property[];
-  /** The enabled actions of each state. The one marked `taken` led to the next state. */
+  /** The enabled actions of each state. The action marked `taken` led to the next state. */
   alternatives: Alternative[][];
   ops: Operation[];
   spans: Span[];
@@ -184,7 +184,7 @@ const num = (v: unknown): number | undefined => {
 const opt = <K extends string, T>(key: K, v: T | undefined | null): Partial<Record<K, T>> => (v === undefined || v === null ? {} : ({ [key]: v } as Record<K, T>));
 const optStr = <K extends string>(key: K, v: unknown): Partial<Record<K, string>> => opt(key, typeof v === "string" || typeof v === "number" ? String(v) : undefined);
 
-/** The newest format of the `harness` key that this page knows. */
+/** The newest schema version of a trace's `harness` key that the explorer can read. */
 export const SCHEMA = "protocol-trace/1";
 
 /** The error for a file that cannot be shown at all. */
@@ -323,7 +323,8 @@ function readEvidence(v: unknown): Evidence {
   return { path: str(e["path"]), ...optStr("value", e["value"]), element: e["is_element"] === true, since: num(e["since"]) ?? 0 };
 }
 
-// Strips the braces from a label that is a Debug text. Their content is visible in the state.
+// Removes the `{ … }` part from a label that is Rust `Debug` output. The state view shows those fields
+// anyway.
 const plain = (label: string): string => label.replace(/ ?\{ .*$/s, "").replace(/\(([^()]*)$/, " $1").trim() || label;
 
 function readAlternative(v: unknown): Alternative {

@@ -1,7 +1,7 @@
 // Parses JSON from other tools. Integers of any size keep their digits, and excessive nesting is rejected
 // with a clear error.
 
-/** The maximum nesting depth, the same as on the command line. */
+/** The maximum nesting depth of a JSON text. The `quorate` command line has the same limit. */
 export const LEVELS = 1000;
 
 /**
@@ -19,8 +19,8 @@ export function parseJson(text: string): unknown {
   }
 }
 
-// Matches strings (so that they are skipped) and long integers. Digits after a point, an exponent or other
-// digits do not start an integer.
+// Matches long integers, and also strings so that digits inside them are skipped. Digits that belong to a
+// fraction or an exponent do not match.
 const LONG = /"(?:[^"\\]|\\.)*"|(?<![\d.eE+-])-?\d{16,}(?![\d.eE])/g;
 const keepDigits = (found: string): string => (found.startsWith('"') || Number.isSafeInteger(Number(found)) ? found : `{"#bigint":"${found}"}`);
 

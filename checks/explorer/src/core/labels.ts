@@ -22,8 +22,8 @@ export function stepShort(trace: Trace, step: Step): string {
   return said.startsWith(`${got.label} and `) ? `${got.label}, ${said.slice(got.label.length + 5)}` : said;
 }
 
-// Strips the actor's name from a label. A role with the same number counts too, because `replica 1` and
-// `acceptor 1` may share a lane.
+// Strips the actor's name from the start of a label. Any role name with the actor's number is stripped too,
+// because `replica 1` and `acceptor 1` may be the same actor.
 function withoutActor(label: string, name: string): string {
   const number = /\d+$/.exec(name)?.[0];
   const start = label.toLowerCase().startsWith(name.toLowerCase()) ? name.length : number === undefined ? 0 : (new RegExp(`^[a-z]+ ${number}(?=:? )`, "i").exec(label)?.[0].length ?? 0);
@@ -79,7 +79,7 @@ export function wrap(text: string, room: number): string[] {
   return [...all.slice(0, LINES - 1), ...(end === "" ? [] : [end])].map(cut);
 }
 
-/** The lines of a step's label in columns of this width. */
+/** Wraps the label of step `i` into lines, for columns that are `width` pixels wide. */
 export function labelOf(trace: Trace, i: number, width: number): string[] {
   const step = trace.steps[i];
   return step === undefined ? [] : wrap(stepShort(trace, step), (free(trace, i) * width - GAP) / GLYPH);

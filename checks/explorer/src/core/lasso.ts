@@ -3,7 +3,7 @@
 import type { Trace } from "./itf.ts";
 
 export interface Lasso {
-  /** The state to which the last one leads back. */
+  /** The index of the loop's first state, to which the trace's last state leads back. */
   from: number;
   to: number;
   /** Names of actors that never act inside the loop. */

@@ -8,7 +8,7 @@ export interface Lane {
   id: string;
   name: string;
   role: string;
-  /** The position of the lane's line. `top` and `size` give the lane's extent. */
+  /** The cross-axis position of the lane's line. `top` and `size` give the lane's extent. */
   across: number;
   top: number;
   size: number;
@@ -22,7 +22,7 @@ export interface Room {
 
 export interface Drawn {
   message: Message;
-  /** Start and end along the axis, and across it. */
+  /** The line's start (`a1`, `c1`) and end (`a2`, `c2`). `a` is on the step axis, and `c` on the lane axis. */
   a1: number;
   c1: number;
   a2: number;
@@ -37,12 +37,12 @@ export interface Layout {
   columns: readonly Column[];
   step: number;
   lanes: Lane[];
-  /** Extent along and across. */
+  /** The diagram's size on the step axis (`along`) and on the lane axis (`across`). */
   along: number;
   across: number;
-  /** Centre of a step along the axis. */
+  /** The position of step `i`'s centre on the step axis. */
   place(i: number): number;
-  /** Messages that show in the columns between two positions along the axis. */
+  /** The messages that are visible between two positions on the step axis. */
   messagesIn(from: number, to: number): Drawn[];
   /** The step nearest to a position along the axis. */
   stepAt(along: number): number;
@@ -54,7 +54,10 @@ export const TRAIL = 64;
 /** The maximum number of messages drawn at once; more would be unreadable. */
 export const MAX_MESSAGES = 400;
 
-/** Lays out the visible actors of a trace on columns of the given width. `times` places the columns by time instead. */
+/**
+ * Lays out a trace's visible actors, with columns of the given width. If `times` is set, columns are spaced
+ * by their timestamps instead.
+ */
 export function layout(trace: Trace, columns: readonly Column[], width: number, visible: (actor: string) => boolean, times: boolean, room: (actor: string) => Room = () => ({ above: 23, below: 23 })): Layout {
   let top = 0;
   const lanes: Lane[] = trace.actors.filter((a) => visible(a.id)).map(({ id, name, role }) => {
@@ -97,8 +100,8 @@ export function layout(trace: Trace, columns: readonly Column[], width: number, 
 }
 
 const BITS = 5;
-// A message that spans more buckets than this is indexed at its two ends only. Its middle would be a long
-// flat line over everything.
+// Messages are indexed in buckets of columns. A message that spans more buckets than this is drawn only near
+// its two ends, because its middle would be a long flat line across the diagram.
 const LONGEST = 24;
 
 function bucket(trace: Trace, columns: readonly Column[]): Map<number, Message[]> {
@@ -120,7 +123,7 @@ function bucket(trace: Trace, columns: readonly Column[]): Map<number, Message[]
   return out;
 }
 
-/** For each lane, keyed by its `across` position: the unfolded columns that hold one of its events. */
+/** Maps each lane's `across` position to the columns in which the lane has an event. Collapsed columns are excluded. */
 function eventsByLane(trace: Trace, lanes: Lane[], columns: readonly Column[]): Map<number, Set<number>> {
   const across = new Map(lanes.map((l) => [l.id, l.across]));
   const out = new Map<number, Set<number>>(lanes.map((l) => [l.across, new Set()]));
@@ -131,7 +134,7 @@ function eventsByLane(trace: Trace, lanes: Lane[], columns: readonly Column[]): 
   return out;
 }
 
-/** How close to an event a line may pass, in pixels. */
+/** The minimum distance between a message line and an unrelated event, in pixels. */
 const CLEAR = 9;
 
 // Routes a message around events: a line through an event's dot would look as if that actor had forwarded the
@@ -151,12 +154,12 @@ function detours(d: Omit<Drawn, "via">, lanes: Lane[], busy: Map<number, Set<num
     const x = a + ((d.a2 - a) * (lane.across - c)) / (d.c2 - c);
     const column = columnOfPlace(x);
     const near = [column - 1, column, column + 1].filter((k) => busy.get(lane.across)?.has(k)).map((k) => place(columns[k]?.from ?? 0));
-    // The flatter the line, the farther from the event it has to cross the lane.
+    // A line that crosses the lane at a flatter angle needs more distance from the event.
     const flat = Math.hypot(d.a2 - a, d.c2 - c) / Math.abs(d.c2 - c);
     const hit = near.find((p) => Math.abs(p - x) < CLEAR * flat);
     if (hit === undefined) continue;
     const room = Math.min(Math.max(14, CLEAR * flat), width / 2);
-    // Pass on the side where the line already is, unless that would make it run backwards.
+    // Pass the event on the side where the line already is, unless the line would then run backwards in time.
     const after = (x >= hit && hit + room < d.a2) || hit - room <= a;
     out.push([after ? hit + room : hit - room, lane.across]);
     [a, c] = out[out.length - 1] as [number, number];
@@ -180,14 +183,14 @@ function line(m: Message, across: Map<string, number>, place: (i: number) => num
   return { message: m, a1, c1, a2: end, c2: c1 + aside(c1, (c2 - c1) * (m.src === m.dst ? 0 : part), [...across.values()]), hidden: false };
 }
 
-/** Adjusts a stub's height so that it does not end on another lane, where it would look delivered. */
+/** Adjusts the height of an undelivered message's stub, so that it does not end on a lane and look delivered. */
 function aside(from: number, height: number, lanes: readonly number[]): number {
   const end = from + height;
   const met = lanes.find((lane) => lane !== from && Math.abs(lane - end) < RING);
   return met === undefined ? height : met - from - Math.sign(height) * RING;
 }
 
-/** The distance from a lane at which the ring of a stub is clear of it. */
+/** The minimum distance between a lane and the ring that ends an undelivered message, in pixels. */
 const RING = 11;
 
 function timeStops(trace: Trace, columns: readonly Column[], width: number): number[] | null {

@@ -4,13 +4,13 @@ import type { Actor, Evidence, Trace } from "./itf.ts";
 import { at, show, splitPath } from "./value.ts";
 import { because } from "./words.ts";
 
-/** The actor whose part of the state contains a path, and the rest of the path below that part. */
+/** Finds the actor that owns a path in the state. Returns the actor, and the path relative to its own state. */
 export function ownerOf(trace: Trace, names: readonly string[]): { actor: Actor; rest: string[] } | undefined {
   const [first = "", second = ""] = names;
   const declared = trace.actors.find((a) => a.state !== undefined && `${names.join(".")}.`.startsWith(`${a.state}.`));
   if (declared?.state !== undefined) return { actor: declared, rest: names.slice(splitPath(declared.state).length) };
   if (!/^\d+$/.test(second)) return undefined;
-  // A list with one element for each actor of a role, or for each node.
+  // Otherwise the path may index a list that has one element for each node, or for each actor of one role.
   const actor = first === "nodes" ? trace.actors[Number(second)] : trace.actors.find((a) => [`${a.role}s`, `${initials(a.role)}s`].includes(first) && a.name === `${a.role} ${second}`);
   return actor === undefined ? undefined : { actor, rest: names.slice(2) };
 }
@@ -30,7 +30,7 @@ export function placeWords(trace: Trace, names: readonly string[], under: readon
   return (isNew ? [owner.actor.name, ...owner.rest] : names.slice(under.length)).join(" › ");
 }
 
-/** The value that the evidence `e` overwrote; empty if there was none. */
+/** The value that the path of evidence `e` had before its last write; empty if there was none. */
 export function earlier(trace: Trace, e: Evidence): string {
   if (e.element || e.value === undefined || e.since === 0) return "";
   const value = at(trace.states.get(e.since - 1), e.path);

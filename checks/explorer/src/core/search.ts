@@ -205,7 +205,7 @@ class Finder {
   }
 }
 
-/** The innermost changes that a step made. */
+/** The individual values that step `i` changed, with their paths. */
 export function changed(trace: Trace, i: number): ReturnType<typeof flat> {
   return flat(diff(modelPart(trace, i - 1), modelPart(trace, i)));
 }

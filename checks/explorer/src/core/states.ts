@@ -22,7 +22,10 @@ interface Edit {
   value?: Value;
 }
 
-/** Builds the store: `harness.deltas[i]` leads from state i-1 to state i; each `null` stands for the next whole state of the file. */
+/**
+ * Builds the state store. `harness.deltas[i]` turns state i-1 into state i. If it is `null`, state i is the
+ * next keyframe in `states`.
+ */
 export function buildStates(states: Json[], harness: Json): StateStore {
   const deltas = harness["deltas"];
   if (!Array.isArray(deltas)) return { length: states.length, get: (i) => (states[Math.max(0, Math.min(i, states.length - 1))] ?? {}) as State };
@@ -66,7 +69,8 @@ class Deltas implements StateStore {
   }
 }
 
-// Copies only along the path, so that neighbouring states share what did not change.
+// Applies an edit. Only the objects on the edit's path are copied, so consecutive states share everything
+// else.
 function put(v: Value, edit: Edit, depth: number): Value {
   const end = depth === edit.path.length;
   if (end && edit.splice !== undefined) {

@@ -24,7 +24,7 @@ export function fromTlc(json: unknown): unknown {
     const taken = { "#meta": { source: `${source}:${at["beginLine"]}` }, "mbt::actionTaken": action["name"], "mbt::nondetPicks": action["context"] ?? {} };
     if (to[0] > from[0]) Object.assign(state, taken);
     else loop = to[0] - 1;
-    // The back edge is part of the loop, so it gets a state of its own. A self-loop adds no state.
+    // The step that closes the loop gets an extra state, so that its action is shown. A self-loop needs none.
     if (to[0] < from[0]) states.set(last + 1, { ...state, ...taken });
   }
   const ordered = [...states].sort(([a], [b]) => a - b).map(([, state]) => state);

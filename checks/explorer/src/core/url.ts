@@ -8,11 +8,11 @@ export interface View {
   /** The trace id or model name; empty for the trace embedded in the page. */
   id: string;
   other?: string;
-  /** The file stem of the check that wrote the trace. It finds the check's latest run once this trace is gone. */
+  /** The file stem of the check that wrote the trace. If this trace is gone, the stem finds the check's latest run. */
   check?: string;
   /** For a derived trace: the id of the original, followed by the analyses applied to it, in order. */
   made?: string[];
-  /** Tokens of a live path. */
+  /** In interactive exploration: the tokens of the actions taken so far. */
   path?: string[];
   step?: number;
   pins: string[];
@@ -25,9 +25,12 @@ export interface View {
   zoom?: number;
   orientation?: "h" | "v";
   axis?: "time";
-  /** The first and last step of the range that is not folded. */
+  /** The first and last step of the selected range. Steps outside it are collapsed. */
   range?: [number, number];
-  /** For a trace of another tool: the variable whose keys are the lanes; empty for a table. */
+  /**
+   * For another tool's trace: the variable whose keys become the diagram's lanes. If empty, a table is shown
+   * instead.
+   */
   lanes?: string;
   theme?: "light" | "dark";
   highlights: number[];

@@ -4,8 +4,8 @@
 export type Value = unknown;
 
 /**
- * The shape of a value. A variant is a record with exactly the fields `tag` and `value`, which is how Quint
- * and serde enums are written.
+ * The classification of an ITF value. A variant is a record with exactly the fields `tag` and `value`, which
+ * is how Quint and serde write enums.
  */
 export type Shape =
   | { is: "atom"; text: string }
@@ -18,7 +18,7 @@ export type Shape =
 
 const isObject = (v: Value): v is Record<string, Value> => typeof v === "object" && v !== null && !Array.isArray(v);
 
-/** Classifies a value. An unknown `#` marker is never an error. */
+/** Classifies a value. An object with an unknown `#` key is treated as a record. */
 export function shape(v: Value): Shape {
   if (Array.isArray(v)) return { is: "list", items: v };
   if (!isObject(v)) return { is: "atom", text: v === undefined ? "absent" : String(v) };
@@ -28,7 +28,7 @@ export function shape(v: Value): Shape {
   if (Array.isArray(v["#map"])) return { is: "map", entries: v["#map"] as [Value, Value][] };
   if ("#unserializable" in v) return { is: "atom", text: String(v["#unserializable"]) };
   const keys = Object.keys(v);
-  // Names of variants begin with a capital; otherwise it is a record that happens to have these fields.
+  // Variant names begin with a capital letter. Any other `tag` belongs to an ordinary record.
   if (keys.length === 2 && typeof v["tag"] === "string" && /^[A-Z]/.test(v["tag"]) && "value" in v) return { is: "variant", tag: v["tag"], value: v["value"] };
   return { is: "record", fields: keys.filter((k) => k !== "#meta").map((k) => [k, v[k]]) };
 }
@@ -41,7 +41,10 @@ export function isUnit(v: Value): boolean {
 
 const canonicalCache = new WeakMap<object, string>();
 
-/** A string that is equal exactly when two values are equal. Sets and maps are sorted, and `#bigint` is unwrapped. */
+/**
+ * Returns a key that two values share exactly if they are equal. Sets and maps are sorted, and `#bigint` is
+ * unwrapped.
+ */
 export function canonical(v: Value): string {
   if (typeof v !== "object" || v === null) return typeof v === "number" ? `#${v}` : JSON.stringify(v) ?? "undefined";
   const known = canonicalCache.get(v);
@@ -72,7 +75,7 @@ function canonicalOf(s: Shape, v: Value): string {
   }
 }
 
-/** Whether two values are the same value. */
+/** Whether two values are structurally equal. */
 export const same = (a: Value, b: Value): boolean => a === b || canonical(a) === canonical(b);
 
 /** Formats a value for display (`none`, `2`, sets in braces, `Some` omitted), truncated to `limit` characters. */
@@ -117,7 +120,7 @@ function showFull(v: Value, limit: number): string {
   }
 }
 
-/** The children of a value with the names that paths use; atoms have none. */
+/** The children of a value, each with its path segment. An atom has no children. */
 export function children(v: Value): [string, Value][] {
   const s = shape(v);
   switch (s.is) {
@@ -145,7 +148,7 @@ export const segment = (name: string): string => (plain.test(name) ? name : JSON
 /** Joins path segments into the text that pins, searches and links use. */
 export const joinPath = (names: readonly string[]): string => names.map(segment).join(".");
 
-/** Splits a path text at its dots, quoted segments kept whole. */
+/** Splits a path at its dots, except for dots inside quoted segments. */
 export function splitPath(path: string): string[] {
   const out: string[] = [];
   for (const m of path.matchAll(/"((?:[^"\\]|\\.)*)"|[^.]+/g)) {

@@ -35,10 +35,10 @@ export function verdict(word: string): Verdict {
   }
 }
 
-/** The groups of runs, as `listed.rs` sorts them. */
+/** The groups in the list of runs. The server assigns them in `listed.rs`. */
 export type Group = "failure" | "refutation" | "planted" | "demonstration" | "witness" | "foreign";
 
-/** The group of a run by its check. */
+/** The group under which a check's run is listed. */
 export function groupOf(c: Check): Group {
   const broken = c.verdict === "violated" || c.verdict === "panicked";
   if (c.unmet !== undefined || (broken && c.expect !== "violated")) return "failure";
@@ -57,7 +57,7 @@ export function outcome(word: string, group: string): Verdict {
   return verdict(word);
 }
 
-/** A verb phrase for what the verdict step does to the property. */
+/** A verb phrase for the decisive step of a run: "violates it", "reaches it" or "panics". */
 export const does = (c: Check): string => (c.verdict === "reached" ? "reaches it" : c.verdict === "panicked" ? "panics" : "violates it");
 
 /** The claim's explanation of why the property fails at the verdict step; empty if it gives none. */
@@ -98,8 +98,8 @@ export function stepWords(trace: Trace, i: number): string {
   return words.toLowerCase().startsWith(name.toLowerCase()) ? words : `${name}: ${words}`;
 }
 
-// Describes a receive step. If the model's label starts with the actor's name, it is used, and the sender is
-// added if missing.
+// Describes a receive step. The model's own label is used if it starts with the actor's name; the sender is
+// then appended if the label omits it.
 function received(trace: Trace, step: Step, got: Message): string {
   const me = actorName(trace, step.actor ?? got.dst);
   const from = actorName(trace, got.src);
@@ -108,7 +108,7 @@ function received(trace: Trace, step: Step, got: Message): string {
   return `${step.label} (from ${from})`;
 }
 
-/** The first violation of another property before the verdict step, if any. It often marks the root cause. */
+/** The earliest violation of any other property before the checked property fails. It often marks the root cause. */
 export function firstSign(trace: Trace): { property: Property; at: number; again: number[] } | undefined {
   const signs = trace.properties.filter((p) => p.kind !== "sometimes" && p.name !== trace.check.property).map((property) => ({ property, at: property.values.indexOf("F"), again: again(property, verdictStep(trace)) }));
   const before = signs.filter((sign) => sign.at >= 0 && sign.at < verdictStep(trace)).sort((a, b) => a.at - b.at);
@@ -116,15 +116,15 @@ export function firstSign(trace: Trace): { property: Property; at: number; again
 }
 
 /**
- * The further steps before `end` that violate a step property. Empty for a state invariant, where later
- * failures add no information.
+ * The steps before `end` that violate a step property again, after its first violation. Empty for a state
+ * invariant, whose later failures add no information.
  */
 const again = (p: Property, end: number): number[] => (p.kind === "always step" ? [...p.values.slice(0, end)].flatMap((value, i) => (value === "F" ? [i] : [])).slice(1) : []);
 
 /** A property's display name: its sentence, or else its id. */
 export const propertyName = (p: { name: string; text: string }): string => p.text || p.name;
 
-/** Properties whose value at a state differs from the one before, as `name becomes value`. */
+/** The properties whose value changes at state `i`, each with a word for its new value. */
 export function flipsAt(trace: Trace, i: number): { name: string; to: string }[] {
   if (i === 0) return trace.properties.filter((p) => p.values[0] === "F" && p.kind !== "sometimes").map((p) => ({ name: propertyName(p), to: "fails" }));
   return trace.properties.filter((p) => p.values[i] !== p.values[i - 1] && p.values[i] !== undefined && p.values[i] !== "?" && p.values[i - 1] !== "?" && p.values[i] !== ".").map((p) => ({ name: propertyName(p), to: flipWord(p.kind, p.values[i]) }));
@@ -136,7 +136,7 @@ function flipWord(kind: string, value: string | undefined): string {
   return truth(value);
 }
 
-/** Every step at which some property's value changes to something evaluated. */
+/** The steps at which some property changes its value. Changes to "not evaluated" do not count. */
 export function flips(trace: Trace): number[] {
   const out = new Set<number>();
   for (const p of trace.properties) {
@@ -156,8 +156,8 @@ export function moment(trace: Trace, i: number): string {
 }
 
 /**
- * The verdict step: the one that the file names, else the first state that fails (or reaches) the property,
- * else the last state.
+ * The step that decides the verdict. It is the step that the trace file names, or else the first that
+ * violates (or reaches) the property, or else the last step.
  */
 export function verdictStep(trace: Trace): number {
   if (trace.check.at !== undefined) return Math.min(trace.check.at, trace.length - 1);

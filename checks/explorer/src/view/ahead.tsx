@@ -1,5 +1,6 @@
-// Iterative-deepening search from the selected state of a live path. It ends when it finds the goal, exhausts
-// the state space, times out or is stopped. The result stays visible until the next search.
+// An iterative-deepening search from the selected state, in interactive exploration. It ends when it finds
+// the goal, exhausts the state space, times out or is stopped. The result stays visible until the next
+// search.
 
 import { signal } from "@preact/signals";
 import type { Trace } from "../core/itf.ts";
@@ -22,7 +23,7 @@ interface Search {
   model: string;
   from: number;
   sentence: string;
-  /** Set while the search runs. */
+  /** Aborts the search. Set only while a search runs. */
   stop?: AbortController;
   /** The path to the state that was found. */
   tokens?: string[];
@@ -82,8 +83,8 @@ export function Ahead({ t, leave }: { t: Trace; leave: () => void }) {
         within <input aria-label="steps" type="number" min="1" max="200" value={depth} onInput={(e) => set({ depth: Math.max(1, Math.min(200, Number(e.currentTarget.value) || 1)) })} /> steps and{" "}
         <input aria-label="seconds" type="number" min="1" max="3600" value={seconds} onInput={(e) => set({ seconds: Math.max(1, Number(e.currentTarget.value) || 1) })} /> seconds{" "}
         {now?.stop ? (
-          // Distinct keys keep the two buttons apart. A reused element would become the submit button during
-          // the click, and submit the form.
+          // Distinct keys stop Preact from reusing one element for both buttons. A reused stop button would
+          // become the submit button during the click, and submit the form.
           <button key="stop" type="button" onClick={() => now.stop?.abort("Stopped.")}>
             stop
           </button>

@@ -22,16 +22,16 @@ export interface ListedRun {
   spark: number[];
   /** When the file was written, in seconds since 1970. */
   written?: number;
-  /** Why the file could not be read, if it could not. */
+  /** The error message, if the trace file could not be read. */
   problem?: string | null;
 }
 
 export interface Runs {
   folder: string;
-  /** Why the folder cannot be read, if it cannot. */
+  /** The error message, if the traces folder could not be read. */
   problem?: string;
   runs: ListedRun[];
-  /** Failures that have no trace. */
+  /** Failed checks that wrote no trace. */
   untraced: Untraced[];
   models: ListedModel[];
   /** A number that grows whenever the folder changes. */
@@ -140,7 +140,7 @@ export interface Ahead {
   found: boolean;
   sentence: string;
   tokens: string[];
-  /** `complete`: every state within the depth limit was examined. `ended`: no state lies beyond the limit. */
+  /** `complete` is true if every state within the depth limit was examined, and `ended` if no deeper state exists. */
   complete: boolean;
   ended: boolean;
 }
@@ -155,5 +155,5 @@ export const remake = (id: string, what: Remake): Promise<{ id: string; sentence
 export const rustTest = async (id: string): Promise<string> => (await answer<{ text: string }>(fetch(`/api/t/${part(id)}/rust`))).text;
 export const graph = (model: string, cap: number): Promise<Graph> => get(`/api/m/${part(model)}/graph?cap=${cap}`);
 export const defects = (): Promise<Defects> => get("/api/defects");
-/** Long poll: resolves once the folder is newer than `version`, or after 30 seconds. */
+/** Long poll: resolves once the traces folder's change counter exceeds `version`, or after 30 seconds. */
 export const events = (version: number, signal: AbortSignal): Promise<{ version: number }> => get(`/api/events?after=${version}`, signal);

@@ -16,7 +16,7 @@ import { Difference } from "./tree.tsx";
 const both = computed(() => (trace.value === null || other.value === null ? null : align(trace.value, other.value)));
 const chosen = signal<number | null>(null);
 
-/** Finds the passing run most similar to the open one, and shows the comparison. */
+/** Finds the passing run that is most similar to the displayed run, and shows the two side by side. */
 export async function compareNearest(): Promise<void> {
   const t = trace.value;
   if (t === null || live.value) return;
@@ -114,8 +114,8 @@ function Runs({ a, b, split }: { a: Trace; b: Trace; split: number }) {
   );
 }
 
-// The verdict in `t`, after the runs diverge, on the property that `asked` checks. A run that never triggers
-// the property counts as not tested.
+// Evaluates the property that trace `asked` checks on the steps of `t` after `split`. If these steps never
+// trigger the property, the verdict is "not tested".
 function since(t: Trace, asked: Trace, split: number): Verdict {
   const values = t.properties.find((p) => p.name === asked.check.property)?.values.slice(split + 1) ?? "";
   if (asked.check.verdict === "reached") return values.includes("T") ? verdict("reached") : verdict("unreached");

@@ -1,4 +1,4 @@
-// Known defects by layer, and which check detects which.
+// The page that lists the known defects, and shows which check detects each of them at each layer.
 
 import { signal } from "@preact/signals";
 import { useEffect } from "preact/hooks";

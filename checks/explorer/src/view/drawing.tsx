@@ -15,7 +15,7 @@ export interface Window {
   to: number;
 }
 
-/** Below this column width, steps are drawn as density marks instead of individually. */
+/** If columns are narrower than this, the diagram shows only the density of events, not each step. */
 export const DENSE = 12;
 
 /** Converts (along, across) coordinates to (x, y). */
@@ -46,7 +46,7 @@ export const Hatch = () => (
   </defs>
 );
 
-/** Lanes with outages and spans. */
+/** Draws the actors' lanes, with their downtime and their bars. */
 export const Lanes = memo(function Lanes({ s, t, w }: { s: Scene; t: Trace; w: Window }) {
   const end = Math.min(w.to, s.plan.along);
   return (

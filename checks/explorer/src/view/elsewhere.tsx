@@ -8,19 +8,28 @@ import { Ahead } from "./ahead.tsx";
 import * as api from "./api.ts";
 import { go, live, say, select, step, view } from "./store.ts";
 
-/** The enabled actions: of state `i` for a live model or the initial state, otherwise of the state before step `i`. */
+/**
+ * The enabled actions to show at step `i`. For a live model or the initial state they are those of state `i`.
+ * Otherwise they are the alternatives to step `i`, from state `i - 1`.
+ */
 export function offers(t: Trace, i: number): { at: number; list: Alternative[] } {
   const at = live.value || i === 0 ? i : i - 1;
   return { at, list: t.alternatives[at] ?? [] };
 }
 
-/** The full name of the model that replays a trace. It includes kind and scope, because models may share a name. */
+/**
+ * The full name of the model that can replay a trace. It includes the check's kind and scope, because several
+ * models may have the same short name.
+ */
 export function liveName(t: Trace): string {
   const c = t.check;
   return c.model === "" ? "" : [c.protocol, c.kind, c.model, c.scope].join("/");
 }
 
-/** Sorts actions for numbering: violating ones first, then the one taken, then those that change the state. */
+/**
+ * Sorts actions for their digit shortcuts: first those that violate a property, then the action taken, then
+ * those that change the state.
+ */
 export function ordered(list: Alternative[]): Alternative[] {
   const rank = (a: Alternative): number => (a.breaks.length > 0 ? 0 : a.taken ? 1 : a.effect ? 2 : 3);
   return list.map((a, k) => ({ a, k })).sort((x, y) => rank(x.a) - rank(y.a) || x.k - y.k).map(({ a }) => a);
@@ -83,7 +92,10 @@ export function Elsewhere({ t, i }: { t: Trace; i: number }) {
   );
 }
 
-/** Up to this many actions are listed individually. Longer lists are sorted by actor, with variants grouped. */
+/**
+ * Up to this many actions are listed individually. Longer lists are sorted by actor, and similar actions are
+ * grouped.
+ */
 const FEW = 12;
 
 interface Family {
@@ -146,7 +158,7 @@ function Effect({ a }: { a: Alternative }) {
   return a.effect ? null : <span class="muted">no effect</span>;
 }
 
-/** Takes an alternative: the live path becomes the run up to state `at`, followed by this action. */
+/** Takes an alternative action: keeps the run up to state `at`, and continues it interactively with action `a`. */
 export function take(t: Trace, at: number, a: Alternative): void {
   if (a.taken && live.value) {
     select(at + 1, "jump");

@@ -2,7 +2,7 @@
 
 const element = document.getElementById("trace");
 
-/** True when this page is an export. */
+/** True if this page is an exported HTML file with an embedded trace. */
 export const embedded = (element?.textContent ?? "").trim() !== "";
 
 /** The text of the embedded trace. */

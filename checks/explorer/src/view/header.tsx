@@ -142,13 +142,13 @@ function Sentence({ t }: { t: Trace }) {
 }
 
 /**
- * Why the property fails: its claim's explanation, and the values that cause the violation. The harness finds
- * those in `trace/explain.rs`.
+ * Shows why the property fails: the claim's explanation, and the values that cause the violation. The harness
+ * finds these values in `trace/explain.rs`.
  */
 function Because({ t }: { t: Trace }) {
   const explanation = because(t);
-  // In a terminal state, values that the checker found by comparison may be irrelevant, so only those that
-  // belong to an actor are shown.
+  // Without an explanation, the checker has only guessed the values, and in a terminal state they may be
+  // irrelevant. So only values that belong to an actor are shown.
   const bare = explanation === "" && isEnd(t);
   const why = bare ? "no further step is possible" : explanation;
   const evidence = bare ? t.evidence.filter((e) => e.value !== undefined && ownerOf(t, splitPath(e.path)) !== undefined) : t.evidence;

@@ -1,14 +1,14 @@
-// Keeps the list of stored runs up to date. If the open run is overwritten, it stays on screen and the newer
-// one is offered.
+// Keeps the list of stored runs up to date. If a check overwrites the displayed run, that run stays on
+// screen, and a notice offers the newer one.
 
 import { signal } from "@preact/signals";
 import * as api from "./api.ts";
 import { go, problem, trace, view } from "./store.ts";
 
 export const runs = signal<api.Runs | null>(null);
-/** Why the list cannot be read. */
+/** The error message, if the list of runs cannot be fetched. */
 export const failed = signal("");
-/** Set when the open run is stale: its check has written a newer run, or its file was deleted. */
+/** Set when the displayed run is stale: its check has written a newer run, or its file was deleted. */
 export const renewed = signal<{ run?: api.ListedRun; of: string } | null>(null);
 
 /** Fetches the list, and fetches it again whenever the folder changes. */
@@ -39,7 +39,7 @@ const stem = (file: string): string => file.replace(/\.itf\.json$/, "");
 /** The latest run written by a check. */
 export const runOf = (list: api.Runs, check: string): api.ListedRun | undefined => list.runs.find((run) => stem(run.file) === check);
 
-/** Syncs the view with the list: adds the check's name to the URL, or reports that the open run is stale. */
+/** Syncs the view with the list of runs: adds the check's name to the URL, or marks the displayed run as stale. */
 export function compareWithList(): void {
   const list = runs.value;
   const { page, id, check, made } = view.value;

@@ -134,7 +134,10 @@ function Why({ t, i }: { t: Trace; i: number }) {
   );
 }
 
-/** For the verdict step: the steps that wrote the offending values, and the other necessary steps. */
+/**
+ * For the step that decides the verdict: lists the steps that wrote the offending values, and the other steps
+ * that the result needs.
+ */
 function Needed({ t, needed, end }: { t: Trace; needed: number[]; end: number }) {
   const written = new Map<number, string[]>();
   for (const e of t.evidence) if (e.since > 0) written.set(e.since, [...(written.get(e.since) ?? []), reading(t, e)]);
@@ -170,7 +173,7 @@ function Needed({ t, needed, end }: { t: Trace; needed: number[]; end: number })
   );
 }
 
-/** For any other step: its direct causes, and whether it is necessary for the verdict. */
+/** For a step that does not decide the verdict: shows its direct causes, and whether the verdict needs this step. */
 function Causes({ t, i, end }: { t: Trace; i: number; end: number }) {
   const got = message(t, t.steps[i]?.recv);
   const direct = (causes.value[i] ?? []).filter((k) => k > 0 && k !== got?.sent).reverse();

@@ -1,10 +1,10 @@
-// The notice shown when a check has run again: the open run stays on screen, and the new one is offered.
+// The notice shown when a check has run again. It offers the new run, while the old run stays on screen.
 
 import { count, outcome } from "../core/words.ts";
 import { renewed } from "./library.ts";
 import { go, trace, view } from "./store.ts";
 
-/** Reports that the open or linked run was replaced or deleted. */
+/** Reports that the displayed or linked run was replaced or deleted. */
 export function Renewed() {
   const now = renewed.value;
   if (now === null) return null;

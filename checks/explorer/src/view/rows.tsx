@@ -17,7 +17,7 @@ interface Part {
   last: number;
 }
 
-/** All rows, for the columns on the screen. */
+/** Draws all rows below the lanes, for the columns that are on screen. */
 export const Rows = memo(function Rows(p: Part) {
   return (
     <g class="rows">
@@ -65,7 +65,8 @@ interface Run {
   c: string;
 }
 
-// A property's value over a column. A failure at any step of a folded column must stay visible.
+// A property's value in the column of steps `from` to `to`. A collapsed column shows a failure at any of its
+// steps.
 function cell(property: Property, from: number, to: number): string {
   if (from === to) return property.values[from] ?? "?";
   const part = property.values.slice(from, to + 1);
@@ -173,8 +174,8 @@ function SpecificationCells({ row, p }: { row: Row; p: Part }) {
   return <>{out}</>;
 }
 
-// Shortens a list of actions that does not fit to the first action and a count. A refused action is shortened
-// to its name.
+// Shortens a list of specification actions to the first action and a count, if the list does not fit. An
+// action that the specification refuses is shortened to its name.
 function shortened(text: string, wrong: boolean, room: number): string {
   const all = text.split(", ");
   const first = wrong ? `✗ ${text.split(" refused")[0]}` : text.length > room && all.length > 1 ? `${all[0]} +${all.length - 1}` : text;

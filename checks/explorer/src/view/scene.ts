@@ -21,9 +21,9 @@ export interface Row {
 export interface Scene {
   plan: Layout;
   rows: Row[];
-  /** The cross-axis size, including the rows. */
+  /** The diagram's size perpendicular to the step axis, including the rows below the lanes. */
   across: number;
-  /** The space reserved for the axis before the lanes. */
+  /** The space reserved for the step axis, before the first lane. */
   axis: number;
   /** The baseline of the step numbers. */
   numbers: number;
@@ -41,7 +41,7 @@ const MAX_PROPERTIES = 5;
 /** Whether the collapsed property rows are expanded. */
 export const everyProperty = signal(false);
 
-/** The rows and lanes of the open trace. */
+/** The geometry of the displayed trace: its lanes, and the rows below them. */
 export const scene = computed<Scene | null>(() => {
   const t = trace.value;
   if (t === null || t.actors.length + t.properties.length === 0) return null;
@@ -51,7 +51,8 @@ export const scene = computed<Scene | null>(() => {
   // On a narrow screen the lanes take half the width, which leaves space for captions.
   const half = narrow ? Math.max(13, Math.min(23, width / 4 / (shown ?? t.actors).length)) : 38;
   const plan = layout(t, columns.value, zoom.value, (a) => shown === null || shown.includes(a), timeScale.value, turned ? () => ({ above: half, below: half }) : rooms(t, zoom.value));
-  // A loop's bracket is drawn above the step numbers, and labels of system-wide steps below them.
+  // Reserve space above the step numbers for a loop's bracket, and below them for labels of system-wide
+  // steps.
   const numbers = t.loop === undefined ? 15 : 33;
   const axis = turned ? 34 : numbers + (t.steps.some((x, i) => i > 0 && x.actor === undefined) ? 25 : 9);
   const rows: Row[] = [];
@@ -72,7 +73,7 @@ export const scene = computed<Scene | null>(() => {
   return { plan, rows, across: start + 6, axis, numbers, vertical: turned };
 });
 
-/** Labels are measured only in runs up to this length. Longer runs get space for two lines. */
+/** Label sizes are measured only in runs of up to this many states. Longer runs reserve two lines for labels. */
 const MEASURED = 400;
 
 /** The space that each lane needs: above it for labels, below it for bars. */
@@ -90,7 +91,10 @@ export function rooms(t: Trace, width: number): (actor: string) => Room {
   };
 }
 
-/** The properties that get a row: the one checked, those that fail, then those that change, then the rest up to a limit. */
+/**
+ * The properties that get a row, in order: the checked one, failing ones, changing ones, and the rest up to a
+ * limit.
+ */
 function properties(t: Trace): Property[] {
   const own = (p: Property): number => (p.name === t.check.property ? 0 : [...p.values].some((c) => c === "F") && p.kind !== "sometimes" ? 1 : new Set(p.values.replaceAll("?", "")).size > 1 ? 2 : 3);
   const sorted = t.properties.map((p, i) => ({ p, i, o: own(p) })).sort((a, b) => a.o - b.o || a.i - b.i);

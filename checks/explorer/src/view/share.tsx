@@ -18,7 +18,8 @@ export const copyMarkdown = async (): Promise<void> => {
   if (trace.value) await copy(markdown(trace.value, api.served ? address() : undefined), "Markdown");
 };
 
-// The server generates the test, because it has the model. An exported page may have the test embedded.
+// Fetches the Rust regression test. The server generates it, because only the server has the model. An
+// exported page may have the test embedded.
 async function test(t: Trace): Promise<string> {
   return rustTest(t) ?? (api.served && !live.value && t.id !== "" ? api.rustTest(t.id) : Promise.reject(new Error("Only the explorer's server can write a Rust test of this run.")));
 }
@@ -86,7 +87,7 @@ function diagramSvg(): string | null {
   return new XMLSerializer().serializeToString(out);
 }
 
-// Adds the verdict and the names to an exported image. On the page they are HTML outside the SVG.
+// Adds the verdict and the lane names to an exported image. On the page they are HTML outside the SVG.
 function title(out: SVGSVGElement, seen: DOMRect, s: Scene, t: Trace): void {
   const page = getComputedStyle(document.body);
   const add = (name: string, looks: Record<string, string | number>, text = ""): Element => {

@@ -74,12 +74,12 @@ function Found({ g, model }: { g: api.Graph; model: string }) {
 interface Place {
   x: number;
   y: number;
-  /** The largest radius at which the state does not touch its neighbour. */
+  /** The largest radius at which the state's dot does not touch its neighbour. */
   r: number;
 }
 
-// Each level is one row. Within a row, states are sorted by their parents' positions to reduce edge
-// crossings.
+// Each breadth-first level is one row. Within a row, states are sorted by their parents' positions to reduce
+// edge crossings.
 function places(g: api.Graph, width: number, height: number): Place[] {
   const levels: number[][] = [];
   g.nodes.forEach((n, i) => (levels[n.level] ??= []).push(i));

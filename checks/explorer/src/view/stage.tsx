@@ -1,5 +1,5 @@
-// The scrollable diagram. The names stay fixed while the diagram scrolls, and only the part near the viewport
-// is rendered.
+// The scrollable diagram. The lane names stay fixed while the diagram scrolls, and only the part near the
+// viewport is rendered.
 
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import { computed, signal } from "@preact/signals";
@@ -49,7 +49,7 @@ export function Stage() {
   if (s === null || t === null) return null;
   const w = window_.value;
   const { first, last } = range.value;
-  // A live run needs extra space for the enabled actions.
+  // Interactive exploration needs extra space after the last step, to draw the enabled actions.
   const extent = s.plan.along + (live.value ? 230 : 0);
   const size = { along: w.to - w.from, across: s.across };
   const vb = s.vertical ? `0 ${w.from} ${size.across} ${size.along}` : `${w.from} 0 ${size.along} ${size.across}`;
@@ -100,7 +100,7 @@ function useFollow(outer: { current: HTMLDivElement | null }): void {
   useLayoutEffect(() => {
     const el = outer.current;
     if (!el || s === null) return;
-    // A scroll offset left over from the other orientation would hide the names.
+    // Reset the scroll offset of the previous orientation, which would hide the lane names.
     if (s.vertical && last.current !== "v") el.scrollLeft = 0;
     if (!s.vertical && last.current !== "h") el.scrollTop = 0;
     last.current = s.vertical ? "v" : "h";
@@ -148,7 +148,8 @@ function drag(e: PointerEvent, s: Scene): void {
       () => {
         stop.abort();
         const chosen = dragged.value;
-        // Cleared later, so that the click event after the drag does not select a step.
+        // The drag state is cleared only after the click event that follows, so that this click does not
+        // select a step.
         setTimeout(() => (dragged.value = null));
         if (chosen !== null && chosen[0] < chosen[1] && end === "pointerup") go({ range: chosen });
       },
@@ -238,8 +239,8 @@ function Selected({ s }: { s: Scene }) {
 function Overlay({ s, t, w }: { s: Scene; t: Trace; w: Window }) {
   const a = s.plan.place(step.value) + s.plan.step / 2;
   const tone = step.value !== verdictStep(t) ? "" : t.check.verdict === "reached" ? " star" : t.check.verdict === "violated" ? " bad" : "";
-  // When every step has a label, only the selected one is redrawn: above the fade, and in full if it was
-  // truncated.
+  // If all steps have labels, only the selected step's label is drawn again, untruncated and on top of the
+  // overlay.
   const near = s.plan.step >= 52 ? [step.value].filter((i) => i > 0 && isCut(t, i, s.plan.step)) : s.plan.step < DENSE ? [] : Array.from({ length: 7 }, (_, k) => step.value - 3 + k).filter((i) => i > 0 && i < t.length);
   return (
     <g class="overlay">

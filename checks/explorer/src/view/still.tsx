@@ -8,7 +8,7 @@ import { widthForLabels } from "../core/labels.ts";
 import { BarLabels, Events, Hatch, Lanes, Messages } from "./drawing.tsx";
 import { rooms, type Scene } from "./scene.ts";
 
-/** The number of steps before the first difference that are not folded. */
+/** The number of common steps that stay expanded before the first difference between the runs. */
 const BEFORE = 4;
 /** The maximum number of columns in one diagram. The table shows the rest of a long run. */
 const MAX_COLUMNS = 40;
@@ -24,7 +24,7 @@ interface Props {
   letter: string;
 }
 
-/** The steps around the first difference, and those after it. */
+/** Draws one of two compared runs, starting a few steps before their first difference. */
 export function Still({ t, shared, own, letter }: Props) {
   const s = useMemo(() => place(t, shared), [t, shared]);
   const end = s.plan.columns.length - 1;

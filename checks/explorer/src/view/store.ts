@@ -19,7 +19,7 @@ import { embedded, embeddedText, exportNotice } from "./embedded.ts";
 export const view = signal<View>(parseView(location.hash, embedded));
 export const trace = signal<Trace | null>(null);
 export const other = signal<Trace | null>(null);
-/** Why there is nothing to show. */
+/** The error message to show if nothing could be loaded. */
 export const problem = signal<string>("");
 /** Notices about the open link or file. */
 export const notices = signal<string[]>([]);
@@ -69,8 +69,8 @@ export const flipSteps = computed(() => (trace.value === null ? [] : flips(trace
 export const loop = computed(() => (trace.value === null ? null : lasso(trace.value)));
 export const hits = computed(() => (trace.value === null ? [] : search(trace.value, parse(query.value))));
 /**
- * The steps that the filter keeps, or `null` without a filter. The causal cone is that of the verdict step,
- * so it does not change with the selection.
+ * The steps that the current filter keeps, or `null` without a filter. The causal filter uses the step that
+ * decides the verdict, so it does not change with the selection.
  */
 export const kept = computed<Set<number> | null>(() => {
   const t = trace.value;
@@ -93,12 +93,12 @@ export const columns = computed(() => {
 });
 export const vertical = computed(() => (orientation.value ?? (room.value.narrow ? "v" : "h")) === "v");
 /**
- * Runs of up to `LABELLED` states show every label in full. In longer runs, labels widen a column to at most
- * `WIDEST`.
+ * Runs of up to `LABELLED` states show every label in full. In longer runs, a column is widened for its label
+ * to at most `WIDEST` pixels.
  */
 const LABELLED = 42;
 const WIDEST = 70;
-/** Runs with more states than this have too many labels to measure. */
+/** In runs with more states than this, label widths are not measured, because that would be slow. */
 const MEASURED = 400;
 /** Width of a column. Short runs fill the screen, long ones scroll. */
 export const zoom = computed(() => {
@@ -114,8 +114,8 @@ export const zoom = computed(() => {
   return Math.max(52, labels, Math.min(110, fit));
 });
 
-// A step is eventful if it is a fault, or changes a pinned value or a property's value. In another tool's
-// trace without pins, any change counts.
+// A step is eventful if it is a fault, or changes a pinned value or a property's value. If another tool's
+// trace has no pinned values, every step that changes the state is eventful.
 function eventful(t: Trace, i: number): boolean {
   if (i === 0 || t.steps[i]?.fault !== undefined) return true;
   if (pins.value.some((p) => !same(at(t.states.get(i - 1), p), at(t.states.get(i), p)))) return true;
@@ -133,7 +133,7 @@ export function changeSize(t: Trace, i: number): number {
   return known[i] as number;
 }
 
-/** Changes the view. A jump adds an entry to the browser's history; scrubbing does not. */
+/** Changes the view. The mode `jump` adds an entry to the browser's history, and `scrub` does not. */
 export function go(patch: Partial<View>, how: "jump" | "scrub" = "jump"): void {
   const next = { ...view.value, ...patch };
   // `check` and `made` describe the previous run, so they are dropped when another run is opened.
@@ -149,8 +149,8 @@ export function go(patch: Partial<View>, how: "jump" | "scrub" = "jump"): void {
   if (elsewhere) scrollTo(0, 0);
 }
 
-// Browsers limit how often the URL may change, and a held key exceeds that limit. So scrubbing debounces the
-// update.
+// Browsers limit how often the URL may change, and holding down a key exceeds that limit. So the URL update
+// is debounced in the mode `scrub`.
 let pending: ReturnType<typeof setTimeout> | undefined;
 function settleAddress(): void {
   clearTimeout(pending);
@@ -164,7 +164,7 @@ function flushAddress(): void {
 }
 addEventListener("pagehide", flushAddress);
 
-/** Removes optional parts of the view. */
+/** Removes the given optional fields from the view, so that they take their defaults. */
 export function clear(...keys: (keyof View)[]): void {
   const next = { ...view.value };
   for (const k of keys) delete next[k];
@@ -196,7 +196,7 @@ export function select(i: number, how: "jump" | "scrub" = "scrub"): void {
   if (target !== step.value || view.value.step === undefined) go({ step: target }, how);
 }
 
-/** Moves by columns, so that one key press skips a folded group of steps. */
+/** Moves the selection by `by` columns. A collapsed group of steps counts as one column. */
 export function move(by: number): void {
   const c = Math.max(0, Math.min(columnOf(columns.value, step.value) + by, columns.value.length - 1));
   const column = columns.value[c];
@@ -241,7 +241,7 @@ window.addEventListener("hashchange", () => {
   if (formatView(next) !== formatView(view.value)) view.value = next;
 });
 
-// What has to be loaded depends on these parts of the view only.
+// The fields of the view that determine which trace to load.
 const wanted = computed(() => {
   const v = view.value;
   return `${v.page}|${v.id}|${v.other ?? ""}|${v.page === "model" ? (v.path ?? []).join(".") : ""}`;
@@ -291,8 +291,8 @@ async function load(v: View, want: string): Promise<void> {
 }
 
 /**
- * Fetches the text of a run. If the server derived the run from another one and no longer has it, it is
- * derived again.
+ * Fetches the text of a trace. If it is a derived trace (such as a minimised one) that the server has
+ * discarded, the server is asked to derive it again.
  */
 async function textOf({ id, made }: Pick<View, "id" | "made">): Promise<string> {
   try {
@@ -336,14 +336,15 @@ export function show(read: Trace): void {
     notices.value = odd;
     second.value = null;
     verified.value = null;
-    // A link may name actors of another version of the model; with none of them left, all are shown.
+    // A link may name actors of another version of the model. If none of these actors exists, show all
+    // actors.
     if (lost.length > 0 && lost.length === v.actors?.length) clear("actors");
   });
 }
 
 /**
- * Shows another tool's trace with one lane per key of a variable, or as a table if `lanes` is empty. The
- * choice is saved per source.
+ * Shows another tool's trace with one lane per key of the variable `lanes`, or as a table if `lanes` is
+ * empty. The choice is remembered for traces with the same source.
  */
 export function asLanes(lanes: string): void {
   const t = trace.value;

@@ -111,7 +111,8 @@ function usePainting(ref: { current: HTMLCanvasElement | null }, t: Trace): void
     let stop = false;
     const paint = (from: number): void => {
       if (stop) return;
-      // Each change size costs a diff, so a long run is measured in time slices and repainted after each.
+      // Measuring a step's change needs a diff. So a long run is measured in time slices, with a repaint
+      // after each slice.
       const until = performance.now() + 8;
       let i = from;
       while (i < t.length && performance.now() < until) changeSize(t, i++);

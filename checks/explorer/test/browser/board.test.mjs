@@ -17,7 +17,7 @@ const text = (page, selector) => page.locator(selector).first().innerText();
 const stepOf = (page) => page.locator("[role=slider]").getAttribute("aria-valuenow").then(Number);
 const settled = (page) => page.waitForSelector("[role=slider], [role=alert], .run");
 
-/** Waits until the URL matches, and returns it. Scrubbing updates the URL after a delay. */
+/** Waits until the page's URL matches `pattern`, and returns the URL. The page updates its URL with a delay. */
 async function at(page, pattern) {
   await page.waitForFunction((source) => new RegExp(source).test(location.href), pattern.source, { timeout: 20_000 });
   return page.url();

@@ -29,7 +29,7 @@ export const launch = () =>
     args: ["--headless", "--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update", "--disable-sync"],
   });
 
-/** The page with a trace inside, as the export writes it. */
+/** The HTML of the page with an embedded trace, as `trace export` writes it. */
 export function exported(trace, { gzip = false } = {}) {
   const text = typeof trace === "string" ? trace : JSON.stringify(trace);
   const html = readFileSync(board, "utf8").replace("connect-src 'self'", "connect-src 'none'");
@@ -85,7 +85,10 @@ export async function serve(extra = {}) {
   await new Promise((done) => server.listen(0, "127.0.0.1", done));
   return {
     url: `http://127.0.0.1:${server.address().port}/`,
-    /** Simulates a check that overwrites run `id`: its file now holds the fixture `what`, under the id `next`. */
+    /**
+     * Simulates a check that overwrites run `id`. The run's file then holds the fixture `what`, and its id is
+     * `next`.
+     */
     rewrite: (id, next, what) => {
       ids.delete(id);
       ids.set(next, what);

@@ -37,7 +37,7 @@ export class Random {
     }
   }
 
-  /** The value with a few random changes inside it. */
+  /** Returns a copy of `v` with a few random changes. */
   altered(v: unknown): unknown {
     if (this.below(4) === 0) return this.value(2);
     if (Array.isArray(v)) {

@@ -1,5 +1,5 @@
-//! The properties of a foca cluster: SWIM's member states only move forward, notifications behave as
-//! documented, and no packet or timer causes an error or a panic.
+//! The properties of a foca cluster: SWIM's member states never regress, notifications behave as documented,
+//! and no packet or timer causes an error or a panic.
 
 use super::cluster::{Cluster, Event};
 use super::server::NodeView;

@@ -5,7 +5,7 @@ use crate::shared::{Envelope, InputHash, Weights};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// Sender and receiver.
+/// A directed network link: the ids of the sender and the receiver.
 pub type Link = (u8, u8);
 
 /// An event of the cluster.
@@ -13,9 +13,9 @@ pub type Link = (u8, u8);
 pub enum Event {
     /// A node receives the oldest packet on a link. The string is the packet's message name.
     Deliver(Link, String),
-    /// A node receives the oldest packet, which also stays on the link.
+    /// A node receives the oldest packet on a link, and a duplicate stays in flight.
     Duplicate(Link, String),
-    /// The oldest packet is lost.
+    /// The oldest packet on a link is lost.
     Lose(Link, String),
     /// A node announces itself to another, in order to join.
     Announce(u8, u8),
@@ -27,7 +27,7 @@ pub enum Event {
     Restart(u8),
 }
 
-/// How many events of each kind are allowed, or remain.
+/// The number of events of each kind that a run may still take.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct Budgets {
     /// Announcements.
@@ -53,7 +53,7 @@ pub struct Cluster {
     pub extended: bool,
     /// The budgets of events.
     pub budgets: Budgets,
-    /// The weights of events in random runs.
+    /// The relative probabilities of event kinds in random runs.
     pub weights: Weights,
 }
 
@@ -63,11 +63,11 @@ pub struct Shown {
     /// Its visible state.
     #[serde(flatten)]
     pub node: NodeView,
-    /// The hash of its inputs, which identifies its whole state.
+    /// The hash of the node's inputs, which identifies its whole state.
     pub input_hash: InputHash,
 }
 
-/// The projection of the system.
+/// The state of the cluster as the search compares it and the claims read it.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct View {
     /// The nodes, in order of id, starting at 1.

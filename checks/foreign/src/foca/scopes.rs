@@ -1,4 +1,4 @@
-//! The scopes in which foca is searched and sampled.
+//! The bounds for exhaustive searches and random runs of foca.
 
 use super::cluster::{Budgets, Cluster, Event};
 use crate::scope::{Sampled, sampled};
@@ -8,7 +8,7 @@ use quorate::registry::{Expect, Registry, Search};
 use quorate::simulate::Random;
 use quorate::trace::Form;
 
-/// The weights of events in random runs.
+/// The relative probabilities of event kinds in random runs.
 const WEIGHTS: Weights = &[
     ("deliver", 500),
     ("fire", 250),

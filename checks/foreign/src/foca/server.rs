@@ -36,10 +36,10 @@ impl Identity for Id {
 /// The parameters with which a node starts.
 #[derive(Clone, Debug)]
 pub struct Start {
-    /// Its identity.
+    /// The node's identity.
     pub id: Id,
-    /// Whether it uses foca's extensions of SWIM: notices to members that are down, and periodic gossip and
-    /// announcements.
+    /// Whether the node uses foca's extensions of SWIM: notices to members that are down, and periodic gossip
+    /// and announcements.
     pub extended: bool,
 }
 
@@ -48,33 +48,33 @@ pub struct Start {
 pub enum Input {
     /// Receives a packet.
     Deliver(Vec<u8>),
-    /// Announces itself to this member.
+    /// The node announces itself to this member, in order to join.
     Announce(Id),
-    /// Advances its clock to its next timer, which fires.
+    /// The node's clock advances to its next timer, which fires.
     Fire,
     /// Leaves the cluster.
     Leave,
 }
 
-/// The state of a member as known to a node: incarnation, and `Alive`, `Suspect` or `Down`.
+/// One node's record of a member: the member's incarnation, and `Alive`, `Suspect` or `Down`.
 pub type Known = (u16, &'static str);
 
 /// The visible state of a node.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct NodeView {
-    /// Its identity.
+    /// The node's identity.
     pub id: Id,
-    /// All members that it knows, active or not.
+    /// All members that the node knows, active or not.
     pub knows: BTreeMap<Id, Known>,
-    /// The members that are active according to its notifications.
+    /// The members that are active, according to the notifications that foca has emitted.
     pub notified: Vec<Id>,
-    /// The first contradiction in its notifications.
+    /// The first inconsistency in foca's notifications, such as a member that comes up twice.
     pub misled: Option<String>,
-    /// The errors that it returned.
+    /// The errors that foca has returned.
     pub errors: Vec<String>,
     /// The number of armed timers.
     pub timers: usize,
-    /// The location and message of its panic, if any. A node that has panicked ignores all inputs.
+    /// The location and message of the node's panic, if any. A node that has panicked ignores all inputs.
     pub panic: Option<String>,
 }
 
@@ -138,7 +138,8 @@ impl Server {
         sends
     }
 
-    /// The timer that is due first; if there are several, the first in the crate's own order.
+    /// Removes the timer that is due first, and advances the clock to it. Ties are broken by foca's own timer
+    /// order.
     fn next_timer(&mut self) -> Option<Timer<Id>> {
         let first = (0..self.timers.len()).min_by(|a, b| {
             let (a, b) = (&self.timers[*a], &self.timers[*b]);

@@ -50,7 +50,7 @@ pub(super) fn add<const S: bool>(cluster: &Cluster<S>, claims: &mut Claims<Model
         .when(something_is_decided)
         .always("no-panic", "no node panics", no_panic)
         .always_step("promises", "no node lowers its promise", promises_grow);
-    // A disk that loses entries also loses the node's decided index.
+    // With a defective disk, a node can also lose its decided index, so these claims need correct disks.
     if cluster.defect == Defect::None {
         claims
             .always("reads", "a node can read all commands that it reports as decided", reads_what_is_decided)

@@ -9,7 +9,7 @@ use omnipaxos_storage::memory_storage::MemoryStorage;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// How many events of each kind are allowed, or remain. Lists have one entry per node.
+/// The number of events of each kind that a run may still take. Lists have one entry per node.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct Budgets {
     /// Attempts of each node to become the leader.
@@ -20,7 +20,7 @@ pub struct Budgets {
     pub restarts: Vec<u16>,
     /// Lost messages.
     pub losses: u16,
-    /// Broken sessions.
+    /// Broken network sessions between two nodes.
     pub cuts: u16,
     /// Trims of the log.
     pub trims: u16,
@@ -39,18 +39,18 @@ pub struct Cluster<const SNAPSHOTS: bool> {
     pub batch: usize,
     /// Whether nodes 1 and 3 are disconnected throughout.
     pub parted: bool,
-    /// Whether a crash breaks the node's sessions, as with TCP. If not, messages in flight are kept, and no node is
-    /// notified.
+    /// Whether a crash breaks the node's network sessions, as with TCP. Otherwise messages in flight survive
+    /// the crash, and no node is notified.
     pub sessions: bool,
     /// The planted defect of the disks.
     pub defect: Defect,
-    /// The weights of events in random runs.
+    /// The relative probabilities of event kinds in random runs.
     pub weights: Weights,
 }
 
 impl<const S: bool> Cluster<S> {
-    /// A cluster in which each node may try to lead and append commands this many times, with no other
-    /// budgets.
+    /// A cluster in which node `i + 1` may try to become leader `leads[i]` times, and append `appends[i]`
+    /// commands. All other budgets are 0.
     pub fn new(leads: &[u16], appends: &[u16]) -> Self {
         let (leads, appends, restarts) = (leads.to_vec(), appends.to_vec(), vec![0; leads.len()]);
         let budgets = Budgets { leads, appends, restarts, ..Budgets::default() };
@@ -72,22 +72,22 @@ pub struct Shown<const S: bool> {
     /// Its visible state.
     #[serde(flatten)]
     pub node: NodeView<S>,
-    /// The hash of its inputs, which identifies its whole state.
+    /// The hash of the node's inputs, which identifies its whole state.
     pub input_hash: InputHash,
 }
 
-/// The projection of the system.
+/// The state of the cluster as the search compares it and the claims read it.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct View<const S: bool> {
     /// The nodes, in order of id, starting at 1.
     pub nodes: Vec<Shown<S>>,
     /// The messages in flight, oldest first.
     pub links: BTreeMap<Link, Vec<Envelope<Message<Command<S>>>>>,
-    /// The broken sessions.
+    /// The pairs of nodes whose network session is broken.
     pub down: BTreeSet<Link>,
     /// The remaining budgets.
     pub left: Budgets,
-    /// The commands that were ever read as decided at each index.
+    /// For each log index, every command that any node has ever reported as decided there.
     pub decided: BTreeMap<usize, BTreeSet<Command<S>>>,
     #[serde(skip)]
     pub(super) sessions: bool,

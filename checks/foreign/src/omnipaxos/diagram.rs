@@ -46,8 +46,8 @@ pub(super) fn of_event<const S: bool>(before: &View<S>, event: &Event, after: &V
         label: event.label(before),
         ..Diagram::default()
     };
-    // If a link's session breaks, all of its messages are dropped. Otherwise only its oldest message can
-    // leave it.
+    // If a link's session breaks, all of its messages are dropped. Any other event removes at most the link's
+    // oldest message.
     let breaks = |link: &Link| match event {
         Event::Cut(cut) => *link == *cut || (link.1, link.0) == *cut,
         Event::Restart(pid) => after.sessions && (link.0 == *pid || link.1 == *pid),

@@ -6,8 +6,8 @@ use omnipaxos_storage::memory_storage::MemoryStorage;
 use serde::{Deserialize, Serialize};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// A command: the node at which it was appended, and its number there. `SNAPSHOTS` selects whether the type supports
-/// snapshots.
+/// A command, identified by the node that appended it and that node's sequence number. `SNAPSHOTS` selects
+/// whether the type supports snapshots.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Command<const SNAPSHOTS: bool>(pub u64, pub u16);
 
@@ -33,7 +33,7 @@ impl<const SNAPSHOTS: bool> Entry for Command<SNAPSHOTS> {
     type Snapshot = All<SNAPSHOTS>;
 }
 
-/// A ballot in comparable form: its number, then its node.
+/// A ballot as a tuple that can be ordered: its number, then its node id.
 pub type Round = (u32, u64);
 
 /// Converts a ballot to a [`Round`]. `None` becomes the lowest round.
@@ -85,7 +85,7 @@ pub fn words<const S: bool>(disk: &MemoryStorage<Command<S>>) -> String {
     )
 }
 
-/// The disk after a crash.
+/// The content of a disk after a crash, with the planted `defect` applied.
 pub fn after_crash<const S: bool>(
     old: &MemoryStorage<Command<S>>,
     defect: Defect,

@@ -3,7 +3,7 @@
 use quorate_spec::Kind;
 use serde::{Deserialize, Serialize};
 
-/// Sender and receiver.
+/// A directed network link: the ids of the sender and the receiver.
 pub type Link = (u64, u64);
 
 /// An event of the cluster.
@@ -23,9 +23,9 @@ pub enum Event {
     Reconnect(Link),
     /// A node crashes and starts again from its disk.
     Restart(u64),
-    /// `trim(None)` at a node that leads.
+    /// A leader calls `trim(None)`.
     Trim(u64),
-    /// `snapshot(None, local)` at a node.
+    /// A node calls `snapshot(None, local)`.
     Snapshot(u64, bool),
     /// Time passes at a node.
     Tick(u64),
@@ -51,7 +51,7 @@ impl Event {
         })
     }
 
-    /// The node on whose lane the event is drawn.
+    /// The node at which the diagram draws this event.
     pub(super) fn at(&self) -> u64 {
         match self {
             Event::Lead(pid) | Event::Append(pid) | Event::Restart(pid) => *pid,

@@ -1,4 +1,4 @@
-//! The scopes in which omnipaxos is searched and sampled.
+//! The bounds for exhaustive searches and random runs of omnipaxos.
 
 use super::Event;
 use super::cluster::{Budgets, Cluster};
@@ -10,7 +10,7 @@ use quorate::registry::{Expect, Registry, Search};
 use quorate::simulate::Random;
 use quorate::trace::Form;
 
-/// The weights of events in random runs.
+/// The relative probabilities of event kinds in random runs.
 const WEIGHTS: Weights = &[
     ("deliver", 640),
     ("append", 90),
@@ -36,7 +36,8 @@ fn three(each: u16) -> Vec<u16> {
     vec![each; 3]
 }
 
-/// Commands support snapshots, but none is requested. Sessions break and reconnect.
+/// A scope in which network sessions break and reconnect. The command type supports snapshots, but no
+/// snapshot is requested.
 pub fn reconnecting() -> Cluster<true> {
     let budgets = Budgets { cuts: 6, ..Cluster::<true>::new(&three(3), &three(8)).budgets };
     Cluster { budgets, weights: WEIGHTS, ..Cluster::new(&three(0), &three(0)) }
@@ -49,13 +50,14 @@ pub fn reconnecting_once() -> Cluster<true> {
     cluster
 }
 
-/// Commands do not support snapshots; the leader trims the entries that every node has accepted.
+/// A scope in which the leader trims the entries that every node has accepted. The command type does not
+/// support snapshots.
 pub fn trimming() -> Cluster<false> {
     let budgets = Budgets { cuts: 8, trims: 4, ..Cluster::<false>::new(&three(6), &three(8)).budgets };
     Cluster { budgets, weights: WEIGHTS, ..Cluster::new(&three(0), &three(0)) }
 }
 
-/// Neither snapshots nor trims: leaders, broken sessions, crashes, heartbeats and batches.
+/// A scope with leader changes, broken sessions, crashes, heartbeats and batches, but no snapshots or trims.
 pub fn plain(batch: usize) -> Cluster<false> {
     let budgets = Budgets {
         restarts: three(2),

@@ -44,16 +44,16 @@ pub enum Input<const S: bool> {
         /// Whether the snapshot is taken on this node only.
         local: bool,
     },
-    /// Is notified that its session with the given node is re-established.
+    /// The node is notified that its session with the given node is re-established.
     Reconnected(u64),
     /// Advances its clock.
     Tick,
 }
 
-/// The visible state of a node, from its public functions.
+/// The state of a node, as far as the public functions of omnipaxos expose it.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct NodeView<const S: bool> {
-    /// Its promise.
+    /// The highest ballot that the node has promised.
     pub promise: Round,
     /// Its decided index.
     pub decided: usize,
@@ -63,11 +63,11 @@ pub struct NodeView<const S: bool> {
     pub compacted: usize,
     /// Whether it considers itself the leader.
     pub leads: bool,
-    /// The decided commands that it reads, by index; `None` where the log is trimmed.
+    /// The decided commands that the node's read API returns, by index; `None` where the log is trimmed.
     pub reads: Vec<Option<Command<S>>>,
-    /// The first contradiction in the data that it reads.
+    /// The first inconsistency in the results of the read API, such as a snapshot of the wrong length.
     pub misread: Option<String>,
-    /// The location and message of its panic, if any. A node that has panicked ignores all inputs.
+    /// The location and message of the node's panic, if any. A node that has panicked ignores all inputs.
     pub panic: Option<String>,
 }
 
@@ -80,7 +80,7 @@ pub struct Server<const S: bool> {
 }
 
 impl<const S: bool> Server<S> {
-    /// The content of its disk.
+    /// The content of the node's disk.
     pub fn disk(&self) -> MemoryStorage<Command<S>> {
         self.disk.content()
     }
@@ -100,7 +100,8 @@ impl<const S: bool> Server<S> {
         match input {
             Input::Deliver(message) => self.core.handle_incoming(Message::clone(message)),
             Input::Lead => self.core.try_become_leader(),
-            // If the crate refuses an input, it returns an error and does nothing; the error is ignored.
+            // If omnipaxos refuses an input, it returns an error and does nothing, so the error can be
+            // ignored.
             Input::Append(command) => drop(self.core.append(*command)),
             Input::Trim(index) => drop(self.core.trim(*index)),
             Input::Snapshot { local } => drop(self.core.snapshot(None, *local)),

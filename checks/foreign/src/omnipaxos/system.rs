@@ -27,7 +27,7 @@ impl<const S: bool> Live<S> {
         self.serve(pid, messages);
     }
 
-    /// Sends the messages of a node, and records the commands that it reads as decided.
+    /// Sends a node's messages, and records the commands that the node reports as decided.
     fn serve(&mut self, pid: u64, messages: Vec<Message<Command<S>>>) {
         let node = &self.nodes[index_of(pid)];
         for (index, command) in node.view().reads.iter().enumerate() {

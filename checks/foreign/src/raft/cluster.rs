@@ -8,7 +8,7 @@ use raft::eraftpb::Message;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// How many events of each kind are allowed, or remain.
+/// The number of events of each kind that a run may still take.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub struct Budgets {
     /// Campaigns.
@@ -60,7 +60,7 @@ pub struct Cluster {
     pub removed_leaders_stop: bool,
     /// Whether all clocks advance together.
     pub lockstep: bool,
-    /// The weights of events in random runs.
+    /// The relative probabilities of event kinds in random runs.
     pub weights: Weights,
 }
 
@@ -70,7 +70,7 @@ pub struct Shown {
     /// Its visible state.
     #[serde(flatten)]
     pub node: NodeView,
-    /// The hash of its inputs, which identifies its whole state.
+    /// The hash of the node's inputs, which identifies its whole state.
     pub input_hash: InputHash,
 }
 
@@ -79,11 +79,11 @@ pub struct Shown {
 pub struct Asked {
     /// The highest commit index in the cluster at the time of the request.
     pub needs: u64,
-    /// The returned index, if there is one.
+    /// The read index that raft returned, once it has answered.
     pub given: Option<u64>,
 }
 
-/// The projection of the system.
+/// The state of the cluster as the search compares it and the claims read it.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub struct View {
     /// The nodes, in order of id, starting at 1.
@@ -98,7 +98,7 @@ pub struct View {
     pub leaders: BTreeMap<u64, BTreeSet<u64>>,
     /// The entries that were ever applied at each index.
     pub applied: BTreeMap<u64, BTreeSet<Item>>,
-    /// The reads, by number.
+    /// The read-index requests, by request number.
     pub reads: BTreeMap<u64, Asked>,
 }
 

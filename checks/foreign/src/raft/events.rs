@@ -4,7 +4,7 @@ use super::words::Change;
 use quorate_spec::Kind;
 use serde::{Deserialize, Serialize};
 
-/// Sender and receiver.
+/// A directed network link: the ids of the sender and the receiver.
 pub type Link = (u64, u64);
 
 /// An event of the cluster.
@@ -14,7 +14,7 @@ pub enum Event {
     Deliver(Link, String),
     /// A node receives the newest message of a link before the others.
     Overtake(Link, String),
-    /// A node receives the oldest message of a link, which also stays on the link.
+    /// A node receives the oldest message on a link, and a duplicate stays in flight.
     Duplicate(Link, String),
     /// The oldest message of a link is lost.
     Lose(Link, String),

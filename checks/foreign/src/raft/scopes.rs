@@ -1,4 +1,4 @@
-//! The scopes in which raft is searched and sampled.
+//! The bounds for exhaustive searches and random runs of raft.
 
 use super::cluster::{Budgets, Cluster};
 use super::words::Change;
@@ -12,7 +12,7 @@ use quorate::simulate::Random;
 use quorate::spec::Tier;
 use quorate::trace::Form;
 
-/// The weights of events in random runs.
+/// The relative probabilities of event kinds in random runs.
 const WEIGHTS: Weights = &[
     ("deliver", 900),
     ("overtake", 40),
@@ -111,7 +111,7 @@ pub fn changing() -> Cluster {
     Cluster { nodes, voters, options, budgets, changes, removed_leaders_stop, weights, ..Cluster::default() }
 }
 
-/// Lease-based reads, with clocks that advance together, which is the documented assumption.
+/// A scope with lease-based reads. All clocks advance together, as raft's documentation assumes for leases.
 pub fn leases() -> Cluster {
     let options = Options { check_quorum: true, lease: true, ..Options::default() };
     let budgets = Budgets { campaigns: 0, transfers: 0, pings: 0, restarts: 0, ticks: u16::MAX, ..many() };
@@ -126,7 +126,7 @@ pub fn leases() -> Cluster {
     }
 }
 
-/// The weights of events in random runs that depend on time.
+/// The relative probabilities of event kinds in random runs where timing matters.
 const TIMED: Weights = &[
     ("deliver", 900),
     ("propose", 60),

@@ -22,7 +22,8 @@ pub struct Options {
     pub lease: bool,
     /// Whether writes are delayed (`advance_append_async`). A crash then loses pending writes.
     pub asynchronous: bool,
-    /// Use minimal sizes: one entry per message, two messages in flight, eight bytes committed per ready.
+    /// Whether to use minimal size limits: one entry per message, two messages in flight, and eight bytes of
+    /// committed entries per `Ready`.
     pub small: bool,
 }
 
@@ -46,7 +47,7 @@ pub enum Input {
     Campaign,
     /// A client proposes a command.
     Propose(String),
-    /// A client requests a read index, with this context.
+    /// A client requests a read index. The number identifies the request.
     Read(u64),
     /// Transfers its leadership to this node.
     Transfer(u64),
@@ -60,7 +61,7 @@ pub enum Input {
     Persist,
     /// Compacts its log up to the last entry that is applied and on disk.
     Compact,
-    /// Is notified whether its snapshot reached the given node.
+    /// The node is told whether the snapshot that it sent has reached the given node.
     Reported(u64, bool),
 }
 
@@ -71,7 +72,7 @@ pub struct Output {
     pub sends: Vec<Message>,
     /// Entries applied, with their index.
     pub applied: Vec<(u64, Item)>,
-    /// Read indexes returned, with their contexts.
+    /// The read indexes that raft returned, each with the number of its request.
     pub reads: Vec<(u64, u64)>,
 }
 
@@ -84,23 +85,23 @@ pub struct NodeView {
     pub term: u64,
     /// The candidate for which it voted.
     pub vote: u64,
-    /// The index before its first entry.
+    /// The log index just before the node's first retained entry.
     pub first: u64,
-    /// Its log after that index.
+    /// The node's log entries after index `first`.
     pub log: Vec<Item>,
     /// Its commit index.
     pub committed: u64,
     /// Its applied index.
     pub applied: u64,
-    /// The index that it believes to be on disk.
+    /// The highest log index that the node believes to be on disk.
     pub persisted: u64,
     /// The number of pending writes.
     pub unwritten: usize,
-    /// Its configuration.
+    /// The node's membership configuration, as text.
     pub conf: String,
-    /// Whether it is a voter of its own configuration.
+    /// Whether the node is a voter in its own membership configuration.
     pub voter: bool,
-    /// The location and message of its panic, if any. A node that has panicked ignores all inputs.
+    /// The location and message of the node's panic, if any. A node that has panicked ignores all inputs.
     pub panic: Option<String>,
 }
 
@@ -122,14 +123,14 @@ pub struct Server {
 }
 
 impl Server {
-    /// The content of its disk, from which it starts after a crash.
+    /// The content of the node's disk, from which it restarts after a crash.
     pub fn disk(&self) -> Stored {
         let mut disk = self.disk.clone();
         disk.applied = (disk.first.0, disk.first.2.clone());
         disk
     }
 
-    /// The content of its disk after all pending writes, as in an orderly shutdown.
+    /// The content of the node's disk after all pending writes, as in an orderly shutdown.
     pub fn disk_after_stop(&self) -> Stored {
         let mut disk = self.disk();
         for round in &self.unwritten {
@@ -140,7 +141,7 @@ impl Server {
 
     fn handle(&mut self, input: &Input, output: &mut Output) {
         let raw = &mut self.raw;
-        // If the crate refuses an input, it returns an error and does nothing; the error is ignored.
+        // If raft refuses an input, it returns an error and does nothing, so the error can be ignored.
         match input {
             Input::Deliver(message) => drop(raw.step(Message::clone(message))),
             Input::Campaign => drop(raw.campaign()),
@@ -163,7 +164,7 @@ impl Server {
         self.serve(output);
     }
 
-    /// Processes the node's output as the crate's documentation requires, until nothing is ready.
+    /// Processes the node's `Ready` values as raft's documentation requires, until none is left.
     fn serve(&mut self, output: &mut Output) {
         while self.raw.has_ready() {
             let mut ready = self.raw.ready();
@@ -260,7 +261,8 @@ impl Server {
         }
     }
 
-    /// Whether everything applied is also on disk, and recorded there as committed.
+    /// Whether the log can be compacted: it has applied entries, and the disk holds them and records them as
+    /// committed.
     fn can_compact(&self, stored: &Stored) -> bool {
         let index = stored.applied.0;
         let is_written = self.disk.hard.commit >= index && self.disk.last() >= index;
@@ -309,7 +311,7 @@ fn config(start: &Start) -> Config {
         id: *id,
         election_tick: 10,
         heartbeat_tick: 2,
-        // A single possible timeout. The crate draws it at random, but runs must be repeatable.
+        // Allow only one election timeout. raft draws the timeout at random, but runs must be repeatable.
         min_election_tick: timeout,
         max_election_tick: timeout + 1,
         applied: disk.first.0,

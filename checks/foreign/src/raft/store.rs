@@ -19,7 +19,7 @@ pub struct Stored {
 }
 
 impl Stored {
-    /// The storage of an initial member with this configuration: its log begins after index 5, which is in
+    /// The storage of a founding member with configuration `conf`. It starts with a snapshot at index 5, in
     /// term 1.
     pub fn member(conf: &ConfState) -> Self {
         let hard = HardState { term: 1, commit: 5, ..HardState::default() };
@@ -39,7 +39,7 @@ impl Stored {
     /// The term of an entry.
     ///
     /// # Errors
-    /// If it is compacted, or does not exist.
+    /// If the entry is compacted, or does not exist.
     pub fn term(&self, index: u64) -> raft::Result<u64> {
         if index == self.first.0 {
             return Ok(self.first.1);
@@ -51,10 +51,10 @@ impl Stored {
         entry.map(|entry| entry.term).ok_or(Error::Store(StorageError::Unavailable))
     }
 
-    /// Writes entries, replacing all entries from the first one's index on.
+    /// Writes `entries`, and discards any existing entries at or after the index of the first new one.
     ///
     /// # Panics
-    /// If there would be a gap.
+    /// If the new entries would leave a gap in the log.
     pub fn append(&mut self, entries: &[Entry]) {
         let Some(first) = entries.first() else { return };
         assert!(first.index > self.first.0 && first.index <= self.last() + 1, "the log would have a gap");
@@ -82,7 +82,7 @@ impl Stored {
     }
 }
 
-/// The storage that the crate reads.
+/// The implementation of raft's `Storage` trait.
 #[derive(Clone)]
 pub struct Store(Arc<Mutex<Stored>>);
 

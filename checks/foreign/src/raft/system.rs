@@ -47,7 +47,7 @@ impl Live {
         }
         for (number, index) in output.reads {
             if let Some(asked) = view.reads.get_mut(&number) {
-                // If there are several answers, keep the lowest index.
+                // If a read is answered more than once, keep the lowest index.
                 asked.given = Some(asked.given.map_or(index, |given| given.min(index)));
             }
         }
@@ -67,7 +67,7 @@ impl Live {
         self.note(id, Output::default());
     }
 
-    /// Removes a message from its link, unless it `stays`.
+    /// Returns the message at this position of a link, and removes it unless `stays` is set.
     fn take(&mut self, (link, at): (Link, usize), stays: bool) -> Option<Envelope<Message>> {
         let queue = self.view.links.get_mut(&link)?;
         let envelope = queue.get(at)?.clone();

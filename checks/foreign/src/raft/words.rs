@@ -23,7 +23,7 @@ pub enum Change {
 }
 
 impl Change {
-    /// Converts to the crate's type: `Ok(ConfChange)` if that can express the change, otherwise
+    /// Converts the change to raft's type: `Ok(ConfChange)` if that type can express it, otherwise
     /// `Err(ConfChangeV2)`.
     pub fn proposed(&self) -> Result<ConfChange, ConfChangeV2> {
         let old = |kind, node_id| {

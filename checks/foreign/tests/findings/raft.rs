@@ -1,4 +1,4 @@
-//! Findings C to F: raft 0.7.0. The runs of C, D and E are the shortest ones: each test searches for them, which is
+//! Findings C to F, in raft 0.7.0. The tests for C, D and E search for the shortest counterexample, which is
 //! fast.
 
 use crate::run::{Run, changed};
@@ -25,7 +25,7 @@ fn shortest(finding: &str, cluster: Cluster, claim: &str) -> (Vec<Event>, Option
     (events, panic)
 }
 
-/// The message for a shortest run that differs from the reported one.
+/// The failure message for a shortest counterexample that differs from the one in the finding's report.
 fn another(finding: &str, events: &[Event], panic: Option<&str>) -> String {
     let end = panic.map_or_else(String::new, |panic| format!(", and ends in a panic, {panic}"));
     changed(finding, &format!("a different run is shortest, with {} events: {events:?}{end}", events.len()))

@@ -1,4 +1,5 @@
-//! Drives a system step by step, and builds the failure message for a finding that has changed.
+//! Drives a third-party system step by step, and builds the failure message for a reported defect that no
+//! longer reproduces.
 
 use quorate::foreign::{Foreign, Replayed, ReplayedState};
 use quorate_spec::{Claims, Spec, Truth};
@@ -66,7 +67,7 @@ impl<F: Foreign> Run<F> {
     }
 }
 
-/// The message for a finding that has changed, with instructions.
+/// The failure message for a reported defect that no longer reproduces as described. It says what to update.
 pub(crate) fn changed(finding: &str, what: &str) -> String {
     format!(
         "finding {finding}: {what}. The crate behaves differently from the version in the report. Read its entry in \

@@ -10,7 +10,7 @@ fn registry() -> Registry {
     registry
 }
 
-/// Runs the check of this scope, which should find `finding`, and returns its trace.
+/// Runs the check named `scope`, which should detect the defect `finding`, and returns the counterexample.
 fn found(finding: &str, scope: &str) -> Trace {
     let folder = std::env::temp_dir().join(format!("quorate-findings-{}-{scope}", std::process::id()));
     std::fs::create_dir_all(&folder).expect("a folder for traces");

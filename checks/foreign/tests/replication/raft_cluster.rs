@@ -48,7 +48,8 @@ pub(crate) struct Cluster {
     /// The number of restarts of each node.
     pub(crate) restarts: [u8; 3],
     pub(crate) defect: Defect,
-    /// A field to omit from the projection, to test that this is detected; empty for none.
+    /// The name of a field to omit from the projection, to test that the omission is detected. Empty to omit
+    /// nothing.
     pub(crate) leaving_out: &'static str,
 }
 
@@ -66,7 +67,8 @@ fn item(entry: &Entry) -> Item {
     (entry.term, entry.index, entry.data.to_vec())
 }
 
-/// The fields that distinguish messages in these scopes. `Live::send` asserts that they suffice.
+/// A message, reduced to the fields that tell messages apart in these scopes. `Live::send` asserts that these
+/// fields suffice.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 pub(crate) struct Envelope {
     kind: i32,
@@ -125,7 +127,7 @@ pub(crate) enum Event {
     Restart(u64),
 }
 
-/// The projection of a node.
+/// The part of a node's state that the search compares and the claims read.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub(crate) struct NodeView {
     role: &'static str,
@@ -133,7 +135,7 @@ pub(crate) struct NodeView {
     vote: u64,
     leader: u64,
     log: Vec<Item>,
-    /// Committed, applied, persisted.
+    /// The commit index, the applied index and the persisted index.
     indexes: [u64; 3],
     /// Term, vote and commit on disk.
     disk: [u64; 3],
@@ -141,7 +143,7 @@ pub(crate) struct NodeView {
     progress: BTreeMap<u64, String>,
 }
 
-/// The projection of the system.
+/// The part of the cluster's state that the search compares and the claims read.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
 pub(crate) struct View {
     pub(crate) nodes: Vec<NodeView>,
@@ -196,7 +198,7 @@ impl Live {
         }
     }
 
-    /// Processes a node's output as the crate's documentation requires, until nothing is ready.
+    /// Processes a node's `Ready` values as raft's documentation requires, until none is left.
     fn serve(&mut self, id: u64) {
         let at = index_of(id);
         while self.nodes[at].has_ready() {

@@ -54,7 +54,7 @@ fn safety_holds_with_a_follower_restart_and_a_duplicated_message() {
 }
 
 #[test]
-fn two_candidates_agree_up_to_depth_twelve() {
+fn agreement_holds_with_two_candidates_in_all_runs_of_up_to_twelve_steps() {
     let limits = Limits { depth: Some(12), ..Limits::default() };
     let report = check("two campaigns", Cluster::new([1, 1, 0]), Options { limits, ..Options::single() });
     for claim in ["election safety", "agreement"] {
@@ -70,7 +70,7 @@ fn two_candidates_agree_up_to_depth_twelve() {
 }
 
 #[test]
-fn a_storage_that_forgets_votes_is_found_in_seven_steps() {
+fn a_disk_that_forgets_votes_causes_a_violation_in_seven_steps() {
     let cluster = Cluster { restarts: [0, 0, 1], defect: Defect::ForgetsVote, ..Cluster::new([1, 1, 0]) };
     let run = broken("election safety", cluster);
     assert_eq!(
@@ -88,7 +88,7 @@ fn a_storage_that_forgets_votes_is_found_in_seven_steps() {
 }
 
 #[test]
-fn a_storage_that_loses_an_acknowledged_entry_is_found_in_eleven_steps() {
+fn a_disk_that_loses_an_acknowledged_entry_causes_a_violation_in_eleven_steps() {
     let cluster = |defect| Cluster { restarts: [0, 1, 0], defect, ..Cluster::new([1, 0, 1]) };
     let run = broken("agreement", cluster(Defect::LosesLastEntry));
     assert_eq!(run.len(), 11, "{run:#?}");
@@ -113,7 +113,7 @@ fn states_with_equal_projections_behave_alike() {
 }
 
 #[test]
-fn a_projection_without_votes_is_caught() {
+fn sampling_detects_a_state_projection_that_omits_the_votes() {
     for what in ["vote", "votes"] {
         let sample = sample_projection(&busy(what), 1, 1_000, 25);
         let difference = sample.difference.unwrap_or_else(|| panic!("omitting {what} was not detected"));

@@ -1,4 +1,5 @@
-//! A claim applies exactly where its trigger holds, in searches, random runs and lockstep alike.
+//! Tests that a claim is evaluated exactly where its trigger holds, in searches, random runs and lockstep
+//! tests.
 
 use quorate::engine::{Options, search};
 use quorate::lockstep::follow;
@@ -78,7 +79,7 @@ fn a_claim_does_not_apply_where_its_trigger_does_not_hold() {
 }
 
 #[test]
-fn search_random_runs_and_choice_lists_count_the_same_triggers() {
+fn searches_random_runs_and_proptest_runs_trigger_the_same_claims() {
     let report = search(&Counter, &Options { threads: 1, ..Options::default() });
     let reported: Vec<_> =
         report.findings.iter().map(|finding| (finding.claim.id(), finding.triggers)).collect();
@@ -129,11 +130,11 @@ impl Spec for BadStart {
 }
 
 #[test]
-fn a_choice_list_also_checks_the_initial_state() {
+fn a_proptest_run_checks_claims_in_the_initial_state() {
     assert_eq!(follow(&BadStart, &[]).1, Some("positive"));
 }
 
-/// The panic message for invalid claims.
+/// Adds invalid claims with `add`, and returns the resulting panic message.
 fn refused(add: fn(&mut Claims<Counter>)) -> String {
     let panic =
         std::panic::catch_unwind(|| add(&mut Claims::default())).expect_err("adding the claims must panic");
@@ -157,7 +158,7 @@ fn a_blank_or_duplicate_id_panics_and_names_the_model_and_the_claims() {
 }
 
 #[test]
-fn a_second_trigger_on_a_claim_panics() {
+fn adding_a_second_trigger_to_a_claim_panics() {
     let twice = refused(|claims| {
         claims.always("C-1", "is small", never).when(is_one).when(never);
     });

@@ -6,13 +6,14 @@ use quorate::registry::Check;
 use quorate_harness_tests::Toy;
 use std::path::Path;
 
-/// A check of the toy model with its defect, under these names.
+/// A check of the defective toy model, registered under the given names.
 fn named(protocol: &str, model: &str, scope: &str) -> Check {
     let search = Search::new(protocol, model, Toy { durable: false }, Form::serde());
     search.scope(scope, "two clients").violated("T-S1", 7).into()
 }
 
-/// A registry in which two protocols use the new names. Only `toy` has aliases for them.
+/// A registry with two protocols that use the new model and scope names. Only the protocol `toy` has aliases
+/// for the old names.
 fn renamed() -> Registry {
     let mut registry =
         registry(vec![named("other", "new-model", "new-scope"), named("toy", "new-model", "new-scope")]);

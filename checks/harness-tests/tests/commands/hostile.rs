@@ -10,7 +10,7 @@ use std::ffi::OsString;
 use std::fmt;
 use std::path::{Path, PathBuf};
 
-/// Clears the screen, changes the colour, and begins a line that looks like a verdict.
+/// Terminal escape sequences that clear the screen, change the colour, and print a fake verdict line.
 const EVIL: &str = "\x1b[2J\x1b[32m\n✓ everything holds\r\u{9b}8m\u{202e}";
 
 /// Takes one step, to a state that breaks its claim.
@@ -109,13 +109,13 @@ fn path_traversal_in_a_name_cannot_escape_the_traces_folder() {
         assert_eq!(file.parent(), Some(root.join("traces").as_path()), "{file:?}");
         assert!(Trace::load(file).is_ok(), "{file:?}");
     }
-    // A second run replaces the traces of the first, because the names are the same.
+    // A second run must replace the trace files of the first, because the file names are deterministic.
     printed(&root, &["check"], false);
     assert_eq!(files(folder.path()).len(), written.len());
 }
 
 #[test]
-fn checks_whose_joined_names_collide_get_different_files() {
+fn checks_get_distinct_file_names_even_if_protocol_and_model_join_to_the_same_text() {
     let mut registry = Registry::new("quorate", "hostile");
     for (protocol, model) in [("a-b", "c"), ("a", "b-c"), ("a", "d")] {
         registry.add(Search::new(protocol, model, Hostile, Form::debug()));
@@ -171,7 +171,7 @@ fn command_output_contains_no_unescaped_control_characters() {
 }
 
 #[test]
-fn the_message_of_a_failed_test_is_escaped() {
+fn control_characters_in_a_test_failure_message_are_escaped() {
     let failed =
         std::panic::catch_unwind(|| quorate::test::complete(Hostile)).expect_err("the claims are violated");
     let message = failed.downcast_ref::<String>().expect("a text");
@@ -181,7 +181,7 @@ fn the_message_of_a_failed_test_is_escaped() {
 }
 
 #[test]
-fn exported_text_is_escaped() {
+fn control_characters_in_exported_rust_and_markdown_are_escaped() {
     let folder = tempfile::tempdir().unwrap();
     printed(folder.path(), &["check"], false);
     let all = files(&folder.path().join("traces"));

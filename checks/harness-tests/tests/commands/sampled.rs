@@ -69,7 +69,7 @@ fn searched() -> Check {
 }
 
 #[test]
-fn the_selected_seeds_are_run() {
+fn the_seeds_flag_runs_only_random_checks_with_the_given_seeds() {
     let (code, text) = run_checks(vec![searched(), sound("one")], &["check", "--seeds", "700..703"]);
     assert_eq!(code, 0, "{text}");
     assert!(text.contains("holds in 3 random runs (sampled)"), "{text}");
@@ -91,7 +91,7 @@ fn json(checks: Vec<Check>, arguments: &[&str]) -> (u8, Vec<serde_json::Value>) 
 }
 
 #[test]
-fn an_unexpected_finding_is_recommended_before_a_known_defect() {
+fn the_summary_suggests_an_unexpected_counterexample_before_an_expected_one() {
     let broken = |scope, expect| sampled(scope, |n| n != 7, |_| true, expect);
     let known = || broken("known", Expect::Violated { steps: None });
     let first = |checks| {
@@ -129,7 +129,7 @@ fn a_scope_is_selected_by_name() {
 }
 
 #[test]
-fn an_invalid_range_is_bad_usage() {
+fn an_invalid_seed_range_is_a_usage_error() {
     for range in ["5", "5..", "..5", "5..5", "9..5", "a..b", "-3..5", "1..99999999999999999999", "1..=4", ""]
     {
         let (code, text) = run_checks(vec![sound("one")], &["check", "--seeds", range]);
@@ -159,7 +159,7 @@ fn the_command_printed_for_a_violation_reproduces_it() {
 }
 
 #[test]
-fn custom_seeds_that_trigger_nothing_leave_the_check_undecided() {
+fn a_check_is_undecided_if_user_chosen_seeds_never_trigger_its_claim() {
     let never = || vec![sampled("one", |_| true, |n| n > 50, Expect::Holds)];
     let (code, text) = run_checks(never(), &["check"]);
     assert!(code == 1 && text.contains("never triggered: U-1"), "{text}");

@@ -9,7 +9,7 @@ use quorate_spec::{Claims, Kind, Spec};
 use stateright::Model;
 
 #[test]
-fn everything_as_expected_exits_0() {
+fn check_exits_0_if_every_result_is_as_expected() {
     let (code, text) = run_checks(vec![toy().violated("T-S1", 7).into(), sound().into()], &["check"]);
     assert_eq!(code, 0, "{text}");
     assert!(text.contains("T-S1      refuted as expected in 7 steps"), "{text}");
@@ -19,7 +19,7 @@ fn everything_as_expected_exits_0() {
 }
 
 #[test]
-fn list_property_finds_a_property_by_words_and_shows_its_location_and_a_defect() {
+fn list_finds_a_property_by_description_and_prints_its_definition_and_a_planted_defect() {
     let checks =
         || vec![sound().into(), toy().scope("lossy", "").planted("forgets").violated("T-S1", 7).into()];
     let sentence = "at most one live client holds the lock";
@@ -51,7 +51,7 @@ fn an_unexpected_violation_exits_1() {
 }
 
 #[test]
-fn a_missing_or_longer_refutation_exits_1() {
+fn check_exits_1_if_an_expected_counterexample_is_missing_or_too_long() {
     let (code, text) = run_checks(vec![sound().violated("T-S1", None).into()], &["check"]);
     assert_eq!(code, 1, "{text}");
     assert!(text.contains("FAILED: a refutation was expected, and none was found"), "{text}");
@@ -125,7 +125,7 @@ impl Spec for Endless {
 }
 
 #[test]
-fn a_deep_check_runs_only_with_deep_and_may_hit_a_limit() {
+fn a_deep_tier_check_needs_the_deep_flag_and_passes_even_if_it_hits_a_limit() {
     let cut = || sound().limits(Limits { states: Some(3), ..Limits::default() }).only(&["T-S1"]).deep();
     let (code, text) = run_checks(vec![cut().into(), toy().violated("T-S1", 7).into()], &["check"]);
     assert_eq!(code, 0, "{text}");
@@ -212,7 +212,7 @@ fn a_model_without_initial_states_fails() {
 }
 
 #[test]
-fn a_planted_defect_that_violates_nothing_passes_only_with_survives() {
+fn an_undetected_planted_defect_fails_the_check_unless_it_is_declared_to_survive() {
     let model = || Counter { inits: vec![0], kinds: &["count"], claims: small };
     let planted = || Search::new("toy", "counter", model(), Form::serde()).planted("none");
     let (code, text) = run_checks(vec![planted().into()], &["check"]);
@@ -228,7 +228,7 @@ fn selecting_an_unknown_claim_panics() {
 }
 
 #[test]
-fn selecting_claims_does_not_hide_an_expected_violation() {
+fn a_missing_expected_violation_fails_the_check_even_if_its_claim_is_not_selected() {
     let both = |claims: &mut Claims<Counter>| small(claims.always("C-2", "anything", |_, _| true));
     let model = Counter { inits: vec![0], kinds: &["count"], claims: both };
     let search = Search::new("toy", "counter", model, Form::serde()).violated("C-2", None).only(&["C-1"]);
@@ -261,7 +261,7 @@ fn a_model_without_claims_fails() {
 }
 
 #[test]
-fn a_panic_in_a_model_is_a_finding_with_its_run() {
+fn a_panic_in_a_model_is_reported_as_a_violation_with_a_counterexample() {
     let panics = |claims: &mut Claims<Counter>| {
         claims.always("C-1", "small", |_, n| if *n < 3 { true } else { panic!("{n} is too much") });
     };
@@ -276,7 +276,7 @@ fn a_panic_in_a_model_is_a_finding_with_its_run() {
 }
 
 #[test]
-fn the_trace_of_a_fixed_finding_is_removed() {
+fn a_counterexample_file_is_deleted_once_its_check_passes() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("traces/toy-toy-T-S1.itf.json");
     run_in(folder.path(), vec![toy().into()], &["check"]);
@@ -309,7 +309,7 @@ fn remarks_of_a_check_are_printed_and_can_fail_it() {
 }
 
 #[test]
-fn the_table_of_defects_lists_caught_escaping_and_missed_ones() {
+fn the_defects_table_shows_whether_each_defect_was_caught_survived_as_expected_or_was_missed() {
     let checks = || -> Vec<Check> {
         vec![
             toy().planted("D01").scope("d01-two", "writes are lost").violated("T-S1", 7).into(),

@@ -24,7 +24,7 @@ fn check(registry: &Registry, arguments: &[&str]) -> (u8, String) {
     run_registry(tempfile::tempdir().unwrap().path(), registry, arguments)
 }
 
-/// The beginning of a row of the table, up to the column `reached`.
+/// The expected beginning of a row in the summary table, up to the column `reached`.
 fn row(mark: char, model: &str, [hold, refuted, reached]: [&str; 3]) -> String {
     format!("{mark} {model}  {:<15}{hold:>9}{refuted:>9}{reached:>9}", "model")
 }
@@ -51,7 +51,7 @@ fn interleaved_checks_are_grouped_by_protocol_with_one_row_per_model() {
 }
 
 #[test]
-fn twenty_checks_or_the_verbose_flag_print_every_property() {
+fn every_property_is_printed_for_up_to_twenty_checks_or_with_the_verbose_flag() {
     for (count, arguments) in [(20, &["check"][..]), (21, &["check", "--verbose"][..])] {
         let (code, text) = check(&interleaved(count), arguments);
         assert_eq!(code, 0, "{text}");

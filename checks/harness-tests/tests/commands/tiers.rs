@@ -29,7 +29,7 @@ const FULL: &str = "1 check of the full tier: `toys check`";
 const DEEP: &str = "1 check of the deep tier: `toys check --deep`";
 
 #[test]
-fn each_flag_runs_the_tiers_up_to_its_own_and_lists_the_others() {
+fn a_tier_flag_runs_that_tier_and_the_smaller_ones_and_lists_the_skipped_tiers() {
     let cases: [(&[&str], &[&str], &[&str]); 3] = [
         (&["check", "--quick"], &["quick"], &[FULL, DEEP]),
         (&["check"], &["quick", "full"], &[DEEP]),
@@ -46,14 +46,14 @@ fn each_flag_runs_the_tiers_up_to_its_own_and_lists_the_others() {
 }
 
 #[test]
-fn quick_conflicts_with_deep() {
+fn the_quick_and_deep_flags_cannot_be_combined() {
     let folder = tempfile::tempdir().unwrap();
     let (code, text) = run_in(folder.path(), one_per_tier(), &["check", "--quick", "--deep"]);
     assert_eq!((code, text.as_str()), (2, ""));
 }
 
 #[test]
-fn quick_is_an_error_if_no_selected_check_is_quick() {
+fn the_quick_flag_is_an_error_if_no_selected_check_is_in_the_quick_tier() {
     let folder = tempfile::tempdir().unwrap();
     let slow = || vec![passing(Tier::Full), passing(Tier::Deep)];
     let (code, text) = run_in(folder.path(), slow(), &["check", "--quick"]);
@@ -62,7 +62,7 @@ fn quick_is_an_error_if_no_selected_check_is_quick() {
 }
 
 #[test]
-fn quick_does_not_overwrite_the_table_of_defects() {
+fn a_quick_run_does_not_overwrite_the_table_of_defects() {
     let folder = tempfile::tempdir().unwrap();
     let table = folder.path().join("defects.json");
     let table_after = |arguments: &[&str]| {
@@ -76,7 +76,7 @@ fn quick_does_not_overwrite_the_table_of_defects() {
 }
 
 #[test]
-fn omitted_checks_are_listed_after_the_skipped_tiers() {
+fn checks_that_the_program_lacks_are_listed_as_not_run_after_the_skipped_tiers() {
     let folder = tempfile::tempdir().unwrap();
     let mut registry = registry(one_per_tier());
     registry.omits("the large models", "all-toys check");

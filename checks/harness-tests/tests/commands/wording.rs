@@ -1,5 +1,5 @@
-//! Tests that `replay` tolerates other labels in the traces of other releases, and nothing else that affects the
-//! run. The key `harness.wording` tells which version of the labels a trace has.
+//! Tests that `replay` accepts different step labels in traces from other releases, but no difference in the
+//! run itself. The trace key `harness.wording` holds the version of the labels.
 
 use super::toys::{run_in, toy};
 use serde_json::{Value, json};
@@ -28,10 +28,11 @@ fn lower_wording(trace: &mut Value) {
     trace["harness"]["wording"] = json!(current - 1);
 }
 
-/// The ways in which the file of another release differs in its version.
+/// Edits that make a trace look as if another release wrote it: no wording version, or an older one.
 const OTHER_VERSIONS: [Edit; 2] = [remove_wording, lower_wording];
 
-/// Edits of text for people, each with the location at which replay notices it.
+/// Edits that change only human-readable text, each with the JSON path at which `replay` reports the
+/// difference.
 const REWORDINGS: [(Edit, &str); 3] = [
     (|trace| trace["harness"]["steps"][1]["label"] = json!("another label"), "harness.steps[1]"),
     (
@@ -42,7 +43,7 @@ const REWORDINGS: [(Edit, &str); 3] = [
 ];
 
 #[test]
-fn other_labels_are_accepted_with_a_warning_if_the_wording_version_differs() {
+fn replay_only_warns_of_changed_step_labels_if_the_trace_has_another_wording_version() {
     for set_version in OTHER_VERSIONS {
         for (reword, location) in REWORDINGS {
             let (code, text) = run_edited(&["replay"], |trace| {
@@ -57,7 +58,7 @@ fn other_labels_are_accepted_with_a_warning_if_the_wording_version_differs() {
 }
 
 #[test]
-fn other_labels_are_refused_with_the_current_wording_version() {
+fn changed_step_labels_are_rejected_if_the_trace_has_the_current_wording_version() {
     for (reword, location) in REWORDINGS {
         let (code, text) = run_edited(&["replay"], reword);
         assert_eq!(code, 1, "{text}");
@@ -75,7 +76,8 @@ fn a_changed_state_or_property_value_is_refused_whatever_the_wording_version() {
         for (change, problem) in changes {
             let (code, text) = run_edited(&["replay"], |trace| {
                 set_version(trace);
-                // A different label at the first step must not hide the difference that matters.
+                // A different label at the first step must not hide a later difference in a state or a
+                // property value.
                 trace["harness"]["steps"][1]["label"] = json!("another label");
                 change(trace);
             });

@@ -57,15 +57,15 @@ fn a_bounded_search_does_not_count_non_terminating_states() {
 }
 
 #[test]
-fn a_model_without_at_end_claims_records_no_steps() {
+fn non_terminating_states_are_not_counted_if_the_model_has_no_at_end_claim() {
     let report = search(&Toy { end: None, ..ring() }, &Options::single());
     assert_eq!((report.endless, report.lines()), (None, Vec::new()));
 }
 
-/// After the first violation the rest of the level is not expanded, and the other claim's violation is in
-/// that part.
+/// The search stops at the first claim's violation, before it expands the state that violates the second
+/// claim. The second claim must not be reported as holding.
 #[test]
-fn stopping_at_a_violation_does_not_pass_other_claims() {
+fn a_search_that_stops_at_one_violation_does_not_report_other_claims_as_holding() {
     let next = |n: &u32, action: u8| match (*n, action) {
         (0, to) => Some(to.into()),
         (2, 1) => Some(3),

@@ -11,7 +11,7 @@ use quorate::verdict::Verdict;
 use serde::{Deserialize, Serialize};
 use std::hash::{Hash, Hasher};
 
-/// A state whose `Hash` covers `seen` and omits `left_out`.
+/// A state whose `Hash` covers the field `seen` and omits the field `left_out`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Holed {
     seen: u8,
@@ -75,7 +75,7 @@ impl Hash for Flagged {
 
 /// The hash collision occurs only in the first step, but hides half of all states.
 #[test]
-fn a_resumed_search_reports_flaws_found_before_the_checkpoint() {
+fn a_resumed_search_reports_a_broken_hash_that_was_detected_before_the_checkpoint() {
     let grow = |state: &Flagged, flag: u8| Some(Flagged(state.0 + 1, state.1 || flag == 1));
     let actions = |state: &Flagged| match state.0 {
         0 => vec![0, 1],
@@ -100,7 +100,7 @@ fn a_resumed_search_reports_flaws_found_before_the_checkpoint() {
 }
 
 #[test]
-fn an_audit_counts_the_states_that_differ_by_eq() {
+fn a_hash_audit_counts_distinct_states_by_equality_and_reports_the_collisions() {
     let report = search(&holed(), &Options { store: Store::Audit, ..Options::single() });
     assert_eq!(report.unique_states, 24);
     assert!(says(
@@ -193,7 +193,7 @@ fn outcome(toy: Toy<Holed>, audit: bool, states: Option<u64>) -> Outcome {
 
 #[test]
 fn an_audit_of_a_bounded_search_is_reported_as_bounded() {
-    // A correct state type with more states than the limit.
+    // The model's `Hash` is correct, but it has more states than the search's limit.
     let next = |state: &Holed, by: u8| Some(Holed { seen: state.seen.wrapping_add(by), left_out: 0 });
     let sound = Toy::new(|| vec![Holed { seen: 0, left_out: 0 }], |_| vec![1], next);
     let cut = outcome(sound.clone(), true, Some(100));

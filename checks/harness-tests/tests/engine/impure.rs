@@ -47,7 +47,8 @@ fn a_changing_action_order_is_detected() {
     let _alone = alone();
     let turning = |_: &u32| if calls().is_multiple_of(2) { vec![1, 10] } else { vec![10, 1] };
     let toy = Toy { actions: turning, ..counter() };
-    // An odd number of calls per state, so that the second examination does not match the first by chance.
+    // This order changes irregularly, so that a repeated call of `actions` does not always match the first by
+    // chance.
     let shuffled = Toy {
         actions: |_| if (calls() * 7 / 3).is_multiple_of(2) { vec![1, 10] } else { vec![10, 1] },
         ..counter()
@@ -147,7 +148,7 @@ fn a_nondeterministic_step_claim_is_detected() {
 }
 
 #[test]
-fn a_panic_on_reexamination_is_detected() {
+fn a_model_that_panics_only_when_a_state_is_evaluated_again_is_detected() {
     let _alone = alone();
     static CALLS: AtomicU64 = AtomicU64::new(0);
     let next = |n: &u32, by: u8| {
@@ -179,7 +180,7 @@ fn a_panic_whose_run_does_not_replay_yields_a_bounded_result() {
 }
 
 #[test]
-fn a_pure_model_passes_the_second_examination() {
+fn a_deterministic_model_passes_the_determinism_check() {
     let _alone = alone();
     let report = search(&counter(), &Options::single());
     assert_eq!(report.failures(), Vec::<String>::new());

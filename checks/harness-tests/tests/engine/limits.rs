@@ -1,4 +1,5 @@
-//! Searches accept any number of initial states, and a search in a test always ends.
+//! Tests that searches accept any number of initial states, and that default limits end every search in a
+//! test.
 
 use crate::toy::Toy;
 use quorate::engine::{
@@ -17,7 +18,8 @@ fn many(init: fn() -> Vec<u32>) -> Toy<u32> {
 
 #[test]
 fn a_search_accepts_many_initial_states() {
-    // 46,656 = 6^6 is the number of initial states of Dijkstra's EWD426. The others are at limits of the table's size.
+    // 46,656 = 6^6 is the number of initial states of Dijkstra's EWD426. The other counts stress the capacity
+    // of the table of visited states.
     for (init, count) in [
         ((|| (0..9_217).collect()) as fn() -> Vec<u32>, 9_217),
         (|| (0..46_656).collect(), 46_656),
@@ -31,7 +33,7 @@ fn a_search_accepts_many_initial_states() {
     }
 }
 
-/// A number that packs into its own 16 bytes.
+/// A number whose packed form is its own 16 bytes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 struct Number(u128);
 
@@ -72,7 +74,7 @@ fn every_kind_of_search_accepts_many_initial_states() {
 }
 
 #[test]
-fn a_violation_in_the_last_of_many_initial_states_has_its_run() {
+fn a_violation_in_the_last_of_many_initial_states_is_reported_with_that_state() {
     let toy = Toy { always: |_, n| *n != 99_999, ..many(|| (0..100_000).collect()) };
     let report = search(&toy, &Options::single());
     let run = report.findings[0].verdict.run().expect("it is violated");
@@ -124,8 +126,8 @@ fn tests_have_default_state_and_memory_limits() {
 #[test]
 #[cfg(target_os = "linux")]
 fn a_test_that_reaches_the_memory_limit_fails_and_names_it() {
-    // The memory limit should apply first. The time limit is a fallback in case other tests free as much
-    // memory.
+    // The memory limit should end the search. The time limit is a fallback, in case concurrent tests free
+    // memory as fast as this one allocates it.
     let limits = Limits { bytes: Some(4 << 20), seconds: Some(60.0), ..Limits::default() };
     let message = failure(|| complete_within(doubling(), limits));
     assert!(message.contains("cut at 4.00 MiB of memory, "), "{message}");

@@ -1,4 +1,5 @@
-//! A search tests its own assumptions. Each test here breaks one that would otherwise produce a false pass.
+//! Tests that a search verifies its own assumptions. Each test breaks one assumption, which would cause a
+//! false pass if it went unnoticed.
 
 mod ends;
 mod hashes;

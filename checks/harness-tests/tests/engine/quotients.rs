@@ -1,4 +1,4 @@
-//! A canonical form that merges too much is detected, however the merged states differ.
+//! Tests that symmetry reduction detects a canonical form that merges states with different behaviour.
 
 use crate::toy::{Toy, says};
 use quorate::engine::{Options, Symmetry, search, search_symmetric};
@@ -96,7 +96,7 @@ fn merging_states_with_different_successors_fails() {
 }
 
 #[test]
-fn merged_initial_states_are_compared_too() {
+fn merging_initial_states_with_different_successors_fails() {
     let toy = Toy { init: || vec![11, 13], ..tens() };
     let report = search_symmetric(&toy, &units_forgotten(), &Options::single());
     assert!(says(&report.failures(), &["the canonical form merges states that have different successors"]));
@@ -104,7 +104,8 @@ fn merged_initial_states_are_compared_too() {
 
 #[test]
 fn merging_states_that_a_step_claim_distinguishes_fails() {
-    // All states lead to one class; the claim is about the last digit before the step.
+    // All successors have the same canonical form. The claim depends on the last digit of the state before
+    // the step, which that form drops.
     let next = |n: &u8, action: u8| match *n {
         0 => Some(10 + action),
         10..20 => Some(30),
@@ -145,8 +146,8 @@ fn merging_equivalent_states_passes() {
 
 #[test]
 fn sampling_detects_an_unsound_merge_late_in_a_large_search() {
-    // A number below 60,000, and a flag that the canonical form drops. The flag is set above 30,000, and
-    // affects the steps from there.
+    // The state is a number below 60,000, and a flag that the canonical form drops. The flag is only set
+    // above 30,000, and then changes the successors.
     type Pair = (u32, bool);
     let next = |(n, flag): &Pair, action: u8| match action {
         0 => (*n < 60_000).then_some((n + 1, *flag)),

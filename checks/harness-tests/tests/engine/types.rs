@@ -1,5 +1,5 @@
-//! Every way to check a model covers all of it. The monomorphized engine and the type-erased engine give the
-//! same results.
+//! Tests that every checking method covers the whole model, and that the monomorphized and the type-erased
+//! engine give the same results.
 
 use crate::toy::Toy;
 use quorate::engine::{Induction, Options, Report, inductive, search, search_typed};

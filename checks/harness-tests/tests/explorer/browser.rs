@@ -37,7 +37,7 @@ fn dom(browser: &Path, profile: &Path, url: &str) -> String {
 }
 
 #[test]
-fn an_exported_file_names_property_step_and_culprit() {
+fn an_exported_page_shows_the_violated_property_the_step_and_the_responsible_actor() {
     let Some(browser) = browser() else {
         assert!(
             std::env::var_os("QUORATE_REQUIRE_ALL").is_none(),

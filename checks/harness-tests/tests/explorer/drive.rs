@@ -15,7 +15,7 @@ fn offers(trace: &Value) -> Vec<Value> {
 }
 
 #[test]
-fn a_path_lists_the_enabled_actions_and_marks_those_that_violate_a_claim() {
+fn the_path_endpoint_lists_the_enabled_actions_and_marks_those_that_violate_a_claim() {
     let (registry, folder) = (registry(), tempfile::tempdir().unwrap());
     let site = site(&registry, folder.path());
     let mut tokens = vec!["init".to_owned()];
@@ -69,7 +69,7 @@ fn a_search_from_a_state_finds_the_shortest_violation_or_reports_none() {
 }
 
 #[test]
-fn the_graph_is_returned_level_by_level() {
+fn the_state_graph_is_returned_in_breadth_first_order() {
     let (registry, folder) = (registry(), tempfile::tempdir().unwrap());
     let site = site(&registry, folder.path());
     let graph =

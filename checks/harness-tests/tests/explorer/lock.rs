@@ -27,7 +27,7 @@ pub(crate) enum Act {
     Release(usize),
 }
 
-/// The lock; if `careless`, the server grants every request.
+/// The lock model. If `careless` is set, the server grants every request.
 pub(crate) struct Lock {
     pub(crate) careless: bool,
 }
@@ -146,7 +146,7 @@ impl Spec for Lock {
     }
 }
 
-/// Both locks, with the expected results.
+/// A registry with checks of the correct and the careless lock, and their expected results.
 pub(crate) fn registry() -> Registry {
     let mut registry = Registry::new("toy", "Two locks.");
     registry.protocol("lock", "one lock, two clients");
@@ -178,15 +178,15 @@ pub(crate) fn site<'r>(registry: &'r Registry, folder: &Path) -> Site<'r> {
     Site { registry, library: Mutex::new(Library::new(folder)), defects: None }
 }
 
-/// A request as the page sends it.
+/// An HTTP request with the headers that the explorer's page sends.
 pub(crate) fn request(url: &str) -> HttpRequest {
     HttpRequest { url: url.to_owned(), host: format!("127.0.0.1:{PORT}"), ..HttpRequest::default() }
 }
 
-/// A `POST` as the page sends it.
+/// A `POST` request with the headers that the explorer's page sends.
 pub(crate) fn post(url: &str, body: &str) -> HttpRequest {
     HttpRequest { post: true, board: true, body: body.to_owned(), ..request(url) }
 }
 
-/// The port in the requests.
+/// The port that the test requests name in their headers.
 pub(crate) const PORT: u16 = 7777;

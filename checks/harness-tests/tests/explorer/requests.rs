@@ -162,7 +162,7 @@ fn the_server_survives_malformed_requests() {
         assert!(exchange(address, other.as_bytes()).starts_with("HTTP/1.1 405"));
         let head = exchange(address, format!("HEAD / HTTP/1.1\r\nHost: {address}\r\n\r\n").as_bytes());
         assert!(head.starts_with("HTTP/1.1 200") && head.ends_with("\r\n\r\n"), "{head}");
-        // Clients that send an incomplete request or nothing, and disconnect; and some that stay connected.
+        // Some clients send an incomplete request or nothing, and disconnect. Others stay connected.
         for part in
             ["", "GET", "GET / HTTP/1.1\r\nHost:", "POST / HTTP/1.1\r\nContent-Length: 10\r\n\r\nhalf"]
         {

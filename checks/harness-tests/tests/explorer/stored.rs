@@ -19,7 +19,7 @@ fn files(folder: &Path) -> Vec<PathBuf> {
 }
 
 #[test]
-fn the_list_separates_planted_defects_from_witnesses_and_names_the_step() {
+fn the_list_of_runs_separates_planted_defects_from_witnesses_and_names_the_decisive_step() {
     let (registry, folder) = (registry(), tempfile::tempdir().unwrap());
     check_all(&registry, folder.path());
     let site = site(&registry, folder.path());

@@ -1,4 +1,5 @@
-//! Foreign systems, driven by replay: searches, samples of projections, and long histories.
+//! Tests of checking third-party systems by replaying their events: searches, sampled tests of projections,
+//! and long histories.
 
 use quorate::engine::{Limits, Options, search};
 use quorate::foreign::{AUDITED, Foreign, Replayed, ReplayedState, sample_projection};
@@ -22,7 +23,7 @@ enum Turn {
     Right,
 }
 
-/// The projection of the safe.
+/// Selects which part of the safe's state the projection includes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum View {
     /// The progress in the opening sequence, and whether the door is open.
@@ -97,8 +98,9 @@ fn a_search_finds_the_shortest_sequence_and_counts_the_replay_cost() {
     let Verdict::Violated(run) = &report.findings[0].verdict else { panic!("expected a violation") };
     assert_eq!(run.actions().copied().collect::<Vec<_>>(), [Turn::Left, Turn::Right, Turn::Left]);
     assert_eq!(run.last().events(), [Turn::Left, Turn::Right, Turn::Left]);
-    // Two events from each of three states, which are 0, 1 and 2 events from the start. The first event uses the cached
-    // system, the second replays. The first fork is also audited. Then the reported run is replayed.
+    // The search tries two events in each of three states, at depths 0, 1 and 2. The first event is applied
+    // to the cached system, and the second needs a replay. One more replay audits the cache, and one rebuilds
+    // the counterexample.
     let cost = model.cost();
     let (first, second, audit, along_the_run) = (3, 1 + 2 + 3, 1, 3);
     // The search also examines some states a second time.
@@ -107,7 +109,8 @@ fn a_search_finds_the_shortest_sequence_and_counts_the_replay_cost() {
     assert!(cost.to_string().contains("events applied in"), "{cost}");
 }
 
-/// A dial whose safe can be copied. If `shares`, the copy shares its turns with the original.
+/// A system whose safe can be copied instead of replayed. If `shares` is set, a copy wrongly shares its turns
+/// with the original.
 #[derive(Clone, Debug)]
 struct Copied {
     shares: bool,
@@ -166,7 +169,7 @@ fn a_system_that_can_be_copied_is_hardly_ever_replayed() {
     assert_eq!(report.unique_states, 2_u64.pow(11) - 1, "two turns from every state");
     let cost = model.cost();
     println!("{cost}");
-    // The second examination of a state costs as much again.
+    // The search may expand a state a second time to test determinism, which at most doubles the count.
     assert!((2_u64.pow(11) - 2..=2 * 2_u64.pow(11)).contains(&cost.cached), "{cost}");
     assert!(cost.replays <= cost.cached / AUDITED + 1, "{cost}");
 }
@@ -192,7 +195,7 @@ fn a_random_run_applies_each_event_once_and_replays_only_for_the_audit() {
 }
 
 #[test]
-fn a_projection_that_hides_a_violation_is_found_by_the_sample() {
+fn sampling_detects_a_state_projection_that_hides_a_violation() {
     let poor = Dial(View::Door);
     let report = search(&Replayed::new(poor.clone()), &Options::single());
     assert!(
@@ -226,8 +229,8 @@ fn a_depth_limited_search_of_an_infinite_system_is_bounded() {
     assert_eq!(report.unique_states, 21);
 }
 
-/// Increments one of two counters. Depending on `habit`, it does not always list both events, or not in the
-/// same order.
+/// A system that increments one of two counters. `habit` selects how its list of enabled events is
+/// nondeterministic.
 struct Unsteady {
     habit: Habit,
     asked: AtomicUsize,
@@ -240,7 +243,7 @@ enum Habit {
     Turns,
     /// One event is omitted in every seventh call.
     Drops,
-    /// Starts to omit events late, when only a sample of the calls is compared.
+    /// Events are omitted only after many calls, when the harness compares just a sample of the calls.
     DropsLate,
     /// One event is omitted, in the call with this index only.
     DropsOnce(usize),
@@ -309,7 +312,7 @@ impl Foreign for Unsteady {
     }
 }
 
-/// Each habit, with words of the expected message.
+/// Each kind of nondeterminism, with fragments of the error message that it must cause.
 const UNSTEADY: [(Habit, &[&str]); 3] = [
     (Habit::Turns, &["event 0 was ", "Fast", ", and then ", "Slow"]),
     (Habit::Drops, &["event 1 was ", "Fast", ", and then ", "missing"]),
@@ -321,7 +324,7 @@ fn says(lines: &[String], words: &[&str]) -> bool {
 }
 
 #[test]
-fn inconsistent_event_lists_fail_a_search() {
+fn a_search_fails_if_the_enabled_events_are_nondeterministic() {
     for (habit, words) in UNSTEADY {
         for threads in [1, 2] {
             let report = search(&Replayed::new(unsteady(habit)), &Options { threads, ..Options::default() });
@@ -336,7 +339,7 @@ fn inconsistent_event_lists_fail_a_search() {
 }
 
 #[test]
-fn inconsistent_event_lists_fail_random_runs() {
+fn random_runs_fail_if_the_enabled_events_are_nondeterministic() {
     for (habit, words) in UNSTEADY {
         let model = Replayed::new(unsteady(habit));
         model.before_runs();
@@ -346,7 +349,7 @@ fn inconsistent_event_lists_fail_random_runs() {
 }
 
 #[test]
-fn the_sample_of_a_projection_finds_inconsistent_events() {
+fn sampling_a_projection_detects_nondeterministic_enabled_events() {
     for (habit, words) in UNSTEADY {
         let sample = sample_projection(&unsteady(habit), 1, 50, 80);
         assert!(!sample.is_green() && sample.difference.is_none(), "{habit:?}: {sample:?}");
@@ -357,9 +360,10 @@ fn the_sample_of_a_projection_finds_inconsistent_events() {
     assert!(sample.is_green() && sample.inconsistent.is_none(), "{sample:?}");
 }
 
-/// The inconsistent call may come during a walk, or while two event lists are compared.
+/// The system lists its enabled events wrongly in exactly one call. Whichever call that is, the sample must
+/// report nondeterminism, and not a faulty projection.
 #[test]
-fn one_inconsistent_event_list_is_never_blamed_on_the_projection() {
+fn a_single_nondeterministic_event_list_is_not_misreported_as_a_faulty_projection() {
     let sampled = |habit| {
         let foreign = unsteady(habit);
         (sample_projection(&foreign, 1, 12, 8), foreign.asked.into_inner())
@@ -413,7 +417,7 @@ impl Foreign for Door {
 }
 
 #[test]
-fn step_claims_see_stutters_and_a_stuttering_state_is_terminal() {
+fn step_claims_apply_to_no_op_steps_and_a_state_with_only_no_op_steps_is_terminal() {
     let report = search(&Replayed::new(Door), &Options::single());
     assert_eq!(report.unique_states, 2);
     assert_eq!(report.findings[0].verdict.run().map(|run| run.len()), Some(2));

@@ -1,8 +1,9 @@
-//! Linearizability by its definition: tries every choice of operations, in every order.
+//! A brute-force linearizability checker, as a reference. It tries every subset of the operations, in every
+//! order.
 
 use quorate::linear::{History, OperationId, Outcome, Sequential};
 
-/// Whether `order` explains every response of `history`.
+/// Whether `order` is a valid linearization of `history`.
 pub(crate) fn explains<S: Sequential>(
     object: &S,
     history: &History<S::Operation, S::Response>,
@@ -34,7 +35,7 @@ fn obeys<S: Sequential>(
         .any(|after| obeys(object, after, history, rest))
 }
 
-/// Whether some permutation of some of the operations explains every response.
+/// Whether some order of some subset of the operations is a valid linearization.
 pub(crate) fn is_linearizable<S: Sequential>(
     object: &S,
     history: &History<S::Operation, S::Response>,

@@ -1,4 +1,5 @@
-//! The texts of results. An empty history, or a search that runs out of budget, never passes.
+//! Tests of the linearizability checker's verdicts and messages. An empty history never passes, nor does a
+//! search that runs out of budget.
 
 use crate::objects::{Access, Access::*, FetchAdd, Register, Reply, Reply::*, Store, bar, history, open};
 use quorate::linear::{History, HistoryError, Linearizability, OperationId, check};
@@ -17,7 +18,7 @@ fn a_history_without_a_response_is_vacuous() {
 }
 
 #[test]
-fn an_exhausted_budget_yields_unknown() {
+fn the_verdict_is_unknown_if_the_search_budget_runs_out() {
     let all: Vec<_> = (0..20).map(|client| bar(client, 0, 1, (7, Write(client as u8)), Done)).collect();
     let all = history(&all);
     let conclusion = check(&Store { split: true }, &all, 5);
@@ -28,7 +29,7 @@ fn an_exhausted_budget_yields_unknown() {
 }
 
 #[test]
-fn one_refuted_key_refutes_the_history_even_if_another_is_undecided() {
+fn one_non_linearizable_key_fails_the_history_even_if_another_key_is_undecided() {
     let mut bars: Vec<_> = (0..20).map(|client| bar(client, 0, 1, (1, Write(client as u8)), Done)).collect();
     bars.push(bar(21, 0, 1, (2, Read), Value(9)));
     let conclusion = check(&Store { split: true }, &history(&bars), 5);
@@ -37,7 +38,7 @@ fn one_refuted_key_refutes_the_history_even_if_another_is_undecided() {
 }
 
 #[test]
-fn a_stale_read_is_explained_by_three_operations() {
+fn the_counterexample_for_a_stale_read_is_reduced_to_three_operations() {
     let mut bars = vec![
         bar(1, 0, 1, Write(1), Done),
         bar(2, 10, 11, Write(2), Done),
@@ -78,7 +79,7 @@ fn with_a_small_budget_a_refutation_is_marked_as_not_minimal() {
 }
 
 #[test]
-fn equal_operations_of_unknown_outcome_do_not_multiply_the_search() {
+fn many_identical_operations_of_unknown_outcome_do_not_exhaust_the_search_budget() {
     let mut bars: Vec<_> = (0..40).map(|n| open(n, 0, 1)).collect();
     bars.push(bar(99, 1, 2, 1, 41));
     let conclusion = check(&FetchAdd, &history(&bars), 1_000);
@@ -100,12 +101,13 @@ fn impossible_events_cannot_be_recorded() {
     assert_eq!(HistoryError::Stranger(id).to_string(), "operation 0 was never invoked in this history");
 }
 
-/// A run of an atomic register with concurrent `clients`; one step in `patience` is a client that gives up.
+/// The history of a random run of an atomic register with concurrent `clients`. With probability 1 in
+/// `patience`, a step is a client that gives up on its operation.
 fn atomic_run(seed: u64, clients: usize, operations: usize, patience: usize) -> History<Access, Reply> {
     let mut random = Random::new(seed);
     let mut history = History::default();
     let mut state = 0;
-    // For each client: its pending operation, and the response once it took effect.
+    // For each client: its pending operation, and the response if the operation has already taken effect.
     let mut open: Vec<Option<(OperationId, Access, Option<Reply>)>> = vec![None; clients];
     while history.len() < operations {
         let client = random.below(clients);
@@ -139,7 +141,7 @@ fn long_histories_of_an_atomic_register_are_linearizable() {
 }
 
 #[test]
-fn one_wrong_answer_among_hundreds_is_isolated() {
+fn one_wrong_response_among_hundreds_yields_a_small_counterexample() {
     for seed in 0..3 {
         let mut history = atomic_run(seed, 4, 300, 200);
         let read = history.invoke(99, Read);

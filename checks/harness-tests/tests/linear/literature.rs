@@ -103,10 +103,10 @@ impl Sequential for Measured {
     }
 }
 
-/// Explaining this refutation repeats the enqueues. Without a small budget the bag would grow to thousands of
-/// items.
+/// To minimise this counterexample, the checker treats enqueues as unanswered, and may repeat them. Its
+/// budget for that must be small, or the bag would grow to thousands of items.
 #[test]
-fn a_short_history_is_refuted_with_small_states() {
+fn minimising_a_short_counterexample_does_not_build_large_states() {
     let bag = Measured::default();
     let put = [bar(1, 0, 1, Enqueue('x'), None), bar(2, 2, 3, Enqueue('y'), None)];
     let took = [bar(1, 4, 5, Dequeue, Some('y')), bar(2, 6, 7, Dequeue, Some('y'))];
@@ -122,7 +122,8 @@ struct Account {
 }
 
 impl Account {
-    /// The verdict on withdrawals of unknown outcome, followed by a read of more than the initial balance.
+    /// Checks a history in which withdrawals of unknown outcome are followed by an impossible read: more than
+    /// the initial balance.
     fn check(&self, amounts: impl Iterator<Item = u32>, budget: u64) -> Linearizability<()> {
         let taken = amounts.map(|amount| open(amount.into(), 0, amount));
         check(self, &history(&taken.chain([bar(0, 1, 2, 0, self.first + 1)]).collect::<Vec<_>>()), budget)
@@ -145,16 +146,16 @@ impl Sequential for Account {
     }
 }
 
-/// The exact search runs out of budget among the subsets of twenty amounts. The faster one repeats them until
-/// the account is empty.
+/// The exact search runs out of budget while it tries the subsets of twenty withdrawals. The faster search
+/// lets each withdrawal repeat until the account is empty, and so refutes the history.
 #[test]
 fn the_faster_search_refutes_where_the_exact_one_runs_out_of_budget() {
     let account = Account { first: 500, missing: Cell::new(0) };
     assert!(matches!(account.check(1..=20, 2_000), Linearizability::NotLinearizable(_)));
 }
 
-/// Without this limit, the faster search would repeat operations for its whole budget, and a state such as a
-/// queue would keep growing.
+/// The faster search may repeat operations of unknown outcome. Without a limit it would spend its whole
+/// budget on that, and a state such as a queue would keep growing.
 #[test]
 fn the_faster_search_gives_up_after_a_thousand_repetitions() {
     let account = Account { first: 1 << 30, missing: Cell::new(0) };
@@ -164,7 +165,7 @@ fn the_faster_search_gives_up_after_a_thousand_repetitions() {
 }
 
 #[test]
-fn a_read_after_a_write_that_returned_sees_it() {
+fn a_read_that_starts_after_a_completed_write_must_return_its_value() {
     let reads = |value| {
         is_linearizable(
             &Register,
@@ -177,7 +178,7 @@ fn a_read_after_a_write_that_returned_sees_it() {
 }
 
 #[test]
-fn a_new_value_followed_by_an_old_one_is_not_atomic() {
+fn reading_a_new_value_and_then_the_old_one_is_not_linearizable() {
     // One read sees a concurrent write and a later read does not: regular, but not atomic (Lamport, On interprocess
     // communication, 1986).
     let two_reads = |first, second| {
@@ -220,7 +221,7 @@ fn no_operation_takes_effect_before_its_invocation() {
 }
 
 #[test]
-fn one_compare_and_set_wins() {
+fn only_one_of_two_competing_compare_and_sets_can_succeed() {
     let race = |first, second| {
         is_linearizable(
             &Register,

@@ -145,7 +145,7 @@ impl Sequential for Bag {
     }
 }
 
-/// Registers by name. With `split`, each register is checked separately.
+/// A store of named registers. If `split` is set, each register is checked separately.
 pub(crate) struct Store {
     pub(crate) split: bool,
 }

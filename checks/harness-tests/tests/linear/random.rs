@@ -1,4 +1,5 @@
-//! Random small histories: this checker, the definition, and stateright's tester must agree.
+//! Differential tests on small random histories: our linearizability checker, a brute-force checker and
+//! stateright's tester must agree.
 
 use crate::brute::{explains, is_linearizable};
 use crate::objects::{Access, FetchAdd, Queue, Register, Reply, Store, Turn};
@@ -61,7 +62,7 @@ fn events<O: Clone + std::fmt::Debug + 'static, R: Clone + std::fmt::Debug + 'st
     vec(event, 4..14)
 }
 
-/// The number of histories of each verdict, and of those with unknown outcomes or failures.
+/// Counts the generated histories: by verdict, and those with unknown outcomes or failed operations.
 #[derive(Default, Debug)]
 struct Seen {
     green: Cell<u32>,
@@ -112,7 +113,8 @@ fn has_failed<O, R>(operation: &Operation<O, R>) -> bool {
     matches!(operation.outcome, Outcome::Failed { .. })
 }
 
-/// Checks the verdict against the definition, the order of a linearizable history, and the parts of a refutation.
+/// Checks our verdict against the brute-force checker. Also validates the linearization or the refutation
+/// that comes with the verdict.
 fn as_defined<S: Sequential>(
     object: &S,
     seen: &Seen,
@@ -149,7 +151,7 @@ fn as_defined<S: Sequential>(
     Ok(())
 }
 
-/// The history in which only the outcomes of `believed` are known.
+/// A copy of `history` in which only the operations in `believed` keep their outcomes.
 fn believing<O: Clone, R: Clone>(history: &History<O, R>, believed: &[OperationId]) -> History<O, R> {
     let mut weakened = History::default();
     let mut events: Vec<(u64, OperationId)> = Vec::new();
@@ -183,7 +185,8 @@ fn reply() -> impl Strategy<Value = Reply> {
     prop_oneof![Just(Reply::Done), (0u8..4).prop_map(Reply::Value), any::<bool>().prop_map(Reply::Swapped)]
 }
 
-/// Replaces responses by ones that fit the operations, so that histories are not wrong for trivial reasons.
+/// Gives each operation a response of the matching type, so that histories are not rejected for trivial
+/// reasons.
 fn fitting(events: Vec<Event<Access, Reply>>) -> Vec<Event<Access, Reply>> {
     let mut last = [Access::Read; 3];
     let mut fitted = Vec::new();
@@ -213,7 +216,7 @@ fn fitting(events: Vec<Event<Access, Reply>>) -> Vec<Event<Access, Reply>> {
 }
 
 #[test]
-fn the_verdict_on_registers_matches_the_definition() {
+fn the_verdict_on_register_histories_matches_brute_force() {
     let events = events(access(), reply()).prop_map(fitting);
     let refuted_by_failures = Cell::new(0);
     Seen::run(6_000, events, |seen, history| {
@@ -226,12 +229,12 @@ fn the_verdict_on_registers_matches_the_definition() {
 }
 
 #[test]
-fn the_verdict_on_counters_matches_the_definition() {
+fn the_verdict_on_counter_histories_matches_brute_force() {
     Seen::run(1_500, events(1u32..3, 0u32..4), |seen, history| as_defined(&FetchAdd, seen, history));
 }
 
 #[test]
-fn the_verdict_on_queues_matches_the_definition() {
+fn the_verdict_on_queue_histories_matches_brute_force() {
     let turns = prop_oneof![
         Just(Turn::Enqueue('x')),
         Just(Turn::Enqueue('y')),
@@ -243,7 +246,7 @@ fn the_verdict_on_queues_matches_the_definition() {
 }
 
 #[test]
-fn the_verdict_by_key_is_that_of_the_whole_history() {
+fn checking_each_key_separately_gives_the_same_verdict_as_checking_the_whole_history() {
     let two_names = events((0u8..2, access()), reply());
     Seen::run(1_500, two_names, |seen, history| {
         let split = check(&Store { split: true }, history, 1_000_000);
@@ -271,7 +274,7 @@ impl SequentialSpec for Reference {
 
 fn tester(history: &History<Access, Reply>) -> LinearizabilityTester<u64, Reference> {
     let mut events: Vec<(u64, u64, Option<Reply>, Access)> = Vec::new();
-    // A failed operation took no effect, so stateright's tester does not get it.
+    // A failed operation took no effect, so it is not passed to stateright's tester.
     for (_, operation) in history.operations().filter(|(_, operation)| !has_failed(operation)) {
         events.push((operation.invoked, operation.client, None, operation.asked));
         if let Outcome::Completed { at, response } = operation.outcome {

@@ -1,4 +1,5 @@
-//! Refinement detects actions that the code never performs: in tests, searches, random runs and lockstep.
+//! Tests that a refinement check reports specification actions that the code never performs: in tests,
+//! searches, random runs and lockstep.
 
 mod many;
 mod premises;
@@ -157,7 +158,7 @@ fn whole() -> Refinement<AsLock> {
     server(true, false, false)
 }
 
-/// Every step refines the lock, but the code never performs a release.
+/// A server whose steps all refine the lock specification, but which never releases the lock.
 fn idle() -> Refinement<AsLock> {
     server(false, false, false)
 }
@@ -199,7 +200,7 @@ fn a_check_fails_if_the_code_never_performs_an_action() {
 }
 
 #[test]
-fn a_bounded_or_refuted_search_reports_no_missing_action() {
+fn unperformed_actions_are_not_reported_if_the_search_hit_a_limit_or_found_a_violation() {
     assert_eq!(failures(&idle(), &Options::single()), [MISSED]);
     let depth = Options { limits: Limits { depth: Some(1), ..Limits::default() }, ..Options::single() };
     let cut = failures(&idle(), &depth);
@@ -211,7 +212,7 @@ fn a_bounded_or_refuted_search_reports_no_missing_action() {
 }
 
 #[test]
-fn adequacy_counts_reset_for_each_search() {
+fn action_coverage_counts_are_reset_for_each_search() {
     let model = whole();
     assert_eq!(failures(&model, &Options::single()), [""; 0]);
     let first = model.adequacy();
@@ -252,7 +253,7 @@ fn proptest_runs_fail_if_the_code_never_performs_an_action() {
 }
 
 #[test]
-fn lockstep_fails_if_the_code_never_follows_an_action() {
+fn lockstep_fails_if_the_code_can_never_perform_a_kind_of_model_action() {
     let follow = |model| {
         let reach = Reach { events: 2, states: 100 };
         model_driven(&model, &Plan { seeds: 0..5, steps: 4 }, reach).failures()
@@ -279,7 +280,7 @@ fn a_refused_action_is_reported_with_the_step_that_disabled_it() {
     quorate::test::complete(server(true, true, false));
 }
 
-/// Maps each grant to three actions: a grant, a release and the grant again.
+/// A refinement mapping that maps each grant to three specification actions: grant, release, and grant again.
 struct Twice;
 
 impl Mapping for Twice {

@@ -1,5 +1,5 @@
-//! With many claims, each claim of a specification and of a world is evaluated by its own index, and gives its own
-//! reason.
+//! Tests a refinement with more than 64 claims. Each claim of the specification and of the code must be
+//! evaluated separately, and report its own reason.
 
 use quorate::engine::{Options, search};
 use quorate::refine::{Mapping, Refinement, Walk};
@@ -7,10 +7,11 @@ use quorate::trace::{CheckInfo, Form, Recorder, verify};
 use quorate_spec::{Claims, Kind, OfState, OfStep, Reason, Shape, Spec, Trigger};
 use stateright::Model;
 
-/// More than the 64 bits of one bit-set word.
+/// The number of claims of each sort. It exceeds 64, so that a bit set of claims needs more than one word.
 const CLAIMS: usize = 70;
 
-/// A counter, with the index of the violated claim in the specification and in the code.
+/// A counter model. Its fields select, by index, which claim is violated in the specification and which in
+/// the code.
 #[derive(Clone, Copy, Debug)]
 struct Count {
     specified: Option<usize>,
@@ -134,11 +135,11 @@ fn below_two(m: &Coded, count: &u8, at: usize) -> Result<(), Option<Reason>> {
 }
 
 fn any_step(m: &Coded, _: &u8, _: &u8, after: &u8, at: usize) -> Result<(), Option<Reason>> {
-    // Holds wherever the trigger holds.
+    // The claim is violated only at steps where its trigger does not hold, so it must never be reported.
     if m.0.coded == Some(at) && usize::from(*after) != 1 + at % 3 { Err(None) } else { Ok(()) }
 }
 
-/// The trigger: only the step to one count, which depends on the index.
+/// The trigger of claim `at`: it holds only for the step to the count `1 + at % 3`.
 fn reaches_own_count(_: &Coded, _: &u8, _: &u8, after: &u8, at: usize) -> Result<(), Option<Reason>> {
     if usize::from(*after) == 1 + at % 3 { Ok(()) } else { Err(None) }
 }
@@ -180,7 +181,7 @@ fn refinement(specified: Option<usize>, coded: Option<usize>) -> Refinement<Same
 }
 
 #[test]
-fn every_claim_is_evaluated_by_its_own_index() {
+fn each_of_many_claims_gets_its_own_verdict_and_trigger_count() {
     let all = search(&refinement(None, None), &Options::default());
     assert!(all.is_green(), "{:?}", all.failures());
     assert_eq!(all.findings.len(), 1 + 4 * CLAIMS + 2);
@@ -191,12 +192,12 @@ fn every_claim_is_evaluated_by_its_own_index() {
         let report = search(&refinement(Some(at), Some(at)), &Options::default());
         let broken = report.findings.iter().filter(|finding| !finding.verdict.is_green());
         let broken: Vec<_> = broken.map(|finding| finding.claim.id()).collect();
-        // A count of three is odd, so claims with an even index do not apply.
+        // A specification claim is violated at count 3, which triggers only the claims with an odd index.
         let specified = (at % 2 == 1).then(|| id("S", at));
-        // For each index, one step leads to a count beyond 1.
+        // The code's claims with this index are violated whatever its parity, and so is `end`.
         let own = [id("C", at), id("O", at), "end"];
         assert_eq!(broken, Vec::from_iter(specified.into_iter().chain(own)));
-        // Counts 0 and 2, or 1 and 3.
+        // Each specification claim is triggered twice: at counts 0 and 2, or at 1 and 3.
         assert_eq!(all.finding(id("S", at)).expect("the claim has a finding").triggers, 2);
     }
 }
@@ -254,7 +255,8 @@ fn a_registered_check_reports_the_reason_in_its_sentence_and_its_trace() {
         why(rows).expect("it has a row").why.into_iter().collect::<Vec<_>>(),
         [(2, "own 2 at 66".into())]
     );
-    // A reason for a state in which the claim holds, and for a state that does not exist.
+    // Tamper with the trace: add a reason to a state in which the claim holds, or to a state that does not
+    // exist.
     let text = std::fs::read_to_string(&file).expect("it was written");
     for wrong in ["1", "999"] {
         let edited = text.replace("\"why\":{\"2\"", &format!("\"why\":{{\"{wrong}\""));

@@ -1,4 +1,4 @@
-//! The assumptions about a mapping and its specification are checked during the search.
+//! Tests that a refinement search verifies its assumptions about the mapping and the specification.
 
 use quorate::engine::{Options, search};
 use quorate::refine::{Mapping, Refinement, Walk};
@@ -6,21 +6,22 @@ use quorate::verdict::Verdict;
 use quorate_spec::{Claims, Kind, Spec};
 use stateright::Model;
 
-/// A count, and a flag that nothing may change.
+/// A count, and a flag that the specification never changes.
 type State = (u8, bool);
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 enum Step {
     Count,
     Leak,
-    /// Counts and changes the flag in one step.
+    /// Increments the count and changes the flag in one step.
     Slip,
 }
 
-/// Counts up to 2. The guard is only in `actions`, as in many models.
+/// The specification: counts up to 2. As in many models, only `actions` checks this limit, and `next_state`
+/// does not.
 struct Counter;
 
-/// Counts up to `max`, and may change the flag.
+/// The implementation: counts up to `max`, and may wrongly change the flag.
 struct Code {
     max: u8,
     leaks: bool,
@@ -97,7 +98,7 @@ impl Mapping for AsCounter {
         *state
     }
 
-    /// Omits the flag, although the abstraction reads it.
+    /// A deliberately incomplete `view`: it omits the flag, although `abstraction` reads the flag.
     fn view(&self, _: &Code, (count, _): &State) -> u128 {
         (*count).into()
     }
@@ -130,17 +131,17 @@ fn refuted(code: Code) -> Option<usize> {
 }
 
 #[test]
-fn an_action_that_the_specification_does_not_offer_is_refused() {
+fn refinement_fails_if_a_step_maps_to_a_disabled_specification_action() {
     assert_eq!(steps(2, false), None);
     assert_eq!(steps(3, false), Some(3));
 }
 
 #[test]
-fn an_incomplete_view_does_not_hide_a_change_in_a_stutter() {
+fn a_step_mapped_to_no_action_may_not_change_a_field_even_if_the_cache_key_omits_it() {
     assert_eq!(steps(2, true), Some(1));
 }
 
 #[test]
-fn an_incomplete_view_does_not_hide_a_change_during_an_action() {
+fn a_step_mapped_to_an_action_may_not_change_another_field_even_if_the_cache_key_omits_it() {
     assert_eq!(refuted(Code { max: 2, leaks: false, slips: true }), Some(1));
 }

@@ -8,7 +8,7 @@ use stateright::Model;
 use std::hash::{Hash, Hasher};
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
-/// A state whose hash leaves out one field, and whose trace leaves out another.
+/// A state with one field that `Hash` omits, and another that serialization omits.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 struct Lamp {
     lit: bool,
@@ -70,7 +70,7 @@ impl Spec for Lamps {
 }
 
 #[test]
-fn an_alternative_has_an_effect_if_the_states_hash_or_serialization_changes() {
+fn an_untaken_action_is_marked_as_changing_the_state_if_hash_or_serialization_differs() {
     let about = CheckInfo { property: "dark".to_owned(), ..CheckInfo::default() };
     let trace = Recorder::new(&Lamps, Form::serde()).trace(&Lamp::default(), &[], about);
     let offered = &trace.harness.as_ref().unwrap().alternatives[0];
@@ -82,7 +82,7 @@ fn an_alternative_has_an_effect_if_the_states_hash_or_serialization_changes() {
     );
 }
 
-/// Each step leads to a number that never occurred before.
+/// A nondeterministic model: each step leads to a number that has never occurred before.
 struct Drifts(AtomicU64);
 
 impl Model for Drifts {

@@ -1,4 +1,5 @@
-//! Searches, random runs, traces and the explorer agree on the boundary and on ends.
+//! Tests that searches, random runs, traces and the explorer agree on a model's boundary (`within_boundary`)
+//! and on its terminal states.
 
 use quorate::engine::{Induction, Options, graph, inductive, search};
 use quorate::lockstep::{Choices, choice_driven, follow};
@@ -11,7 +12,8 @@ use serde::{Deserialize, Serialize};
 use stateright::Model;
 use std::sync::Arc;
 
-/// Starts at 0; a hit adds 2, the other step subtracts 2; the boundary is from -2 to 3.
+/// A counter that starts at 0. `Hit` adds 2, and `Down` subtracts 2. Only the values -2 to 3 are within the
+/// boundary.
 #[derive(Clone)]
 struct Hits;
 
@@ -32,7 +34,7 @@ impl Model for Hits {
     type Action = Move;
 
     fn init_states(&self) -> Vec<At> {
-        // The first is outside the boundary.
+        // The first initial state is outside the boundary.
         vec![At { x: 4, hits: 2 }, At { x: 0, hits: 0 }]
     }
 
@@ -158,7 +160,8 @@ fn an_exported_test_does_not_leave_the_boundary() {
     assert!(broken.is_err());
 }
 
-/// Counts by one up to `last`, with the boundary at 3. If `last` is beyond the boundary, the model has no end.
+/// A model that counts up to `last`, with the boundary at 3. If `last` is beyond the boundary, no terminal
+/// state is reachable.
 #[derive(Clone)]
 struct Inc {
     /// The highest count.
@@ -201,7 +204,8 @@ impl Spec for Inc {
     }
 }
 
-/// How often `ends` was triggered: by a search, by random runs, and along a path of the explorer.
+/// Returns how often the claim `ends` was triggered in a search and in random runs, and its values along a
+/// path in the explorer.
 fn ends(model: &Inc) -> (u64, u64, String) {
     let report = search(model, &Options::single());
     let searched = report.findings.iter().find(|finding| finding.claim.id() == "ends").unwrap().triggers;
@@ -227,7 +231,7 @@ fn ends(model: &Inc) -> (u64, u64, String) {
 }
 
 #[test]
-fn a_state_at_the_boundary_is_not_an_end() {
+fn a_state_whose_successors_are_outside_the_boundary_is_not_terminal() {
     assert_eq!(ends(&Inc { last: 9 }), (0, 0, "....".to_owned()));
     assert_eq!(follow(&Inc { last: 9 }, &[0; 9]).1, None);
     assert_eq!(ends(&Inc { last: 2 }), (1, 1, "..F".to_owned()));
@@ -240,7 +244,7 @@ fn induction_starts_and_stays_within_the_boundary() {
     assert!(matches!(kept, Induction::Inductive { satisfying: 4, steps: 3, .. }), "{kept:?}");
 }
 
-/// A check that samples `Inc` up to `last`, for the property `property`.
+/// A random-run check of `Inc { last }`, whose result is listed under `property`.
 fn sampled(last: u8, property: &'static str) -> Check {
     let sampling =
         Sampling::new("inc", "inc", Inc { last }, Form::serde()).seeds(0..5).steps(9).property(property);
@@ -265,13 +269,13 @@ fn a_claim_that_no_run_triggered_fails() {
 }
 
 #[test]
-fn a_sampled_property_that_does_not_exist_is_an_error() {
+fn random_runs_for_an_unknown_property_id_are_an_error() {
     let unknown = judged(&sampled(7, "smal"));
     assert!(unknown.contains("the model has no property smal; it has small, ends"), "{unknown}");
 }
 
 #[test]
-fn a_search_does_not_treat_the_boundary_as_an_end() {
+fn a_search_does_not_evaluate_at_end_claims_at_the_boundary() {
     let search = Search::new("inc", "inc", Inc { last: 9 }, Form::serde());
     let outcome = Check::from(search).run(&Context { traces: None, ..Context::default() }, "inc");
     let result = outcome.results.iter().find(|result| result.property == "ends").unwrap();

@@ -80,8 +80,8 @@ fn an_interrupt_during_the_last_seed_leaves_the_check_undecided() {
 }
 
 #[test]
-fn an_interrupt_after_the_last_step_does_not_cut_the_check() {
-    // Runs check for a stop at every 256th step; here, the last check would coincide with the last step.
+fn an_interrupt_after_the_last_step_does_not_leave_the_check_undecided() {
+    // A run polls the interrupt flag every 256 steps. Here the last poll would coincide with the last step.
     let result =
         result(1, 512, Plan { seeds: 0..1, steps: 512 }, &Context { threads: 1, ..Context::default() });
     assert_eq!((result.judgement, result.transitions), (Judgement::Met, 512));

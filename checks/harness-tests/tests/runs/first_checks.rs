@@ -88,7 +88,7 @@ fn planted_checks_of_one_model_are_named_after_their_defects() {
 const FEW: Limits = Limits { states: Some(5), ..quorate::test::LIMITS };
 
 #[test]
-fn a_cut_search_names_the_message_whose_duplicates_keep_changing_the_state() {
+fn a_search_that_hits_a_limit_names_the_non_idempotent_message() {
     let sentence = |most| {
         let outcome = Check::from(search(most).limits(FEW)).run(&untraced(), "cut");
         assert!(matches!(outcome.results[0].judgement, Judgement::Cut(_)));
@@ -103,7 +103,7 @@ fn a_cut_search_names_the_message_whose_duplicates_keep_changing_the_state() {
 
 #[test]
 #[should_panic(expected = "has a new effect each time")]
-fn a_cut_test_names_the_message_whose_duplicates_keep_changing_the_state() {
+fn a_test_that_hits_a_limit_names_the_non_idempotent_message() {
     quorate::test::complete_within(world(u32::MAX), FEW);
 }
 
@@ -129,7 +129,7 @@ fn failed_random_runs_show_the_memory_of_the_machine() {
 }
 
 #[test]
-fn random_runs_warn_if_the_requests_are_used_up_early() {
+fn random_runs_warn_if_all_scripted_requests_are_sent_early_in_the_run() {
     let is_advised = |greetings, faults| {
         let world = WorldModel::new(world(greetings).scope().clone().requests([(), ()]));
         let world = world.claim(|claims| _ = claims.always("any", "anything", |_, _| true));

@@ -13,7 +13,8 @@ use std::sync::Arc;
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(crate) struct Shelf {
     pub(crate) books: u8,
-    /// Shared with the scope, so that a test can count the shelves in memory.
+    /// The capacity. The scope's configuration shares this `Arc`, so its reference count tells how many
+    /// shelves are in memory.
     #[serde(skip)]
     most: Arc<u8>,
 }
@@ -74,7 +75,7 @@ fn a_machine_invariant_violation_in_a_random_run_is_reported_with_its_seed() {
     let result = no_panic(&outcome, "shelves");
     let sentence = result.sentence.as_deref().expect("a sentence");
     assert!(sentence.starts_with("seed ") && sentence.contains(SAYS), "{sentence}");
-    // Two requests to one shelf; the next request panics.
+    // The trace has two requests to one shelf. The third request panics, so it is not a step of the trace.
     assert_eq!(result.trace_steps, Some(2), "{sentence}");
     assert!(result.trace.is_some(), "a trace that replays: {sentence}");
     assert!(

@@ -1,5 +1,6 @@
-//! Searches, random runs, lockstep, shrinking, replay, the explorer and exported tests agree on initial states, steps,
-//! the boundary and ends, and on the names of actions.
+//! Tests that all ways to run a model agree on its initial states, steps, boundary, terminal states and
+//! action names. These ways are searches, random runs, lockstep, shrinking, replay, the explorer and exported
+//! tests.
 
 mod alternatives;
 mod boundary;

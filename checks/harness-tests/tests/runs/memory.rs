@@ -10,7 +10,8 @@ use stateright::Model;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
-/// Walks along a line of numbers, far enough that no two runs share states. Its claim has a configurable name.
+/// A model that moves along the number line, far enough that no two runs share states. The field is the id of
+/// its claim.
 struct Line(&'static str);
 
 impl Model for Line {
@@ -44,7 +45,7 @@ impl Spec for Line {
     }
 }
 
-/// The line refines another line. Abstract states are cached by their number.
+/// A refinement mapping from one `Line` to another. It counts the abstract states that it computes.
 struct Another {
     line: Line,
     made: AtomicUsize,
@@ -151,7 +152,8 @@ fn step<M: Model<State = World<Shelf, ()>, Action = Event<Shelf>>>(model: &M) {
     assert!(model.next_state(&init, events.remove(0)).is_some());
 }
 
-/// The number of machines in memory. While no state is held, only cached steps keep any.
+/// The number of `Shelf` machines in memory. If the test holds no state, they are all in the world's step
+/// cache.
 fn cached(world: &Shelves) -> usize {
     Arc::strong_count(&world.scope().config) - 1
 }

@@ -13,7 +13,7 @@ use std::sync::Arc;
 #[derive(Clone, Debug)]
 struct Doors;
 
-/// A push or a pull of one door. All turns have the same text, in `Debug` and in serde.
+/// A push or a pull of one door. All values of this type look the same in `Debug` and in serde.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 struct Turn {
     #[serde(skip)]
@@ -137,7 +137,7 @@ fn a_trace_of_actions_with_the_same_text_replays() {
 }
 
 #[test]
-fn the_alternative_that_was_taken_is_the_one_marked() {
+fn a_trace_marks_the_action_taken_among_alternatives_with_the_same_text() {
     let trace = trace(Form::serde(), &LAST, "last");
     let harness = trace.harness.as_ref().unwrap();
     for (index, offers) in harness.alternatives.iter().enumerate().take(4) {
@@ -150,7 +150,7 @@ fn the_alternative_that_was_taken_is_the_one_marked() {
 }
 
 #[test]
-fn the_explorer_follows_the_tokens_of_a_trace() {
+fn the_explorer_reproduces_a_run_from_the_action_tokens_of_its_trace() {
     for (turns, property) in [(&SHUT[..], "shut"), (&LAST[..], "last")] {
         let trace = trace(Form::serde(), turns, property);
         let walk = live(Form::serde()).walk(&tokens(&trace));
@@ -162,7 +162,7 @@ fn the_explorer_follows_the_tokens_of_a_trace() {
 }
 
 #[test]
-fn shrinking_keeps_the_finding() {
+fn a_shrunk_counterexample_still_violates_its_claim() {
     for form in [Form::serde(), Form::debug()] {
         for (turns, property, steps) in [(&SHUT[..], "shut", 2), (&LAST[..], "last", 2)] {
             let long = trace(form, turns, property);
@@ -208,7 +208,7 @@ fn random_runs_and_searches_write_traces_that_replay() {
 }
 
 #[test]
-fn a_long_run_without_alternatives_still_identifies_its_actions() {
+fn a_long_trace_that_omits_untaken_actions_still_identifies_the_actions_taken() {
     /// Counts with either hand; both actions have the same text.
     struct Hands;
     impl Model for Hands {

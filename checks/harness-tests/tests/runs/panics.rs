@@ -100,7 +100,7 @@ impl Model for Touchy {
 
 fn small(model: &Touchy, count: &Count) -> bool {
     model.at(At::Claim, count.n);
-    // Broken on purpose, so that a trace is written.
+    // The claim is violated on purpose, so that the check writes a trace and reaches the panic there.
     count.n < 5 || !matches!(model.0, At::Debugging | At::Serializing | At::Drawing)
 }
 
@@ -189,7 +189,7 @@ fn a_panic_during_a_step_names_the_action() {
 }
 
 #[test]
-fn a_panic_in_a_random_run_is_a_finding_wherever_it_comes_from() {
+fn random_runs_report_a_panic_in_any_method_of_the_model() {
     let sound = run(&sampling(At::Nowhere), "nowhere");
     assert!(sound.results.iter().all(|result| result.judgement == Judgement::Met), "{:?}", sound.results);
     for at in EVERYWHERE {
@@ -219,7 +219,7 @@ fn a_panic_in_a_random_run_is_a_finding_wherever_it_comes_from() {
 }
 
 #[test]
-fn a_panic_in_a_search_is_a_finding_wherever_it_comes_from() {
+fn a_search_reports_a_panic_in_any_method_of_the_model() {
     for at in EVERYWHERE {
         let name = format!("{at:?}");
         let search = Search::new("toy", "touchy", Touchy(at), Form::serde());
@@ -247,7 +247,7 @@ fn a_panic_in_the_after_callback_fails_the_check() {
 }
 
 #[test]
-fn a_panic_in_an_induction_is_a_finding() {
+fn a_panic_in_an_inductive_invariant_check_is_reported_as_a_failure() {
     let small = |_: &Touchy, count: &Count| count.n < 9;
     let inductive = Inductive::new("toy", "touchy", Touchy(At::Next), small, || {
         Box::new((0..5).map(|n| Count { n, shy: None }))
@@ -258,7 +258,7 @@ fn a_panic_in_an_induction_is_a_finding() {
 }
 
 #[test]
-fn a_panic_in_a_custom_check_is_a_finding() {
+fn a_panic_in_a_custom_check_is_reported_as_a_failure() {
     let listed =
         Property { id: "own".to_owned(), text: "a custom property".to_owned(), expect: Expect::Holds };
     let check =

@@ -1,4 +1,4 @@
-//! A trace says why a property does not hold, and since which step.
+//! Tests that a trace records why a property is violated, and which steps wrote the offending values.
 
 use quorate::trace::{CheckInfo, Form, Harness, Recorder, Trace};
 use quorate::verdict::Run;
@@ -93,7 +93,7 @@ const RUN: [Act; 5] = [
     Act::Learn { learner: 1, value: 2 },
 ];
 
-/// The trace of a run that breaks `property`, and the problems of the recorder.
+/// Records the trace of a run that violates `property`. Also returns the problems that the recorder reported.
 fn recorded(actions: &[Act], property: &str) -> (Trace, Vec<String>) {
     let mut run: Run<Learners> = Run { init: State::default(), steps: Vec::new() };
     for action in actions {
@@ -110,7 +110,7 @@ fn harness(trace: &Trace) -> &Harness {
     trace.harness.as_ref().unwrap()
 }
 
-/// The evidence as (path, value, since).
+/// The trace's evidence, as (path, value, step that wrote the value).
 fn evidence(trace: &Trace) -> Vec<(&str, &str, usize)> {
     let all = harness(trace).evidence.iter();
     all.map(|one| (one.path.as_str(), one.value.as_deref().unwrap_or("absent"), one.since)).collect()
@@ -131,7 +131,7 @@ fn evidence_for_a_claim_without_a_reason_is_inferred_by_replay() {
 }
 
 #[test]
-fn an_element_of_a_set_is_evidence_by_itself() {
+fn a_violations_evidence_lists_each_set_element_with_the_step_that_added_it() {
     let marks = [1, 2].map(|mark| Act::Mark { mark });
     let (trace, _) = recorded(&[marks[0], Act::Tick, marks[1]], "marks");
     assert_eq!(evidence(&trace), [("marks", "1", 1), ("marks", "2", 3)]);
@@ -143,7 +143,7 @@ fn an_element_of_a_set_is_evidence_by_itself() {
 }
 
 #[test]
-fn a_claims_own_reason_and_values_are_used() {
+fn a_trace_uses_the_explanation_and_evidence_that_the_claim_provides() {
     let (trace, problems) = recorded(&RUN, "explained");
     assert_eq!(evidence(&trace), [("learned.0", "1", 2), ("learned.1", "2", 5)]);
     assert!(trace.description.ends_with(": the learners disagree"), "{}", trace.description);
@@ -151,7 +151,7 @@ fn a_claims_own_reason_and_values_are_used() {
 }
 
 #[test]
-fn a_path_that_the_state_does_not_have_is_reported() {
+fn a_claims_explanation_that_names_an_unknown_state_variable_is_reported() {
     let (_, problems) = recorded(&RUN, "lost");
     assert_eq!(problems, ["the reason of lost names the variable lerned, which the state does not have"]);
 }

@@ -24,7 +24,7 @@ fn past<const N: usize>(seen: [Seen; N]) -> Past {
     past
 }
 
-/// For each operation, whether it completed before the last one was invoked.
+/// For each operation, whether it completed before the history's last operation was invoked.
 fn over_before_the_last(history: &History<Ask, Option<u8>>) -> Vec<bool> {
     let (_, last) = history.operations().last().expect("an operation");
     history.operations().map(|(_, operation)| operation.settled() < Some(last.invoked)).collect()
@@ -48,7 +48,7 @@ fn the_order_of_replies_between_two_requests_is_ignored() {
 }
 
 #[test]
-fn a_second_reply_counts_only_if_it_differs() {
+fn a_second_reply_to_a_request_is_recorded_only_if_it_differs_from_the_first() {
     assert_eq!(past([requested(0), replied(0, 1), replied(0, 1)]), past([requested(0), replied(0, 1)]));
     let twice = past([requested(0), replied(0, 1), replied(0, 2), replied(0, 1), replied(0, 2)]);
     assert_eq!(twice.alternatives().collect::<Vec<_>>(), [past([requested(0), replied(0, 2)])]);
@@ -56,7 +56,7 @@ fn a_second_reply_counts_only_if_it_differs() {
 }
 
 #[test]
-fn a_request_without_a_definite_reply_stays_open() {
+fn a_request_without_a_definite_reply_has_an_unknown_or_pending_outcome() {
     let history = past([requested(0), replied(0, 9), requested(1)]).history(|reply| *reply == Some(9));
     let outcomes: Vec<_> = history.operations().map(|(_, operation)| operation.outcome.clone()).collect();
     assert_eq!(outcomes, [Outcome::Unknown, Outcome::Pending]);
@@ -95,7 +95,7 @@ fn check_script<const N: usize>(script: [Ask; N]) {
 }
 
 #[test]
-fn replies_that_some_order_explains_are_linearizable() {
+fn replies_that_match_some_sequential_order_are_linearizable() {
     check_script([Ask::Read, Ask::Change]);
 }
 

@@ -1,4 +1,4 @@
-//! Ordered timers: one kind takes longer than another.
+//! Tests of `Scope::outlasts`, the assumption that one kind of timer takes longer than another.
 
 use quorate::engine::{Options, search};
 use quorate::prelude::*;
@@ -89,7 +89,7 @@ fn a_bound_reports_the_kinds_of_steps_that_it_excludes() {
 }
 
 #[test]
-fn no_timer_waits_for_itself() {
+fn a_timer_declared_to_outlast_its_own_kind_can_still_fire() {
     let alike = |scope: Scope<Alarm, Fired>| {
         scope.outlasts(Clock::Long, Clock::Long).outlasts(Clock::Short, Clock::Long)
     };
@@ -101,16 +101,17 @@ fn no_timer_waits_for_itself() {
 
 #[test]
 #[should_panic(expected = "`outlasts` names Short, which needs a budget above 0")]
-fn ordered_timers_need_budgets() {
+fn outlasts_panics_if_the_shorter_timer_has_no_budget() {
     let scope = Scope::<Alarm, Fired>::new("alarms", 1, ()).requests([Clock::Long]).timer(Clock::Long, 1);
     let scope = scope.outlasts(Clock::Long, Clock::Short);
     quorate::test::complete(scope.claim(|claims| _ = claims.always("any", "anything", |_, _| true)));
 }
 
-/// The long timer would wait forever, so its consequences would never be searched.
+/// If the short timer could never fire, the long timer would wait for it forever, and the search would miss
+/// everything that the long timer causes.
 #[test]
 #[should_panic(expected = "`outlasts` names Short, which needs a budget above 0")]
-fn an_ordered_timer_needs_a_budget_above_0() {
+fn outlasts_panics_if_the_shorter_timer_has_a_budget_of_0() {
     let scope = Scope::<Alarm, Fired>::new("alarms", 1, ()).requests([Clock::Short, Clock::Long]);
     let scope = scope.timer(Clock::Long, 1).timer(Clock::Short, 0).outlasts(Clock::Long, Clock::Short);
     quorate::test::complete(scope.claim(|claims| _ = claims.always("any", "anything", |_, _| true)));
@@ -118,7 +119,7 @@ fn an_ordered_timer_needs_a_budget_above_0() {
 
 #[test]
 #[should_panic(expected = "`outlasts` names Short, which never fires at a replica")]
-fn an_ordered_timer_needs_a_budget_above_0_in_every_role() {
+fn outlasts_panics_if_the_shorter_timer_has_a_budget_of_0_in_some_role() {
     let scope = Scope::<Alarm, Fired>::new("alarms", 1, ()).requests([Clock::Short, Clock::Long]);
     let scope = scope.timer(Clock::Long, 1).timer(Clock::Short, 1).outlasts(Clock::Long, Clock::Short);
     let scope = scope.timer_of(Role::REPLICA, Clock::Short, 0);

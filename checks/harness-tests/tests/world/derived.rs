@@ -1,4 +1,5 @@
-//! With crashes, restarts and syncs, the derived dead-message reduction finds the same as an unreduced
+//! Tests the reduction that drops dead messages (those that can never have an effect), when the harness
+//! derives them itself. With crashes, restarts and syncs, it must give the same verdicts as an unreduced
 //! search.
 
 use crate::ledger::{Ledger, Receipts};
@@ -75,8 +76,8 @@ fn the_reduction_preserves_verdicts_under_crashes() {
     alike::<true>(("violated", Some(1)));
 }
 
-/// Logs each message that is higher than the last one it received. A crash makes it forget that message, but
-/// the log survives.
+/// A machine that logs each message with a higher number than the last one that it received. A crash makes it
+/// forget that last number, but the log survives.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Writer {
     id: NodeId,
@@ -123,7 +124,7 @@ fn is_old(node: &Node<Writer>, _crashes: u8, envelope: &Envelope<u8>) -> bool {
     node.driver().is_some_and(|driver| envelope.message <= driver.machine().heard)
 }
 
-/// A correct predicate: `is_old`, restricted to machines with no crashes left.
+/// A correct dead-message predicate: `is_old`, restricted to machines that cannot crash again.
 fn is_old_forever(node: &Node<Writer>, crashes: u8, envelope: &Envelope<u8>) -> bool {
     crashes == 0 && is_old(node, crashes, envelope)
 }
@@ -149,7 +150,7 @@ fn check(scope: Scope<Writer, ()>) -> Report<Diary> {
 }
 
 #[test]
-fn a_crash_defect_is_found_with_declared_or_derived_dead_messages() {
+fn dropping_dead_messages_does_not_hide_a_defect_that_needs_a_crash() {
     for persistence in [Persistence::Atomic, Persistence::Asynchronous] {
         for (comeback, crash_within) in FAULTS {
             let scope = diary(persistence, comeback, crash_within);
@@ -158,8 +159,8 @@ fn a_crash_defect_is_found_with_declared_or_derived_dead_messages() {
             let Verdict::Violated(run) = &whole.findings[0].verdict else {
                 panic!("{scope}: {:?}", verdicts(&whole))
             };
-            // Request, delivery, crash, second delivery. A sync and a restart each add a step; a crash during
-            // the delivery saves one.
+            // The basic counterexample is a request, a delivery, a crash and a second delivery. A separate
+            // sync and a delayed restart each add a step. A crash during the delivery saves one step.
             let steps = 4
                 + usize::from(persistence == Persistence::Asynchronous)
                 + usize::from(comeback == RestartPolicy::Later)

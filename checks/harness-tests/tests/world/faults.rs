@@ -1,5 +1,5 @@
-//! Optional faults hide nothing: neither a terminal state before the fault, nor a write that no effect waits
-//! for.
+//! Tests that enabling faults hides no behaviour: a state is terminal even if a fault is still possible, and
+//! a write is synced even if no effect waits for it.
 
 use quorate::{
     engine::{Options, search},
@@ -10,7 +10,7 @@ use quorate_machine::{Effects, Input, Machine, NodeId, RequestId};
 use quorate_spec::Claims;
 use serde::{Deserialize, Serialize};
 
-/// Persists each request, and replies only to those that it finds on disk when it starts.
+/// A machine that persists each request. It replies only on startup, to the requests that it finds on disk.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Journal(Vec<u64>);
 
@@ -19,7 +19,7 @@ impl Machine for Journal {
     type Message = ();
     type Write = u64;
     type Durable = Vec<u64>;
-    /// Whether the request waits for the sync.
+    /// Whether the machine issues a barrier after it has written the request.
     type Request = bool;
     type Response = ();
     type Notice = ();

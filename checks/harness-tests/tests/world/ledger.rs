@@ -6,7 +6,8 @@ use quorate_machine::{Effects, Input, Machine, NodeId};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
-/// `EARLY` plants the defect: it acknowledges before the barrier.
+/// The ledger machine. If `EARLY` is set, it has a planted defect: it acknowledges a value before the value
+/// is durable.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(crate) struct Ledger<const EARLY: bool> {
     replicas: u16,
@@ -69,7 +70,7 @@ impl<const EARLY: bool> Ledger<EARLY> {
     }
 }
 
-/// The requests with their receivers, and the acknowledged ones among them.
+/// The history that claims read: each request with its receiver, and the requests that were acknowledged.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub(crate) struct Receipts {
     pub(crate) asked: Vec<(NodeId, u8)>,

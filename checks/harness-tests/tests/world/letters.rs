@@ -71,8 +71,8 @@ impl Connected for Office {
     }
 }
 
-/// A client that records the messages it receives. It writes to server 0 first, and to the next server on its
-/// next connection.
+/// A client that records the messages it receives. It connects to server 0 first, and to the next server each
+/// time that it reconnects.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(crate) struct Writer {
     pub(crate) on: Connection,
@@ -131,8 +131,8 @@ impl Machine for Writer {
 
 pub(crate) type Post = Member<Office, Writer>;
 
-/// Whether server 1 has received a letter, and the number of the last letter that server 0 received after
-/// that.
+/// Records whether server 1 has received a letter, and the last letter that server 0 received after server 1
+/// did.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 pub(crate) struct Order {
     pub(crate) has_moved: bool,

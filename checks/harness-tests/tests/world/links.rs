@@ -101,7 +101,7 @@ fn a_link_set_contains_exactly_the_added_links() {
 }
 
 #[test]
-fn a_world_settles_once_faults_stop() {
+fn the_liveness_check_delivers_blocked_messages_once_faults_stop() {
     let is_settled = |_: &Ledgers, world: &In| world.nodes().iter().all(|node| node.durable().len() == 1);
     let timers = LivenessTimers { rounds: 3, seldom: (), links_stay_down: false, is_settled };
     for network in [LOSSY, NetworkKind::Monotone] {
@@ -116,7 +116,7 @@ fn a_world_settles_once_faults_stop() {
 }
 
 #[test]
-fn links_that_stay_down_deliver_nothing_while_a_world_settles() {
+fn the_liveness_check_delivers_nothing_over_links_that_stay_down() {
     let all = |_: &Ledgers, world: &In| world.nodes().iter().all(|node| node.durable().len() == 1);
     let asked = |_: &Ledgers, world: &In| world.node(NodeId(0)).durable().len() == 1;
     let timers = |is_settled| LivenessTimers { rounds: 3, seldom: (), links_stay_down: true, is_settled };
@@ -135,7 +135,7 @@ fn links_that_stay_down_deliver_nothing_while_a_world_settles() {
 }
 
 #[test]
-fn settling_ignores_the_scopes_bound() {
+fn the_liveness_check_may_step_outside_the_scopes_bound() {
     let is_settled = |_: &Ledgers, world: &In| world.nodes().iter().all(|node| node.durable().len() == 1);
     let alone = |world: &In| world.node(NodeId(1)).durable().is_empty();
     let model = WorldModel::new(Scope { bound: Some(("replica 1 keeps nothing", alone)), ..scope(LOSSY) });

@@ -1,4 +1,5 @@
-//! Lockstep with a world: an error in the scope neither passes nor counts as catching a planted defect.
+//! Tests of lockstep with a world. A misconfigured scope must fail, and must not count as catching a planted
+//! defect.
 
 use quorate::prelude::*;
 
@@ -33,19 +34,19 @@ fn a_panic_in_a_walk_does_not_count_as_catching_a_defect() {
 }
 
 #[test]
-fn a_walk_counts_the_actions_that_the_code_did_not_follow() {
+fn lockstep_reports_the_model_actions_that_the_code_could_not_perform() {
     let lines = quorate::test::check(lockstep(scope()).seeds(0..1)).lines;
     assert!(lines[1].starts_with("never followed: ") && lines[1].contains(" 0 of 1,"), "{lines:?}");
 }
 
 #[test]
 #[should_panic(expected = "raise `.steps(…)`, or shorten `.requests(…)`")]
-fn walks_that_are_shorter_than_the_script_name_the_remedy() {
+fn lockstep_runs_too_short_to_send_all_requests_fail_with_advice() {
     quorate::test::check(lockstep(scope().requests(vec![Take; 12])).steps(2));
 }
 
 #[test]
-fn a_scope_that_cannot_find_a_missing_barrier_says_so() {
+fn a_search_warns_that_a_missing_sync_barrier_is_only_detected_with_slow_disk() {
     let warns = |scope: Scope<Tickets, Issued>| {
         let report = quorate::engine::search(&scope.world(), &quorate::engine::Options::single());
         report.remarks.lines.iter().any(|line| line.contains("only `.slow_disk()` finds it"))

@@ -100,13 +100,13 @@ fn a_ledger_that_waits_for_its_disk_never_loses_what_it_acknowledged() {
 }
 
 #[test]
-fn acknowledging_before_the_barrier_is_caught_by_a_lost_suffix() {
+fn acknowledging_before_the_sync_barrier_violates_durability_on_a_slow_disk() {
     // The first step already acknowledges a value that is not on disk.
     assert_eq!(steps_to_violation(scope::<true>(Persistence::Asynchronous)), Some(1));
 }
 
 #[test]
-fn with_atomic_writes_an_early_reply_needs_a_crash_between_outputs() {
+fn with_atomic_writes_a_premature_ack_is_detected_only_by_a_crash_between_outputs() {
     let whole = scope::<true>(Persistence::Atomic);
     assert_eq!(steps_to_violation(whole.clone()), None, "no crash occurs inside a step");
     assert_eq!(steps_to_violation(Scope { crash_within: true, ..whole }), Some(1));
@@ -185,7 +185,7 @@ fn recovery_that_accepts_a_torn_record_is_caught() {
 }
 
 #[test]
-fn random_runs_and_proptest_find_what_search_finds() {
+fn random_runs_and_proptest_detect_the_planted_defect_and_pass_the_correct_ledger() {
     let planted = WorldModel::new(scope::<true>(Persistence::Asynchronous)).claim(claims::<true>);
     let sample = random_runs(&planted, &Plan { seeds: 0..20, steps: 10 });
     assert!(sample.broken().next().is_some_and(|(claim, _, _)| claim.id() == "durable"));

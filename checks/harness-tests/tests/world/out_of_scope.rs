@@ -1,4 +1,5 @@
-//! The result reports effects that fall outside the scope.
+//! Tests that a check reports effects that its scope does not provide for: messages to missing nodes, replies
+//! to unsent requests, and timers without a budget.
 
 use quorate::{
     engine::{Options, search},
@@ -93,7 +94,8 @@ fn a_message_to_a_missing_node_is_reported() {
 
 #[test]
 fn a_reply_to_an_unsent_request_is_reported() {
-    // The first reply comes before the request that it names, the second one after it.
+    // Request 0 causes a reply to request 1, which has not been sent yet. Request 1 causes a valid reply
+    // to request 0.
     assert_eq!(
         failures(&scope(&[Do::Reply(1), Do::Reply(0)])),
         [0, 1].map(|id| format!("replica {id} replies to request 1, which no client has sent"))

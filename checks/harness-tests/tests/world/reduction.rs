@@ -1,5 +1,5 @@
-//! The dead-message reduction with a wrong `dead` predicate: the error is detected, the search restarts, and
-//! the result equals that of an unreduced search.
+//! Tests the reduction that drops dead messages (those that can never have an effect). If the scope's `dead`
+//! predicate is wrong, the search must detect that, restart, and give the same result as an unreduced search.
 
 use quorate::{
     engine::{Options, Report, search},
@@ -10,7 +10,7 @@ use quorate_machine::{Effects, Input, Machine, NodeId};
 use quorate_spec::Claims;
 use serde::{Deserialize, Serialize};
 
-/// Counts each numbered message that is higher than the last one it received.
+/// A machine that counts each message with a higher number than the last one that it received.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Receiver {
     id: NodeId,
@@ -115,7 +115,7 @@ fn steps(report: &Report<Receivers>) -> Option<usize> {
 }
 
 #[test]
-fn a_correct_dead_predicate_reduces_states_and_preserves_the_verdict() {
+fn a_correct_dead_message_predicate_reduces_the_state_count_and_preserves_the_verdict() {
     let whole = check(Scope { reduced: false, ..scope(Habit::Plain) });
     for dead in [Some(is_old as _), None] {
         let reduced = check(Scope { dead, ..scope(Habit::Plain) });
@@ -125,7 +125,7 @@ fn a_correct_dead_predicate_reduces_states_and_preserves_the_verdict() {
 }
 
 #[test]
-fn a_refuted_dead_predicate_restarts_the_search_and_keeps_the_messages() {
+fn a_wrong_dead_message_predicate_makes_the_search_restart_without_dropping_messages() {
     let whole = check(Scope { reduced: false, ..scope(Habit::Forgets) });
     assert_eq!(steps(&whole), Some(7), "expected a 7-step run that counts a message again after `Forget`");
     let stated = check(Scope { dead: Some(is_old), ..scope(Habit::Forgets) });
@@ -133,7 +133,7 @@ fn a_refuted_dead_predicate_restarts_the_search_and_keeps_the_messages() {
     let reported = stated.remarks.lines.iter().any(|line| line.contains("declared dead but has an effect"));
     assert!(reported, "expected a remark that the predicate was refuted: {:?}", stated.remarks);
     assert!(stated.remarks.reductions[0].contains("dropped 0 times"), "{:?}", stated.remarks);
-    // Without a predicate, the dead messages are derived from this machine.
+    // Without a `dead` predicate, the harness derives the dead messages from the machine's behaviour.
     let derived = check(scope(Habit::Forgets));
     assert_eq!(steps(&derived), steps(&whole));
 }
@@ -143,9 +143,10 @@ fn first_after_second(node: &Node<Receiver>, _crashes: u8, envelope: &Envelope<S
     envelope.message == Said::News(1) && node.driver().is_some_and(|driver| driver.machine().heard == 2)
 }
 
-/// The search sees the receiver forget long before message 1 is first sent.
+/// Message 1 is first sent, and dropped as dead, long after the search has visited the states in which the
+/// receiver forgets. The search must still notice that the message has an effect in those states.
 #[test]
-fn a_late_drop_is_verified_in_previously_visited_successors() {
+fn a_message_dropped_as_dead_is_also_checked_against_states_visited_earlier() {
     let mut late = scope(Habit::Forgets);
     late.requests = vec![Said::Forget; 10];
     late.requests[0] = Said::News(2);
@@ -164,13 +165,14 @@ fn a_late_drop_is_verified_in_previously_visited_successors() {
     );
 }
 
-/// Clients send a request that is not in the script, so the local graph lacks it.
+/// Makes clients send a request that is not in the scope's script, so that the precomputed local transition
+/// graph lacks this step.
 fn ask_to_forget(_: &World<Receiver, ()>, asks: &mut Vec<Said>) {
     asks.push(Said::Forget);
 }
 
 #[test]
-fn a_step_missing_from_the_local_graph_restarts_the_search() {
+fn the_search_restarts_if_it_takes_a_step_that_the_dead_message_analysis_did_not_foresee() {
     let mut scope = scope(Habit::Forgets);
     scope.requests.pop();
     assert_eq!(steps(&check(scope.clone())), None, "no client sends `Forget`");
@@ -181,7 +183,7 @@ fn a_step_missing_from_the_local_graph_restarts_the_search() {
 }
 
 #[test]
-fn setting_an_armed_timer_does_not_keep_a_message_alive() {
+fn a_message_that_only_sets_an_already_armed_timer_is_still_dropped_as_dead() {
     let rearms = |dead| Scope { dead, ..scope(Habit::Rearms) };
     let whole = check(Scope { reduced: false, ..rearms(None) });
     for dead in [Some(is_old as _), None] {
@@ -206,7 +208,7 @@ fn ask_for_what_is_there(world: &World<Receiver, ()>, asks: &mut Vec<Said>) {
     asks.extend((is_there(1) && is_there(2)).then_some(Said::Forget));
 }
 
-/// Asserts that the reduced search reports `name` as depending on dead messages, and that the unreduced
+/// Asserts that the reduced search fails because `name` depends on dead messages, and that the unreduced
 /// search passes.
 fn depends(scope: &Scope<Receiver, ()>, claims: fn(&mut Claims<Receivers>), name: &str) {
     let check = |reduced| {
@@ -250,7 +252,7 @@ fn client_requests_that_depend_on_dropped_messages_are_reported() {
 }
 
 #[test]
-fn the_report_counts_the_drops_checked_against_claims() {
+fn the_report_counts_the_dropped_messages_that_were_checked_against_the_claims() {
     for dead in [Some(is_old as _), None] {
         let report = check(Scope { dead, ..scope(Habit::Plain) });
         let [reported] = report.remarks.reductions.as_slice() else { panic!("{:?}", report.remarks) };
@@ -269,8 +271,8 @@ fn a_scope_prints_crashes_chosen_in_advance_as_a_bound() {
     assert!(crashes(false).contains(", 1 crash,") && !crashes(false).contains("in advance"));
 }
 
-/// This claim holds whatever is dropped, but a similar one could differ a few steps later. So any read of the
-/// network fails.
+/// Dropping dead messages cannot change this claim's value, but the harness cannot know that of claims in
+/// general. So a reduced search fails whenever a claim reads the network.
 #[test]
 fn a_claim_that_reads_the_network_needs_an_unreduced_search() {
     let claims = |claims: &mut Claims<Receivers>| {

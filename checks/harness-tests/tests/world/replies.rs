@@ -1,4 +1,5 @@
-//! A delivery whose only effect is a reply to a client is not idle, even if the replica is unchanged.
+//! Tests that a delivery counts as having an effect if it causes a reply to a client, even if the replica's
+//! state is unchanged.
 
 use quorate::{
     engine::{Options, Report, search},
@@ -10,8 +11,8 @@ use quorate_spec::Claims;
 use serde::{Deserialize, Serialize};
 use stateright::Model;
 
-/// Replica 0 holds a value. Replica 1 receives a read, stores its id, queries replica 0, and replies with any
-/// answer that arrives, even one that was in flight before the read.
+/// A machine with two roles. Replica 0 holds a value. Replica 1 serves reads by querying replica 0. Its
+/// defect: it replies with any answer that arrives, even one that was sent before the read began.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(crate) struct Clerk {
     id: NodeId,
@@ -74,7 +75,7 @@ impl Machine for Clerk {
 struct Answers {
     changes: Vec<RequestId>,
     is_changed: bool,
-    /// The last read, if it began after a change was acknowledged.
+    /// The id of the last read, if that read began after a change was acknowledged.
     late: Option<RequestId>,
     is_stale: bool,
 }
@@ -124,7 +125,7 @@ fn on_its_way(model: &Clerks) -> In {
 }
 
 #[test]
-fn a_delivery_that_only_replies_is_not_idle_and_stays_enabled() {
+fn a_delivery_whose_only_effect_is_a_client_reply_stays_enabled() {
     for network in [NetworkKind::Monotone, LOSSY] {
         let model = WorldModel::new(scope(network));
         let world = on_its_way(&model);
@@ -138,7 +139,8 @@ fn a_delivery_that_only_replies_is_not_idle_and_stays_enabled() {
         let seen = model.observations(&world, &deliver);
         assert_eq!(seen, [Observation::Replied { id: RequestId(0), response: Some(1) }]);
         let next = model.next_state(&world, deliver.clone());
-        // A reply that the history ignores changes nothing, except that a lossy network uses up the message.
+        // If the history ignores the reply, the step changes nothing, except that a lossy network removes the
+        // delivered message.
         assert!(next.is_some_and(|next| next.nodes() == world.nodes()), "{network:?}");
     }
 }
@@ -151,7 +153,7 @@ fn check(scope: Scope<Clerk, Answers>) -> Report<Clerks> {
 }
 
 #[test]
-fn a_stale_read_from_a_reply_only_delivery_is_found() {
+fn a_stale_read_is_found_although_its_delivery_changes_no_replica() {
     for network in [NetworkKind::Monotone, LOSSY] {
         for reduced in [true, false] {
             let report = check(Scope { reduced, ..scope(network) });

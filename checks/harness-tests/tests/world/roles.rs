@@ -4,7 +4,8 @@ use quorate::engine::{Options, Report, search};
 use quorate::prelude::*;
 use quorate::world::Role;
 
-/// Counts its ticks. A client reports each to the server, which listens only after its own first tick.
+/// A machine that counts its timer ticks. A client reports each tick to the server. The server ignores these
+/// reports until its own first tick.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Ticker {
     id: NodeId,
@@ -46,7 +47,7 @@ impl Machine for Ticker {
     fn persist((): &mut (), (): &()) {}
 }
 
-/// One server, and two clients that tick twice in all.
+/// One server and two clients. The clients' timers fire twice in total.
 fn scope() -> Scope<Ticker> {
     let role = |(): &(), id| if id == SERVER { Role::SERVER } else { Role::CLIENT };
     Scope::new("ticks", 3, ()).no_other_timers().roles(role).timer_of(Role::CLIENT, 't', 2)
@@ -67,7 +68,7 @@ fn searched(scope: Scope<Ticker>) -> Report<WorldModel<Ticker>> {
 }
 
 #[test]
-fn role_budgets_are_separate_with_and_without_the_reduction() {
+fn each_role_has_its_own_timer_budget_with_and_without_dead_message_reduction() {
     for scope in [scope().timer_of(Role::SERVER, 't', 1), scope().timer('t', 1)] {
         let (whole, reduced) = (searched(Scope { reduced: false, ..scope.clone() }), searched(scope));
         assert!(whole.is_green() && reduced.is_green(), "{:?}", (whole.failures(), reduced.failures()));
@@ -76,7 +77,7 @@ fn role_budgets_are_separate_with_and_without_the_reduction() {
 }
 
 #[test]
-fn the_local_graph_has_every_step_that_the_budgets_allow() {
+fn the_dead_message_analysis_covers_every_step_that_the_role_budgets_allow() {
     let model = scope().timer('t', 1).world();
     model.before_search();
     let mut open = model.init_states();

@@ -1,5 +1,5 @@
-//! A service on the sequencer: a ticket office on every server, all drawing from one replicated roll of
-//! tickets.
+//! Tests a service on the sequencer, the harness's stand-in for a replicated log. Each server issues tickets
+//! from one replicated counter.
 
 use quorate::{
     engine::{Options, Report, search},
@@ -56,7 +56,7 @@ impl Replicated for Roll {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Office {
     id: NodeId,
-    /// The planted defect: it retries with a new command id.
+    /// Whether the server has the planted defect of retrying with a new command id.
     restamps: bool,
     log: Sequencer<Roll>,
     /// How often each client's command was proposed.
@@ -283,7 +283,7 @@ fn a_read_waits_until_its_server_reaches_the_read_index() {
 }
 
 #[test]
-fn server_0_recovers_its_log_and_a_snapshot_catches_the_others_up() {
+fn the_ordering_server_recovers_its_log_and_its_snapshot_brings_another_server_up_to_date() {
     let mut first = Log::recover(&Config::new(2), NodeId(0), &Vec::new());
     step(&mut first, propose(0, 5));
     step(&mut first, propose(1, 6));

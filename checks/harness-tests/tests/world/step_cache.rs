@@ -1,5 +1,5 @@
-//! A sample of cached steps is recomputed. This detects a machine that depends on something outside its
-//! state, although each step is normally performed only once.
+//! Tests that the search recomputes a sample of its cached machine steps. This detects a machine that depends
+//! on something outside its state, which the cache would otherwise hide.
 
 use quorate::engine::{Options, Report, search};
 use quorate::world::{Scope, World, WorldModel};
@@ -12,12 +12,12 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 /// For each test: the number of calls of `handle` so far.
 static CALLS: [AtomicU64; 4] = [const { AtomicU64::new(0) }; 4];
 
-/// Counts the firings of its two timers. In some calls it publishes the global call count, which is
-/// nondeterministic.
+/// A machine that counts the firings of its two timers. In selected calls it publishes a global call counter,
+/// which makes it nondeterministic.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Impure {
     test: usize,
-    /// The calls in which it publishes the count.
+    /// The range of call numbers in which the machine publishes the global counter.
     publishes: Range<u64>,
     fired: [u8; 2],
 }
@@ -53,12 +53,12 @@ impl Machine for Impure {
 
 type Impures = WorldModel<Impure, ()>;
 
-/// The first replica runs freely and the second takes at most one step, so each step of the first occurs in
-/// three states.
+/// A world of two replicas, of which the second takes at most one step. Each step of the first replica
+/// therefore occurs in three world states, which causes cache hits.
 fn world(test: usize, publishes: Range<u64>, each: u8) -> Impures {
     let mut scope = Scope::new("moods", 2, (test, publishes));
     scope.timers = [(false, each), (true, each)].into();
-    // A local graph would take the steps before the search does.
+    // Disable the reduction, because it would precompute the machine's steps before the search takes them.
     scope.reduced = false;
     scope.bound = Some(("the second replica takes one step", |world| fired(world, 1) <= 1));
     WorldModel::new(scope).claim(|claims: &mut Claims<Impures>| {

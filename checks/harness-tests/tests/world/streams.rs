@@ -1,4 +1,4 @@
-//! Connections between clients and servers: ordered, and cut at any moment.
+//! Tests of client-server connections, which deliver messages in order and may be cut at any moment.
 
 use crate::letters::{Line, Office, Order, Post, Writer, scope};
 use quorate::{
@@ -30,8 +30,8 @@ fn writer(world: &In) -> Option<&Writer> {
     }
 }
 
-/// The letters or receipts that one end has read on the first connection, and whether it saw the connection
-/// close.
+/// Returns the letters or receipts that one end received on the first connection, and whether that end saw
+/// the connection close.
 fn read(heard: &[Line]) -> (Vec<u8>, bool) {
     let numbers = heard.iter().filter_map(|line| match line {
         Line::Letter { on: FIRST, number } | Line::Receipt { on: FIRST, number } => Some(*number),
@@ -89,7 +89,7 @@ fn messages_on_one_connection_arrive_in_order() {
 }
 
 #[test]
-fn after_a_cut_any_prefix_may_arrive_in_each_direction() {
+fn a_broken_connection_may_deliver_any_prefix_of_its_messages_in_each_direction() {
     let closed = |heard: &[Line]| {
         let (read, is_closed) = read(heard);
         is_closed.then_some(read.len())
@@ -104,7 +104,7 @@ fn after_a_cut_any_prefix_may_arrive_in_each_direction() {
 }
 
 #[test]
-fn each_end_learns_of_a_cut_independently() {
+fn client_and_server_notice_a_broken_connection_independently() {
     let closed = all(scope(1, 1), |world| {
         let closed = |heard: &[Line]| heard.contains(&Line::Closed(FIRST));
         (
@@ -116,7 +116,7 @@ fn each_end_learns_of_a_cut_independently() {
 }
 
 #[test]
-fn a_cut_loses_later_messages_but_not_those_in_flight() {
+fn a_broken_connection_loses_later_messages_but_not_those_in_flight() {
     let model = WorldModel::new(scope(1, 1));
     let cut = taken(&model, &model.init_states()[0], cuts);
     let read = taken(&model, &cut, arrives_at(0));
@@ -129,7 +129,7 @@ fn a_cut_loses_later_messages_but_not_those_in_flight() {
 fn a_message_on_an_old_connection_can_arrive_after_a_reconnect() {
     let late = |scope| all(scope, |world: &In| world.ghost().late);
     assert_eq!(late(scope(2, 0)), [None], "the client never reconnects");
-    // The last late letter may be either the first or the second.
+    // Either letter may be the last that server 0 receives after the client has moved to server 1.
     assert_eq!(late(scope(2, 1)), [None, Some(1), Some(2)]);
     // Without a cut, the client reconnects after a timeout.
     let mut impatient = scope(2, 0);
@@ -214,7 +214,7 @@ fn check(scope: Scope<Post, Order>) -> Report<Posts> {
 }
 
 #[test]
-fn every_kind_of_event_happens_and_no_message_counts_as_dead() {
+fn a_search_with_connections_takes_every_kind_of_event_and_drops_no_dead_messages() {
     let mut scope = Scope { crashes: 1, ..scope(2, 1) };
     scope.timers = [(Member::Client(()), 1)].into();
     let text = scope.to_string();
@@ -226,7 +226,7 @@ fn every_kind_of_event_happens_and_no_message_counts_as_dead() {
 }
 
 #[test]
-fn a_trace_with_a_cut_has_server_and_client_lanes_and_replays() {
+fn a_trace_with_a_broken_connection_shows_servers_and_clients_and_replays() {
     let model = WorldModel::new(scope(2, 1));
     let init = model.init_states().remove(0);
     let mut run = Run::<Posts> { init: init.clone(), steps: Vec::new() };
@@ -256,12 +256,12 @@ fn a_trace_with_a_cut_has_server_and_client_lanes_and_replays() {
         ["connection 0 of client 0 breaks", "client 0 learns that its connection 0 is closed"]
     );
     assert_eq!(labels[5], "server 0 learns that connection 0 of client 0 is closed");
-    // The receipt and the second letter.
+    // Two messages are dropped: the receipt and the second letter.
     assert_eq!(drawn.messages.iter().filter(|message| message.fate == Delivery::Dropped).count(), 2);
 }
 
 #[test]
-fn once_faults_stop_each_end_reads_everything_and_learns_of_the_cut() {
+fn once_faults_stop_both_ends_of_a_broken_connection_drain_it_and_see_it_close() {
     let is_settled = |_: &Posts, world: &In| {
         let read_all = |at| office(world, at).is_some_and(|office| office.heard.len() == 3 - usize::from(at));
         read_all(0) && read_all(1)

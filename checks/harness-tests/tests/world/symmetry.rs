@@ -22,9 +22,9 @@ enum Defect {
     None,
     /// The server grants before the holder is on disk.
     Hasty,
-    /// The server takes the lock away for a client with a lower id.
+    /// The server revokes the lock in favour of a client with a lower id, which breaks the symmetry.
     Partial,
-    /// The renaming leaves out the disk.
+    /// Renaming the node ids wrongly skips the ids on the disk.
     Unrenamed,
     /// The server rejects every client.
     Dismissive,
@@ -41,7 +41,7 @@ impl Machine for Server {
     type Config = Defect;
     type Message = Line;
     type Write = (NodeId, bool);
-    /// The holder, and whether a renaming leaves it out.
+    /// The lock's holder, and whether renaming the node ids wrongly skips this id.
     type Durable = Option<(NodeId, bool)>;
     type Request = ();
     type Response = ();
@@ -152,7 +152,7 @@ impl Symmetric for Client {
 
 type Party = Member<Server, Client>;
 
-/// The clients that the server has announced.
+/// The clients that the server has published as holders of the lock.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize)]
 struct Granted(Set<NodeId>);
 
@@ -200,8 +200,8 @@ fn verdicts(report: &Report<Lock>) -> Vec<(&'static str, Option<usize>)> {
     verdicts.map(|verdict| (verdict.word(), verdict.run().map(|run| run.len()))).collect()
 }
 
-/// The number of reachable states and of their classes, computed without a canonical form. Asserts that every
-/// image is reachable.
+/// Counts the reachable states and their symmetry classes by brute force. Asserts that every permutation of a
+/// reachable state is reachable too.
 fn counted(lock: &Lock) -> (u64, u64) {
     let (mut open, mut states) = (lock.init_states(), HashSet::new());
     while let Some(state) = open.pop() {
@@ -276,7 +276,7 @@ fn nodes_of_two_symmetric_roles_are_exchanged_only_within_their_role() {
 }
 
 #[test]
-fn comparing_ids_or_an_incomplete_renaming_fails_the_search() {
+fn symmetry_reduction_fails_if_the_code_compares_node_ids_or_renaming_skips_one() {
     for defect in [Defect::Partial, Defect::Unrenamed] {
         let report = by_classes(&lock(scope(2, defect).lossy(0, 0).crashes(1)));
         assert_eq!(report.asymmetries[..1], ["symmetric states have different successors"], "{defect:?}");
@@ -285,8 +285,9 @@ fn comparing_ids_or_an_incomplete_renaming_fails_the_search() {
 }
 
 #[test]
-fn a_claim_about_one_particular_node_is_unsound() {
-    // The search itself meets only the states in which client 1 has the lock.
+fn a_claim_about_one_particular_node_is_reported_as_unsound_under_symmetry() {
+    // The canonical states are only those in which client 1 has the lock, so the search alone would miss the
+    // violations.
     let world = scope(2, Defect::None).lossy(0, 0).claim(|claims| {
         claims.always("state", "client 2 never holds it", |_, world| !holds(world, NodeId(2)));
         claims.always_step("step", "client 2 never gets it", |_, _, _, after| !holds(after, NodeId(2)));
@@ -315,9 +316,10 @@ impl Ghost<Party> for Arrivals {
     }
 }
 
-/// The class has 120 members. Swaps of neighbours would not bring the last client to the front within the 24 that are compared.
+/// A symmetry class has 120 members here, and the search compares only 24 of them. If it generated these by
+/// swapping neighbours, client 5 would never come first.
 #[test]
-fn an_asymmetric_claim_is_detected_in_a_partly_compared_class() {
+fn an_asymmetric_claim_is_detected_although_only_some_permutations_are_compared() {
     let world = scope_with::<Arrivals>(5, Defect::Dismissive).lossy(0, 0).claim(|claims| {
         claims.always("order", "client 5 is never the first of all five", |_, world| {
             !matches!(world.ghost().0[..], [NodeId(5), _, _, _, _])

@@ -33,7 +33,7 @@ const NEVER: &str = "request 1 of the script, 2, is never sent within the bound 
 #[test]
 fn a_request_that_the_bound_excludes_is_reported_and_fails_the_search() {
     let bound = world(true);
-    // The requests of an earlier search of the same model do not count.
+    // Search twice, to test that requests sent in the first search do not count as sent in the second.
     for _ in 0..2 {
         let report = search(&bound, &Options::single());
         assert!(report.ended.is_complete());
@@ -43,7 +43,7 @@ fn a_request_that_the_bound_excludes_is_reported_and_fails_the_search() {
 }
 
 #[test]
-fn unsent_requests_are_counted() {
+fn the_failure_names_the_first_unsent_request_and_counts_the_rest() {
     let mut scope = world(true).scope().clone();
     scope.requests = vec![2, 1, 2, 1];
     let report = search(&WorldModel::new(scope).claim(claims), &Options::single());

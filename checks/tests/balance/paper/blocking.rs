@@ -11,12 +11,12 @@ use quorate_core::balance::{
 };
 use quorate_machine::{Connection, Driver, NodeId, Output, cluster::Cluster};
 
-/// The source, its statement, and the test of that statement.
+/// Each row has a source, a statement from it, and the name of the test for that statement.
 pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "Consul, Blocking queries",
         "An answer has an index, which identifies the current state of the resource.",
-        "an_index_identifies_the_state_at_every_server",
+        "all_servers_return_the_same_index_for_the_same_state",
     ),
     (
         "Consul, Blocking queries",
@@ -71,11 +71,11 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "Consul, Blocking queries",
         "A client should limit its rate while the result changes quickly.",
-        "a_client_sends_one_query_per_refill_after_its_burst",
+        "a_rate_limited_client_sends_one_query_per_token_refill_after_its_initial_burst",
     ),
 ];
 
-/// The statements without a test, each with the reason.
+/// The statements that have no test here, each with the reason why.
 pub(crate) const ELSEWHERE: &[(&str, &str, &str)] = &[
     (
         "Consul, Blocking queries",
@@ -99,7 +99,7 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str)] = &[
     ),
 ];
 
-/// Two servers. Server 0 orders the log.
+/// Two servers, of which server 0 assigns the log positions.
 struct Servers {
     cluster: Cluster<Core>,
     /// Whether messages between the two servers are held back.
@@ -167,7 +167,7 @@ fn after(index: u64) -> BlockingQuery {
     BlockingQuery { question: jobs(), after: index, wait_ms: None, max_age_ms: None }
 }
 
-/// The index of the only reply.
+/// Asserts that there is exactly one reply, and returns its blocking-query index.
 fn index(replies: &[Reply]) -> u64 {
     let [Reply::Changed { answer, .. }] = replies else {
         panic!("expected exactly one answer, got {replies:?}")
@@ -176,7 +176,7 @@ fn index(replies: &[Reply]) -> u64 {
 }
 
 #[test]
-fn an_index_identifies_the_state_at_every_server() {
+fn all_servers_return_the_same_index_for_the_same_state() {
     let mut servers = Servers::new();
     let indices = [1, 2, 1].map(|value| {
         servers.set("jobs/1", value);
@@ -258,7 +258,7 @@ fn a_client_queries_again_at_once_with_its_index() {
 }
 
 #[test]
-fn a_client_sends_one_query_per_refill_after_its_burst() {
+fn a_rate_limited_client_sends_one_query_per_token_refill_after_its_initial_burst() {
     let answer = Servers::new().ask(0, after(0)).remove(0);
     for (burst, hangs_up) in [(0, false), (0, true), (2, false), (2, true)] {
         let servers = vec![NodeId(0)];
@@ -266,7 +266,8 @@ fn a_client_sends_one_query_per_refill_after_its_burst() {
             watch::Config { servers, question: jobs(), wait_ms: 10, max_age_ms: None, burst: Some(burst) };
         let mut out = Vec::new();
         let mut client = Driver::<Watch<()>>::start(&config, NodeId(7), &(), &mut out);
-        // Fires `refills` refills, and counts the queries that follow if the server answers each at once.
+        // Fires the rate limiter's refill timer `refills` times, and counts the client's queries. The server
+        // answers each query at once.
         let mut after_refills = |refills| {
             (0..refills).for_each(|_| client.timer(watch::Timer::Refill, &mut out));
             let answered = (0..100).take_while(|_| {

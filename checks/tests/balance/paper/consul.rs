@@ -1,12 +1,12 @@
-//! Statements of Consul's documentation of health checks, tested on the production check. Each test tries every sequence of
-//! results up to a length.
+//! Tests our health check against statements in Consul's documentation. Each test tries every sequence of
+//! probe results up to some length.
 
 use quorate_core::balance::health::{
     Config, Health, HealthRequest, INSTANCE, Incarnation, Notice, ProbeMessage, Source, Status, Timer,
 };
 use quorate_machine::{Driver, NodeId, Output, RequestId};
 
-/// The source, its statement, and the test of that statement.
+/// Each row has a source, a statement from it, and the name of the test for that statement.
 pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "Consul, Health check configuration, success_before_passing",
@@ -26,7 +26,7 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "Consul, Define health checks, TTL check",
         "If the status is not updated within the time, the check is set to critical.",
-        "a_missed_ttl_is_critical_at_once",
+        "an_expired_ttl_makes_the_check_critical_at_once",
     ),
     (
         "Consul, Define health checks, initial status",
@@ -151,7 +151,7 @@ fn a_passing_instance_becomes_warning_exactly_at_the_warning_threshold() {
 }
 
 #[test]
-fn a_missed_ttl_is_critical_at_once() {
+fn an_expired_ttl_makes_the_check_critical_at_once() {
     for config in thresholds().map(|config| Config { source: Source::Reports, ..config }) {
         for first in [Passing, Warning, Critical] {
             let mut check = Check::of(&config, first);

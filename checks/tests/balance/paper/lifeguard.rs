@@ -10,12 +10,12 @@ use quorate_core::balance::{
 };
 use quorate_machine::{Driver, NodeId, RequestId};
 
-/// The source, its statement, and the test of that statement.
+/// Each row has a source, a statement from it, and the name of the test for that statement.
 pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "Lifeguard, on SWIM",
         "A member that misses a probe is only suspected, and any answer from it refutes the suspicion.",
-        "a_missed_probe_is_refuted_by_the_next_answer",
+        "an_answered_probe_clears_the_suspicion_from_a_missed_one",
     ),
     (
         "Lifeguard, motivation",
@@ -34,7 +34,7 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     ),
 ];
 
-/// The statements without a test, each with the reason.
+/// The statements that have no test here, each with the reason why.
 pub(crate) const ELSEWHERE: &[(&str, &str, &str)] = &[
     (
         "Lifeguard, Local Health Aware Probe",
@@ -53,8 +53,8 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str)] = &[
     ),
 ];
 
-/// The check of a passing instance after one probe for each of `answers`, which says whether it was answered
-/// in time.
+/// Runs the health check of a passing instance for one probe per element of `answers`, and returns its state.
+/// Each element says whether that probe is answered in time.
 fn after(config: &Config, answers: &[bool]) -> Health {
     let mut out = Vec::new();
     let mut check = Driver::<Health>::start(config, NodeId(0), &(), &mut out);
@@ -72,7 +72,7 @@ fn after(config: &Config, answers: &[bool]) -> Health {
 }
 
 #[test]
-fn a_missed_probe_is_refuted_by_the_next_answer() {
+fn an_answered_probe_clears_the_suspicion_from_a_missed_one() {
     let config = Config::default();
     assert_eq!(after(&config, &[false, true, false, true, false]).status(), Some(Status::Passing));
     assert_eq!(after(&config, &[false, false]).status(), Some(Status::Critical));

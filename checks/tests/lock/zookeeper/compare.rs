@@ -1,4 +1,4 @@
-//! The tree and the real ZooKeeper side by side.
+//! Applies the same operations to our node tree and to a real ZooKeeper, and compares the replies.
 
 use super::{
     client::{Client, LONG_MS, SHORT_MS},
@@ -19,10 +19,10 @@ use std::{
 /// The `user:password` credentials of [`IDENTITY`].
 const CREDENTIALS: &str = "quorate:secret";
 
-/// The number of sessions that write in turn. Every second one is authenticated.
+/// The number of sessions, which take turns to write. Every second session is authenticated.
 const SESSIONS: usize = 4;
 
-/// One session, as ZooKeeper's client and as the tree's caller.
+/// One session on both sides: its ZooKeeper client, and the matching caller identity for our tree.
 struct Pair {
     client: Client,
     caller: Caller,
@@ -85,7 +85,7 @@ impl<'s> Both<'s> {
             self.close(at);
         }
         let nodes: Vec<String> = self.tree.nodes().map(|(path, _)| path.as_str().to_owned()).collect();
-        // The root is left out: ZooKeeper keeps nodes of its own there.
+        // The root node is excluded, because ZooKeeper keeps nodes of its own below it.
         let mut asked = Vec::with_capacity(count);
         // ZooKeeper checks in-flight writes against the previous ACL, so a `SetAcl` ends the batch.
         while asked.len() < count
@@ -125,7 +125,7 @@ impl<'s> Both<'s> {
         self.tree.apply(self.index - 1, command)
     }
 
-    /// Maps the zxid in `reply` to our next log entry.
+    /// Records that ZooKeeper's zxid in `reply` corresponds to the zxid of our next log entry.
     fn note(&mut self, reply: Reply) {
         self.zxids.insert(reply.zxid, Zxid(self.index + 1));
     }
@@ -234,8 +234,8 @@ impl<'s> Both<'s> {
         }
     }
 
-    /// Opens `count` sessions that create ephemeral nodes and then go silent. ZooKeeper expires them by
-    /// timeout, and the tree by `Expire` commands. Both must have deleted the nodes afterwards.
+    /// Opens `count` sessions that create ephemeral nodes and then go silent. ZooKeeper expires the sessions
+    /// by timeout, and our tree by `Expire` commands. Both must then have deleted the nodes.
     pub(crate) fn expire(&mut self, count: usize) {
         let silent: Vec<Pair> = (0..count).map(|_| self.open(false, SHORT_MS)).collect();
         for (at, pair) in silent.into_iter().enumerate() {

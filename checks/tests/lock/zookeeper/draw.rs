@@ -2,7 +2,7 @@
 
 use quorate_core::lock::{Create, Grant, Holder, Lifetime, Operation, Operations, Permissions, Query};
 
-/// The user `quorate`, as access lists name it.
+/// The digest identity of the user `quorate`, as it appears in access lists.
 pub(crate) const IDENTITY: &str = "quorate:GIMCmt8zKhOqkEJTE8JaxHUBVHU=";
 
 /// A seeded generator of operations (SplitMix64: Steele, Lea and Flood, *Fast splittable pseudorandom number
@@ -33,7 +33,7 @@ impl Draw {
         items[self.below(items.len())].clone()
     }
 
-    /// The next request, given the paths that existed before this batch.
+    /// Draws a random request. `nodes` are the paths that existed before the current batch.
     pub(crate) fn asked(&mut self, nodes: &[String]) -> Asked {
         match self.below(10) {
             0 => Asked::Read(Query::Exists(self.path(nodes))),
@@ -76,7 +76,7 @@ impl Draw {
         Create { path, data: vec![1; self.below(5)].into(), acl: self.acl(), lifetime, sequential }
     }
 
-    /// A random ACL, which is usually the open one.
+    /// A random ACL, which usually grants everything to everyone.
     fn acl(&mut self) -> quorate_core::lock::Acl {
         let digest = Holder::Digest(IDENTITY.to_owned());
         let bits = Permissions(1 + self.below(31) as u8);
@@ -98,7 +98,7 @@ impl Draw {
         (version < 3).then_some(version)
     }
 
-    /// The path of a node in `nodes`, or of one of three possible children.
+    /// A random path: that of a node in `nodes`, or a child path with one of three names.
     fn path(&mut self, nodes: &[String]) -> String {
         let there = &nodes[self.below(nodes.len())];
         if self.below(2) == 0 {

@@ -51,7 +51,8 @@ impl Server {
             // The server runs for seconds, so the JVM's optimising compiler would cost more time than it
             // saves.
             .args(["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"])
-            // Results do not depend on the disk, and containers are only removed when a test asks for it.
+            // Skip disk syncs, which do not affect results. Also keep ZooKeeper from removing
+            // container nodes on its own.
             .args([
                 "-Dzookeeper.forceSync=no",
                 "-Dzookeeper.preAllocSize=1024",
@@ -94,8 +95,8 @@ impl Server {
     }
 }
 
-/// A free port below the ephemeral range. Within that range, a client that connects before the server listens
-/// may be connected to itself.
+/// Finds a free port below the ephemeral range. With an ephemeral port, a client that connects before the
+/// server listens may connect to itself (TCP self-connection).
 ///
 /// Tests run in parallel, so each starts its search at a different port.
 fn free_port() -> u16 {

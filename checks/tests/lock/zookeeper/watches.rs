@@ -203,7 +203,7 @@ fn watch_events_match_zookeepers() {
             theirs[client].ask_noting(&request),
             "step {step}: {request:?}"
         );
-        // The reply to any further request flushes the watch events so far.
+        // Send one more request. All pending watch events arrive before its reply.
         let marker = || Query::Exists("/".to_owned());
         let ours = fixture.ask(0, ClientRequest::Read { query: marker(), watch: false });
         let real = theirs[0].ask_noting(&Request::Exists { path: "/".to_owned(), watch: false });

@@ -1,4 +1,4 @@
-//! The agreed log, the model that services rely on.
+//! Searches of the `agreed` model: the abstract replicated log that services rely on.
 
 use super::{all_agree, all_caught};
 use quorate_model::paxos::agreed::{planted, scopes};

@@ -1,4 +1,4 @@
-//! Paxos over slots.
+//! Searches of the `log` model: Multi-Paxos over a sequence of slots.
 
 mod histories;
 mod unbounded;
@@ -15,7 +15,7 @@ fn every_claim_holds_in_every_scope_and_stateright_agrees() {
 }
 
 #[test]
-fn one_slot_has_756_states_up_to_symmetry() {
+fn the_log_model_with_one_slot_has_756_states_up_to_symmetry() {
     assert_eq!(orbits(&Log::one_slot(), Log::canonical, Log::images), 756);
 }
 
@@ -25,14 +25,14 @@ fn acceptors_are_not_interchangeable_if_replicas_execute_or_restart() {
 }
 
 #[test]
-fn every_property_that_is_not_waived_is_claimed_in_some_scope() {
+fn every_paxos_property_except_the_exempt_ones_is_checked_in_some_scope() {
     let mut tested = BTreeSet::new();
     for scope in scopes::all() {
         let mut claims = Claims::default();
         scope.model.claims(&mut claims);
         tested.extend(claims.as_slice().iter().map(|claim| claim.id()));
     }
-    // S11 is arithmetic and has a test of its own below. S18 is about leases, which we do not use.
+    // PX-S11 (quorum intersection) has its own test below. PX-S18 is about leases, which we do not use.
     let safety = (1..=19).filter(|number| ![11, 18].contains(number)).map(|number| format!("PX-S{number}"));
     let witnesses = (1..=8).map(|number| format!("PX-R{number}"));
     for id in safety.chain(witnesses) {
@@ -51,7 +51,8 @@ fn quorums_intersect_iff_their_sizes_sum_to_more_than_the_acceptors() {
         for phase1 in 1..=acceptors {
             for phase2 in 1..=acceptors {
                 let model = Log { acceptors, phase1, phase2, ..Log::two_slots() };
-                // The quorums with the fewest common acceptors are the first `phase1` ones and the last `phase2` ones.
+                // The smallest overlap is between the first `phase1` acceptors and the last `phase2`
+                // acceptors.
                 let first_of_last = acceptors - phase2;
                 assert_eq!(
                     quorums_intersect(&model),

@@ -56,7 +56,7 @@ fn expected_counterexample_lengths_match_the_documented_table() {
 }
 
 #[test]
-fn n5_is_refuted_from_states_1_1_2_and_n6_from_3_3_3() {
+fn counterexamples_of_variants_n5_and_n6_start_from_the_expected_acceptor_numbers() {
     let n5 = search(&Naive::new(Variant::N5), &Options::default());
     let n6 = search(
         &Naive::new(Variant::N6),

@@ -1,4 +1,4 @@
-//! Lamport's `Paxos`.
+//! Searches of the single-decree model, which follows Lamport's TLA+ module `Paxos`.
 
 use super::{all_agree, as_expected, orbits, tier};
 use quorate_model::paxos::single_decree::action::Action;
@@ -18,7 +18,8 @@ fn state_counts_match_the_tla_module() {
 #[test]
 fn two_and_three_ballots_have_443_and_17153_states_up_to_symmetry() {
     assert_eq!(orbits(&Paxos::new(), Paxos::canonical, Paxos::images), 443);
-    // The symmetry itself is checked with two ballots above. Here only the number matters.
+    // The line above verifies the symmetry with two ballots. With three ballots, only the state count is
+    // checked.
     assert_eq!(orbits(&Paxos { ballots: 3, ..Paxos::new() }, Paxos::canonical, |_, _| Vec::new()), 17_153);
 }
 

@@ -1,4 +1,4 @@
-//! Lamport's `Voting`.
+//! Searches of the voting model, which follows Lamport's TLA+ module `Voting`.
 
 use super::{orbits, stateright_agrees};
 use quorate::engine::{Induction, Options, inductive, search};
@@ -29,7 +29,7 @@ fn induction(invariant: StateFn<Voting>) -> Induction<Voting> {
 }
 
 #[test]
-fn safe_at_is_inductive_and_implies_agreement() {
+fn lamports_safe_at_invariant_is_inductive_and_implies_agreement() {
     let Induction::Inductive { states, satisfying, steps } = induction(inductive_invariant) else {
         panic!("{:?}", induction(inductive_invariant));
     };

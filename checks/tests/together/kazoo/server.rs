@@ -89,8 +89,8 @@ impl TestServer {
 
 impl Drop for TestServer {
     fn drop(&mut self) {
-        // Stop the server thread. The next connection then makes the listener thread exit. Either may have
-        // panicked already.
+        // Stop the server thread, and then connect once to make the listener thread exit. Errors are ignored,
+        // because either thread may already have panicked.
         let _ = self.events.send(Event::Stop);
         for thread in self.threads.drain(..) {
             let _ = TcpStream::connect(("127.0.0.1", self.port));
@@ -169,7 +169,7 @@ impl EventLoop {
                     return;
                 }
             }
-            // The server may have ended before.
+            // The server thread may already have stopped.
             let _ = events.send(Event::Gone(number));
         });
     }

@@ -1,4 +1,5 @@
-//! Translates ZooKeeper's requests into those of our front end, and its replies and events back.
+//! Translates ZooKeeper requests into our front end's requests, and the front end's replies and events into
+//! ZooKeeper's.
 
 use quorate_core::lock::{
     Acl, Answer, Change, Create, Grant, Holder, Lifetime, Operation, Operations, Outcome, Output,
@@ -91,7 +92,7 @@ fn acl(access: &[Access]) -> Acl {
     access.iter().map(grant).collect::<Option<Vec<_>>>().unwrap_or_default().into()
 }
 
-/// The frame of an answer to `request`.
+/// Encodes the front end's reply to `request` as a ZooKeeper frame.
 pub(super) fn answer(request: &Request, frontend::Reply { xid, zxid, body }: frontend::Reply) -> Vec<u8> {
     let header = Reply { xid, zxid: zxid.0 as i64, error: 0 };
     match self::body(request, body) {
@@ -128,7 +129,8 @@ fn body(request: &Request, body: frontend::Body) -> Result<Body, i32> {
                 };
                 Body::Parts(all.iter().zip(outcomes).map(done).collect())
             }
-            // 0 stands for an operation before the one that was refused, and -2 for one after it.
+            // In a failed multi, ZooKeeper reports code 0 for the operations before the refused one, and -2
+            // for those after it.
             (Request::Multi(all), Output::RefusedAt { at, error }) => {
                 let part = |index: usize| match index.cmp(&(at as usize)) {
                     std::cmp::Ordering::Less => 0,
@@ -171,7 +173,7 @@ fn wire_stat(stat: &Stat) -> quorate_wire::zookeeper::Stat {
     }
 }
 
-/// The frame of an event; `None` if ZooKeeper has no such event.
+/// Encodes a watch event as a ZooKeeper frame; `None` if ZooKeeper has no such event.
 pub(super) fn event(event: &FrontendEvent) -> Option<Vec<u8>> {
     let FrontendEvent::Changed(change) = event else { return None };
     let kind = match change {

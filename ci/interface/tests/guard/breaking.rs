@@ -1,4 +1,5 @@
-//! Changes that the program must refuse. Each case changes one thing, in a module of its own.
+//! Breaking changes that the interface check must reject. Each case changes one thing, in a module of its
+//! own.
 
 use crate::workspace::{Case, Workspace};
 use std::sync::LazyLock;
@@ -13,7 +14,8 @@ const GROUPS: [(&str, &[Case]); 5] = [
     ("exhaustive", EXHAUSTIVE),
 ];
 
-/// What `check` says about all cases. One run serves all tests, because rustdoc takes most of their time.
+/// The output of `check` on a workspace with all cases. All tests share this one run, because rustdoc is
+/// slow.
 static REPORT: LazyLock<String> =
     LazyLock::new(|| Workspace::changed(&GROUPS, (LOWER, LOWER)).run("check").unwrap_err());
 
@@ -98,7 +100,7 @@ fn a_changed_signature_or_type_is_a_break() {
 }
 
 #[test]
-fn a_type_without_a_public_path_is_guarded_under_its_recorded_name() {
+fn a_change_to_a_renamed_unexported_type_is_reported_under_its_recorded_name() {
     assert!(REPORT.contains("changed: upper::_::Old, .0\n    was: u8\n    now: i8\n"), "{}", *REPORT);
 }
 

@@ -1,4 +1,4 @@
-//! What `check` and `update` do with the record.
+//! Tests how the commands `check` and `update` read and write the recorded interface.
 
 use crate::workspace::{RECORD, Workspace};
 use std::fs;
@@ -10,7 +10,7 @@ fn assert_fails(result: Result<String, String>, expected: &str) {
 }
 
 #[test]
-fn an_addition_fails_the_check_until_it_is_recorded_and_is_guarded_from_then_on() {
+fn a_new_public_item_fails_the_check_until_it_is_recorded_and_then_may_not_be_removed() {
     let workspace = Workspace::released(&[("upper", "")]);
     let record = workspace.read(RECORD);
     workspace.library("upper", "pub fn f() {}");
@@ -43,7 +43,7 @@ fn a_new_enum_or_struct_with_public_fields_must_be_non_exhaustive() {
 }
 
 #[test]
-fn a_new_library_is_compared_unless_it_is_exempt_and_a_recorded_one_cannot_be_exempted() {
+fn a_new_library_may_be_exempted_from_the_check_but_a_released_one_may_not() {
     let workspace = Workspace::released(&[("upper", "")]);
     workspace.library("third", "pub fn f() {}");
     assert_fails(workspace.run("check"), "not recorded:\nthird\n");
@@ -54,7 +54,7 @@ fn a_new_library_is_compared_unless_it_is_exempt_and_a_recorded_one_cannot_be_ex
 }
 
 #[test]
-fn a_fact_that_was_deleted_from_the_record_is_found_in_the_history() {
+fn deleting_a_line_from_the_interface_record_is_detected_through_git_history() {
     let workspace = Workspace::released(&[("upper", "pub fn f() {}")]);
     let commit = || {
         workspace.git(&["add", "ci"]);

@@ -1,9 +1,9 @@
-//! Changes that the program must accept.
+//! Compatible changes that the interface check must accept.
 
 use crate::workspace::{Case, Workspace};
 
 #[test]
-fn renames_other_spellings_and_additions_are_accepted() {
+fn renames_with_aliases_equivalent_signatures_and_additions_are_accepted() {
     let groups = [("renames", RENAMES), ("spellings", SPELLINGS), ("additions", ADDITIONS)];
     let lower = "pub struct New; pub use New as Old; pub mod m { pub struct Moved; }";
     let workspace = Workspace::changed(&groups, ("pub struct Old;", lower));

@@ -1,4 +1,4 @@
-//! Runs the program on small workspaces.
+//! Runs the interface checker on small temporary workspaces.
 
 mod breaking;
 mod commands;

@@ -1,4 +1,4 @@
-//! A temporary workspace of small libraries, and the program that is run on it.
+//! A temporary workspace of small libraries, on which tests run the interface checker.
 
 use std::fs;
 use std::path::PathBuf;
@@ -13,7 +13,8 @@ pub(crate) const RECORD: &str = "ci/interface/released/upper.txt";
 pub(crate) struct Workspace(TempDir);
 
 impl Workspace {
-    /// A workspace whose record holds the interface of these libraries, each given by its name and its source.
+    /// Creates a workspace with these libraries, each given as (name, source), and records their interface as
+    /// released.
     pub(crate) fn released(libraries: &[(&str, &str)]) -> Workspace {
         let workspace = Workspace(TempDir::new().unwrap());
         workspace.write("Cargo.toml", "[workspace]\nresolver = '3'\nmembers = ['libraries/*']\n");
@@ -23,7 +24,8 @@ impl Workspace {
         workspace
     }
 
-    /// A workspace that has changed since its release. Each group is a module of `upper`, with a module for each case.
+    /// Creates a workspace that has changed since its release. Each group becomes a module of the library
+    /// `upper`, with a submodule for each case.
     pub(crate) fn changed(groups: &[(&str, &[Case])], lower: (&str, &str)) -> Workspace {
         let upper = |source: fn(&Case) -> &str| -> String {
             let case = |case: &Case| format!("pub mod {} {{ {} }}\n", case.0, source(case));
@@ -38,7 +40,7 @@ impl Workspace {
         workspace
     }
 
-    /// Writes a library. `upper` depends on `lower`, if that exists.
+    /// Writes a library. The library `upper` depends on the library `lower`, if there is one.
     pub(crate) fn library(&self, name: &str, source: &str) {
         let has_lower = name == "upper" && self.path("libraries/lower").exists();
         let dependencies = if has_lower { "lower.path = '../lower'" } else { "" };
@@ -75,7 +77,7 @@ impl Workspace {
     }
 
     fn output(&self, command: &mut Command) -> Result<String, String> {
-        // A git hook that runs the tests sets these, and they would point git at the real repository.
+        // Git sets these variables when a hook runs the tests. They would point git at the real repository.
         for variable in ["GIT_DIR", "GIT_INDEX_FILE", "GIT_WORK_TREE"] {
             command.env_remove(variable);
         }

@@ -5,8 +5,8 @@ use quorate_model::paxos::log::property::linearizable;
 use quorate_model::paxos::log::state::Operation::{self, Command, Read};
 use quorate_model::paxos::log::state::{Call, Slot, State};
 
-/// Whether a history is linearizable. Each call comes with the calls that were answered before it began, and with its
-/// answers.
+/// Whether a history is linearizable. Each element is a call, the calls that completed before it began, and
+/// its replies.
 fn fits(history: &[(Operation, &[Operation], &[u64])]) -> bool {
     let mut state = State::new(3, 0);
     for (operation, after, answers) in history {

@@ -1,5 +1,5 @@
-//! Steps beyond the bounds of any search. Bounds only limit the actions that a search tries; the step
-//! function accepts any numbers and always supports every optional part of the model.
+//! Tests the log model's step function beyond the bounds of any search. Bounds only limit the actions that a
+//! search tries. The step function accepts any numbers, and always supports every optional part of the model.
 
 use quorate_model::paxos::log::Log;
 use quorate_model::paxos::log::action::Action::{self, *};
@@ -33,13 +33,13 @@ fn steps_are_possible_with_numbers_beyond_the_bounds_of_any_search() {
     );
 }
 
-/// A state with all optional parts: three acceptors with slow disks, one of them with a replica that executes, and an
-/// observer.
+/// A state that uses all optional parts of the model: three acceptors with slow disks, one replica that
+/// executes commands, and an observer.
 fn everything() -> State {
     State::new(3, 0).with_replicas([Replica(0), Replica(3)]).with_disks()
 }
 
-/// `state` after `run`, every step of which must be possible.
+/// Applies the actions of `run` to `state`. Panics if an action is not enabled.
 fn after(model: &Log, mut state: State, run: &[Action]) -> State {
     for (number, action) in (1..).zip(run) {
         state =
@@ -71,7 +71,7 @@ fn decided_twice() -> Vec<Action> {
 }
 
 #[test]
-fn all_optional_parts_work_together_although_no_search_combines_them() {
+fn the_models_optional_features_work_together_although_no_search_combines_them() {
     let model = Log::two_slots();
     let mut run = decided_twice();
     let (first, executed) =
@@ -125,7 +125,7 @@ fn a_crash_loses_unsynced_promises_and_executions_outside_of_snapshots() {
 }
 
 #[test]
-fn a_promise_counts_for_a_compacted_slot_only_if_it_preceded_compaction() {
+fn a_promise_counts_towards_a_slots_quorum_only_if_made_before_that_slot_was_compacted() {
     let model = Log::two_slots();
     let on_time =
         vec![Prepare { ballot: HIGHER, owner: Incarnation(10) }, Promise { acceptor: FIRST, ballot: HIGHER }];
