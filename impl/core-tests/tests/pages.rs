@@ -3,7 +3,7 @@
 use quorate_core::pages::{Cursor, Key, Page, Pages};
 use std::collections::BTreeMap;
 
-/// Pseudo-random keys (Knuth's multiplier), whose order is unrelated to page boundaries.
+/// Pseudo-random keys from Knuth's multiplicative hash, so that consecutive keys land in unrelated pages.
 fn keys(count: u64, below: u64) -> impl Iterator<Item = u64> {
     (0..count).map(move |at| at.wrapping_mul(6_364_136_223_846_793_005).rotate_left(23) % below)
 }
@@ -16,7 +16,7 @@ fn random_writes_match_a_btree_map() {
             if step % 3 == 2 {
                 assert_eq!(pages.remove(&key), map.remove(&key));
             } else {
-                // Now and then an entry that fills a page by itself.
+                // Occasionally write a value so large that it fills a page by itself.
                 let value = vec![step as u8; if step % 997 == 0 { 300_000 } else { step % 7 }];
                 assert_eq!(pages.insert(key, value.clone()), map.insert(key, value));
             }
@@ -30,7 +30,7 @@ fn random_writes_match_a_btree_map() {
 }
 
 #[test]
-fn a_clone_ignores_later_writes_and_is_restored_from_its_pages() {
+fn a_clone_is_isolated_from_later_writes_and_can_be_restored_from_its_pages() {
     let mut pages: Pages<u64, u64> =
         keys(5_000, 1 << 40).map(|key| (key, 1)).fold(Pages::default(), |mut pages, (key, value)| {
             pages.insert(key, value);
@@ -45,10 +45,14 @@ fn a_clone_ignores_later_writes_and_is_restored_from_its_pages() {
     let parts: Vec<_> = (0..before.pages()).filter_map(|at| before.page(at)).collect();
     assert!(parts.len() > 20 && parts.iter().all(|page| page.entries().len() <= 256));
     assert_eq!(Pages::restore(parts.clone()), Some(before));
-    assert_eq!(Pages::restore(parts.into_iter().rev().collect()), None, "the keys do not ascend");
+    assert_eq!(
+        Pages::restore(parts.into_iter().rev().collect()),
+        None,
+        "pages in descending order must be rejected"
+    );
 }
 
-/// Strings with common prefixes, some of them longer than the 16 bytes of `Key::head`.
+/// Strings with common prefixes. Some of the prefixes are longer than the 16 bytes that `Key::head` compares.
 fn names(count: u64) -> impl Iterator<Item = String> {
     let stems = ["", "a", "service-", "service-of-the-same-long-name-", "service-of-the-same\0"];
     keys(count, 1 << 20).map(move |key| format!("{}{}", stems[key as usize % stems.len()], key >> 9))

@@ -51,7 +51,7 @@ impl Demo {
         Ok(Demo { server, client, from_server, from_client, publisher, picker })
     }
 
-    /// Proposes a command, delivers everything, and sends some requests.
+    /// Proposes a registry command, delivers all messages, and prints how the balancer then distributes requests.
     fn apply(&mut self, caption: &str, command: Command) {
         println!("{caption}");
         self.server.request(RequestId(0), ServerRequest::Execute(command.into()), &mut self.from_server);

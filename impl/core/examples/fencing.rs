@@ -12,7 +12,7 @@ use quorate_core::lock::{
 };
 use quorate_machine::{NodeId, Replicated};
 
-/// A row that rejects a write whose token is lower than one it has seen.
+/// A database row. It rejects a write whose fencing token is below the highest token that it has seen.
 #[derive(Default)]
 struct Row {
     value: &'static str,
@@ -32,7 +32,7 @@ impl Row {
     }
 }
 
-/// The log, which a cluster would agree on.
+/// A local stand-in for the replicated log of a real cluster.
 #[derive(Default)]
 struct Log {
     tree: Tree,
@@ -52,7 +52,7 @@ impl Log {
         }
     }
 
-    /// Puts the client into the queue, and returns its token.
+    /// Puts the session into the lock's queue, and returns its fencing token.
     fn join(&mut self, session: SessionId) -> Zxid {
         let node = Create {
             path: "/lock-".to_owned(),

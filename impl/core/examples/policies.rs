@@ -90,7 +90,7 @@ fn latencies(policy: Policy) -> Result<Vec<u64>, Box<dyn Error>> {
     Ok(latencies)
 }
 
-/// A bar on a logarithmic scale: each mark is a factor of 4/3.
+/// Draws a latency as a bar on a logarithmic scale: each character stands for a factor of 4/3.
 fn bar(us: u64) -> String {
     let marks = (us.max(1) as f64 / MEAN * 2.0).log(4.0 / 3.0).max(1.0);
     "█".repeat(marks as usize)

@@ -50,7 +50,8 @@ impl Worker {
 
     fn handle(&mut self, output: Output<User>) {
         match output {
-            // This also follows a reconnection: the list then shows whether the deletion took effect.
+            // `Holds` is also published after a reconnection. Listing the tasks then shows whether a deletion
+            // in flight took effect.
             Output::Publish(Notice::Holds(_)) => {
                 self.request(Request::Read(Query::Children(TASKS.to_owned())))
             }
@@ -90,7 +91,7 @@ struct Cluster {
     server: Driver<Server>,
     out: Vec<Output<Server>>,
     workers: Vec<Worker>,
-    /// Whether the example has yet to break one connection.
+    /// Whether the example still has to simulate its one broken connection.
     will_disconnect: bool,
 }
 

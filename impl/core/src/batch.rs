@@ -17,7 +17,7 @@ pub struct Batch<T> {
 }
 
 impl<T> Batch<T> {
-    /// A batch of one, in one allocation.
+    /// A batch with one value, built with a single allocation.
     pub fn one(value: T) -> Self {
         Batch { all: Arc::new([value]), from: 0, to: 1 }
     }
@@ -43,7 +43,7 @@ impl<T> Batch<T> {
     }
 }
 
-/// A batch of bytes weighs its length, so it can serve as a command that is cheap to clone.
+/// The weight of a batch of bytes is its length. So such a batch can serve as a command that is cheap to clone.
 impl Weigh for Batch<u8> {
     #[inline]
     fn weight(&self) -> u64 {

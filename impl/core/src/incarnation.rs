@@ -1,4 +1,4 @@
-//! The durable state of a server that proposes commands: that of its log, plus an incarnation counter.
+//! The durable state of a server that proposes commands: its log's durable state, plus an incarnation counter.
 //!
 //! The log deduplicates commands by client id and sequence number. A restarted server would reuse the ids of its
 //! previous incarnation, and mistake the old replies for new ones. So each incarnation has its own number, which
@@ -7,8 +7,8 @@
 use quorate_machine::NodeId;
 use serde::{Deserialize, Serialize};
 
-/// The id of a server as a client of its log. It differs for each incarnation. It also differs for each disk,
-/// because incarnation numbers restart after a disk is lost.
+/// The client id under which a server proposes commands to its log. The id differs for each incarnation. It
+/// also differs for each disk, because incarnation numbers restart after a disk is lost.
 pub(crate) fn name(disk: u64, incarnation: u32, id: NodeId) -> u64 {
     disk.wrapping_add(incarnation.into()) << 16 | u64::from(id.0)
 }

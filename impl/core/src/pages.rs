@@ -50,14 +50,14 @@ use std::{
 pub struct Pages<K, V> {
     /// No page is empty, and every key is greater than those before it.
     pages: Arc<Vec<Page<K, V>>>,
-    /// The first key of each page, stored contiguously so that a search need not load the pages that it skips.
+    /// The first key of each page. They are stored contiguously, so that a search loads only the page that it needs.
     firsts: Arc<FirstKeys<K>>,
     len: usize,
     /// The total weight of all keys and values.
     weight: u64,
 }
 
-/// The position of a key in a [`Pages`], or the page where it would be. Valid until the next write.
+/// The position of a key in a [`Pages`], or the page where an absent key would go. Valid until the next write.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Cursor {
     page: usize,
@@ -110,7 +110,7 @@ impl<K, V> Pages<K, V> {
         rest.iter().flat_map(|page| &page.0.entries).skip(skipped).map(|(key, value)| (key, value))
     }
 
-    /// The page in which a key is or would be, and its index in that page.
+    /// The page that holds a key or would hold it, and the result of a binary search for the key in that page.
     fn locate(&self, order: &impl Fn(&K) -> Ordering) -> (usize, Result<usize, usize>) {
         let page = self.nearest(order);
         let index = self
@@ -120,7 +120,7 @@ impl<K, V> Pages<K, V> {
         (page, index)
     }
 
-    /// The page in which a key is or would be.
+    /// The index of the page that holds a key, or would hold it.
     fn nearest(&self, order: &impl Fn(&K) -> Ordering) -> usize {
         self.firsts.keys().partition_point(|first| order(first) != Ordering::Greater).saturating_sub(1)
     }
@@ -142,8 +142,8 @@ impl<K: Key, V> Pages<K, V> {
         self.seek_in_page(self.firsts.nearest(key), key)
     }
 
-    /// Like [`Pages::seek`], but faster if the key is right after the given cursor, or near it. The cursor is only
-    /// a hint, so the map may have changed since it was obtained.
+    /// Like [`Pages::seek`], but faster if the key is right after the given cursor, or near it. The cursor is
+    /// only a hint, so it may be stale.
     pub fn seek_after(&self, Cursor { page, index }: Cursor, key: &K) -> Cursor {
         let next = index.map(|index| index + 1);
         let entry = self.pages.get(page).zip(next).and_then(|(page, next)| page.0.entries.get(next));
@@ -183,7 +183,8 @@ impl<K: Key + Clone + Weigh, V: Clone + Weigh> Pages<K, V> {
         self.put(self.seek(&key), key, value)
     }
 
-    /// Like [`Pages::insert`], at this key's cursor from [`Pages::seek`]. Any other cursor corrupts the order.
+    /// Like [`Pages::insert`], but skips the search. `cursor` must be the result of [`Pages::seek`] for this
+    /// key; any other cursor corrupts the order.
     pub fn put(&mut self, cursor: Cursor, key: K, value: V) -> Option<V> {
         debug_assert_eq!(self.seek(&key), cursor, "the cursor is stale or belongs to another key");
         let Cursor { page, index } = cursor;
@@ -204,7 +205,8 @@ impl<K: Key + Clone + Weigh, V: Clone + Weigh> Pages<K, V> {
                 let before = |page: &Page<K, V>| page.0.entries.partition_point(|(other, _)| *other < key);
                 let index = self.pages.get(page).map_or(0, before);
                 let pages = Arc::make_mut(&mut self.pages);
-                // Keys that arrive in order fill one page after the other, instead of leaving each half empty.
+                // Appending to a full last page starts a new page. A split would leave ascending inserts with
+                // half-empty pages.
                 let is_last = pages.get(page).is_none_or(|last| {
                     page + 1 == pages.len() && index == last.0.entries.len() && last.is_full(added)
                 });

@@ -33,7 +33,7 @@ pub enum Reason {
     Deep,
 }
 
-/// Marks an expectation that has no name yet. An enclosing parser adds the name as context.
+/// The placeholder in a `Reason::Expected` that does not yet say what was expected. An enclosing parser replaces it.
 const NAMELESS: &str = "";
 
 impl<'t> ParserError<&'t str> for Reason {

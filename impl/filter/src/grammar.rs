@@ -1,4 +1,4 @@
-//! The grammar, a function for each rule.
+//! The filter grammar, with one parser function for each rule.
 //!
 //! The parser makes one pass from left to right. It backtracks over at most one keyword or symbol, so its
 //! time is linear in the length of the text.
@@ -17,15 +17,16 @@ use winnow::{
 
 type Parsed<T> = ModalResult<T, Reason>;
 
-/// What remains of each limit. The limits are checked during parsing, so that an oversized text fails early.
+/// How many more parentheses, comparisons and slow character classes the filter may have. The limits are
+/// checked during parsing, so that an oversized filter fails early.
 struct Remaining {
     parentheses: usize,
     comparisons: usize,
-    /// Character classes of regular expressions that are slow to compile.
+    /// How many more slow-to-compile character classes the filter's regular expressions may have.
     classes: usize,
 }
 
-/// The whole text: `any`
+/// Parses a complete filter: the rule `any`, followed by the end of the input.
 pub(crate) fn filter(input: &mut &str) -> Parsed<Filter> {
     let whole = *input;
     let mut remaining = Remaining { parentheses: 64, comparisons: MAX_COMPARISONS, classes: 256 };
@@ -34,12 +35,12 @@ pub(crate) fn filter(input: &mut &str) -> Parsed<Filter> {
     Filter::new(parts).or_else(|reason| fail_at(input, whole, reason))
 }
 
-/// `all { "or" all }`
+/// Parses a disjunction: `all { "or" all }`
 fn any(input: &mut &str, remaining: &mut Remaining) -> Parsed<Vec<Part>> {
     chain(input, remaining, all, "or", &Part::Or)
 }
 
-/// `one { "and" one }`
+/// Parses a conjunction: `one { "and" one }`
 fn all(input: &mut &str, remaining: &mut Remaining) -> Parsed<Vec<Part>> {
     chain(input, remaining, one, "and", &Part::And)
 }
@@ -59,7 +60,7 @@ fn chain(
     Ok(parts)
 }
 
-/// `{ "not" } ( "(" any ")" | comparison )`
+/// Parses one operand with optional negations: `{ "not" } ( "(" any ")" | comparison )`
 fn one(input: &mut &str, remaining: &mut Remaining) -> Parsed<Vec<Part>> {
     let negations: usize = repeat(0.., word("not")).parse_next(input)?;
     multispace0(input)?;
@@ -124,7 +125,7 @@ enum Verb {
     IsEmpty,
 }
 
-/// `selector verb value | value "in" selector | selector "is" "empty"`
+/// Parses a comparison: `selector verb value | value "in" selector | selector "is" "empty"`
 fn comparison(input: &mut &str, remaining: &mut Remaining) -> Parsed<Comparison> {
     let start = *input;
     let first = operand.context("a selector or a value").parse_next(input)?;
@@ -166,13 +167,13 @@ fn comparison(input: &mut &str, remaining: &mut Remaining) -> Parsed<Comparison>
     Ok(comparison)
 }
 
-/// Fails with an error that points at the earlier position `place`.
+/// Fails with an error that points at `position`, which is earlier in the input.
 fn fail_at<'t, T>(input: &mut &'t str, position: &'t str, reason: impl Into<Reason>) -> Parsed<T> {
     *input = position;
     Err(ErrMode::Cut(reason.into()))
 }
 
-/// The verb, and whether it is negated.
+/// Parses a comparison operator, such as `==` or `not in`. Returns the operator and whether it is negated.
 fn verb(input: &mut &str) -> Parsed<(Verb, bool)> {
     let is_negated = |not: Option<_>| not.is_some();
     let emptiness = terminated(opt(word("not")), word("empty")).context("`empty` or `not empty`");
@@ -208,7 +209,7 @@ fn operand(input: &mut &str) -> Parsed<Operand> {
     alt((path.map(Operand::Path), text.map(Operand::Text), number.map(Operand::Number))).parse_next(input)
 }
 
-/// `name { "." ( name | digits ) | "[" text "]" }`
+/// Parses a dotted path with optional keys: `name { "." ( name | digits ) | "[" text "]" }`
 fn path(input: &mut &str) -> Parsed<Vec<String>> {
     let mut path = vec![name(input)?.to_owned()];
     let after_dot = cut_err(alt((name, digit1))).context("a name");
@@ -223,7 +224,7 @@ fn path(input: &mut &str) -> Parsed<Vec<String>> {
     Ok(path)
 }
 
-/// `[ "-" ] ( "0" | "1".."9" { digit } ) [ "." digits ]`, not followed by a letter or digit
+/// Parses a number that no letter or digit follows: `[ "-" ] ( "0" | "1".."9" { digit } ) [ "." digits ]`
 fn number(input: &mut &str) -> Parsed<String> {
     let start = *input;
     if !start.starts_with(|first: char| first == '-' || first.is_ascii_digit()) {
@@ -268,7 +269,7 @@ fn escape(input: &mut &str) -> Parsed<char> {
     alt((letter, byte, preceded('u', code(4)), preceded('U', code(8)))).parse_next(input)
 }
 
-/// A character by its code, in the given number of hexadecimal digits.
+/// Parses a character code with the given number of hexadecimal digits, and returns the character.
 fn code<'t>(digits: usize) -> impl Parser<&'t str, char, ErrMode<Reason>> {
     take_while(digits, |digit: char| digit.is_ascii_hexdigit())
         .verify_map(|code| u32::from_str_radix(code, 16).ok().and_then(char::from_u32))

@@ -8,13 +8,14 @@ use regex_automata::{
 };
 use std::collections::BTreeMap;
 
-/// Memory limits in bytes: for the automaton of an expression, and for building it.
+/// The maximum size of a regular expression's DFA, in bytes. `MAX_BUILD_BYTES` limits the memory used to build it.
 const MAX_DFA_BYTES: usize = 16 << 10;
 const MAX_BUILD_BYTES: usize = 128 << 10;
 
 const TOO_LARGE: &str = "it has too many states";
 
-/// Counts the character classes that may be slow to compile. Case folding a class scans all of Unicode.
+/// Counts the character classes in a regular expression that may be slow to compile. Case folding a class
+/// scans all of Unicode.
 pub(crate) fn slow_classes(text: &str) -> usize {
     if !text.contains("(?") {
         return 0;
@@ -41,8 +42,8 @@ pub(crate) fn compile(text: String) -> Result<Pattern, String> {
     table(text, &automaton.map_err(|_| TOO_LARGE)?).ok_or_else(|| TOO_LARGE.to_owned())
 }
 
-/// Builds the transition table, numbering states in the order in which they are reached. A match state is
-/// final.
+/// Builds the transition table from a DFA. States are numbered in the order in which they are reached.
+/// Matching stops at the first match state, so match states need no transitions.
 fn table(text: String, automaton: &dense::DFA<Vec<u32>>) -> Option<Pattern> {
     let classes = automaton.byte_classes();
     let first = automaton.start_state(&start::Config::new()).ok()?;
@@ -50,7 +51,7 @@ fn table(text: String, automaton: &dense::DFA<Vec<u32>>) -> Option<Pattern> {
     let (mut states, mut rows) = (vec![first], Vec::new());
     while let Some(state) = states.get(rows.len()).copied() {
         let mut row = Vec::new();
-        // The last class is the end of the text.
+        // The last byte class is not a byte: it stands for the end of the input.
         for class in classes.representatives(..) {
             let next = match class.as_u8() {
                 Some(byte) => automaton.next_state(state, byte),

@@ -8,8 +8,8 @@ use quorate_core::balance::{
 use quorate_filter::{Error, Reason, parse};
 use quorate_machine::Replicated;
 
-/// A service with three instances: one with every field set, one with other values, and a bare one in
-/// maintenance.
+/// A registry with three instances of one service. The first has every field set, the second has other
+/// values, and the third has no optional fields and is in maintenance mode.
 fn registry() -> Registry {
     let mut registry = Registry::default();
     let mut index = 0;
@@ -113,7 +113,7 @@ fn a_selector_matches_a_regular_expression() {
 /// "Selectors are defined by a `.` separated list of names. Each name must start with an ASCII letter and can
 /// contain ASCII letters, numbers, and underscores."
 #[test]
-fn a_name_is_made_of_letters_digits_and_underscores() {
+fn a_selector_name_is_made_of_letters_digits_and_underscores() {
     assert_eq!(found("Service.Meta.a_1 == x"), "");
     assert_eq!(error("Service.Meta._a == x"), Error { column: 14, reason: Reason::Expected("a name") });
     assert_eq!(error("Sërvice.ID == x").column, 2);
@@ -129,7 +129,7 @@ fn a_map_key_can_be_written_in_brackets() {
     assert_eq!(found("Service.Meta[ `a/b` ] == x"), "1");
 }
 
-/// `go-bexpr`, grammar: a selector may be a JSON pointer in quotation marks.
+/// From the grammar of `go-bexpr`, Consul's filter library: a selector may be a quoted JSON pointer.
 #[test]
 fn a_selector_can_be_a_json_pointer() {
     assert_eq!(found(r#""/Service/Port" == 80"#), "1");
@@ -182,7 +182,7 @@ fn and_or_not_and_parentheses_combine_expressions() {
 /// expressions would be equivalent: `<Expression 1> and not <Expression 2> or <Expression 3>`,
 /// `( <Expression 1> and (not <Expression 2> )) or <Expression 3>`"
 #[test]
-fn precedence_is_not_then_and_then_or() {
+fn not_binds_tighter_than_and_which_binds_tighter_than_or() {
     let plain = "Service.ID == `1` and not Service.ID == `2` or Service.ID == `3`";
     let grouped = "( Service.ID == `1` and (not Service.ID == `2` )) or Service.ID == `3`";
     assert_eq!(parse(plain), parse(grouped));
@@ -217,7 +217,7 @@ fn a_misspelt_selector_is_named_and_the_known_ones_are_listed() {
     }
 }
 
-/// Health endpoint and catalog endpoint, tables of selectors: the catalog has flat names.
+/// From Consul's tables of selectors: the catalog endpoint uses flat names, such as `ServicePort` for `Service.Port`.
 #[test]
 fn catalog_selector_names_are_accepted() {
     for (flat, nested) in [
@@ -263,7 +263,7 @@ fn each_selector_has_its_own_operators() {
     assert_eq!(text, "column 1: Service.Port expects an integer, got \"http\"");
 }
 
-/// `go-bexpr`, evaluation: a selector that leads through a list holds if it does for any element.
+/// As in `go-bexpr`: if a selector passes through a list, the comparison holds if it holds for any element.
 #[test]
 fn a_comparison_on_checks_holds_if_any_check_matches() {
     assert_eq!(found("Checks.Status == passing"), "1");
@@ -273,8 +273,8 @@ fn a_comparison_on_checks_holds_if_any_check_matches() {
     assert_eq!(found("Checks.CheckID == `_service_maintenance:3` and Checks.Status == critical"), "3");
 }
 
-/// `go-bexpr`, `NotPresentDisposition`: nothing is equal to a missing key, it contains nothing, and nothing
-/// matches it.
+/// As in `go-bexpr` (`NotPresentDisposition`): a missing key equals no value, contains no value, and matches
+/// no regular expression.
 #[test]
 fn a_missing_key_is_different_from_every_value() {
     for (holds, opposite) in [("==", "!="), ("contains", "not contains"), ("matches", "not matches")] {
@@ -290,7 +290,8 @@ fn an_empty_filter_matches_every_instance() {
     assert_eq!(found(" \n"), "123");
 }
 
-/// Blocking queries: an answer has the index of the list. Consul filters it afterwards.
+/// From Consul's documentation of blocking queries: an answer has the index of the unfiltered list, because
+/// the filter is applied afterwards.
 #[test]
 fn a_filtered_list_has_the_index_of_the_whole_list() {
     let mut registry = registry();
@@ -305,9 +306,9 @@ fn a_filtered_list_has_the_index_of_the_whole_list() {
     assert!(registry.index(&none) > before.index);
 }
 
-/// The expressions that `go-bexpr` refuses in its tests are refused here, and the error says where.
+/// The expressions that `go-bexpr` rejects in its own tests are rejected here too, with the column of the error.
 #[test]
-fn an_error_says_where_and_what_was_expected() {
+fn a_parse_error_gives_the_column_and_the_expected_token() {
     for (filter, message) in [
         (r#"Service.ID == "12x"#, "column 19: expected a closing quotation mark"),
         ("Service.ID == `12x", "column 19: expected a closing backtick"),

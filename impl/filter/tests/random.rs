@@ -5,7 +5,7 @@ use quorate_core::balance::filter::{Comparison, Filter, Invalid, Operator, Part,
 use quorate_filter::{Reason, parse};
 use regex_automata::{Anchored, Input, dfa::Automaton, dfa::dense};
 
-/// Tokens of the language, and near misses.
+/// Valid tokens of the filter language, and slightly wrong ones.
 const PIECES: [&str; 32] = [
     "Service.ID",
     "Service.Port",
@@ -121,7 +121,7 @@ proptest! {
 
     /// The transition table agrees with the `regex-automata` DFA from which it was built.
     #[test]
-    fn a_pattern_matches_as_the_library_does(pattern in "[ab.$^|*+?é-]{0,5}(\\(a\\|b\\))?", text in "[abé\n]{0,6}") {
+    fn a_compiled_pattern_matches_the_same_texts_as_regex_automata(pattern in "[ab.$^|*+?é-]{0,5}(\\(a\\|b\\))?", text in "[abé\n]{0,6}") {
         let Ok(filter) = parse(&format!("Service.ID matches `{pattern}`")) else { return Ok(()) };
         let library = dense::Builder::new().build(&pattern).expect("the pattern is valid");
         let wanted = library.try_search_fwd(&Input::new(&text).anchored(Anchored::No)).expect("the DFA has no quit bytes");
@@ -130,8 +130,8 @@ proptest! {
     }
 }
 
-/// With 300,000 repetitions, a recursive parser would overflow the stack and a backtracking one would never
-/// finish.
+/// The inputs have 300,000 repetitions. A recursive parser would overflow the stack on them, and a
+/// backtracking parser would never finish.
 #[test]
 fn very_deep_and_very_long_filters_are_handled_safely() {
     let many = 300_000;
@@ -144,7 +144,8 @@ fn very_deep_and_very_long_filters_are_handled_safely() {
     assert_eq!(reason(&vec![test; 65].join(" or ")), Err(Reason::Invalid(Invalid::Many)));
     assert_eq!(reason(&vec![test; many].join(" and ")), Err(Reason::Invalid(Invalid::Many)));
     assert_eq!(reason(&format!("Service.ID == {}", "1".repeat(many))), Err(Reason::Invalid(Invalid::Long)));
-    // These are fast, because a limit stops the parser before it has compiled them all.
+    // The next filters fail quickly, because a limit stops the parser before it has compiled all their
+    // regular expressions.
     let long = format!("Service.ID matches `{}`", "(a|b)?".repeat(many));
     assert_eq!(reason(&long), Err(Reason::Invalid(Invalid::Long)));
     let slow = vec!["Service.ID matches `(a|b)*a(a|b){4}`"; many].join(" or ");

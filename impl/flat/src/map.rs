@@ -126,7 +126,7 @@ impl<K: Ord, V> Map<K, V> {
         self.search(key).is_ok()
     }
 
-    /// Sets the value of a key, and returns the previous value. An existing key is not replaced.
+    /// Sets the value of a key, and returns the previous value. If the key is present, the stored key object is kept.
     pub fn insert(&mut self, key: K, value: V) -> Option<V> {
         match self.search(&key) {
             Ok(at) => Some(std::mem::replace(&mut self.0[at].1, value)),
@@ -251,7 +251,7 @@ impl<K: Ord, V, const N: usize> From<[(K, V); N]> for Map<K, V> {
 }
 
 impl<K: Ord, V> Extend<(K, V)> for Map<K, V> {
-    // Inserts one by one: a sort would be monomorphised for each type, and small maps do not need it.
+    // Inserts the entries one by one. Sorting would add generated code for each type, and small maps do not need it.
     fn extend<I: IntoIterator<Item = (K, V)>>(&mut self, entries: I) {
         for (key, value) in entries {
             self.insert(key, value);

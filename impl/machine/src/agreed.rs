@@ -20,8 +20,8 @@ pub trait Agreed: Machine {
     /// The state machine.
     type State: Replicated;
 
-    /// Builds the request to execute a command once. `client` must be unique to one incarnation of one proposer,
-    /// which numbers its commands from 0.
+    /// Builds the request to execute a command once. `client` must be unique to one incarnation of one
+    /// proposer. `sequence` counts that proposer's commands from 0.
     fn propose(client: u64, sequence: u64, command: <Self::State as Replicated>::Command) -> Self::Request;
 
     /// Converts a response of the log into the outcome of the proposed command.
@@ -30,24 +30,26 @@ pub trait Agreed: Machine {
     /// Converts a notice of the log into an event for the service; `None` if the notice does not concern it.
     fn news(notice: &Self::Notice) -> Option<LogEvent<'_, <Self::State as Replicated>::Change>>;
 
-    /// The state after every entry before [`Agreed::applied`].
+    /// The state machine, after applying every entry before [`Agreed::applied`].
     fn state(&self) -> &Self::State;
 
     /// The index of the first entry that is not yet applied.
     fn applied(&self) -> u64;
 
-    /// A number that distinguishes this disk from every other disk of this server; 0 if the log does not track
-    /// disks. A proposer includes it in its client id, because incarnation numbers restart after a lost disk.
+    /// An id that distinguishes this server's current disk from its earlier ones; 0 if the log does not track
+    /// disks. A proposer includes it in its client id, because incarnation numbers restart after a disk is lost.
     fn disk(&self) -> u64 {
         0
     }
 
-    /// Whether clients may see an entry as soon as it is applied here. True if the log can no longer lose an
-    /// applied entry, as after a quorum's votes. If false, messages to clients wait for this server's disk.
+    /// Whether clients may see an entry as soon as this server has applied it. Return true if an applied
+    /// entry can no longer be lost, for example because a quorum has it on disk. If false, messages to
+    /// clients wait until this server's own writes are durable.
     fn is_safe_when_applied(&self) -> bool;
 }
 
-/// Moves a service's effects from `wanted` to `effects`, so that no client sees an entry that the log may lose.
+/// Moves a service's effects from `wanted` to `effects`. If the log could still lose an applied entry, the
+/// messages to clients are placed behind a barrier, so that they wait for the disk.
 ///
 /// `is_safe` is [`Agreed::is_safe_when_applied`]. Messages to clients keep their order: either all of them
 /// wait for the disk, or none does.

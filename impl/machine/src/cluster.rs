@@ -67,7 +67,7 @@ use std::collections::{BTreeMap, VecDeque};
 /// A message in flight: the sender, the receiver, and the message.
 pub type Envelope<M> = (NodeId, NodeId, <M as Machine>::Message);
 
-/// A test's own record of a run, which [`Cluster`] updates and the test can check at each step. `()` records nothing.
+/// An observer that a test supplies to record and check a run. [`Cluster`] calls it at each step. `()` records nothing.
 pub trait History<M: Machine>: Default {
     /// Called when `node` starts or restarts, with the contents of its disk.
     fn started(&mut self, _node: u16, _disk: &M::Durable) {}
@@ -215,13 +215,13 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         self.with(node, |driver, out| driver.persisted(writes, out));
     }
 
-    /// Delivers one message, which need not have been sent.
+    /// Delivers the given message. The test may invent the message: no node needs to have sent it.
     pub fn deliver(&mut self, (from, to, message): Envelope<M>) {
         self.with(to.0, |driver, out| driver.message(from, message, out));
     }
 
-    /// Delivers, in order, the messages that match `wanted`, including those sent as a result. Other messages stay
-    /// in flight. Messages to a node that is down are dropped.
+    /// Delivers the messages that match `wanted`, in order, including matching messages that those deliveries
+    /// cause. Other messages stay in flight. Messages to a node that is down are dropped.
     pub fn deliver_where(&mut self, wanted: impl Fn(&Envelope<M>) -> bool) {
         let mut kept = VecDeque::new();
         while let Some(envelope) = self.network.pop_front() {
@@ -237,7 +237,7 @@ impl<M: Machine, H: History<M>> Cluster<M, H> {
         self.network = kept;
     }
 
-    /// Delivers every message, including those sent as a result.
+    /// Delivers every message, including the messages that those deliveries cause.
     pub fn deliver_all(&mut self) {
         self.deliver_where(|_| true);
     }

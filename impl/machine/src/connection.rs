@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 pub struct Connection {
     /// The client that opened it.
     pub client: NodeId,
-    /// Which of the client's connections it is. A client counts upwards and uses no number twice.
+    /// The connection's sequence number among those of its client. A client never reuses a number.
     pub number: u32,
 }
 

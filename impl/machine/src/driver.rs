@@ -1,20 +1,22 @@
-//! Runs a machine: the only code that may call [`Machine::handle`], except for a machine that contains another.
+//! The driver, which runs a machine. Only the driver may call [`Machine::handle`], except that a machine may
+//! call the machines that it embeds.
 
 use crate::{Effect, Effects, Input, Machine, NodeId, RequestId, Shell};
 use quorate_flat::Set;
 use std::collections::VecDeque;
 use std::mem;
 
-/// An effect that waits for the disk.
+/// An effect that is held back until earlier writes are durable.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Held<M: Machine> {
-    /// The writes that this effect waits for, beyond those that earlier held effects wait for.
+    /// The number of writes that this effect waits for, in addition to those that earlier held effects wait for.
     writes: usize,
     effect: Effect<M>,
 }
 
-/// Runs one machine according to the [contract](crate). It holds effects that wait for the disk, delivers the
-/// machine's messages to itself first, tracks armed timers, and optionally checks invariants after each input.
+/// Runs one machine according to the [contract](crate). The driver holds back effects until the writes before
+/// them are durable, and delivers the machine's messages to itself before any other input. It also tracks
+/// armed timers, and optionally checks invariants after each input.
 ///
 /// A panic of the machine or the shell leaves an input half performed. Treat it as a crash: drop the driver,
 /// and start from the disk.
@@ -27,9 +29,9 @@ pub struct Driver<M: Machine> {
     held: VecDeque<Held<M>>,
     /// The number of unsynced writes that were issued after the newest held effect.
     writes: usize,
-    /// The machine's messages to itself, to be delivered in this call. Empty between calls; a reused buffer.
+    /// A reused buffer for the messages that the machine has sent to itself. It is empty between calls.
     own: VecDeque<M::Message>,
-    /// The effects of one step. Empty between steps; a reused buffer.
+    /// A reused buffer for the effects of one step. It is empty between steps.
     effects: Effects<M>,
     checked: bool,
 }
@@ -47,7 +49,7 @@ impl<M: Machine + Clone> Clone for Driver<M> {
     }
 }
 
-/// Like `clone`, but generates less code for each machine type.
+/// Clones a queue. This generates less code for each machine type than `VecDeque::clone`.
 fn copy<T: Clone>(queue: &VecDeque<T>) -> VecDeque<T> {
     let mut copy = VecDeque::with_capacity(queue.len());
     for item in queue {
@@ -120,8 +122,8 @@ impl<M: Machine> Driver<M> {
         self.own.shrink_to_fit();
     }
 
-    /// Moves this driver to the node `id`, for a checker's symmetry reduction. `machine` renames the node ids in
-    /// the machine, and `effect` those in each held effect.
+    /// Gives this driver the node id `id`, for a model checker's symmetry reduction. The closure `machine`
+    /// renames the node ids in the machine, and `effect` renames those in each held effect.
     #[must_use]
     pub fn renamed(
         mut self,
@@ -173,7 +175,7 @@ impl<M: Machine> Driver<M> {
     /// Reports that the oldest `writes` unsynced writes are durable, and releases the effects that waited for them.
     ///
     /// # Panics
-    /// If fewer writes are outstanding: the shell then acknowledged what was never written.
+    /// If `writes` exceeds the number of unsynced writes, which is a bug in the shell.
     pub fn persisted(&mut self, mut writes: usize, out: &mut (impl Shell<M> + ?Sized)) {
         while let Some(front) = self.held.front_mut() {
             if front.writes > writes {
@@ -227,7 +229,7 @@ impl<M: Machine> Driver<M> {
         }
     }
 
-    /// Performs the effects of one step in their order, and holds those behind a barrier.
+    /// Performs the effects of one step in order. Effects after a barrier are held until the disk has caught up.
     fn perform(&mut self, out: &mut (impl Shell<M> + ?Sized)) {
         let mut barred = false;
         // Hot path: each effect is matched in place, and only its own fields are moved. Copying the whole effect
@@ -264,9 +266,9 @@ impl<M: Machine> Driver<M> {
         self.effects.forget();
     }
 
-    /// Holds an effect until the writes before it are durable. A message is dropped if an equal one already waits
-    /// for the same writes. That is safe, because the network might lose a copy too. It keeps memory bounded when
-    /// a peer retransmits while the disk stalls.
+    /// Holds an effect until the writes before it are durable. A message is dropped if an equal message
+    /// already waits for the same writes. Dropping it is safe, because the network may lose messages anyway.
+    /// This keeps memory bounded when a peer retransmits while the disk stalls.
     #[inline]
     fn hold(&mut self, effect: Effect<M>) {
         if let Effect::Send { to, message } = &effect
@@ -278,7 +280,7 @@ impl<M: Machine> Driver<M> {
         self.held.push_back(Held { writes: mem::take(&mut self.writes), effect });
     }
 
-    /// Whether an equal message is already held behind the newest write.
+    /// Whether an equal message to the same node is already waiting for the newest write to become durable.
     fn is_held(&self, to: NodeId, message: &M::Message) -> bool {
         let same = |effect: &Effect<M>| matches!(effect, Effect::Send { to: other, message: held } if (*other, held) == (to, message));
         let newest = self.held.iter().rposition(|held| held.writes > 0).unwrap_or(0);

@@ -45,8 +45,8 @@ impl<M: Machine> Default for Effects<M> {
     }
 }
 
-// Always inlined, so that each effect is constructed in place. Building it on the stack and copying it, at the
-// size of the largest message, would cost more than most steps of a core.
+// These methods are always inlined, so that each effect is constructed in place. An effect is as large as the
+// largest message, so copying one from the stack would cost more than most steps of a machine.
 impl<M: Machine> Effects<M> {
     /// Send `message` to replica `to`.
     #[inline(always)]
@@ -60,7 +60,8 @@ impl<M: Machine> Effects<M> {
         self.push(Effect::Persist(write));
     }
 
-    /// Hold this call's later messages, replies and notices until all writes so far, also of earlier calls, are durable.
+    /// Hold the messages, replies and notices that this call emits from here on, until all writes so far are
+    /// durable. That includes the writes of earlier calls.
     #[inline(always)]
     pub fn barrier(&mut self) {
         self.push(Effect::Barrier);
@@ -119,7 +120,8 @@ impl<M: Machine> Effects<M> {
     }
 }
 
-/// Appends a large value on a hot path. `vacant` makes a temporary placeholder that needs no drop.
+/// Appends a large value to a `Vec` without copying it from the stack. `vacant` creates a temporary
+/// placeholder, which must not need a drop.
 ///
 /// [`Vec::push`] must drop its argument if the list cannot grow. So the compiler builds the argument on the
 /// stack, and copying it stalls on those stores. Here the value is built in the list, and leaks if the list

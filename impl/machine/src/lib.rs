@@ -178,13 +178,13 @@ pub enum Input<M: Machine> {
 
 /// A sans-IO protocol core. See the [crate documentation](crate) for the contract.
 pub trait Machine: Sized {
-    /// The settings that are fixed for a cluster's lifetime: members, limits, switches. The same for every replica.
+    /// The settings that are fixed for a cluster's lifetime, such as members and limits. The same for every replica.
     type Config: Clone + Debug + Send + Sync + 'static;
     /// A message between replicas. `Ord` so that a set of messages has one canonical form.
     type Message: Plain + Ord;
     /// One record of the write-ahead log.
     type Write: Plain;
-    /// The state that the records fold into. Nothing else survives a crash.
+    /// The durable state, which results from applying all [`Machine::Write`] records. Nothing else survives a crash.
     type Durable: Plain + Default;
     /// A request of a client.
     type Request: Plain;

@@ -16,8 +16,8 @@ use crate::{Plain, Weigh};
 pub trait Replicated: Plain + Default {
     /// A command, as the log holds it.
     type Command: Plain + Ord + Weigh;
-    /// The result of a command. Every replica computes it and one sends it to the client. The client table keeps
-    /// it for as long as the client may retry.
+    /// The result of a command. Every replica computes the result, and one replica sends it to the client.
+    /// The client table keeps the result for as long as the client may retry.
     type Output: Plain + Ord;
     /// A read-only query.
     type Query: Plain;
@@ -25,8 +25,8 @@ pub trait Replicated: Plain + Default {
     type Answer: Plain;
     /// An immutable view of the whole state at some index, from which a snapshot is made.
     type View: Plain;
-    /// A part of a snapshot, small enough to produce, write and send in one step: 64 KiB to 1 MiB works well. It
-    /// is cloned into messages, writes and the in-memory copy of the disk, so cloning should be cheap.
+    /// A part of a snapshot, small enough to produce, write and send in one step: 64 KiB to 1 MiB works well. Cloning a
+    /// chunk should be cheap, because it is cloned into messages, writes and the in-memory copy of the disk.
     type Chunk: Plain + Ord;
     /// A change event for watchers; `()` if there are none. Changes are not part of the state and are not stored.
     type Change: Plain + Ord;
@@ -46,11 +46,11 @@ pub trait Replicated: Plain + Default {
         self.apply(index, command)
     }
 
-    /// Answers from the state after every command applied so far.
+    /// Answers a query from the current state, which reflects every command applied so far.
     fn query(&self, query: &Self::Query) -> Self::Answer;
 
-    /// A view of the state after every command applied so far. It is called synchronously between two commands,
-    /// so it must not make a deep copy of a large state.
+    /// Takes an immutable view of the current state, for a snapshot. This method is called synchronously
+    /// between two commands, so it must not make a deep copy of a large state.
     fn view(&self) -> Self::View;
 
     /// How many chunks a snapshot of `view` has: at least 1.

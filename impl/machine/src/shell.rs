@@ -5,7 +5,7 @@ use crate::{Machine, NodeId, RequestId};
 /// An instruction from the driver to the shell around it. The shell performs them in order.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Output<M: Machine> {
-    /// Hand `message` to the network. Never addressed to this replica.
+    /// Hand `message` to the network. The receiver is never this replica: the driver delivers such messages itself.
     Send {
         /// The receiver.
         to: NodeId,

@@ -1,9 +1,10 @@
-//! Effects that the driver holds for the disk. They must stay bounded, or a search with crashes never ends.
+//! Tests of the effects that the driver holds until a write is durable. Their number must stay bounded,
+//! because otherwise a state-space search with crashes would never end.
 
 use quorate_machine::{Driver, Effects, Input, Machine, NodeId, Output, RequestId};
 use std::sync::Arc;
 
-/// Writes once, and answers every message behind a barrier.
+/// A test machine that writes once, and then answers every message behind a barrier.
 struct Answering;
 
 impl Machine for Answering {
@@ -53,7 +54,7 @@ fn duplicate_messages_are_held_once_while_the_disk_stalls() {
     assert_eq!(sent, [7, 8], "equal messages behind the same write are held once, in order");
 }
 
-/// Copies a request into every kind of effect, before a barrier and after it.
+/// A test machine that puts a clone of each request into every kind of effect, both before and after a barrier.
 struct Sharing;
 
 impl Machine for Sharing {

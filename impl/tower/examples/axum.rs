@@ -1,4 +1,4 @@
-//! An axum server that gets its data from three other servers, of which one hangs:
+//! An axum server that balances its requests over three backend servers, one of which hangs. Run
 //! `cargo run -p quorate-tower --example axum`, and then `curl localhost:3000`.
 
 use axum::{Router, extract::State, http::StatusCode, routing::get};

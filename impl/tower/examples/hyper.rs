@@ -17,7 +17,7 @@ type Body = Full<Bytes>;
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn std::error::Error>> {
-    // All hosts share one pool of connections. Each puts its own address into the request.
+    // All hosts share one connection pool. Each host's service puts that host's address into the request's URI.
     let client = Client::builder(TokioExecutor::new()).build_http::<Body>();
     let mut hosts = Vec::new();
     for number in 1..=3 {
@@ -42,7 +42,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     Ok(())
 }
 
-/// Server 1 accepts requests and never answers.
+/// Runs one backend server. The server with number 1 accepts requests and never answers.
 async fn serve(listener: TcpListener, number: u8) {
     let answer = service_fn(move |_| async move {
         if number == 1 {

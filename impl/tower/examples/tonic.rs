@@ -35,7 +35,7 @@ impl<E> Classify<Call, Response<Body>, E> for Grpc {
         if call.uri().path() == SAY_HELLO { Repeat::Safe } else { Repeat::Unsafe }
     }
 
-    /// A server that fails before its first message puts the status into the headers.
+    /// Reads the gRPC status from the response headers, where a server puts it if it fails before its first message.
     fn failure(&self, answer: Result<&Response<Body>, &E>) -> Option<Failure> {
         let Ok(response) = answer else { return Some(Failure::Broken) };
         let status = Status::from_header_map(response.headers())?;

@@ -1,4 +1,5 @@
-//! Runs one request. [`Attempts`] makes the decisions, and this module carries out its effects.
+//! Runs one request with its retries. The state machine [`Attempts`] decides when to retry or give up, and
+//! this module performs the state machine's effects.
 
 use crate::{
     Classify, Error,
@@ -15,7 +16,7 @@ use std::{future::Future, pin::Pin, sync::LazyLock, time::Duration};
 use tokio::time::{Instant, sleep_until};
 use tower::{Service, ServiceExt};
 
-/// How many times to pick again if the picked host was just removed, before the attempt counts as failed.
+/// How many times to pick another host if the picked one was just removed. After that, the attempt counts as failed.
 const MAX_REPICKS: u8 = 3;
 
 /// The future of a service's response.
@@ -58,7 +59,7 @@ impl Deadlines {
     }
 }
 
-/// A request in flight. Dropping it cancels the call and ends the pick.
+/// A request in flight. Dropping it cancels the call to the host, and ends the request's [`Pick`].
 pub(crate) struct Serving<S: Service<R>, C, R> {
     shared: Shared<S, C>,
     /// The hash key from `Classify::key`.
@@ -68,18 +69,18 @@ pub(crate) struct Serving<S: Service<R>, C, R> {
     /// A copy of the request for retries.
     spare: Option<R>,
     running: Option<Running<S, R>>,
-    /// The last answer.
+    /// The result of the last attempt that got one.
     answer: Option<Result<S::Response, S::Error>>,
     deadlines: Deadlines,
 }
 
-/// A dropped request counts against its host only if the client waited at least the attempt timeout divided
-/// by this.
+/// A dropped request counts as a failure of its host only if the client had waited for at least 1/`PATIENCE`
+/// of the attempt timeout.
 const PATIENCE: u32 = 50;
 
 impl<S: Service<R>, C, R> Drop for Serving<S, C, R> {
-    /// Ends the pick: as cancelled if the client left at once, and as abandoned (a host failure) if it had
-    /// waited.
+    /// Ends the pick of the attempt in flight. If the client gave up almost at once, the outcome is `Cancelled`.
+    /// If the client had waited, the outcome is `Abandoned`, which counts as a failure of the host.
     fn drop(&mut self) {
         if let Some(Running { pick, since, .. }) = self.running.take() {
             let patience = Duration::from_millis(self.shared.bounds.try_ms.into()) / PATIENCE;
@@ -159,7 +160,8 @@ where
                     let most = self.shared.bounds.try_ms.saturating_mul(1_000);
                     match outcome {
                         Outcome::Answered | Outcome::Late => pick.took(us, now_ms()),
-                        // Record the full timeout, so that a host that fails fast does not look fast.
+                        // Record at least the attempt timeout as the latency, so that failing fast does not
+                        // attract requests.
                         Outcome::Failed => pick.took(us.max(most), now_ms()),
                         Outcome::Cancelled | Outcome::Abandoned => {}
                     }
@@ -224,7 +226,8 @@ async fn next_response<S: Service<R>, R>(
     }
 }
 
-/// The result for the client: the last response, even one that counted as a host failure, or why there is none.
+/// The result for the client. It is the last response, even if that counted as a host failure. If there was
+/// no response, it is an error that says why.
 fn finish<T, E>(reply: Reply, answer: Option<Result<T, E>>) -> Result<T, Error<E>> {
     let why = match reply {
         Reply::Failed { last: Some((_, Failure::Late)), why } => return Err(Error::Late(why)),
@@ -239,7 +242,7 @@ fn finish<T, E>(reply: Reply, answer: Option<Result<T, E>>) -> Result<T, Error<E
     }
 }
 
-/// Milliseconds since the first request of this process; it may wrap.
+/// The milliseconds since the first request of this process. The value may wrap around.
 fn now_ms() -> u32 {
     static START: LazyLock<Instant> = LazyLock::new(Instant::now);
     START.elapsed().as_millis() as u32

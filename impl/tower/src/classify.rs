@@ -32,7 +32,8 @@ pub trait Classify<Request, Response, Error> {
     /// Whether the request may be executed twice.
     fn repeat(&self, request: &Request) -> Repeat;
 
-    /// How the host failed. `None` means success, and the client gets this result.
+    /// Classifies a host's response or error as a failure of the host. `None` means success: the client gets
+    /// this result.
     fn failure(&self, answer: Result<&Response, &Error>) -> Option<Failure>;
 
     /// The hash key, such as a client or object id, for [`Policy::Hash`](crate::Policy::Hash).
@@ -68,7 +69,7 @@ impl<B: Clone, C, E: Error + 'static> Classify<http::Request<B>, http::Response<
         }
     }
 
-    /// The same path goes to the same host. The key is its FNV-1a hash.
+    /// The FNV-1a hash of the request's path, so that requests for the same path go to the same host.
     fn key(&self, request: &http::Request<B>) -> u64 {
         let path = request.uri().path_and_query().map_or("", |path| path.as_str());
         let mix = |hash: u64, byte: u8| (hash ^ u64::from(byte)).wrapping_mul(0x100_0000_01B3);
@@ -76,9 +77,9 @@ impl<B: Clone, C, E: Error + 'static> Classify<http::Request<B>, http::Response<
     }
 }
 
-/// Whether the error or one of its sources is a refused connection, so that nothing was sent. "Host
-/// unreachable" and "network unreachable" do not count: they can also end an open connection after the host
-/// has the request.
+/// Whether the error or one of its sources is a refused connection, which proves that the request was not
+/// sent. "Host unreachable" and "network unreachable" prove nothing: they can also end an open connection
+/// after the host has received the request.
 fn is_unreached(error: &(dyn Error + 'static)) -> bool {
     std::iter::successors(Some(error), |error| (*error).source())
         .filter_map(|error| error.downcast_ref::<io::Error>())

@@ -1,4 +1,4 @@
-//! Follows the hosts, and ejects and readmits them.
+//! The balancer's background task. It tracks added and removed hosts, ejects failing hosts, and readmits them.
 
 use crate::shared::Hosts;
 use quorate_core::balance::{Change, Config, Host, HostId, Invalid, Publisher};
@@ -19,11 +19,11 @@ use tower::discover::{self, Discover};
 /// The maximum number of changes that are published in one snapshot.
 const MAX_CHANGES: usize = 10_000;
 
-/// The background task of a balancer. Spawn its [`run`](Discovery::run): without it, added and removed hosts
-/// are not noticed, and failing hosts are not ejected.
+/// The background task of a balancer. You must spawn [`run`](Discovery::run). Otherwise the balancer does not
+/// notice added and removed hosts, and does not eject failing ones.
 pub struct Discovery<D: Discover> {
     discover: Pin<Box<D>>,
-    /// The `Discover` stream has ended.
+    /// Whether the `Discover` stream has ended.
     is_over: bool,
     /// An error that `run` has not yet reported.
     failed: Option<D::Error>,
@@ -49,8 +49,8 @@ pub struct Discovery<D: Discover> {
 pub struct Reloader(watch::Sender<Config>);
 
 impl Reloader {
-    /// Sends a configuration to [`Discovery::run`], which applies the latest one as soon as its task runs.
-    /// The hosts keep their state: see [`Publisher::reload`].
+    /// Sends a configuration to the [`Discovery::run`] task, which applies the latest one when it is next
+    /// polled. The hosts keep their state: see [`Publisher::reload`].
     ///
     /// # Errors
     /// If the configuration is invalid. The old one then stays in effect.
@@ -135,8 +135,8 @@ where
         }
     }
 
-    /// Takes all available changes and publishes them together, because building a snapshot for each would be
-    /// slow.
+    /// Takes all available changes from the `Discover` stream, and publishes them in one snapshot. Building a
+    /// snapshot for each change would be slow.
     fn follow(&mut self, context: &mut Context<'_>) -> Poll<Result<(), D::Error>> {
         let (mut taken, mut removed) = (0, Vec::new());
         let followed = loop {
@@ -144,7 +144,7 @@ where
                 Poll::Ready(Some(Ok(change))) => {
                     removed.extend(self.take(change));
                     taken += 1;
-                    // The stream may never run dry.
+                    // Limit the batch, because the stream may always have another change ready.
                     if taken == MAX_CHANGES {
                         break Poll::Ready(Ok(()));
                     }
@@ -166,7 +166,7 @@ where
         followed
     }
 
-    /// Applies a change, and returns the id of a removed host.
+    /// Applies one change from the `Discover` stream. If the change removes a host, returns that host's id.
     ///
     /// Every published host must have a service. So a new host's service is stored at once, and the caller
     /// drops a removed host's service only after publishing.

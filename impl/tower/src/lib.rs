@@ -91,7 +91,7 @@ pub struct Config {
     pub balancer: core::Config,
     /// The attempt limit and timeouts of each request.
     pub requests: requests::Config,
-    /// The length of a tick, in which slow starts and ejections are measured.
+    /// The duration of one tick. Slow-start periods and ejection times are configured in ticks.
     pub tick: Duration,
 }
 
@@ -106,7 +106,8 @@ impl Default for Config {
 /// A balancer over the hosts of `D`, and its background task.
 pub type Opened<D, C = Http> = (Balance<<D as Discover>::Service, C>, Discovery<D>);
 
-/// Balances HTTP requests over the hosts that `discover` finds. Hosts that it already has are usable at once.
+/// Balances HTTP requests over the hosts that `discover` yields. Hosts that it can yield immediately are
+/// usable as soon as this function returns.
 ///
 /// # Errors
 /// If the configuration is invalid.

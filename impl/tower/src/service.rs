@@ -28,8 +28,8 @@ impl<S, C> Balance<S, C> {
 }
 
 impl<S, C: Clone> Clone for Balance<S, C> {
-    /// All clones share one round-robin position, so the order does not depend on how middleware clones the
-    /// service.
+    /// All clones share one round-robin position. So the order in which hosts are picked does not depend on
+    /// how middleware clones the service.
     fn clone(&self) -> Self {
         Balance(self.0.clone())
     }

@@ -6,7 +6,7 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
-/// The service of each host. A request holds the lock only to look one up and clone it.
+/// The service of each host. A request holds the mutex only while it finds and clones one service.
 pub(crate) struct Hosts<S>(Arc<Mutex<HashMap<HostId, S>>>);
 
 impl<S> Hosts<S> {
@@ -35,7 +35,7 @@ impl<S> Clone for Hosts<S> {
 /// Everything that a request needs.
 pub(crate) struct Shared<S, C> {
     pub(crate) hosts: Hosts<S>,
-    /// Locked for the duration of one pick.
+    /// The picker that all clones of the balancer share. Its mutex is held only for the duration of one pick.
     pub(crate) picker: Arc<Mutex<Picker>>,
     pub(crate) bounds: requests::Config,
     pub(crate) classify: C,

@@ -1,4 +1,4 @@
-//! The balancer over services in this process, in virtual time.
+//! Tests of the balancer with in-process services as hosts, on tokio's paused clock.
 
 use quorate_core::balance::{Refused, Retries, requests::Stop};
 use quorate_tower::{Balance, Config, Error, balance, core};
@@ -119,10 +119,10 @@ async fn round_robin_is_even_when_each_request_uses_its_own_clone() {
     assert_eq!(counts.iter().map(|count| count.load(Ordering::Relaxed)).collect::<Vec<_>>(), [10; 3]);
 }
 
-/// Tower's documentation tells middleware to keep the clone and call the original. Its `Retry` calls first,
-/// and then clones.
+/// Middleware clones a service in two ways. Tower's documentation says to keep the clone and call the
+/// original. Tower's own `Retry` layer calls the service first, and then clones it.
 #[tokio::test(start_paused = true)]
-async fn round_robin_is_even_however_middleware_clones_the_service() {
+async fn round_robin_stays_even_regardless_of_how_middleware_clones_the_service() {
     let mut config = config();
     config.balancer.policy = core::Policy::RoundRobin;
     for keeps_the_clone in [true, false] {
@@ -140,14 +140,14 @@ async fn round_robin_is_even_however_middleware_clones_the_service() {
     }
 }
 
-/// The host's latency is unknown, and it may be hanging.
+/// With peak EWMA, a host that has never answered has no known latency, and may be hanging.
 #[tokio::test(start_paused = true)]
 async fn a_host_that_has_never_answered_gets_one_request_at_a_time() {
     let mut config = config();
     config.balancer.policy = core::Policy::PeakEwma { decay_ms: 10_000 };
     let (balance, counts) = over(&[Behaviour::Answers, Behaviour::Hangs], config);
     for _ in 0..30 {
-        // Clients that go away after a moment.
+        // Each of these clients gives up after one millisecond.
         let call = tokio::time::timeout(Duration::from_millis(1), balance.clone().oneshot(get()));
         drop(call.await);
     }
@@ -246,7 +246,7 @@ async fn discovery_adds_and_removes_hosts_and_survives_errors() {
     running.await.expect("the discovery task ends when the last handle is dropped");
 }
 
-/// A task that was delayed finds both the response and the deadline ready.
+/// If the request's task is delayed, both the response and the timeout are ready when the task is next polled.
 #[tokio::test(start_paused = true)]
 async fn a_response_that_arrives_at_the_deadline_is_accepted() {
     let time = Duration::from_millis(config().requests.try_ms.into());
@@ -278,14 +278,14 @@ async fn hashing_keeps_a_path_on_one_host_and_spreads_different_paths() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_new_limit_counts_the_requests_in_flight() {
+async fn a_reloaded_request_limit_counts_the_requests_already_in_flight() {
     let count = Arc::default();
     let hosts = ServiceList::new::<Request>([host(0, Behaviour::Hangs, &count)]);
     let (balance, discovery) = balance(hosts, config()).expect("the configuration is valid");
     let reloader = discovery.reloader();
     assert!(reloader.reload(core::Config { panic_threshold: 101, ..config().balancer }).is_err());
     tokio::spawn(discovery.run(|never| match never {}));
-    // The first configuration is sent before the task has started.
+    // The first new configuration is sent before the discovery task has started.
     for limit in [1, 3] {
         reloader.reload(core::Config { limit, ..config().balancer }).expect("the configuration is valid");
         advance(Duration::from_millis(1)).await;

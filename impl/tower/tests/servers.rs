@@ -78,9 +78,8 @@ async fn retries_hide_servers_that_hang_fail_or_refuse_connections() {
     }
 }
 
-/// The timeout is too long to expire on the real clock. Tokio's clock is paused once only the hanging
-/// requests are left, and then jumps from timer to timer, so the test does not depend on the speed of the
-/// machine.
+/// The timeout is too long to expire on the real clock. The test pauses tokio's clock when only the hanging requests
+/// are left, and the clock then jumps from timer to timer. So the test does not depend on the speed of the machine.
 #[tokio::test]
 async fn a_hanging_server_is_ejected_after_one_round_of_timeouts() {
     let (arrival, mut arrivals) = mpsc::unbounded_channel();
@@ -113,7 +112,7 @@ async fn a_hanging_server_is_ejected_after_one_round_of_timeouts() {
     assert!(ends.iter().all(|end| matches!(end, Err(Error::Late(_)))), "{ends:?}");
     assert!(begin.elapsed() >= deadline, "the requests timed out early, after {:?}", begin.elapsed());
 
-    // The next tick ejects the server, so these errors were the last.
+    // The next tick ejects the hanging server, so no later request fails.
     time::advance(config.tick).await;
     tokio::task::yield_now().await;
     time::resume();

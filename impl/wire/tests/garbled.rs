@@ -24,7 +24,7 @@ fn log(writes: &[Write]) -> (Vec<u8>, Vec<usize>) {
     (log, ends)
 }
 
-/// The writes that are read back, and how many bytes they take.
+/// Reads a log, and returns its valid writes and their total length in bytes.
 fn recovered(log: &[u8]) -> (Vec<Write>, usize) {
     let mut records = Records::new(log);
     (records.by_ref().collect(), records.whole())
@@ -55,7 +55,7 @@ proptest! {
 
     /// CRC-32 detects every burst error of up to 32 bits, so a wrong byte in a payload is always detected.
     #[test]
-    fn a_log_ends_before_a_record_with_a_wrong_byte(
+    fn reading_a_log_stops_before_a_record_with_a_corrupted_byte(
         writes in prop::collection::vec(write(), 1..6),
         position in any::<prop::sample::Index>(),
         change in 1..=u8::MAX,
@@ -73,7 +73,7 @@ proptest! {
         prop_assert!(recovered(&bytes).1 <= bytes.len());
     }
 
-    /// Garbage with a valid header gets past the checksum, to the value decoder.
+    /// Random bytes behind a valid record header pass the checksum, and so reach the value decoder.
     #[test]
     fn garbage_with_a_valid_checksum_is_read_without_a_panic(bytes in prop::collection::vec(any::<u8>(), 1..200)) {
         let length = bytes.len() as u32;

@@ -51,7 +51,7 @@ impl Replicated for Bytes {
 
 type Envelope = (NodeId, <Server<Bytes> as Machine>::Message);
 
-/// Three servers, of which the first leads. Each client has one command in flight.
+/// A cluster of three servers, led by the first. Each client has one command in flight.
 struct Trio {
     drivers: Vec<Driver<Server<Bytes>>>,
     inboxes: [Vec<Envelope>; 3],
@@ -135,7 +135,7 @@ impl Trio {
     }
 }
 
-/// Allocations for each command, with the given number of clients, after the buffers have grown.
+/// The mean number of allocations per command with this many clients, measured after a warm-up.
 fn per_command(clients: u32) -> f64 {
     let mut trio = Trio::new(clients);
     trio.run(20_000);
@@ -145,11 +145,11 @@ fn per_command(clients: u32) -> f64 {
     let log = trio.drivers[0].machine().replica().durable().log.end();
     assert!(log >= 40_000, "expected at least 40000 log entries, got {log}");
     let count = counted.count_total as f64 / done as f64;
-    println!("{count} allocations for each command, with {clients} clients");
+    println!("{count} allocations per command, with {clients} clients");
     count
 }
 
-/// The allowance per command for the growth of three logs and of the buffers, which double a few times in a run.
+/// The extra allocations allowed per command. The three logs and the buffers each double in size a few times in a run.
 const GROWTH: f64 = 0.0002;
 
 /// The only allocation is the batch in which the command is proposed. Messages, log records, notices and the logs
@@ -160,8 +160,8 @@ fn a_single_command_allocates_once() {
     assert!(count <= 1.0 + GROWTH, "expected 1 allocation per command with 1 client, got {count}");
 }
 
-/// Each client has one command in flight. In each round the first command is proposed alone, and the others wait
-/// for it and are proposed together. So a round allocates two batches and nothing else.
+/// Each client has one command in flight. In each round, the first command is proposed alone. The other commands
+/// wait until it is chosen, and are then proposed together. So a round allocates two batches and nothing else.
 #[test]
 fn batched_commands_share_one_allocation() {
     for clients in [64, 256] {

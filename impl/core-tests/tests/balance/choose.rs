@@ -43,12 +43,12 @@ fn a_pick_allocates_nothing_and_every_policy_uses_every_host() {
         assert_eq!(allocated.count_total, 0, "{policy:?}");
         assert!(picked.iter().all(|picks| *picks > 0), "{policy:?}: {picked:?}");
         let in_flight = |host| publisher.load(HostId(host)).map(|load| load.in_flight());
-        assert!((0..10).all(|host| in_flight(host) == Some(0)), "{policy:?}: a request stays counted");
+        assert!((0..10).all(|host| in_flight(host) == Some(0)), "{policy:?}: expected no requests in flight");
     }
 }
 
 #[test]
-fn a_host_that_never_answers_is_ejected_and_returns_slowly() {
+fn a_host_that_never_answers_is_ejected_and_readmitted_with_slow_start() {
     let ejection = Some(Ejection { failures: 3, ticks: 2, percent: 50 });
     let config = Config { policy: Policy::RoundRobin, slow_start: 4, ejection, ..Config::default() };
     let (mut publisher, mut picker) = balancer(config, 2);
@@ -57,7 +57,7 @@ fn a_host_that_never_answers_is_ejected_and_returns_slowly() {
     }
     for _ in 0..6 {
         let pick = picker.pick(0).expect("there are hosts");
-        // The clients of host 0 give up.
+        // Picks of host 0 are dropped without an outcome, as if their clients had timed out.
         if pick.host() == HostId(1) {
             pick.end(Outcome::Answered);
         }
@@ -82,7 +82,7 @@ fn a_host_that_never_answers_is_ejected_and_returns_slowly() {
 }
 
 #[test]
-fn a_panicking_caller_releases_its_pick_without_counting_a_failure() {
+fn a_pick_dropped_during_a_panic_is_not_counted_as_a_host_failure() {
     let (publisher, mut picker) = balancer(Config::default(), 1);
     let panicked = catch_unwind(AssertUnwindSafe(|| {
         let _pick = picker.pick(0).expect("there is a host");
@@ -144,7 +144,7 @@ fn invalid_configurations_are_rejected() {
     assert_eq!(refused(Config { ejection: brief, ..Config::default() }), Some(Invalid::Ticks));
 }
 
-/// Covers every policy, every set of tried hosts, and many random numbers.
+/// Tries every policy with every set of already tried hosts, and with many random numbers.
 #[test]
 fn a_retry_picks_an_untried_host_if_there_is_one() {
     let without_bound = Retries { burst: u32::MAX, percent: 0 };
@@ -177,20 +177,20 @@ fn retries_of_all_threads_stay_within_one_budget() {
     assert_eq!(retry(&mut second), Err(Refused::Spent), "only half a retry is left");
 }
 
-/// While nothing is in flight, every host costs the same.
+/// While no request is in flight, all hosts have the same cost, so only their weights can decide.
 #[test]
-fn idle_hosts_get_requests_by_their_weights() {
+fn idle_hosts_get_requests_in_proportion_to_their_weights() {
     for policy in [Policy::TwoChoices, Policy::LeastRequests] {
         let (mut publisher, mut picker) =
             open(Config { policy, ..Config::default() }).expect("the configuration is valid");
         publisher.publish(&[Change::Hosts(vec![Host::new(1, 99), Host::new(2, 1)])]);
         let draws = (0..10_000_u64).map(|number| number.wrapping_mul(0x9E37_79B9_7F4A_7C15));
         let light = draws.filter(|random| picker.pick(*random).expect("a host").host() == HostId(2)).count();
-        assert!((50..300).contains(&light), "{policy:?}: {light} of 10,000 for 1 percent of the weight");
+        assert!((50..300).contains(&light), "{policy:?}: expected about 100 of 10,000 picks, got {light}");
     }
 }
 
-/// Covers every starting host, and costs from 0 to more than any host can have.
+/// Starts the comparison at every host, with costs from 0 to 2^37, which is more than any real host has.
 #[test]
 fn least_requests_picks_the_lowest_cost_per_weight() {
     let mut members = Members::new(Config { policy: Policy::LeastRequests, ..Config::default() });
@@ -210,7 +210,7 @@ fn least_requests_picks_the_lowest_cost_per_weight() {
     }
 }
 
-/// Small and large host counts take different code paths, as do weights without a small common multiple.
+/// Covers each code path for comparing hosts: few and many hosts, and weights with and without a small common multiple.
 #[test]
 fn a_pick_compares_distinct_hosts_and_takes_the_least_loaded() {
     let sizes = [2, 3, 5, 6, 64, 65, 300];
@@ -276,9 +276,10 @@ fn twenty_thousand_hosts_can_fail_in_one_batch() {
     assert_eq!(picker.pick(0).map(|pick| pick.host()), Err(Refused::AllDown));
 }
 
-/// Two zones of three hosts. Covers every set of failed hosts, at every threshold that makes a difference.
+/// There are two zones of three hosts. Covers every set of failed hosts, with each zone threshold that
+/// behaves differently.
 #[test]
-fn requests_stay_in_their_zone_as_long_as_enough_of_it_is_up() {
+fn requests_stay_in_the_preferred_zone_while_enough_of_its_hosts_are_up() {
     for (down, threshold) in (0_u64..64).flat_map(|down| [0, 34, 67, 100].map(|threshold| (down, threshold)))
     {
         let near = Some(ZonePreference { zone: 1, threshold });
@@ -304,8 +305,9 @@ fn requests_stay_in_their_zone_as_long_as_enough_of_it_is_up() {
 fn no_host_has_more_requests_than_its_limit() {
     for policy in POLICIES {
         let (_publisher, mut picker) = balancer(Config { policy, limit: 2, ..Config::default() }, 4);
-        let picks: Vec<_> =
-            (0..8).map(|number: u64| picker.pick(number << 60).expect("a host is below its limit")).collect();
+        let picks: Vec<_> = (0..8)
+            .map(|number: u64| picker.pick(number << 60).expect("some host should be below its limit"))
+            .collect();
         for host in (0..4).map(HostId) {
             assert_eq!(picks.iter().filter(|pick| pick.host() == host).count(), 2, "{policy:?}");
         }
@@ -317,7 +319,7 @@ fn no_host_has_more_requests_than_its_limit() {
 
 /// One host is in the preferred zone, and two are outside it.
 #[test]
-fn a_request_that_finds_no_host_in_its_zone_goes_to_another() {
+fn a_request_leaves_the_preferred_zone_if_no_host_there_is_available() {
     let near = Some(ZonePreference { zone: 1, threshold: 50 });
     for policy in POLICIES {
         let config = Config { policy, near, limit: 2, ..Config::default() };
@@ -332,7 +334,7 @@ fn a_request_that_finds_no_host_in_its_zone_goes_to_another() {
         assert_eq!(picker.retry(7, &[0, 1, 2].map(HostId)).map(|pick| pick.host()), Err(Refused::Tried));
         let picks: Vec<HostId> = {
             let running: Vec<_> = (0..6_u64)
-                .map(|random| picker.pick(random << 60).expect("a host is below its limit"))
+                .map(|random| picker.pick(random << 60).expect("some host should be below its limit"))
                 .collect();
             running.iter().map(|pick| pick.host()).collect()
         };
@@ -359,7 +361,8 @@ fn a_recovered_host_is_not_ejected_for_earlier_failures() {
     assert_eq!(publisher.members().ejected(), 0);
 }
 
-/// `Schedule` keeps one credit per distinct weight, whereas nginx keeps one per host.
+/// nginx keeps a running weight for each host. `Schedule` keeps only one for all hosts of equal weight, but
+/// must pick the same hosts.
 #[test]
 fn smooth_round_robin_matches_nginx_when_hosts_share_weights() {
     let small = (0..4_u64.pow(6)).map(|code| (0..6).map(|host| 1 + (code >> (2 * host)) % 4).collect());

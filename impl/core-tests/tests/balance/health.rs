@@ -12,7 +12,7 @@ struct Check {
 }
 
 impl Check {
-    /// A check for an instance that is registered with `status`.
+    /// A health check for an instance that is registered with `status`.
     fn of(config: &Config, status: Status) -> Check {
         let mut out = Vec::new();
         let driver = Driver::start(config, NodeId(0), &(), &mut out);
@@ -59,7 +59,7 @@ fn registered(incarnation: u64, status: Status) -> HealthRequest {
 use Status::{Critical, Passing, Warning};
 
 #[test]
-fn a_report_restarts_the_report_deadline() {
+fn a_ttl_report_restarts_the_deadline_for_the_next_report() {
     let config = Config { source: Source::Reports, ..Config::default() };
     let mut check = Check::of(&config, Critical);
     check.request(HealthRequest::Report(Incarnation(1), Passing));
@@ -76,7 +76,7 @@ fn a_report_restarts_the_report_deadline() {
 }
 
 #[test]
-fn a_failure_never_improves_the_status_and_a_warning_is_no_failure() {
+fn a_failure_never_improves_the_status_and_a_warning_does_not_count_as_a_failure() {
     let mut check = Check::of(&Config { failures: 3, ..Config::default() }, Critical);
     assert_eq!(
         check.probe(Critical),
@@ -93,17 +93,17 @@ fn a_flapping_instance_is_held_critical_until_it_is_stable() {
     let mut check = Check::of(&config, Passing);
     assert_eq!([check.probe(Critical), check.probe(Passing)], [Some(Critical), Some(Passing)]);
     assert_eq!(check.probe(Critical), Some(Critical));
-    assert!(check.sets(Timer::Calm), "each failure must restart the calm timer");
-    assert_eq!(check.probe(Passing), Some(Critical), "two flaps must hold the instance critical");
+    assert!(check.sets(Timer::Calm), "each failure must restart the timer that resets the flap count");
+    assert_eq!(check.probe(Passing), Some(Critical), "after two flaps the instance must stay critical");
     assert!(check.driver.machine().is_held() && !check.sets(Timer::Calm));
     check.timer(Timer::Calm);
     assert_eq!(check.probe(Passing), Some(Passing));
 }
 
-/// The instance may have been silent for hours. One report just before the timer fires must not reset the
-/// flap count.
+/// An instance may have sent no report for hours. If it sends one good report just before `Timer::Calm`
+/// fires, that report must not be enough to reset the flap count.
 #[test]
-fn the_calm_timer_restarts_at_the_first_good_report_after_silence() {
+fn the_flap_reset_timer_restarts_at_the_first_good_report_after_a_missed_one() {
     let config = Config { source: Source::Reports, falls: 1, ..Config::default() };
     let mut check = Check::of(&config, Passing);
     check.timer(Timer::Deadline);
@@ -136,7 +136,7 @@ fn a_restarted_check_keeps_the_status_and_ignores_old_probe_results() {
 }
 
 #[test]
-fn a_late_request_does_not_revive_a_removed_registration() {
+fn a_late_registered_request_does_not_restart_the_check_of_a_removed_instance() {
     let mut check = Check::of(&Config::default(), Passing);
     check.request(HealthRequest::Removed(Incarnation(1)));
     check.request(registered(1, Passing));
@@ -146,7 +146,7 @@ fn a_late_request_does_not_revive_a_removed_registration() {
 }
 
 #[test]
-fn the_reap_notice_repeats_until_the_instance_is_removed() {
+fn the_deregistration_notice_repeats_until_the_instance_is_removed() {
     let mut check = Check::of(&Config { reap_ms: 1, ..Config::default() }, Critical);
     check.timer(Timer::Reap);
     assert!(check.out.contains(&Output::Publish(Notice::Reap(Incarnation(1)))) && check.sets(Timer::Reap));
@@ -168,16 +168,16 @@ fn probe_delays_are_jittered_and_back_off_while_critical() {
     (0..9).for_each(|_| _ = check.probe(Critical));
     assert!(
         delays(&check).iter().all(|delay| (3_500..=4_500).contains(delay)),
-        "the interval must grow fourfold"
+        "the probe interval must grow fourfold while the instance is critical"
     );
 }
 
 #[test]
-fn a_check_takes_at_most_200_bytes_shrunk_and_400_otherwise() {
+fn a_check_uses_at_most_400_bytes_and_200_after_shrink_to_fit() {
     let bytes = |is_shrunk: bool| {
         let mut kept = None;
         let heap = allocation_counter::measure(|| {
-            // An instance that has become critical has the most timers.
+            // Measure a critical instance, because its check has the most timers armed.
             let mut check = Check::of(&Config { reap_ms: 1, ..Config::default() }, Passing);
             (0..3).for_each(|_| _ = check.probe(Critical));
             if is_shrunk {
@@ -196,15 +196,15 @@ fn a_check_takes_at_most_200_bytes_shrunk_and_400_otherwise() {
 fn the_status_is_announced_again_if_the_registry_disagrees() {
     let mut check = Check::of(&Config::default(), Passing);
     check.request(registered(1, Passing));
-    assert_eq!(check.out, [], "nothing is announced while the registry agrees");
-    // A report from before the check restarted has reached the registry late.
+    assert_eq!(check.out, [], "the check must not announce a status that the registry already has");
+    // The registry now has a wrong status, because a report from before the check's restart arrived late.
     check.request(registered(1, Critical));
     let passing = Notice::Became { incarnation: Incarnation(1), status: Passing };
     assert_eq!(check.out, [Output::Publish(passing)]);
 }
 
 #[test]
-fn a_recovered_instance_held_for_flapping_is_not_reaped() {
+fn a_recovered_instance_held_critical_by_flap_damping_is_not_deregistered() {
     let mut check = Check::of(&Config { falls: 1, reap_ms: 10, ..Config::default() }, Passing);
     check.probe(Critical);
     check.probe(Critical);
@@ -218,13 +218,17 @@ fn a_recovered_instance_held_for_flapping_is_not_reaped() {
 }
 
 #[test]
-fn silence_does_not_reset_the_flap_count() {
+fn a_period_without_reports_does_not_reset_the_flap_count() {
     let config = Config { source: Source::Reports, falls: 1, ..Config::default() };
     let mut check = Check::of(&config, Passing);
     check.timer(Timer::Deadline);
     check.timer(Timer::Calm);
     check.request(HealthRequest::Report(Incarnation(1), Passing));
-    assert_eq!(check.driver.machine().status(), Some(Critical), "a silent instance must stay held");
+    assert_eq!(
+        check.driver.machine().status(),
+        Some(Critical),
+        "a flapping instance that stops reporting must stay critical"
+    );
     check.timer(Timer::Calm);
     check.request(HealthRequest::Report(Incarnation(1), Passing));
     assert_eq!(check.driver.machine().status(), Some(Passing));

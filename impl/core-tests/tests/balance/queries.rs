@@ -24,7 +24,7 @@ type Server = Queries<Forwarder<Store>>;
 struct Fixture {
     server: Driver<Server>,
     out: Vec<Output<Server>>,
-    /// The outputs of commands.
+    /// The outputs of the commands executed so far.
     outputs: Vec<Option<Stored>>,
 }
 
@@ -84,7 +84,7 @@ impl Fixture {
         self.answers()
     }
 
-    /// Writes this key, and returns the clients that are woken.
+    /// Writes this key, and returns the clients whose blocking queries the write wakes.
     fn woken_by(&mut self, key: &str) -> Vec<u16> {
         let set = keys::Command::Set { key: key.to_owned(), value: Arc::default(), seen: None };
         self.apply(set).iter().map(|(on, _)| on.client.0).collect()
@@ -127,7 +127,7 @@ fn below(start: &str) -> Query {
 }
 
 #[test]
-fn ten_thousand_clients_are_woken_once_by_their_change_and_by_no_other() {
+fn ten_thousand_waiting_clients_are_woken_once_and_only_by_a_change_to_their_list() {
     let mut fixture = Fixture::new();
     for client in 1..=10_000 {
         assert_eq!(fixture.ask(client, if client % 2 == 0 { "web" } else { "db" }, 1, None), []);
@@ -139,13 +139,13 @@ fn ten_thousand_clients_are_woken_once_by_their_change_and_by_no_other() {
     assert_eq!(
         (fixture.apply(register("web")), fixture.waiting()),
         (Vec::new(), 5_000),
-        "a repeated registration changes nothing"
+        "a repeated registration must wake no client"
     );
 }
 
-/// As in Consul, any change to the list wakes the client, even if the filtered result stays the same.
+/// As in Consul, any change to the unfiltered list wakes the client, even if the filtered result stays the same.
 #[test]
-fn a_client_with_a_filter_is_woken_by_a_change_of_its_list() {
+fn a_filtered_query_is_woken_by_any_change_to_the_unfiltered_list() {
     let mut fixture = Fixture::new();
     let filtered = |service, id: &str| {
         let operator = Operator::Equals(id.to_owned());
@@ -185,7 +185,7 @@ fn a_key_write_wakes_only_the_matching_queries() {
     }
     assert_eq!(fixture.woken_by("other"), [5]);
     assert_eq!(fixture.woken_by("jobs/1"), [1, 3, 2]);
-    assert_eq!(fixture.woken_by("jobs/1"), [0; 0], "a repeated write changes nothing");
+    assert_eq!(fixture.woken_by("jobs/1"), [0; 0], "writing the same value again must wake no client");
     assert_eq!(fixture.woken_by("jobs/20"), [4]);
 }
 
@@ -241,7 +241,7 @@ fn a_clock_that_jumps_ahead_and_back_delays_no_timeout() {
     fixture.time(1_010);
     assert_eq!(fixture.ask(1, "web", 1, Some(10)), []);
     assert_eq!(fixture.time(1_020), [(on(1), Reply::Unchanged)]);
-    // Not even a broken clock stops the server.
+    // The server must also survive a clock that jumps between extreme values.
     for ms in [u64::MAX, 0, u64::MAX] {
         assert_eq!(fixture.time(ms), []);
     }
@@ -269,7 +269,8 @@ fn concurrent_consistent_reads_share_one_log_entry() {
         fixture.send(client, bounded(0));
     }
     assert_eq!(fixture.answers().len(), 100);
-    // The first query has an entry to itself, because the others arrived after it was proposed.
+    // The first query gets its own no-op log entry. The other queries arrived after that was proposed, and
+    // share a second one.
     assert_eq!(fixture.server.machine().log().applied(), before + 2);
 }
 
@@ -288,7 +289,11 @@ fn a_reply_reports_its_maximum_staleness() {
     fixture.send(1, bounded(300));
     assert_eq!(ages(&fixture.answers()), [Some(300)], "a staleness of 300 ms is within the bound");
     fixture.send(1, bounded(299));
-    assert_eq!(ages(&fixture.answers()), [Some(0)], "a tighter bound must commit a no-op first");
+    assert_eq!(
+        ages(&fixture.answers()),
+        [Some(0)],
+        "a lower staleness limit must make the server commit a no-op first"
+    );
 }
 
 #[test]
@@ -308,18 +313,19 @@ fn a_server_without_a_quorum_replies_that_it_is_behind() {
     assert_eq!(fixture.time(11), [1, 2, 4].map(|client| (on(client), Reply::Behind)));
 }
 
-/// The forwarder cancels its retry timer when nothing is in flight, so the next no-op must set it again.
+/// The forwarder cancels its retry timer when no command is in flight. So proposing the next no-op must arm
+/// the timer again.
 #[test]
-fn a_lost_no_op_for_later_queries_is_retried() {
+fn a_consistent_read_is_answered_after_its_no_op_is_lost_and_retried() {
     let servers = [0, 1, 2];
     let mut cluster = Cluster::<Server>::new(server::Config::new(3), 3);
-    // Messages are dropped, so no server knows a leader when the last election timer fires.
+    // Servers 1 and 2 time out first and lose their messages. They then grant the pre-vote of server 0.
     for server in [1, 2, 0] {
         cluster.lose_all();
         cluster.timer(server, Timer::Log(TimerKind::Election));
     }
     cluster.deliver_among(&servers);
-    // Delivers one message after the other until a client is answered.
+    // Delivers messages one at a time until a client gets a reply, and returns whether it was `client`.
     let answers = |cluster: &mut Cluster<Server>, client| {
         (0..1_000).any(|_| match cluster.network.pop_front() {
             Some((_, to, _)) if to.0 >= 3 => to == NodeId(client),
@@ -327,7 +333,7 @@ fn a_lost_no_op_for_later_queries_is_retried() {
                 cluster.deliver(message);
                 false
             }
-            // The heartbeat tells the followers that the entry is chosen.
+            // No message is left, so send a heartbeat. It tells the followers which entries are chosen.
             None => {
                 cluster.timer(0, Timer::Log(TimerKind::Heartbeat));
                 false
@@ -361,7 +367,7 @@ fn a_key_write_wakes_queries_on_every_prefix_of_the_key() {
     assert_eq!(fixture.woken_by("k"), [] as [u16; 0]);
 }
 
-/// The client's server may be partitioned from the others.
+/// The client changes servers because its current server may be partitioned from the others.
 #[test]
 fn a_watch_moves_to_the_next_server_after_a_timeout() {
     let servers = vec![NodeId(0), NodeId(1)];
@@ -410,8 +416,8 @@ fn a_balancer_follows_registry_health_into_and_out_of_panic_mode() {
     assert_eq!([0, 1, 3, 1, 0].map(&mut follow), [(4, false), (3, false), (4, true), (3, false), (4, false)]);
 }
 
-/// In a rolling deployment, the next change arrives before the clients woken by the last one have queried
-/// again.
+/// In a rolling deployment, changes come so fast that woken clients send their next query only after the next
+/// change. Those clients should still share one computed answer.
 #[test]
 fn queries_between_two_changes_share_one_answer() {
     let mut fixture = Fixture::new();
@@ -425,7 +431,7 @@ fn queries_between_two_changes_share_one_answer() {
 }
 
 #[test]
-fn the_first_time_report_times_out_no_query() {
+fn the_first_clock_update_does_not_time_out_waiting_queries() {
     let mut fixture = Fixture::new();
     assert_eq!(fixture.ask(1, "web", 1, Some(60_000)), []);
     assert_eq!(fixture.time(1_700_000_000_000), []);
@@ -446,7 +452,7 @@ fn timeouts_of_simultaneous_queries_are_jittered() {
     assert_eq!(fixture.time(1_000 + 68_000).len(), 64 - first);
 }
 
-/// A server without a leader holds on to its commands until there is one.
+/// A server without a leader keeps its commands in memory until a leader is elected, so their size needs a limit.
 #[test]
 fn in_flight_commands_are_limited_by_total_size() {
     let mut cluster: Cluster<Server, ()> = Cluster::new(server::Config::new(3), 3);
@@ -459,8 +465,8 @@ fn in_flight_commands_are_limited_by_total_size() {
     assert_eq!(refused.count(), 200 - 128);
 }
 
-/// Computing a prefix's index scans all its keys, so the server wakes prefix queries by the entry's index
-/// instead.
+/// Computing the index of a prefix query would scan all keys with that prefix. So the server compares each
+/// client's index with the index of the log entry that changed a key.
 #[test]
 fn prefix_queries_are_woken_by_the_index_of_the_log_entry() {
     let mut fixture = Fixture::new();

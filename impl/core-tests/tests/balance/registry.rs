@@ -81,14 +81,14 @@ fn a_change_advances_the_index_of_exactly_the_lists_it_affects() {
 }
 
 #[test]
-fn the_list_of_services_changes_with_their_names_and_tags() {
+fn the_index_of_the_service_list_grows_when_service_names_or_tags_change() {
     let mut log = Log::default();
     let index = |log: &Log| log.registry.index(&Query::Services);
     assert_eq!(index(&log), 1, "an index is never 0");
     log.register(instance("web", "1").tag("new"));
     let first = index(&log);
     log.register(instance("web", "2").tag("new"));
-    assert_eq!(index(&log), first, "there is one more instance, and no new name");
+    assert_eq!(index(&log), first, "the index must not change without a new service or tag");
     log.register(instance("web", "3").tag("old"));
     assert!(index(&log) > first);
     let Found::Services(services) = log.registry.query(&Query::Services).found else {
@@ -127,7 +127,7 @@ fn an_update_keeps_the_results_of_existing_checks() {
 }
 
 #[test]
-fn a_late_result_does_not_count_for_a_new_check_of_the_same_name() {
+fn a_late_result_of_a_removed_check_is_ignored_by_a_new_check_of_the_same_name() {
     let mut log = Log::default();
     let (name, first) = (Name::new("web", "1"), log.register(instance("web", "1").check("http")));
     log.register(instance("web", "1"));
@@ -155,7 +155,7 @@ fn invalid_instances_are_rejected() {
     }
 }
 
-/// 30,000 services come and go. Each of their lists keeps an index.
+/// 30,000 services are registered and removed. Queries for each must still return at least the index of its removal.
 #[test]
 fn tombstones_of_removed_services_take_bounded_memory() {
     let mut log = Log::default();
@@ -200,7 +200,7 @@ fn a_command_costs_as_much_in_a_large_registry_as_in_a_small_one() {
         .count_total
     };
     let (small, large) = (cost(10, 10), cost(2_000, 10));
-    assert!(large <= 2 * small, "{large} allocations, and {small} in a small registry");
+    assert!(large <= 2 * small, "{large} allocations in a large registry, but only {small} in a small one");
 }
 
 #[test]

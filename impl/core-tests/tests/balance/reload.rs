@@ -46,7 +46,7 @@ fn a_reloaded_balancer_picks_like_a_new_one_once_old_requests_end() {
 }
 
 #[test]
-fn the_rings_load_bound_counts_requests_from_earlier_policies() {
+fn the_hash_rings_load_bound_counts_requests_picked_before_a_policy_change() {
     let ((mut publisher, mut picker), mut held) = (balancer(with(RING)), Vec::new());
     let other = Policy::Hash { points: 8, bound: 100 };
     for policy in [RING, Policy::RoundRobin, Policy::LeastRequests, RING, other] {
@@ -71,7 +71,7 @@ fn a_host_readmitted_by_a_reload_loses_its_old_failures() {
 }
 
 #[test]
-fn latency_and_failures_outlive_a_reload() {
+fn a_reload_keeps_latency_estimates_and_failure_counts() {
     let (mut publisher, mut picker) = balancer(with(EWMA));
     let pick = picker.pick(0).expect("there are hosts");
     let host = pick.host();
@@ -108,7 +108,7 @@ fn an_invalid_configuration_changes_nothing() {
 }
 
 #[test]
-fn ejections_and_slow_starts_continue_within_the_new_limits() {
+fn ejections_and_slow_starts_continue_after_a_reload_within_its_new_limits() {
     let ejection = |(ticks, percent)| Some(Ejection { failures: 1, ticks, percent });
     let ejections = [(1, 50), (9, 50), (9, 25), (9, 0)].map(ejection).into_iter().chain([None]);
     let configs = ejections.flat_map(|ejection| {

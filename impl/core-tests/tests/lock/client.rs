@@ -23,7 +23,7 @@ fn acquiring() -> (Driver<User>, Vec<Output<User>>) {
     (client, out)
 }
 
-/// The handshakes in these outputs: each server, with the session that the client asked to resume.
+/// The handshakes in these outputs. Each item is the server, and the session that the client asked to resume.
 fn handshakes(out: &[Output<User>]) -> Vec<(NodeId, Option<SessionId>)> {
     let handshake = |output: &Output<User>| match output {
         Output::Send { to, message: FrontendMessage::Hello(_, ConnectRequest { session, .. }) } => {
@@ -62,7 +62,7 @@ fn refused(error: Error) -> Body {
     Body::Said(ServiceOutput::Tree(Written::Refused(error)))
 }
 
-/// A client that has created its node and then received this listing of the queue.
+/// A client that has created its node, and has then been told that the lock's queue holds the nodes `names`.
 fn queued(names: &[&str]) -> (Driver<User>, Vec<Output<User>>) {
     let (mut client, mut out) = acquiring();
     client.message(NodeId(0), welcome(FIRST), &mut out);
@@ -109,7 +109,7 @@ fn a_reconnected_holder_checks_its_node_before_reporting_the_lock() {
 }
 
 #[test]
-fn release_and_acquire_while_disconnected_yield_free_then_holds() {
+fn a_release_and_an_acquire_while_disconnected_report_free_and_then_held() {
     let (mut client, mut out) = queued(&[NAME]);
     client.message(NodeId(0), FrontendMessage::Closed(FIRST), &mut out);
     out.clear();
@@ -128,7 +128,7 @@ fn children_without_a_sequence_number_are_not_in_the_queue() {
 }
 
 #[test]
-fn a_client_that_cannot_delete_its_node_closes_its_session_across_reconnects() {
+fn a_client_that_cannot_delete_its_node_closes_its_session_even_after_a_reconnect() {
     let (mut client, mut out) = queued(&[NAME]);
     out.clear();
     client.request(RequestId(1), Request::Release, &mut out);
@@ -146,7 +146,7 @@ fn acquiring_during_a_release_queues_the_client_again() {
     client.request(RequestId(1), Request::Release, &mut out);
     client.request(RequestId(2), Request::Acquire, &mut out);
     out.clear();
-    // The reply to the release's delete says that the node is already gone.
+    // The server answers the release's delete request with `NoNode`: the node is already gone.
     client.message(NodeId(0), reply(FIRST, 4, refused(Error::NoNode)), &mut out);
     let (notices, request) = observed(&out);
     assert_eq!(notices, []);
@@ -175,7 +175,7 @@ fn an_unanswered_ping_moves_the_client_to_the_next_server() {
 }
 
 #[test]
-fn a_disconnect_answers_pending_requests_unknown_and_new_ones_suspended() {
+fn after_a_disconnect_pending_requests_get_unknown_and_new_requests_get_suspended() {
     let (mut client, mut out) = queued(&[NAME]);
     out.clear();
     client.request(RequestId(5), Request::Sync, &mut out);

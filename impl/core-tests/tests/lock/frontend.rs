@@ -88,7 +88,7 @@ fn lock_reply(sent: &[Message]) -> Option<LockReply> {
 }
 
 #[test]
-fn users_lists_holders_and_waiters_with_their_request_times() {
+fn the_lock_listing_shows_holders_and_waiters_with_their_request_times() {
     let mut fixture = Fixture::with(2);
     fixture.server.request(RequestId(0), FrontendRequest::Time(50), &mut fixture.out);
     let Some(LockReply::Holds(token)) = lock_reply(&fixture.call(1, acquire())) else {
@@ -118,8 +118,8 @@ fn a_waiting_client_is_notified_of_its_grant() {
     assert_eq!(granted, Some((NodeId(2), true)));
 }
 
-/// The client's second acquire is refused, because it is already waiting for a different share. It must still
-/// be notified that the first one was granted.
+/// A waiting client sends a second acquire with a different share, which is refused. The client must still be
+/// notified that its first acquire was granted.
 #[test]
 fn a_grant_during_a_second_acquire_is_delivered_after_the_reply() {
     let mut fixture = Fixture::with(2);
@@ -178,7 +178,7 @@ fn replies_keep_request_order_and_events_precede_the_reads_they_affect() {
         })
     };
     assert_eq!(of(2).collect::<Vec<_>>(), [1, 2]);
-    // Client 1's read was answered before the write took effect, and the event precedes any later reply.
+    // Client 1's read was answered before the write took effect, so the read's reply comes before the watch event.
     assert_eq!(of(1).collect::<Vec<_>>(), [2, 0]);
     let zxid = |sent: &[Message], client: u16, xid: i32| {
         let of = |message: &Message| match message {
@@ -215,7 +215,7 @@ fn a_wrong_password_and_an_unknown_session_are_rejected() {
     }
 }
 
-/// A pending disk write stands in for a leader that has not answered yet.
+/// A ping must not wait behind a pending write. An unsynced disk write stands in for a slow leader.
 #[test]
 fn a_ping_is_answered_while_a_write_is_pending() {
     let mut fixture = Fixture::with(1);
@@ -250,7 +250,8 @@ fn abandoned_handshakes_are_bounded_while_there_is_no_leader() {
     }
 }
 
-/// ZooKeeper's CVE-2024-23944: a recursive watch revealed the names of nodes that its client may not read.
+/// Guards against ZooKeeper's CVE-2024-23944: a recursive watch revealed the names of nodes to a client that
+/// had no permission to read them.
 #[test]
 fn a_watch_reveals_no_node_that_its_client_may_not_read() {
     let mut fixture = Fixture::with(3);
@@ -277,7 +278,7 @@ fn a_watch_reveals_no_node_that_its_client_may_not_read() {
     };
     assert_eq!(notified(&fixture.call(3, create("/open", Grant::open().to_vec()))), [1, 2]);
     assert_eq!(notified(&fixture.call(3, create("/secret", only_admin()))), [2]);
-    // The same holds when a client restores its watches after a reconnection.
+    // Watches that a client restores after a reconnection must not reveal such nodes either.
     let rearm =
         || ClientRequest::Rearm { seen: Zxid(0), watches: vec![("/secret".to_owned(), Interest::Birth)] };
     assert_eq!(notified(&fixture.call(1, rearm())), [0_u16; 0]);

@@ -54,7 +54,7 @@ fn create(path: &str, lifetime: Lifetime) -> Operation {
 }
 
 #[test]
-fn a_lock_can_be_released_after_the_limit_on_names_was_lowered() {
+fn a_lock_can_be_released_although_its_name_exceeds_a_lowered_length_limit() {
     let mut log = Log::new();
     let ServiceOutput::Lock(LockReply::Holds(token)) = log.ask(1, acquire(None)) else {
         panic!("expected to get the free lock")
@@ -97,7 +97,8 @@ fn a_lock_delay_lasts_its_full_time_and_survives_a_snapshot() {
     assert_eq!(log.0.locks.due(14).count(), 0);
 
     let parts: Vec<_> = (0..Service::chunks(&log.0)).map(|at| Service::chunk(&log.0, at)).collect();
-    log.0 = Service::restore(&parts).expect("a lock without users is kept for its delay");
+    log.0 =
+        Service::restore(&parts).expect("a snapshot with an unheld lock under a lock-delay should be valid");
     assert_eq!(log.ask(2, acquire(None)), ServiceOutput::Lock(LockReply::Waits));
     assert_eq!(log.0.locks.due(15).collect::<Vec<_>>(), ["printer"]);
     log.apply(Entry::Elapsed { name: "printer".to_owned(), at_ms: 14 });
@@ -138,7 +139,7 @@ fn an_inconsistent_snapshot_is_refused() {
     let tree = &log.0.tree;
     let chunks: Vec<Chunk> = (0..Tree::chunks(tree)).map(|at| Tree::chunk(tree, at)).collect();
     assert_eq!(Tree::restore(&chunks).as_ref(), Some(tree));
-    // Corrupt the snapshot: count the ephemeral node for the other session.
+    // Corrupt the snapshot, so that the ephemeral node is counted for a session that does not own it.
     let text = serde_json::to_string(&chunks).expect("plain data");
     let counts = |count: u8| format!("\"ephemerals\":{count},");
     let text = text.replace(&counts(1), "#").replace(&counts(0), &counts(1)).replace("#", &counts(0));
@@ -149,7 +150,7 @@ fn an_inconsistent_snapshot_is_refused() {
 }
 
 #[test]
-fn a_server_without_a_leader_drops_its_clients_in_time() {
+fn a_server_without_a_leader_disconnects_clients_before_their_sessions_expire() {
     let session = SessionId(1);
     let mut expiry = Expiry::recover(&ExpiryConfig { tick_ms: 1 }, NodeId(0), &());
     let mut effects = Effects::default();
@@ -162,7 +163,7 @@ fn a_server_without_a_leader_drops_its_clients_in_time() {
         (0..ticks).for_each(|_| expiry.handle(Input::Timer(ExpiryTimer), &mut effects));
         effects.drain().any(|effect| effect == Effect::Publish(Notice::Drop(session)))
     };
-    assert!(!dropped(2), "two ticks may span less than a third of the timeout");
+    assert!(!dropped(2), "the client must not be dropped before a third of its timeout has passed");
     assert!(dropped(1));
 }
 
@@ -200,7 +201,7 @@ fn an_entry_counts_as_a_heartbeat_only_from_the_current_connection() {
     assert_eq!(log.apply(Entry::Tree(expire)), ServiceOutput::Tree(Output::Done));
 }
 
-/// The clocks of two leaders differ by two seconds.
+/// The lock-delay starts on one leader's clock, and is checked on another leader's clock that is two seconds behind.
 #[test]
 fn a_slightly_slow_clock_does_not_end_a_lock_delay() {
     let mut log = Log::new();
@@ -219,7 +220,8 @@ fn a_slightly_slow_clock_does_not_end_a_lock_delay() {
     assert!(log.0.locks.holds(SessionId(2), "printer").is_some());
 }
 
-/// A server that starts from a snapshot sees no log entries for the sessions in it, but may become the leader.
+/// A server that starts from a snapshot never sees the log entries that opened the snapshot's sessions. It
+/// must still time those sessions out if it becomes the leader.
 #[test]
 fn sessions_from_a_snapshot_still_expire() {
     let mut log = Log::new();
@@ -241,7 +243,11 @@ fn sessions_from_a_snapshot_still_expire() {
     log.apply(Entry::Tree(Command::Lead { reign: 1, leader: NodeId(0) }));
     let missing = Expiry::recover(&config, NodeId(0), &()).behind(&log.0.tree);
     assert_eq!(missing[0], Event::Led { reign: 1, leader: NodeId(0) });
-    assert_eq!(missing.len(), 4, "expected a leader, two sessions and one write, got {missing:?}");
+    assert_eq!(
+        missing.len(),
+        4,
+        "expected events for one leader, two sessions and one write, got {missing:?}"
+    );
     missing.into_iter().for_each(|event| drop(feed(input_for(event))));
     let ended: Vec<Command> =
         (0..9).flat_map(|_| feed(Input::Timer(ExpiryTimer))).filter_map(|notice| notice.command(0)).collect();

@@ -1,4 +1,4 @@
-//! Which changes fire a watch, and how missed changes are reconstructed.
+//! Tests of which changes fire a watch, and of how missed changes are reconstructed.
 
 use quorate_core::lock::{
     Caller, Change, Command, Create, Grant, Lifetime, Operation, Operations, SessionId, Tree, Zxid,
@@ -40,10 +40,10 @@ fn a_recursive_watch_fires_at_every_depth_and_persists() {
     assert_eq!((watches.len(), watches.fire(&Change::Data(path("/a")))), (0, Vec::new()));
 }
 
-/// ZooKeeper's `setWatches` across a delete and re-create: the watched node is gone, and a new one has its
-/// name.
+/// A watched node is deleted and created again while the client is away. Restoring the watch (ZooKeeper's
+/// `setWatches`) must report a change.
 #[test]
-fn a_recreated_node_counts_as_changed() {
+fn a_restored_watch_fires_if_its_node_was_deleted_and_recreated() {
     let mut tree = Tree::default();
     let mut index = 0;
     let mut apply = |tree: &mut Tree, command: Command| {
@@ -78,7 +78,7 @@ fn a_recreated_node_counts_as_changed() {
     assert_eq!(missing(&tree, Interest::Children), vec![Change::Children(path("/a"))]);
 }
 
-/// After a snapshot install or a move to another server, the watch fires once the node exists, and not before.
+/// A watch is restored after a snapshot install or a move to another server. It must fire only once the node exists.
 #[test]
 fn a_persistent_watch_on_a_missing_node_fires_on_its_creation() {
     let mut tree = Tree::default();
@@ -93,6 +93,6 @@ fn a_persistent_watch_on_a_missing_node_fires_on_its_creation() {
     tree.apply(1, &create("/leader"));
     assert_eq!(missed(&tree, "/leader", Interest::Lasting, Zxid(1)), [Change::Created(path("/leader"))]);
     assert_eq!(missed(&tree, "/leader", Interest::Lasting, Zxid(2)), []);
-    // The root's children have changed since, so this node may have existed in between.
+    // The root's children changed after zxid 1, so `/other` may have been created and deleted since then.
     assert_eq!(missed(&tree, "/other", Interest::Lasting, Zxid(1)), [Change::Deleted(path("/other"))]);
 }

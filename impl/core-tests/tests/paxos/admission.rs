@@ -1,4 +1,4 @@
-//! A replica votes only with the first disk that it ever had.
+//! Tests that a replica votes only with the first disk that it ever had, and never after losing that disk.
 
 use crate::cluster::{Cluster, Envelope, ballot, command, commands, with_commits};
 use quorate_core::paxos::quorum::Quorums;
@@ -7,12 +7,12 @@ use quorate_core::paxos::{
 };
 use quorate_machine::NodeId;
 
-/// Replicas with new disks, with epochs 10, 11, …; none knows another's epoch yet.
+/// A cluster on new disks, whose epochs (disk ids) are 10, 11, and so on. No replica knows another's epoch yet.
 fn fresh(config: Config) -> Cluster {
     Cluster::on(config, (0..config.replicas).map(|node| Durable::blank(10 + u64::from(node))).collect())
 }
 
-/// Replicas with new disks that are admitted.
+/// A cluster on new disks, in which the replicas have exchanged their disk epochs and may all vote.
 fn admitted(config: Config) -> Cluster {
     let mut cluster = fresh(config);
     cluster.deliver_all();
@@ -40,8 +40,8 @@ fn is_introduction((_, _, message): &Envelope) -> bool {
     matches!(message, Message::Introduce { .. } | Message::Known { .. })
 }
 
-/// The lost-disk fault: replicas 0 and 1 choose a value, replica 1 returns with an empty disk, and replica 2 tries to
-/// form a quorum with it.
+/// Replicas 0 and 1 choose a value. Replica 1 then restarts with an empty disk, and replica 2 tries to form a
+/// quorum with replica 1.
 #[test]
 fn a_lost_disk_does_not_let_a_slot_be_chosen_twice() {
     let mut cluster = admitted(of(3));
@@ -52,26 +52,35 @@ fn a_lost_disk_does_not_let_a_slot_be_chosen_twice() {
     cluster.lose_all();
     wipe(&mut cluster, Durable::blank(99));
     cluster.deliver_among(&[1, 2]);
-    assert_eq!(cluster.history.refused, [(1, 2, 11)], "replica 2 reports the first disk of replica 1");
+    assert_eq!(
+        cluster.history.refused,
+        [(1, 2, 11)],
+        "replica 2 must report the epoch of replica 1's lost disk"
+    );
     cluster.timer(2, TimerKind::Election);
     cluster.deliver_among(&[1, 2]);
-    assert_eq!(cluster.replica(2).standing(), ReplicaRole::Candidate, "its own promise is not a quorum");
+    assert_eq!(
+        cluster.replica(2).standing(),
+        ReplicaRole::Candidate,
+        "replica 2 must not lead with only its own promise"
+    );
     cluster.lose_all();
-    // With replica 0 it has a quorum, and finds the chosen value.
+    // Replica 2 forms a quorum with replica 0 instead, and finds the chosen value.
     cluster.elect_among(2, &[0, 2]);
     cluster.submit(2, 8);
     cluster.deliver_all();
     assert_eq!(
         cluster.history.learned,
         vec![commands([7, 8]); 3],
-        "the replica with the new disk learns too"
+        "the replica with the new disk must still learn chosen values"
     );
     assert!(!cluster.replica(1).is_admitted());
 }
 
-/// Without epochs, the lost-disk fault makes a new leader propose another value for a chosen slot.
+/// Without disk epochs, a replica can vote with an empty disk. A new leader then proposes another value for a
+/// chosen slot.
 #[test]
-fn without_an_epoch_a_lost_disk_goes_unnoticed() {
+fn without_disk_epochs_a_lost_disk_goes_unnoticed() {
     let mut cluster = Cluster::new(of(3));
     cluster.elect_among(0, &[0, 1]);
     cluster.submit(0, 7);
@@ -84,7 +93,7 @@ fn without_an_epoch_a_lost_disk_goes_unnoticed() {
 }
 
 #[test]
-fn new_replicas_vote_only_after_admitting_each_other() {
+fn replicas_on_new_disks_vote_only_after_recording_each_others_disk_epochs() {
     for replicas in [3, 5] {
         let mut cluster = fresh(of(replicas));
         cluster.deliver_where(|envelope| !is_introduction(envelope));
@@ -107,11 +116,15 @@ fn new_replicas_vote_only_after_admitting_each_other() {
 }
 
 #[test]
-fn admission_needs_enough_witnesses_to_tolerate_other_lost_disks() {
+fn a_new_disk_may_vote_only_after_enough_peers_have_recorded_its_epoch() {
     for (replicas, wanted) in [(1, 0), (2, 1), (3, 2), (4, 2), (5, 3), (6, 4), (7, 5), (9, 6)] {
-        // Two groups of witnesses must share a member that has kept its disk, so that they cannot admit two disks.
+        // A witness is a peer that has recorded a replica's first disk. Any two groups of witnesses must share a
+        // member that has kept its own disk, so that two disks of one replica cannot both be admitted.
         let (in_both, lost) = ((2 * wanted + 1_u16).saturating_sub(replicas), (replicas - 1) / 2);
-        assert!(in_both >= lost, "{replicas} replicas: {in_both} are in both groups, and {lost} may be lost");
+        assert!(
+            in_both >= lost,
+            "with {replicas} replicas, two witness groups share only {in_both}, but {lost} disks may be lost"
+        );
         let mut cluster = fresh(of(replicas));
         cluster.lose_all();
         for node in 1..replicas {
@@ -122,19 +135,19 @@ fn admission_needs_enough_witnesses_to_tolerate_other_lost_disks() {
                 "{replicas} replicas, {} witnesses",
                 node - 1
             );
-            // The same answer twice counts once.
+            // A duplicate reply from the same peer counts only once.
             for _ in 0..2 {
                 cluster.deliver((NodeId(node), NodeId(0), Message::Known { epoch: 10 }));
             }
         }
         assert!(
             cluster.replica(0).is_admitted(),
-            "not admitted although all others of {replicas} replicas know the disk"
+            "with {replicas} replicas, replica 0 must be admitted once all peers have recorded its disk"
         );
     }
 }
 
-/// A replica that is not admitted ignores every request for a vote, but still takes part in catch-up.
+/// A replica whose disk is not admitted ignores every request for a vote, but still requests and serves catch-up data.
 #[test]
 fn an_unadmitted_replica_only_learns_and_serves_catch_up() {
     let mut cluster = admitted(Config { pre_vote: true, ..of(3) });
@@ -174,7 +187,11 @@ fn an_unadmitted_replica_only_learns_and_serves_catch_up() {
     assert_eq!(cluster.disks[1], disk, "an unadmitted replica writes nothing");
     cluster.timer(1, TimerKind::Election);
     let new: Vec<_> = cluster.sent[before..].iter().map(|(.., message)| message.clone()).collect();
-    assert_eq!(new, vec![Message::Introduce { epoch: 99 }; 2], "the election timer repeats the introduction");
+    assert_eq!(
+        new,
+        vec![Message::Introduce { epoch: 99 }; 2],
+        "the election timer must resend `Introduce` to both peers"
+    );
     cluster.lose_all();
     cluster.deliver((NodeId(2), NodeId(1), Message::CatchUp { from: Slot(0) }));
     assert_eq!(
@@ -184,9 +201,10 @@ fn an_unadmitted_replica_only_learns_and_serves_catch_up() {
     );
 }
 
-/// The first epoch heard of a disk is durable before it is announced, survives a crash, and is never replaced.
+/// A replica writes a peer's first disk epoch to its own disk before it replies. Once written, that epoch is
+/// never replaced.
 #[test]
-fn a_peers_first_epoch_is_durable_before_it_is_confirmed() {
+fn a_peers_first_disk_epoch_is_durable_before_it_is_acknowledged() {
     let mut cluster = fresh(of(3));
     cluster.lose_all();
     cluster.sync_at_once = false;
@@ -201,7 +219,7 @@ fn a_peers_first_epoch_is_durable_before_it_is_confirmed() {
     assert_eq!(
         count_sent(&cluster, 0, |message| *message == Message::Known { epoch: 12 }),
         2,
-        "both replies carry the first epoch"
+        "both replies must carry the first epoch that reached the disk"
     );
     let again = Write::Known { node: NodeId(1), epoch: 14 };
     let mut disk = cluster.disks[0].clone();
@@ -210,19 +228,20 @@ fn a_peers_first_epoch_is_durable_before_it_is_confirmed() {
 }
 
 #[test]
-fn admission_survives_a_restart_and_applies_to_one_disk() {
+fn the_right_to_vote_survives_a_restart_but_not_a_change_of_disk() {
     let mut cluster = admitted(of(3));
     let before = cluster.sent.len();
     cluster.crash(1, 0);
     cluster.restart(1);
     assert!(cluster.replica(1).is_admitted());
-    assert_eq!(cluster.sent.len(), before, "an admitted replica does not introduce itself again");
+    assert_eq!(cluster.sent.len(), before, "an admitted replica must not send `Introduce` after a restart");
     let mut other: Durable<u32> = Durable::blank(99);
     other.apply(&Write::Admitted(11));
-    assert!(!other.may_vote(), "the admission record belongs to another disk");
+    assert!(!other.may_vote(), "an admission record for another disk's epoch must not allow voting");
 }
 
-/// A read needs a quorum without a higher promise. A replica with an empty disk has forgotten its promises.
+/// A read needs a quorum to confirm that it has promised no higher ballot. A replica with an empty disk has
+/// forgotten its promises, so it must not count.
 #[test]
 fn a_read_is_not_confirmed_by_a_replica_that_lost_its_disk() {
     let mut cluster = admitted(of(3));
@@ -239,9 +258,9 @@ fn a_read_is_not_confirmed_by_a_replica_that_lost_its_disk() {
     assert!(matches!(cluster.replies.get(&read), Some(Response::Confirmed { .. })), "replica 2 confirms it");
 }
 
-/// The first disk never voted, and only one other replica knows its epoch.
+/// Replica 1 loses its first disk before voting with it. Only one peer has recorded that disk's epoch.
 #[test]
-fn an_unadmitted_disk_known_to_few_peers_can_be_replaced() {
+fn a_disk_that_never_voted_can_be_replaced_if_few_peers_recorded_its_epoch() {
     let mut cluster = fresh(of(5));
     cluster.deliver_where(|envelope| envelope.0 != NodeId(1) && envelope.1 != NodeId(1));
     cluster.deliver((NodeId(1), NodeId(0), Message::Introduce { epoch: 11 }));
@@ -249,6 +268,9 @@ fn an_unadmitted_disk_known_to_few_peers_can_be_replaced() {
     wipe(&mut cluster, Durable::blank(99));
     cluster.deliver_all();
     assert_eq!(cluster.history.refused, [(1, 0, 11)]);
-    assert!(cluster.replica(1).is_admitted(), "three of four others know the new disk as the first");
+    assert!(
+        cluster.replica(1).is_admitted(),
+        "the new disk must be admitted, because three of four peers recorded it first"
+    );
     let _: &Replica<u32> = cluster.replica(1);
 }

@@ -1,4 +1,5 @@
-//! A scripted cluster of replicas. Agreement is asserted at each announcement.
+//! A scripted cluster of replicas. Whenever a replica announces chosen values, the cluster asserts that they
+//! agree with all earlier announcements.
 
 use quorate_core::paxos::{
     Ballot, Chunk, Config, Durable, Entry, Message, Notice, Replica, ReplicaRole, Request, Response, Slot,
@@ -12,7 +13,7 @@ use std::ops::{Deref, DerefMut};
 /// A message in flight.
 pub(crate) type Envelope<S = ()> = (NodeId, NodeId, Message<u32, S>);
 
-/// The machines of a cluster: replicas, alone or with a layer above that captures snapshots.
+/// A machine that the test cluster can run: a bare replica, or a replica with a layer above it that captures snapshots.
 pub(crate) trait Member:
     Machine<
         Config = Config,
@@ -28,7 +29,7 @@ pub(crate) trait Member:
     /// A chunk of a snapshot.
     type Part: Chunk;
 
-    /// The replica inside.
+    /// The machine's Paxos replica.
     fn replica(&self) -> &Replica<u32, Self::Part>;
 
     /// The values of the slots that a snapshot covers.
@@ -47,7 +48,7 @@ impl Member for Replica<u32> {
     }
 }
 
-/// The announcements of replicas.
+/// A record of the notices that the replicas have published.
 #[derive(Default)]
 pub(crate) struct Announced {
     /// The values that each replica has announced since its last start, by slot.
@@ -59,12 +60,14 @@ pub(crate) struct Announced {
     pub(crate) stopped: Vec<u16>,
     /// The replicas that were admitted.
     pub(crate) admitted: Vec<u16>,
-    /// Each refused replica, the replica that refused it, and the epoch known there.
+    /// Each `Notice::Refused`: the replica that lost a disk, the peer that reported the loss, and the lost
+    /// disk's epoch.
     pub(crate) refused: Vec<(u16, u16, u64)>,
 }
 
 impl Announced {
-    /// Asserts that the values that `node` announced from slot `first` on agree with all earlier announcements.
+    /// Asserts that `values`, which `node` announced for the slots from `first` on, agree with all earlier
+    /// announcements.
     fn agree(&mut self, node: u16, first: u64, values: &[Value<u32>]) {
         for (slot, value) in (first..).zip(values) {
             let chosen = self.chosen.entry(slot).or_insert_with(|| value.clone());
@@ -143,7 +146,7 @@ impl Cluster {
 }
 
 impl<M: Member> Cluster<M> {
-    /// A cluster of any kind of members.
+    /// A cluster of machines of type `M`, on empty disks.
     pub(crate) fn of(config: Config) -> Self {
         Self::on(config, Vec::new())
     }
@@ -183,7 +186,8 @@ impl<M: Member> Cluster<M> {
             for other in others.collect::<Vec<_>>() {
                 self.timer(other, TimerKind::Election);
             }
-            // The others have timed out and will grant pre-votes. Drop their own pre-vote requests.
+            // The other replicas have now timed out, so they will grant the pre-vote of `node`. Drop the
+            // pre-vote requests that their timeouts caused.
             self.network.retain(|(.., message)| !matches!(message, Message::PreVote { .. }));
         }
         self.timer(node, TimerKind::Election);

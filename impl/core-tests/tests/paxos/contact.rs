@@ -28,7 +28,7 @@ fn period(cluster: &mut Cluster, leader: u16, arrives: impl Fn(&Envelope) -> boo
     cluster.timer(leader, TimerKind::Election);
 }
 
-/// A filter that delivers messages over these links, in both directions.
+/// A message filter that passes only messages between these pairs of replicas, in both directions.
 fn links(links: &'static [(u16, u16)]) -> impl Fn(&Envelope) -> bool {
     |(from, to, _)| links.contains(&(from.0, to.0)) || links.contains(&(to.0, from.0))
 }
@@ -42,9 +42,13 @@ fn a_leader_without_a_quorum_is_replaced_in_a_partial_partition() {
     assert!(matches!(waiting, Response::Queued { .. }));
     cluster.lose_all();
     (0..2).for_each(|_| period(&mut cluster, 0, &arrives));
-    assert_eq!(cluster.replica(0).standing(), ReplicaRole::Follower, "only replica 1 responds to the leader");
+    assert_eq!(
+        cluster.replica(0).standing(),
+        ReplicaRole::Follower,
+        "the leader must step down when only replica 1 responds"
+    );
     assert_eq!(cluster.replica(0).leader(), None, "the old leader knows of no leader");
-    // There is no leader now, and replica 1 can reach a quorum.
+    // The old leader has stepped down, and replica 1 can still reach a quorum.
     [2, 3].into_iter().for_each(|node| cluster.timer(node, TimerKind::Election));
     cluster.lose_all();
     cluster.timer(1, TimerKind::Election);
@@ -106,7 +110,11 @@ fn an_idle_leader_probes_each_peer_once_per_period() {
     period(&mut cluster, 0, |_| true);
     let sent = &cluster.sent[before..];
     let count = |is: fn(&Message<u32>) -> bool| sent.iter().filter(|(.., message)| is(message)).count();
-    assert_eq!(count(|m| matches!(m, Message::Commit { .. })), 6, "three heartbeats to two others");
+    assert_eq!(
+        count(|m| matches!(m, Message::Commit { .. })),
+        6,
+        "expected three heartbeats to each of two peers"
+    );
     assert_eq!(count(|m| matches!(m, Message::Probe { round: 0, .. })), 2, "one probe to each peer");
     assert_eq!(count(|m| matches!(m, Message::Alive { round: 0, .. })), 2, "one reply from each peer");
     assert_eq!(sent.len(), 10);
@@ -147,12 +155,12 @@ fn the_quorum_check_ignores_responses_of_an_earlier_period_or_ballot() {
     assert_eq!(
         cluster.replica(0).standing(),
         ReplicaRole::Follower,
-        "the responses belong to an earlier ballot"
+        "responses to an earlier ballot must not count"
     );
 }
 
 #[test]
-fn a_lone_replica_is_its_own_quorum() {
+fn the_leader_of_a_single_replica_cluster_passes_the_quorum_check() {
     let mut cluster = Cluster::new(checked(1));
     cluster.elect(0);
     (0..3).for_each(|_| period(&mut cluster, 0, |_| true));
@@ -165,7 +173,7 @@ fn a_quorum_check_without_heartbeats_is_an_invalid_configuration() {
     assert_eq!(checked(3).validate(), Ok(()));
 }
 
-/// Heartbeats need no disk, so the followers still consider this leader healthy.
+/// Sending heartbeats needs no disk write, so the followers do not notice that the leader's disk hangs.
 #[test]
 fn a_leader_whose_disk_hangs_steps_down() {
     let mut cluster = Cluster::new(Config { peer_window: 8, ..checked(3) });

@@ -6,7 +6,7 @@ use quorate_machine::{Driver, Input, NodeId, Output, RequestId};
 
 type Core = Replica<u32>;
 
-/// A driver that counts.
+/// A replica's driver, together with the metrics counters for that replica.
 struct Counted {
     driver: Driver<Core>,
     counters: Counters,
@@ -58,7 +58,11 @@ fn counters_track_a_replicas_inputs_and_outputs() {
     assert_eq!((counters.timeouts, counters.elections, counters.won, counters.step_downs), (1, 1, 1, 1));
     assert_eq!((counters.submitted, counters.queued, counters.full, counters.not_leader), (3, 1, 1, 1));
     assert_eq!((counters.accepted, counters.chosen, counters.reads, counters.confirmed), (1, 1, 1, 1));
-    assert_eq!((counters.writes, counters.synced), (3, 3), "an incarnation, a promise, a vote");
+    assert_eq!(
+        (counters.writes, counters.synced),
+        (3, 3),
+        "expected three synced writes: an incarnation, a promise and a vote"
+    );
     assert!(counters.waited > 0);
     let (sent, received) = (counters.sent, counters.received);
     assert_eq!((sent.prepare, sent.accept, sent.commit, sent.probe, sent.total()), (2, 2, 2, 2, 8));

@@ -9,7 +9,7 @@ fn with_pre_votes() -> Config {
 }
 
 #[test]
-fn a_returning_replica_does_not_depose_a_healthy_leader() {
+fn a_replica_back_from_a_partition_does_not_depose_a_healthy_leader() {
     let mut cluster = Cluster::new(with_pre_votes());
     cluster.elect(0);
     cluster.timer(0, TimerKind::Heartbeat);
@@ -73,7 +73,7 @@ fn a_pre_vote_grant_for_an_outdated_ballot_starts_no_campaign() {
     cluster.deliver_where(|(_, to, m)| *to == NodeId(1) && matches!(m, Message::PreVote { .. }));
     let grants = std::mem::take(&mut cluster.network);
     assert!(grants.iter().any(|(.., m)| *m == Message::PreGrant { ballot: ballot(1, 2) }), "{grants:?}");
-    // Meanwhile replica 0 is elected by replica 1, at its second attempt.
+    // Meanwhile replica 0 campaigns twice, and wins the second campaign with the promise of replica 1.
     cluster.timer(0, TimerKind::Election);
     cluster.deliver_where(|(.., m)| matches!(m, Message::PreVote { .. } | Message::PreGrant { .. }));
     cluster.lose_all();
@@ -82,13 +82,17 @@ fn a_pre_vote_grant_for_an_outdated_ballot_starts_no_campaign() {
     cluster.lose_all();
     assert_eq!(cluster.replica(0).standing(), ReplicaRole::Leader);
     assert_eq!(cluster.replica(0).promised(), ballot(2, 0));
-    // Replica 2 asks again, hears of that ballot, and only then are the old grants delivered.
+    // Replica 2 starts another pre-vote, and learns of replica 0's ballot. Only then does it receive the old grants.
     cluster.timer(2, TimerKind::Election);
     cluster.deliver_among(&[1, 2]);
     assert_eq!(cluster.replica(2).heard(), ballot(2, 0));
     grants.into_iter().for_each(|grant| cluster.deliver(grant));
     cluster.deliver_all();
-    assert_eq!(cluster.replica(2).standing(), ReplicaRole::Follower, "no higher ballot was granted");
+    assert_eq!(
+        cluster.replica(2).standing(),
+        ReplicaRole::Follower,
+        "grants for an outdated ballot must not start a campaign"
+    );
     assert_eq!(cluster.replica(0).standing(), ReplicaRole::Leader);
 }
 
@@ -144,9 +148,10 @@ fn disabled_pre_votes_are_neither_sent_nor_granted() {
     );
 }
 
-/// Replica 2 campaigns and then crashes. Replica 0 learns of its ballot only from a `Reject`.
+/// Replica 2 campaigns with a high ballot and then crashes. Replica 0 learns of that ballot only from a
+/// `Reject`, and must still recognise the next leader.
 #[test]
-fn a_failed_campaign_does_not_hide_the_current_leader() {
+fn a_replica_recognises_the_current_leader_after_seeing_a_failed_campaign() {
     let mut cluster = Cluster::new(Config { rejects: true, heartbeats: true, ..with_commits() });
     cluster.elect(0);
     cluster.timer(2, TimerKind::Election);

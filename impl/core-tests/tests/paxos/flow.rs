@@ -1,4 +1,4 @@
-//! Flow control: the cost of a slow or absent member, queue limits, and observers.
+//! Tests of flow control: how much a leader sends to a slow or absent member, queue limits, and observers.
 
 use crate::cluster::{Cluster, Envelope, ballot, bare, command, commands, with_commits};
 use crate::host::Hosts;
@@ -6,7 +6,7 @@ use quorate_core::batch::Batch;
 use quorate_core::paxos::{Config, Entry, Message, Replica, Request, Response, Slot, TimerKind};
 use quorate_machine::{Driver, NodeId, Output, RequestId};
 
-/// Windows of 4 slots per peer.
+/// A configuration in which the leader sends each peer at most 4 unacknowledged slots.
 fn windowed() -> Config {
     Config { window: 64, peer_window: 4, resend: true, heartbeats: true, ..with_commits() }
 }
@@ -16,7 +16,7 @@ fn accepts_to(cluster: &Cluster, node: u16) -> usize {
 }
 
 #[test]
-fn a_peer_that_does_not_answer_is_sent_a_window_and_no_more() {
+fn an_unresponsive_peer_is_sent_at_most_one_window_of_proposals() {
     let mut cluster = Cluster::new(windowed());
     cluster.elect(0);
     for n in 0..50 {
@@ -45,7 +45,7 @@ fn a_returning_peer_catches_up_within_its_window() {
     cluster.submit_all(0, 0..20);
     cluster.deliver_among(&[0, 1]);
     cluster.lose_all();
-    // Replica 2 receives only proposals. Its acknowledgements advance its window.
+    // Deliver only proposals to replica 2. Each of its acknowledgements lets the leader send it more.
     cluster.timer(0, TimerKind::Resend);
     let in_flight = |cluster: &Cluster| {
         cluster.network.iter().filter(|(_, to, m)| to.0 == 2 && matches!(m, Message::Accept { .. })).count()
@@ -109,11 +109,15 @@ fn nothing_is_resent_to_a_peer_that_makes_progress() {
         "nothing is resent, because both peers have acknowledged the first proposal"
     );
     cluster.timer(0, TimerKind::Resend);
-    assert_eq!((accepts_to(&cluster, 1), accepts_to(&cluster, 2)), (4, 4), "resent after an idle period");
+    assert_eq!(
+        (accepts_to(&cluster, 1), accepts_to(&cluster, 2)),
+        (4, 4),
+        "proposals must be resent after a period without progress"
+    );
 }
 
-/// The leader's disk stalls. The others choose without it, and it stops accepting commands once a whole window is
-/// not on its disk.
+/// The leader's disk stalls, and the other replicas choose commands without the leader's vote. The leader
+/// stops taking commands once a full window of slots is missing from its disk.
 #[test]
 fn a_leader_whose_disk_stalls_stops_taking_commands() {
     let mut cluster = Cluster::new(Config { window: 8, queue: 4, peer_window: 64, ..with_commits() });
@@ -133,7 +137,11 @@ fn a_leader_whose_disk_stalls_stops_taking_commands() {
         }
         cluster.deliver_all();
     }
-    assert_eq!(cluster.replica(0).chosen(), Slot(8), "the others are a quorum");
+    assert_eq!(
+        cluster.replica(0).chosen(),
+        Slot(8),
+        "the followers must choose 8 slots without the leader's vote"
+    );
     assert_eq!((taken, cluster.unsynced(0)), (12, 8), "the window takes 8 commands and the queue 4");
     let writes = cluster.unsynced(0);
     cluster.sync(0, writes);
@@ -146,7 +154,7 @@ fn a_leader_whose_disk_stalls_stops_taking_commands() {
     assert_eq!(cluster.replica(0).chosen(), Slot(12));
 }
 
-/// A follower's disk stalls during catch-up. It requests no more until what it has received is on disk.
+/// A follower's disk stalls during catch-up. The follower requests no more entries until the received ones are on disk.
 #[test]
 fn a_follower_whose_disk_stalls_pauses_catch_up() {
     let mut cluster = Cluster::new(Config { chunk: 4, ..windowed() });
@@ -162,7 +170,11 @@ fn a_follower_whose_disk_stalls_pauses_catch_up() {
         cluster.deliver_all();
     }
     assert_eq!(cluster.replica(2).chosen(), Slot(8));
-    assert_eq!(cluster.unsynced(2), 5, "one catch-up message, and one window of proposals");
+    assert_eq!(
+        cluster.unsynced(2),
+        5,
+        "expected unsynced writes for one catch-up message and one window of proposals"
+    );
     cluster.sync_at_once = true;
     cluster.sync(2, 5);
     cluster.deliver_all();
@@ -187,7 +199,8 @@ fn batches_and_the_queue_are_bounded_by_weight() {
         &mut out,
     );
     out.clear();
-    // The first command is sent at once. Nothing is chosen after that, so a batch is sent when it weighs 10.
+    // The first command is proposed at once. It is never chosen, so later commands are queued until they
+    // weigh 10 bytes.
     let mut submit = |bytes: usize| {
         leader.request(RequestId(0), Request::Submit(vec![0; bytes]), &mut out);
         let mut sizes = Vec::new();
@@ -204,12 +217,12 @@ fn batches_and_the_queue_are_bounded_by_weight() {
     };
     assert_eq!(submit(3), Some(vec![1]));
     assert_eq!([submit(4), submit(4)], [Some(vec![]), Some(vec![])]);
-    assert_eq!(submit(4), Some(vec![2, 1]), "a weight of 12 is split into two messages");
+    assert_eq!(submit(4), Some(vec![2, 1]), "commands of 12 bytes in total must be split into two messages");
     assert_eq!(submit(50), Some(vec![1]), "a single command may exceed the limit");
 }
 
 #[test]
-fn a_queue_that_weighs_too_much_is_full() {
+fn a_queue_at_its_byte_limit_rejects_commands() {
     let config = Config { window: 1, batch: 1, queue: 100, queue_bytes: 2, ..with_commits() };
     let mut cluster = Cluster::new(config);
     cluster.elect(0);

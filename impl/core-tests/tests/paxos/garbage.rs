@@ -1,4 +1,5 @@
-//! Messages that decode but are invalid. They are ignored, and cause no panic, overflow or large allocation.
+//! Tests with messages that decode but are invalid. Replicas must ignore them, without a panic, an overflow
+//! or a large allocation.
 
 use crate::cluster::{Cluster, Envelope, ballot, command, commands, entry, with_commits};
 use quorate_core::batch::Batch;
@@ -105,12 +106,12 @@ fn invalid_messages() -> Vec<Message<u32>> {
     all
 }
 
-/// The optional mechanisms of production, with small windows.
+/// A configuration with the optional mechanisms that production uses, and with small windows.
 fn production() -> Config {
     Config { window: 4, peer_window: 4, reads: 2, observers: 1, chunks: 2, pre_vote: true, ..with_commits() }
 }
 
-/// A replica in each role gets every invalid message from a peer, and from ids that are not voters.
+/// Sends every invalid message to a replica in each role, both from a peer and from node ids that are not voters.
 #[test]
 fn invalid_messages_are_ignored_by_leader_candidate_and_follower() {
     for (config, message) in
@@ -154,7 +155,7 @@ fn validation_rejects_disjoint_quorums_and_bad_limits() {
     assert_eq!(Config::bare(5, 1).validate(), Ok(()));
     assert_eq!(Config::new(0).validate(), Err(ConfigError::NoReplicas));
     let halves = Config { quorums: Quorums { prepare: 2, accept: 2 }, ..Config::new(4) };
-    let error = halves.validate().expect_err("two halves need not intersect");
+    let error = halves.validate().expect_err("quorums of half the replicas should be rejected");
     assert_eq!(error.to_string(), "quorums of 2 and 2 among 4 replicas need not intersect");
     let crowd = Config { observers: u16::MAX, ..Config::new(3) };
     assert_eq!(crowd.validate(), Err(ConfigError::TooMany { replicas: 3, observers: u16::MAX }));

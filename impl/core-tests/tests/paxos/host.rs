@@ -1,5 +1,5 @@
-//! A minimal layer above the log. Its state is the list of chosen values, and it captures one snapshot chunk each
-//! time that its capture timer fires.
+//! A minimal state machine on top of the log, for snapshot tests. Its state is the list of chosen values. It
+//! captures one snapshot chunk each time its capture timer fires.
 
 use crate::cluster::{Cluster, Member};
 use quorate_core::batch::Batch;
@@ -8,16 +8,16 @@ use quorate_core::paxos::{
 };
 use quorate_machine::{Effect, Effects, Input, Machine, NodeId};
 
-/// A chunk of a snapshot: the next few slots.
+/// A chunk of a snapshot: the values of a few consecutive slots.
 pub(crate) type Part = Batch<Value<u32>>;
 
-/// Slots in one chunk.
+/// The number of slots in one snapshot chunk.
 pub(crate) const PART: usize = 2;
 
-/// A cluster of hosts.
+/// A cluster of [`Host`] machines.
 pub(crate) type Hosts = Cluster<Host>;
 
-/// A replica and the layer above it.
+/// A replica, with a minimal state machine on top that can capture snapshots.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(crate) struct Host {
     replica: Replica<u32, Part>,
@@ -82,7 +82,7 @@ impl Machine for Host {
 
     fn check_invariants(&self) {
         self.replica.check_invariants();
-        assert_eq!(Slot(self.state.len() as u64), self.replica.chosen(), "all that is chosen is applied");
+        assert_eq!(Slot(self.state.len() as u64), self.replica.chosen(), "every chosen slot must be applied");
     }
 }
 
@@ -140,7 +140,7 @@ impl Hosts {
     }
 }
 
-/// The disk of a replica that compacted its log after these slots, into a few large chunks.
+/// The disk of a replica that has compacted these slots into a snapshot of `chunks` large chunks.
 pub(crate) fn compacted(slots: &[Value<u32>], chunks: usize) -> Durable<u32, Part> {
     let mut durable = Durable::default();
     let (upto, parts) = (Slot(slots.len() as u64), slots.chunks(slots.len().div_ceil(chunks)));

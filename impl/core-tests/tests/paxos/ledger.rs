@@ -1,16 +1,17 @@
-//! A state machine that reveals duplicate execution: it records every command, and returns the sum of the earlier ones.
+//! A state machine that makes duplicate execution visible. Each command is an amount. The machine records the
+//! amount, and returns the sum of the earlier amounts.
 
 use quorate_machine::Replicated;
 use serde::{Deserialize, Serialize};
 
-/// A list of added amounts.
+/// The amounts that the executed commands have added.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Ledger {
     /// Every command, in the order of execution.
     pub(crate) entries: Vec<u8>,
 }
 
-/// Commands in one chunk of a snapshot.
+/// The number of commands in one chunk of a snapshot.
 const CHUNK: usize = 4;
 
 impl Ledger {
@@ -21,10 +22,10 @@ impl Ledger {
 
 impl Replicated for Ledger {
     type Command = u8;
-    /// The sum before the command.
+    /// The sum of all amounts before this command.
     type Output = u64;
     type Query = ();
-    /// The sum.
+    /// The sum of all amounts.
     type Answer = u64;
     type View = Ledger;
     type Chunk = Vec<u8>;

@@ -1,6 +1,6 @@
-//! *Paxos Made Simple* (Lamport, 2001), sentence by sentence, on the production replica under the driver. Two
-//! other papers have the same treatment, each with a table of its own: *Paxos Made Live* (`paper/live.rs`) and
-//! *Paxos Made Moderately Complex* (`paper/moderate.rs`).
+//! Tests of the production replica against the statements of *Paxos Made Simple* (Lamport, 2001). Two other
+//! papers are tested in the same way, each with its own table: *Paxos Made Live* (`paper/live.rs`) and *Paxos
+//! Made Moderately Complex* (`paper/moderate.rs`).
 //!
 //! Each obligation of a paper has one test. A statement about every execution is checked on many random ones,
 //! with lost, duplicated and reordered messages and with crashes that lose unsynced writes (`history.rs`, and
@@ -16,7 +16,7 @@ mod phases;
 mod runs;
 mod safety;
 
-/// The section, its statement, and the test of that statement.
+/// Each row holds a section of the paper, a statement from that section, and the name of the statement's test.
 pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     ("2.1", "Only a value that has been proposed may be chosen.", "only_a_proposed_value_is_chosen"),
     ("2.1", "Only a single value is chosen.", "only_a_single_value_is_chosen"),
@@ -34,86 +34,90 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "2.2 P2",
         "If a proposal with value v is chosen, then every higher-numbered proposal that is chosen has value v.",
-        "a_value_chosen_at_a_higher_number_is_the_same",
+        "once_a_value_is_chosen_higher_ballots_choose_only_that_value",
     ),
     (
         "2.2 P2a",
-        "... that is accepted by any acceptor has value v.",
-        "a_value_accepted_above_a_chosen_one_is_the_same",
+        "If a proposal with value v is chosen, then every higher-numbered proposal that is accepted has value v.",
+        "once_a_value_is_chosen_higher_ballots_accept_only_that_value",
     ),
     (
         "2.2 P2b",
-        "... that is issued by any proposer has value v.",
-        "a_value_issued_above_a_chosen_one_is_the_same",
+        "If a proposal with value v is chosen, then every higher-numbered proposal that is issued has value v.",
+        "once_a_value_is_chosen_higher_ballots_propose_only_that_value",
     ),
     (
         "2.2 P2c",
         "If a proposal with value v and number n is issued, there is a majority S such that either no acceptor in S \
          accepted a proposal numbered less than n, or v is the value of the highest-numbered of those.",
-        "an_issued_value_is_the_highest_that_a_majority_accepted",
+        "a_proposal_has_the_value_of_the_highest_vote_in_a_majority_that_promised",
     ),
     (
         "2.2 proposer 1",
-        "It chooses a new number n and sends a request to each member of some set of acceptors.",
-        "a_campaign_sends_a_new_number_to_every_acceptor",
+        "A proposer chooses a new number n and sends a request to each member of some set of acceptors.",
+        "a_campaign_sends_a_new_ballot_to_every_acceptor",
     ),
     (
         "2.2 1(a)",
-        "A promise never again to accept a proposal numbered less than n.",
+        "An acceptor responds with a promise never again to accept a proposal numbered less than n.",
         "a_promise_forbids_lower_accepts",
     ),
     (
         "2.2 1(b)",
-        "The proposal with the highest number less than n that it has accepted, if any.",
-        "a_promise_reports_the_highest_accepted_proposal_with_its_own_number",
+        "An acceptor responds with the highest-numbered proposal below n that it has accepted, if any.",
+        "a_promise_reports_the_highest_accepted_proposal_and_that_proposals_ballot",
     ),
     (
         "2.2 proposer 2",
-        "If it receives the responses from a majority, it can issue a proposal.",
-        "nothing_is_issued_before_a_majority_responds",
+        "If a proposer receives responses from a majority, it can issue a proposal.",
+        "nothing_is_proposed_before_a_majority_has_promised",
     ),
     (
         "2.2 proposer 2",
-        "v is the value of the highest-numbered proposal among the responses.",
-        "the_value_of_the_highest_numbered_response_is_issued",
+        "The proposer issues the value of the highest-numbered proposal among the responses.",
+        "the_reported_value_with_the_highest_ballot_is_proposed",
     ),
     (
         "2.2 proposer 2",
-        "Or any value selected by the proposer if the responders reported no proposals.",
-        "without_a_reported_proposal_the_client_chooses_the_value",
+        "The proposer may select any value if the responders reported no proposals.",
+        "the_clients_value_is_proposed_if_no_promise_reports_a_value",
     ),
     (
         "2.2",
-        "This need not be the same set of acceptors that responded to the initial requests.",
-        "acceptors_that_did_not_respond_may_accept",
+        "A proposal need not go to the same acceptors that responded to the prepare requests.",
+        "an_acceptor_that_missed_phase_one_may_accept_in_phase_two",
     ),
-    ("2.2", "An acceptor can ignore any request without compromising safety.", "requests_may_be_ignored"),
+    (
+        "2.2",
+        "An acceptor can ignore any request without compromising safety.",
+        "replicas_agree_although_acceptors_ignore_requests",
+    ),
     (
         "2.2 P1a",
         "An acceptor can accept a proposal numbered n iff it has not responded to a prepare request having a number \
          greater than n.",
-        "a_proposal_of_the_promised_number_is_accepted_and_a_lower_one_is_not",
+        "a_proposal_at_the_promised_ballot_is_accepted_and_a_lower_one_is_not",
     ),
     (
         "2.2",
-        "There is no reason to respond to a prepare request numbered lower than one responded to.",
+        "An acceptor need not respond to a prepare request if it has responded to a higher-numbered one.",
         "a_lower_prepare_gets_no_promise",
     ),
     (
         "2.2",
         "An acceptor needs to remember only the highest-numbered proposal that it has accepted and the highest \
          number to which it has responded.",
-        "a_higher_accept_replaces_the_lower_one",
+        "a_vote_at_a_higher_ballot_replaces_the_earlier_vote",
     ),
     (
         "2.2",
-        "An acceptor must remember this even if it fails and then restarts.",
+        "An acceptor must remember its promise and its accepted proposal even if it fails and then restarts.",
         "an_acceptors_promise_and_vote_survive_a_restart",
     ),
     (
         "2.2",
         "A proposer can always abandon a proposal, if it never issues another with the same number.",
-        "an_abandoned_number_is_never_used_again",
+        "an_abandoned_ballot_is_never_used_again",
     ),
     (
         "2.2",
@@ -124,13 +128,13 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "2.3",
         "A learner must find out that a proposal has been accepted by a majority of acceptors.",
-        "a_leader_learns_from_a_majority_and_not_before",
+        "a_leader_learns_a_value_only_once_a_majority_has_accepted_it",
     ),
-    ("2.3", "It in turn informs the other learners.", "the_leader_informs_the_other_learners"),
+    ("2.3", "The distinguished learner informs the other learners.", "the_leader_informs_the_other_learners"),
     (
         "2.3",
         "If a learner needs to know whether a value has been chosen, it can have a proposer issue a proposal.",
-        "a_chosen_value_that_no_learner_knows_is_found_by_proposing",
+        "a_new_proposal_discovers_a_chosen_value_that_no_learner_knows",
     ),
     (
         "2.4",
@@ -159,8 +163,8 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     ),
     (
         "3",
-        "Server executes phase 1 for infinitely many instances with one message.",
-        "one_prepare_covers_every_open_slot",
+        "A server executes phase 1 for infinitely many instances with one message.",
+        "one_prepare_covers_every_unchosen_slot",
     ),
     (
         "3",
@@ -173,7 +177,11 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
         "A command can be proposed before the leader learns that an earlier one has been chosen.",
         "commands_are_proposed_before_earlier_ones_are_chosen",
     ),
-    ("3", "A leader can get α commands ahead.", "a_leader_gets_a_window_ahead_and_no_further"),
+    (
+        "3",
+        "A leader can propose up to α commands beyond the last chosen one.",
+        "a_leader_proposes_at_most_one_window_beyond_the_chosen_slots",
+    ),
     (
         "3",
         "A command is executed only when all commands with lower numbers are chosen.",
@@ -187,7 +195,7 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "3",
         "If several servers think they are leaders, safety is preserved.",
-        "two_leaders_at_once_choose_one_value",
+        "two_concurrent_leaders_choose_only_one_value_per_slot",
     ),
     ("", "The tables name each of their tests once.", "every_obligation_is_listed_once"),
 ];

@@ -5,12 +5,14 @@ use crate::host::Hosts;
 use quorate_core::paxos::{Config, Message, ReplicaRole, Slot, TimerKind};
 use std::cell::Cell;
 
-/// One chunk per reply, and up to `pin_bytes` of log kept for a receiver.
+/// A configuration that sends one snapshot chunk per request, and keeps up to `pin_bytes` of log for a
+/// snapshot's receiver.
 fn pinning(pin_bytes: u32) -> Config {
     Config { chunks: 1, heartbeats: true, pin_bytes, ..with_commits() }
 }
 
-/// Replica 2 missed seven commands, of which the others have a snapshot of four chunks.
+/// A cluster in which replica 2 has missed seven commands. The others have compacted them into a snapshot of
+/// four chunks.
 fn lagging(config: Config) -> Hosts {
     let mut cluster = Hosts::of(config);
     cluster.elect_among(0, &[0, 1]);
@@ -21,7 +23,8 @@ fn lagging(config: Config) -> Hosts {
     cluster
 }
 
-/// Advances replica 2's catch-up by one request and its reply. Then the leader chooses a command and takes a snapshot.
+/// Advances replica 2's catch-up by one request and its reply. Then the leader gets `command` chosen, and
+/// takes a newer snapshot.
 fn overtaken(cluster: &mut Hosts, command: u32) {
     let asked = Cell::new(false);
     cluster.timer(0, TimerKind::Heartbeat);
@@ -53,7 +56,7 @@ fn snapshot_transfer_finishes_despite_newer_snapshots() {
 }
 
 #[test]
-fn a_pin_is_released_once_its_member_has_caught_up() {
+fn a_pinned_snapshot_is_released_once_its_receiver_has_caught_up() {
     let mut cluster = lagging(pinning(1 << 20));
     (7..20).for_each(|command| overtaken(&mut cluster, command));
     assert!(cluster.replica(0).durable().log.offset() < 20, "the log is kept for replica 2");
@@ -66,7 +69,7 @@ fn a_pin_is_released_once_its_member_has_caught_up() {
 }
 
 #[test]
-fn a_pin_over_the_limit_is_released_and_the_transfer_restarts() {
+fn a_snapshot_transfer_restarts_if_the_log_kept_for_it_exceeds_the_limit() {
     let slots = 2;
     let mut cluster = lagging(pinning(slots * (Config::SLOT as u32 + 4)));
     overtaken(&mut cluster, 7);
@@ -98,7 +101,7 @@ fn snapshot_transfer_survives_the_receivers_election() {
     cluster.timer(2, TimerKind::Election);
     cluster.deliver_all();
     assert_eq!(cluster.replica(2).standing(), ReplicaRole::Leader);
-    assert_eq!(first_chunks(&cluster), 3, "both peers offer the snapshot again");
+    assert_eq!(first_chunks(&cluster), 3, "both peers must send the first chunk again");
     assert!(cluster.history.restarted_transfers.is_empty(), "the transfer does not restart");
     assert_eq!(cluster.history.learned[2], commands(0..9));
 }

@@ -42,7 +42,8 @@ fn a_single_replica_confirms_a_read_immediately() {
     assert_eq!(answer(&cluster, read), confirmed(1));
 }
 
-/// Defect P23 (stale reads): a partitioned leader does not know what its successor has chosen.
+/// Guards against defect P23 (stale reads): a partitioned leader does not know which values a newer leader
+/// has got chosen.
 #[test]
 fn a_partitioned_leader_confirms_no_read() {
     let mut cluster = Cluster::new(reading());
@@ -72,14 +73,15 @@ fn a_probe_reply_from_before_a_read_does_not_confirm_it() {
     cluster.elect(0);
     let first = cluster.ask(0, Request::Confirm);
     cluster.deliver_where(|(_, to, m)| matches!(m, Message::Probe { .. }) && to.0 == 2);
-    // Replica 2 has replied. It then promises a higher ballot to replica 1, which gets a value chosen.
+    // Replica 2 has replied to the probe. It then promises a higher ballot to replica 1, and replica 1 gets a
+    // value chosen.
     cluster.elect_among(1, &[1, 2]);
     cluster.submit(1, 7);
     cluster.deliver_among(&[1, 2]);
     let second = cluster.ask(0, Request::Confirm);
     cluster.deliver_where(|(.., m)| matches!(m, Message::Alive { .. }));
     assert_eq!(answer(&cluster, first), confirmed(0), "nothing was chosen when the first read arrived");
-    assert_eq!(answer(&cluster, second), None, "the second round has only just begun");
+    assert_eq!(answer(&cluster, second), None, "the second read must wait for its own probe round");
     cluster.deliver((NodeId(2), NodeId(0), Message::Alive { ballot: ballot(1, 0), round: 1 }));
     assert_eq!(answer(&cluster, second), None, "a duplicate reply from the first round does not count");
     cluster.deliver_all();
@@ -98,12 +100,13 @@ fn reads_that_arrive_during_a_probe_round_share_the_next_one() {
     assert_eq!(
         probes(&cluster),
         [(1, 1), (2, 1), (1, 2), (2, 2)],
-        "one round for the first, one for the others"
+        "expected one probe round for the first read, and one for the other reads"
     );
     assert!(reads.iter().all(|read| answer(&cluster, *read) == confirmed(0)));
 }
 
-/// A value that the new leader proposed again may have been acknowledged by the old one.
+/// The old leader may already have acknowledged a write that the new leader proposes again after phase 1. So
+/// reads must wait until that write is chosen.
 #[test]
 fn a_new_leader_confirms_reads_only_after_recovered_values_are_chosen() {
     let mut cluster = Cluster::new(Config { reads: 3, ..bare() });

@@ -5,7 +5,7 @@ use quorate_core::paxos::{Config, Message, ReplicaRole, Response, Slot, TimerKin
 use quorate_machine::NodeId;
 
 #[test]
-fn a_campaign_wins_with_a_quorum_and_only_one_leads() {
+fn a_candidate_with_a_quorum_becomes_the_only_leader() {
     let mut cluster = Cluster::new(bare());
     cluster.elect(0);
     cluster.elect(1);
@@ -24,7 +24,7 @@ fn a_submitted_command_is_learned_everywhere() {
 }
 
 #[test]
-fn a_pipeline_is_chosen_in_order_and_the_next_accept_carries_the_commit() {
+fn pipelined_commands_are_chosen_in_order_and_the_next_accept_carries_the_commit() {
     let mut cluster = Cluster::new(bare());
     cluster.elect(0);
     cluster.submit_all(0, 0..5);
@@ -69,7 +69,11 @@ fn a_new_leader_adopts_the_value_of_the_highest_ballot() {
     cluster.timer(0, TimerKind::Election);
     cluster.timer(0, TimerKind::Election);
     cluster.deliver_among(&[0, 1]);
-    assert_eq!(cluster.history.learned[0], commands([20]), "the leader's own value has the lower ballot");
+    assert_eq!(
+        cluster.history.learned[0],
+        commands([20]),
+        "the value with the higher ballot must replace the leader's own"
+    );
 }
 
 #[test]
@@ -88,7 +92,7 @@ fn a_new_leader_fills_holes_with_noops() {
 }
 
 #[test]
-fn a_replica_that_was_away_catches_up_by_log() {
+fn a_replica_that_missed_commands_catches_up_from_the_log() {
     let config = Config { chunk: 2, ..with_commits() };
     let mut cluster = Cluster::new(config);
     cluster.elect(0);
@@ -103,7 +107,7 @@ fn a_replica_that_was_away_catches_up_by_log() {
 }
 
 #[test]
-fn a_candidate_that_was_away_learns_from_promises() {
+fn a_lagging_candidate_learns_chosen_values_from_promises() {
     let mut cluster = Cluster::new(bare());
     cluster.elect_among(0, &[0, 1]);
     cluster.submit_all(0, 0..3);
@@ -213,10 +217,10 @@ fn nothing_is_promised_or_acknowledged_before_it_is_on_disk() {
     let mut cluster = Cluster::new(bare());
     cluster.sync_at_once = false;
     cluster.timer(0, TimerKind::Election);
-    assert!(cluster.network.is_empty(), "the ballot is not on disk");
+    assert!(cluster.network.is_empty(), "no prepare may be sent before the ballot is on disk");
     cluster.sync(0, 2);
     cluster.deliver_all();
-    assert!(cluster.network.is_empty(), "the promises are not on disk");
+    assert!(cluster.network.is_empty(), "no promise may be sent before it is on disk");
     assert_eq!((cluster.unsynced(1), cluster.unsynced(2)), (1, 1));
     cluster.sync(1, 1);
     cluster.deliver_all();
@@ -260,7 +264,8 @@ fn five_replicas_tolerate_two_failures() {
     assert_eq!(cluster.history.learned[2], commands(0..9));
 }
 
-/// Replica 1 has promised only the first leader's ballot, and learns the value that the second leader got chosen.
+/// Replica 1 learns a value that was chosen under the second leader, but has promised only the first leader's
+/// ballot. So its promise does not block a late proposal from the first leader.
 #[test]
 fn a_late_proposal_does_not_overwrite_a_learned_value() {
     let mut cluster = Cluster::new(with_commits());

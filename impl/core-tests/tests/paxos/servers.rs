@@ -1,4 +1,5 @@
-//! A scripted cluster of servers. It asserts that servers that have executed the same slots have equal states.
+//! A scripted cluster of servers. It asserts that two servers have equal states whenever they have executed
+//! the same slots.
 
 use crate::ledger::Ledger;
 use quorate_core::paxos::server::clients::{ClientId, CommandId, Limits, Sequence, Table};
@@ -13,12 +14,13 @@ pub(crate) type Chunk = ServerChunk<u64, Vec<u8>>;
 pub(crate) type LedgerRequest = Request<u8, ()>;
 pub(crate) type Answer = Response<u64, u64>;
 
-/// The first state that was observed at each applied index.
+/// For each applied index, the state of the first server that reached that index.
 #[derive(Default)]
 pub(crate) struct States(BTreeMap<u64, (Ledger, Table<u64>)>);
 
 impl History<Server<Ledger>> for States {
-    /// PX-S13 and PX-S15: the state at a slot is the same wherever and however it was reached.
+    /// Checks claims PX-S13 and PX-S15: every server has the same state after a slot, whether it got there by
+    /// log or by snapshot.
     fn stepped(&mut self, node: u16, server: &Server<Ledger>, _: &[Notice<u8>]) {
         let (applied, state) = (server.applied().0, (server.state().clone(), server.clients().clone()));
         let known = self.0.entry(applied).or_insert_with(|| state.clone());
@@ -90,7 +92,7 @@ pub(crate) fn stamp(client: u64, sequence: u64, acknowledged: u64) -> CommandId 
     CommandId { client: ClientId(client), sequence: Sequence(sequence), acknowledged: Sequence(acknowledged) }
 }
 
-/// A request to add an amount, which acknowledges all earlier replies to the client.
+/// A request to add an amount to the ledger. The request also acknowledges all of the client's earlier replies.
 pub(crate) fn add(client: u64, sequence: u64, add: u8) -> LedgerRequest {
     Request::Execute { stamp: stamp(client, sequence, sequence), command: add }
 }

@@ -94,7 +94,7 @@ fn chunks_that_a_crash_lost_before_the_sync_are_requested_again() {
     cluster.timer(0, TimerKind::Heartbeat);
     cluster.deliver_all();
     assert_eq!(cluster.unsynced(2), 2);
-    assert_eq!(chunks_sent(&cluster), [0, 1], "the next group waits for the disk");
+    assert_eq!(chunks_sent(&cluster), [0, 1], "the next chunks must not be sent until these are on disk");
     cluster.crash(2, 1);
     cluster.restart(2);
     cluster.sync_at_once = true;
@@ -104,7 +104,7 @@ fn chunks_that_a_crash_lost_before_the_sync_are_requested_again() {
 }
 
 #[test]
-fn another_leader_with_the_same_snapshot_sends_the_rest() {
+fn a_new_leader_with_the_same_snapshot_resumes_its_transfer() {
     let mut cluster = lagging(with_chunk_groups(1), 7);
     cluster.timer(0, TimerKind::Heartbeat);
     cluster.deliver_where(|(.., m)| !matches!(m, Message::Fetch { at: 2, .. }));
@@ -158,7 +158,11 @@ fn a_replica_keeps_voting_during_a_snapshot_install() {
     cluster.crash(1, 0);
     cluster.submit_all(0, 7..9);
     cluster.deliver_where(|(.., m)| !matches!(m, Message::Fetch { .. } | Message::Snapshot { .. }));
-    assert_eq!(cluster.replica(2).durable().end(), Slot(9), "accepted in the middle of the install");
+    assert_eq!(
+        cluster.replica(2).durable().end(),
+        Slot(9),
+        "replica 2 must accept a proposal during the install"
+    );
     cluster.deliver_all();
     assert_eq!(cluster.history.learned[2], commands(0..7), "the snapshot is installed");
     cluster.timer(0, TimerKind::Resend);
@@ -167,7 +171,7 @@ fn a_replica_keeps_voting_during_a_snapshot_install() {
     assert_eq!(
         cluster.history.learned[2],
         commands(0..9),
-        "what was accepted above the snapshot is still there"
+        "entries accepted after the snapshot's end must be kept"
     );
     assert_eq!(cluster.replica(2).durable().log.offset(), 7);
 }
@@ -178,7 +182,8 @@ fn a_local_capture_is_abandoned_for_a_newer_received_snapshot() {
     heartbeat(&mut cluster);
     cluster.submit_all(0, 3..9);
     cluster.deliver_all();
-    // Replica 2 has captured one chunk of its state after 9 slots when the others are ahead by a snapshot.
+    // Replica 2 captures the first chunk of its own snapshot at slot 9. The leader then takes a newer
+    // snapshot at slot 14.
     cluster.timer(2, TimerKind::Capture);
     for n in 9..14 {
         cluster.submit(0, n);
@@ -218,7 +223,7 @@ fn an_install_is_abandoned_once_its_slots_are_learned_from_the_log() {
     assert_eq!(cluster.replica(2).compacted(), Slot(9), "the leftover chunks do not block a new snapshot");
 }
 
-/// An acceptor must not report compacted slots to a lagging candidate as if they were empty (defect P21).
+/// Guards against defect P21: an acceptor must not report compacted slots to a lagging candidate as if they were empty.
 #[test]
 fn a_compacted_acceptor_sends_a_lagging_candidate_a_snapshot_not_a_promise() {
     let mut cluster = lagging(with_commits(), 4);
@@ -229,7 +234,7 @@ fn a_compacted_acceptor_sends_a_lagging_candidate_a_snapshot_not_a_promise() {
     assert_eq!(promises, 0, "compacted slots cannot be reported in a promise");
     cluster.deliver_all();
     assert_eq!(cluster.replica(2).standing(), ReplicaRole::Candidate);
-    assert_eq!(cluster.history.learned[2], commands(0..4), "the candidate was sent the snapshot instead");
+    assert_eq!(cluster.history.learned[2], commands(0..4), "the candidate must catch up by snapshot");
     cluster.elect(2);
     cluster.submit(2, 4);
     cluster.deliver_all();
@@ -238,7 +243,7 @@ fn a_compacted_acceptor_sends_a_lagging_candidate_a_snapshot_not_a_promise() {
 
 /// The replica that is installing a snapshot starts an election in the middle of the transfer.
 #[test]
-fn a_replica_that_campaigns_during_an_install_wins_after_it() {
+fn a_replica_that_campaigns_during_a_snapshot_install_wins_once_it_is_installed() {
     let mut cluster = lagging(with_chunk_groups(1), 7);
     cluster.timer(0, TimerKind::Heartbeat);
     cluster.deliver_where(|(.., m)| !matches!(m, Message::Fetch { at: 2, .. }));
@@ -261,10 +266,10 @@ fn a_snapshot_install_survives_a_crash_between_any_two_writes() {
         cluster.sync_at_once = false;
         cluster.timer(0, TimerKind::Heartbeat);
         cluster.deliver_all();
-        assert_eq!(cluster.unsynced(2), 5, "four chunks, and the record that completes them");
+        assert_eq!(cluster.unsynced(2), 5, "expected four chunks and the snapshot's completion record");
         cluster.crash(2, kept);
         cluster.restart(2);
-        // The snapshot is complete with its last chunk, because recovery can write the completion record again.
+        // The snapshot survives if all four chunks are on disk, because recovery can write the completion record again.
         let whole = kept >= 4;
         assert_eq!(cluster.history.learned[2].len(), if whole { 7 } else { 0 }, "{kept} writes kept");
         cluster.sync_at_once = true;
@@ -273,7 +278,7 @@ fn a_snapshot_install_survives_a_crash_between_any_two_writes() {
     }
 }
 
-/// A snapshot of a few chunks covers a million entries, so nothing is sent slot by slot.
+/// A snapshot of a few chunks covers a million entries, so the entries are not sent individually.
 #[test]
 fn a_replica_a_million_entries_behind_catches_up_by_one_snapshot() {
     let entries = commands(0..1_000_000);
@@ -321,7 +326,8 @@ fn a_replica_a_million_entries_behind_catches_up_by_log_in_batches() {
     assert_eq!(cluster.sent.iter().filter(is_catch_up).count(), 1_000_000_usize.div_ceil(CHUNK));
 }
 
-/// Every chosen command shows the lagging replica that it lags, and makes it request catch-up again.
+/// Each newly chosen command makes the lagging replica repeat its catch-up request. The leader must not
+/// answer every repetition.
 #[test]
 fn a_busy_leader_sends_each_chunk_to_a_lagging_replica_once() {
     let mut cluster = lagging(Config { peer_window: 8, ..with_chunk_groups(4) }, 7);

@@ -150,12 +150,16 @@ fn a_follower_stops_at_once_and_still_votes() {
     assert_eq!(cluster.history.stopped, [2], "`Stopped` is published once");
     cluster.crash(2, 0);
     cluster.restart(2);
-    assert!(cluster.driver(2).armed().contains(&TimerKind::Election), "a restart ends the stopped state");
+    assert!(
+        cluster.driver(2).armed().contains(&TimerKind::Election),
+        "a stopped replica must arm its election timer after a restart"
+    );
 }
 
-/// A stopped follower has no election timer, so it cannot know whether the leader is alive.
+/// A stopped follower has no election timer, so it cannot know whether the leader is alive. It must therefore
+/// always grant pre-votes.
 #[test]
-fn a_follower_that_has_stopped_lets_another_lead() {
+fn a_stopped_follower_grants_pre_votes_so_that_another_replica_can_be_elected() {
     let mut cluster = Cluster::new(with_transfers());
     cluster.elect(0);
     cluster.ask(2, Request::Stop);
@@ -166,7 +170,7 @@ fn a_follower_that_has_stopped_lets_another_lead() {
 }
 
 #[test]
-fn a_leader_stops_when_everything_is_chosen_and_another_leads() {
+fn a_stopping_leader_finishes_its_commands_and_hands_over_leadership() {
     let mut cluster = Cluster::new(Config { window: 2, ..with_transfers() });
     cluster.elect(0);
     cluster.submit_all(0, 0..5);

@@ -1,5 +1,5 @@
-//! Checks that documentation names only things that exist: the files and functions in the walkthrough in
-//! `paxos/mod.rs`, and the tests in the table in `main.rs`.
+//! Checks that the documentation names only things that exist. It covers the files and functions in the
+//! walkthrough in `paxos/mod.rs`, and the tests in the table in `main.rs`.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -8,7 +8,8 @@ use std::path::{Path, PathBuf};
 /// The directory of the package quorate-core.
 const CORE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../core");
 
-/// The directories with the walkthrough's files, relative to [`CORE`]. They are not searched recursively.
+/// The directories that hold the source files named in the walkthrough, relative to [`CORE`]. Subdirectories
+/// are not searched.
 const FOLDERS: [&str; 8] = [
     "src",
     "src/channel",
@@ -20,7 +21,7 @@ const FOLDERS: [&str; 8] = [
     "../machine/src",
 ];
 
-/// The text of each file, by name. Files with the same name are concatenated.
+/// The text of each source file in [`FOLDERS`], by file name. Files with the same name are concatenated.
 fn files() -> BTreeMap<String, String> {
     let root = Path::new(CORE);
     let mut files = BTreeMap::new();
@@ -48,9 +49,9 @@ fn names(documentation: &str) -> Vec<String> {
     walk.join("\n").split('`').skip(1).step_by(2).map(String::from).collect()
 }
 
-/// The wrong names in the walkthrough. A name that ends in `.rs` is a file, and later functions must be in that
-/// file. `Type::name` is a method, a lone lower-case name is a function, and a capitalised name is a type or
-/// variant in any file.
+/// An error message for each name in the walkthrough that does not exist in the source. A name that ends in
+/// `.rs` is a file, and the functions named after it must be in that file. `Type::name` is a method, and a
+/// lone lower-case name is a function. A capitalised name is a type or variant, which may be in any file.
 fn errors(documentation: &str, files: &BTreeMap<String, String>) -> Vec<String> {
     let all: String = files.values().map(String::as_str).collect();
     let (mut errors, mut here) = (Vec::new(), "no file");
@@ -73,7 +74,7 @@ fn errors(documentation: &str, files: &BTreeMap<String, String>) -> Vec<String> 
     errors
 }
 
-/// Whether the file has methods of this type or trait.
+/// Whether the source text has an `impl` block or a trait definition for `owner`.
 fn has_owner(text: &str, owner: &str) -> bool {
     let heads = text.lines().filter(|line| line.starts_with("impl") || line.starts_with("pub trait"));
     heads.into_iter().any(|head| has_word(head, owner))
@@ -92,7 +93,7 @@ fn every_file_and_function_in_the_walkthrough_exists() {
     let documentation = fs::read_to_string(Path::new(CORE).join("src/paxos/mod.rs"));
     let documentation = documentation.expect("the path is readable");
     assert_eq!(errors(&documentation, &files), Vec::<String>::new());
-    assert!(names(&documentation).len() > 80, "the walkthrough's heading was not found, or it is too short");
+    assert!(names(&documentation).len() > 80, "expected more than 80 names under the walkthrough's heading");
 }
 
 #[test]

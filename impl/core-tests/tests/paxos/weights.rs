@@ -1,4 +1,4 @@
-//! `Config::message_bytes` bounds the weight of every kind of message.
+//! Tests that `Config::message_bytes` limits the weight (the size of the commands) of every kind of message.
 
 use crate::cluster::{Cluster, ballot, command, commands, with_commits};
 use crate::host::Hosts;
@@ -6,7 +6,7 @@ use quorate_core::batch::Batch;
 use quorate_core::paxos::{Config, Durable, Entry, Message, Replica, ReplicaRole, Slot, TimerKind, Value};
 use quorate_machine::{Driver, NodeId, Output, Weigh};
 
-/// Two commands fit into a message, and three do not.
+/// The weight limit of a message in these tests. Two commands fit into a message, and three do not.
 const BYTES: u32 = 2;
 
 fn light() -> Config {
@@ -52,7 +52,7 @@ fn every_kind_of_message_reaches_the_weight_limit_and_never_exceeds_it() {
     cluster.submit_all(0, 0..20);
     cluster.deliver_among(&[0, 1]);
     assert_eq!(cluster.history.learned[0], commands(0..20));
-    // Two replicas vote for these commands, and none learns that they are chosen. Replica 2 has received nothing.
+    // Two replicas vote for the next commands, but no replica learns that they are chosen. Replica 2 receives nothing.
     cluster.submit_all(0, 20..31);
     cluster.deliver_where(|(from, to, _)| (from.0, to.0) == (0, 1));
     cluster.crash(0, 0);
@@ -101,7 +101,8 @@ fn a_command_above_the_message_weight_limit_is_sent_alone() {
     assert_eq!(catch_up, Some(1));
 }
 
-/// Replica 1 voted in many slots, with a hole, and its promise comes in parts.
+/// A cluster whose leader has crashed after replica 1 voted in slots 0 to 5, except slot 2. The promise of
+/// replica 1 will not fit into one message.
 fn voted_in_parts() -> Cluster {
     let mut cluster = Cluster::new(Config { batch: 1, ..light() });
     cluster.elect(0);
@@ -174,6 +175,10 @@ fn a_snapshot_is_sent_in_groups_of_chunks() {
     cluster.timer(0, TimerKind::Heartbeat);
     cluster.deliver_all();
     let count = |(.., message): &&(_, _, Message<u32, _>)| matches!(message, Message::Snapshot { .. });
-    assert_eq!(cluster.sent.iter().filter(count).count(), 6 * 2, "to the replica, and to the observer");
+    assert_eq!(
+        cluster.sent.iter().filter(count).count(),
+        6 * 2,
+        "expected six chunks each for the lagging replica and the observer"
+    );
     assert_eq!(cluster.history.learned[2], commands(0..12));
 }

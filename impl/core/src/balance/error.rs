@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 /// An invalid configuration.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, thiserror::Error)]
 pub enum Invalid {
-    /// A share of the hosts or requests is above 100 percent.
+    /// A setting that is a percentage of the hosts or requests is above 100.
     #[error("{what} must be at most 100 percent, got {percent}")]
     Percent {
         /// The name of the field.
@@ -13,7 +13,7 @@ pub enum Invalid {
         /// Its value.
         percent: u32,
     },
-    /// With a bound below the average, every host would be full.
+    /// The hash ring's load bound is below the average load, so every host would count as full.
     #[error("the load bound must be at least 100 percent of the average load, got {percent}")]
     Bound {
         /// The configured bound.
@@ -33,7 +33,7 @@ pub enum Invalid {
     /// The ejection time is 0, so an ejected host would return at once.
     #[error("ejection.ticks must be at least 1, got 0")]
     Ticks,
-    /// A slow start is too long.
+    /// The slow-start period is too long.
     #[error("slow_start must be at most {most} ticks, got {ticks}; use longer ticks instead")]
     SlowStart {
         /// The configured ticks.
@@ -51,7 +51,7 @@ pub enum Invalid {
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize, thiserror::Error,
 )]
 pub enum Refused {
-    /// No host is configured, or every host is draining or has weight 0.
+    /// No host is configured, or each host is either draining or has weight 0.
     #[error("there is no host that takes new requests")]
     NoHosts,
     /// Hosts are configured, but all of them are down.

@@ -30,7 +30,7 @@ impl Decay {
         NonZeroU64::new(each + u64::from(!half_life_ms.is_power_of_two())).map(Decay)
     }
 
-    /// The decay of a policy that compares latencies.
+    /// The decay rate configured in a [`Policy::PeakEwma`]; `None` for any other policy.
     pub(super) fn of(policy: Policy) -> Option<Decay> {
         let Policy::PeakEwma { decay_ms } = policy else { return None };
         Decay::new(decay_ms)
@@ -56,18 +56,18 @@ impl Latency {
         Latency { us: if is_peak { us } else { us + above }, at_ms: now_ms }
     }
 
-    /// The estimate decayed to `now_ms`: it halves with each half-life. A host that gets no requests thus
-    /// becomes attractive again, even if its last request failed.
+    /// The latency estimate at `now_ms`, which halves with each half-life. So an idle host is eventually
+    /// picked again, even if its last request failed.
     #[inline]
     pub fn at(self, now_ms: u32, Decay(each): Decay) -> u32 {
-        // The upper five bits count the whole half-lives. After 32 of them nothing is left.
+        // The upper five bits of the product are the number of whole half-lives. After 32, the estimate is 0.
         let Some(halves) = u64::from(self.age_ms(now_ms)).checked_mul(each.get()) else {
             cold_path();
             return 0;
         };
         let (whole, part) = (halves >> 59, halves << 5 >> 33);
-        // Round the estimate down. Otherwise frequent updates would each lose less than 1 µs, and it would
-        // never decay.
+        // Round the estimate down. Otherwise, under frequent updates, each decay of less than 1 µs would be
+        // rounded away, and the estimate would never fall.
         ((u64::from(self.us) * ((1 << 32) - part)) >> (32 + whole)) as u32
     }
 

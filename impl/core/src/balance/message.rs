@@ -67,35 +67,35 @@ pub enum Outcome {
     Cancelled,
 }
 
-/// How a host is chosen among the eligible ones. The example `policies` compares the resulting client
-/// latencies.
+/// How a host is chosen among the eligible ones. `examples/policies.rs` compares the client latencies that
+/// result from each policy.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Policy {
     /// Random choice in proportion to the weights. Ignores load.
     Random,
     /// Round robin. Weights are ignored, except that a host of weight 0 is never picked.
     RoundRobin,
-    /// Weighted round robin that spreads each host's picks over the cycle. Every cycle matches the weights
-    /// exactly. Within a very long cycle a host may be a few requests ahead of its share: 5.3 for the weights
-    /// 1 to 1,000.
+    /// Weighted round robin that spreads each host's picks evenly over the cycle. Each complete cycle matches
+    /// the weights exactly. Partway through a very long cycle, a host may be a few requests ahead of its
+    /// share: 5.3 requests if the hosts have the weights 1 to 1,000.
     SmoothRoundRobin,
-    /// The host with the fewest requests in flight relative to its weight. With up to [`Policy::EXACT`]
-    /// hosts, all are compared. With more, [`Policy::SAMPLE`] random hosts are, and the reason is
-    /// [`PickReason::Sampled`](super::PickReason::Sampled).
+    /// Picks the host with the fewest requests in flight relative to its weight. With up to [`Policy::EXACT`]
+    /// hosts, all are compared. With more hosts, a random sample of [`Policy::SAMPLE`] is compared, and the
+    /// pick reports [`PickReason::Sampled`](super::PickReason::Sampled).
     LeastRequests,
     /// Power of two choices: of two random hosts, the one with fewer requests in flight relative to its weight.
     TwoChoices,
-    /// Like [`Policy::TwoChoices`], but compares requests times latency. A slow response raises the latency
-    /// estimate at once, and the estimate decays slowly. A low-weight host gets less than its share while the
-    /// others are mostly idle.
+    /// Like [`Policy::TwoChoices`], but compares the number of requests in flight multiplied by the estimated
+    /// latency. A slow response raises the estimate at once, and the estimate decays slowly. A low-weight
+    /// host gets less than its share while the other hosts are mostly idle.
     PeakEwma {
         /// The half-life of the latency estimate, in milliseconds.
         decay_ms: u32,
     },
-    /// Consistent hashing with bounded loads: a key maps to the same host, or to the next on the ring if that
-    /// is busy.
+    /// Consistent hashing with bounded loads: a key always maps to the same host. If that host is overloaded,
+    /// the request goes to the next host on the ring.
     Hash {
-        /// The points of each host on the ring. More spread the keys more evenly, and cost 16 bytes each.
+        /// The number of ring points (virtual nodes) per host. More points spread keys more evenly, at 16 bytes each.
         points: u32,
         /// The maximum load of a host, in percent of its fair share of all requests in flight. At least 100.
         bound: u32,
@@ -107,23 +107,23 @@ impl Policy {
     pub const EXACT: usize = 64;
     /// The number of hosts that [`Policy::LeastRequests`] samples when there are more than [`Policy::EXACT`].
     pub const SAMPLE: usize = 5;
-    /// The number of other hosts that a retry compares if the policy picks a host that was already tried.
+    /// The number of untried hosts whose loads a retry compares, if the policy's own choice was already tried.
     pub const OTHERS: usize = 8;
     /// The maximum number of points per host on the ring of [`Policy::Hash`].
     pub const MAX_POINTS: u32 = 4_096;
 }
 
-/// What to do in panic mode, when too many hosts are down for the rest to carry the load.
+/// What the balancer does in panic mode, when so many hosts are down that the rest cannot carry the load.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Panic {
-    /// Requests go to all hosts, including those that are down: a health check may be wrong, but overload is
-    /// certain.
+    /// Requests go to all hosts, including those marked as down. The health checks may be wrong, whereas
+    /// using only the healthy hosts would certainly overload them.
     Spread,
     /// Requests are refused.
     Refuse,
 }
 
-/// Outlier ejection: when failed requests take a host out of rotation.
+/// The settings of outlier ejection, which takes a host out of rotation after failed requests.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Ejection {
     /// The number of consecutive failures that ejects a host. Errors, timeouts and abandoned requests count.
@@ -154,7 +154,8 @@ impl Retries {
         u64::from(self.burst) * 100
     }
 
-    /// The budget `left` plus what `requests` requests earn, in hundredths of a retry.
+    /// The new budget after `requests` more requests, starting from the budget `left`. Budgets are in
+    /// hundredths of a retry.
     pub fn earn(self, left: u64, requests: u64) -> u64 {
         let earned = requests.saturating_mul(self.percent.into());
         left.saturating_add(earned).min(u64::from(self.burst.max(1)) * 100)
@@ -182,9 +183,9 @@ impl Retries {
 pub struct ZonePreference {
     /// The preferred zone, usually the balancer's own.
     pub zone: u32,
-    /// Requests stay in the zone while at least this percentage of its hosts, and at least one, is up.
-    /// Otherwise they go to all zones. A host in slow start counts once it is half as far along as the
-    /// furthest host.
+    /// Requests stay in the preferred zone while at least this percentage of its hosts is up, and at least
+    /// one host. Otherwise requests go to all zones. A host in slow start counts as up once its slow-start
+    /// progress is at least half of the highest progress of any host.
     pub threshold: u32,
 }
 
@@ -200,7 +201,7 @@ pub struct ZonePreference {
 pub struct Config {
     /// How hosts are chosen.
     pub policy: Policy,
-    /// Panic mode starts when fewer than this percentage of the hosts are up. 0 disables it.
+    /// Panic mode starts when the percentage of hosts that are up falls below this. 0 disables panic mode.
     pub panic_threshold: u32,
     /// What to do in panic mode.
     pub panic: Panic,
@@ -218,8 +219,9 @@ pub struct Config {
 }
 
 impl Default for Config {
-    /// Two choices. Panic mode below 50 % healthy hosts, spreading requests over all. Five failures eject a
-    /// host for 30 ticks, up to 50 % of the hosts. A budget of ten retries, plus one for every five requests.
+    /// The policy is power of two choices. Below 50 % healthy hosts, panic mode spreads requests over all
+    /// hosts. Five failures eject a host for 30 ticks, and up to 50 % of the hosts may be ejected. The retry
+    /// budget is ten retries, plus one for every five requests.
     fn default() -> Self {
         Config {
             policy: Policy::TwoChoices,
@@ -235,8 +237,8 @@ impl Default for Config {
 }
 
 impl Config {
-    /// The maximum slow start, in ticks. Weights are multiplied by its steps, and their sum must fit into 64
-    /// bits.
+    /// The maximum slow-start period, in ticks. Each weight is multiplied by up to this many ticks, and the
+    /// sum of the products must fit into 64 bits.
     pub const MAX_SLOW_START: u32 = 3_600;
 
     /// Checks the configuration.

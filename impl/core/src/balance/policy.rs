@@ -9,7 +9,7 @@ use super::snapshot::{Candidate, Comparison, Method, Snapshot};
 use serde::{Deserialize, Serialize};
 use std::hint::select_unpredictable;
 
-/// The inputs of a decision other than the snapshot and the loads.
+/// The inputs for picking a host, other than the snapshot and the hosts' loads.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Draw {
     /// A random number. All its bits are used.
@@ -22,12 +22,12 @@ pub struct Draw {
     pub all: u64,
 }
 
-/// The decision of a pick.
+/// The host that was picked, and why.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Decision {
     /// The index of the host in [`Snapshot::hosts`].
     pub index: usize,
-    /// The reason.
+    /// Why this host was picked.
     pub why: PickReason,
 }
 
@@ -60,8 +60,8 @@ pub fn decide<L>(
     Some(Decision { index, why: LazyReason::new(snapshot.why, number, host.factor).why() })
 }
 
-/// The inputs of a decision other than the snapshot and the random number. A policy reads only those that it
-/// needs.
+/// The inputs for picking a host, other than the snapshot and the random number. Each policy reads only the
+/// inputs that it needs.
 pub(super) trait Inputs<L> {
     /// See [`Draw::turn`].
     fn turn(self, snapshot: &Snapshot<L>) -> u64;
@@ -94,8 +94,8 @@ impl<L, C: FnMut(&Candidate<L>) -> u64> Inputs<L> for DrawInputs<'_, C> {
     }
 }
 
-/// Returns the index of the chosen host and the number for its [`LazyReason`]. Without hosts, the index is
-/// out of range.
+/// Picks a host. Returns its index, and the cost or count that its [`LazyReason`] reports. If there are no
+/// hosts, the index is out of range.
 ///
 /// Two integers are returned in registers. A [`Decision`] would go through memory, which can cost more than
 /// the choice.
@@ -119,8 +119,8 @@ pub(super) fn choose<L>(snapshot: &Snapshot<L>, random: u64, inputs: impl Inputs
     }
 }
 
-/// The host for a key, and the number of ring points skipped. Like the other slow methods it is not inlined,
-/// because the fast ones would pay for saving its registers.
+/// The host for a hash key, and the number of ring points skipped. Like the other slow policies, this is not
+/// inlined into [`choose`], because the fast policies would then have to save more registers.
 #[inline(never)]
 fn on_ring<L>(
     hosts: &[Candidate<L>],
@@ -152,8 +152,9 @@ pub fn decide_again<L>(
     })
 }
 
-/// All indices below `count`, rotated to a random start. `random` is rehashed, so that the start is
-/// independent of the policy's choice. Otherwise the neighbours of a failed host would get all its requests.
+/// All indices below `count`, starting at a random one and wrapping around. `random` is rehashed, so that the
+/// start is independent of the host that the policy chose. Otherwise the neighbours of a failed host would
+/// get all of that host's requests.
 pub(super) fn rotated(random: u64, count: usize) -> impl Iterator<Item = usize> {
     let mixed = random.wrapping_add(1).wrapping_mul(0x9E37_79B9_7F4A_7C15);
     let start = below(mixed, count as u64) as usize;
@@ -161,7 +162,7 @@ pub(super) fn rotated(random: u64, count: usize) -> impl Iterator<Item = usize> 
 }
 
 impl Comparison {
-    /// The index of the first host to compare, among `count`. Uses the low 32 bits of `random`.
+    /// The index of the first host to compare, out of `count` hosts. Uses the low 32 bits of `random`.
     #[inline(always)]
     fn start(&self, random: u64, count: usize) -> usize {
         match &self.first {
@@ -170,8 +171,8 @@ impl Comparison {
         }
     }
 
-    /// The indices of `of` distinct hosts, evenly spaced with a random start and stride. For two hosts, every
-    /// pair is possible. If all hosts are compared, the stride is 1.
+    /// The indices of the hosts to compare: `of` distinct ones out of `count`, evenly spaced with a random start
+    /// and stride. If `of` is 2, every pair of hosts is possible. If all hosts are compared, the stride is 1.
     #[inline(always)]
     fn indices(&self, random: u64, of: usize, count: usize) -> impl Iterator<Item = usize> {
         let mut next = self.start(random, count);
@@ -201,7 +202,7 @@ fn least<const OF: usize, L>(
     least.unwrap_or_default()
 }
 
-/// Like [`least`], for weights without a small common multiple.
+/// Like [`least`], for weights whose least common multiple is too large to precompute a factor for each host.
 #[inline(never)]
 fn least_by_weights<L>(
     hosts: &[Candidate<L>],

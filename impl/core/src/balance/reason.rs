@@ -13,17 +13,17 @@ pub enum PickReason {
     Turn,
     /// The host had the lowest cost of all, relative to its weight.
     Least {
-        /// Its cost, see [`Load::cost`](super::Load::cost); at most `u32::MAX`.
+        /// The host's cost (see [`Load::cost`](super::Load::cost)), capped at `u32::MAX`.
         cost: u32,
     },
     /// The host had the lowest cost relative to its weight in a random sample.
     Sampled {
         /// The size of the sample.
         of: u8,
-        /// Its cost, see [`Load::cost`](super::Load::cost); at most `u32::MAX`.
+        /// The host's cost (see [`Load::cost`](super::Load::cost)), capped at `u32::MAX`.
         cost: u32,
     },
-    /// The policy's choice was at its request limit, and this host was not.
+    /// The host that the policy chose was at its request limit, so this host was picked instead.
     Room,
     /// The host owns the next point on the ring after the key.
     Ring {
@@ -32,10 +32,10 @@ pub enum PickReason {
     },
 }
 
-/// A [`PickReason`] whose number is computed on demand, because that takes a division and few callers need it.
+/// A [`PickReason`] whose cost is computed on demand, because that takes a division and few callers need the cost.
 #[derive(Clone, Copy)]
 pub(super) struct LazyReason {
-    /// The reason, with a placeholder for its number.
+    /// The reason, with 0 in place of its `cost` or `passed` field.
     blank: PickReason,
     /// The host's cost or the number of skipped ring points, multiplied by `factor` unless that is 0.
     number: u64,
@@ -43,13 +43,13 @@ pub(super) struct LazyReason {
 }
 
 impl LazyReason {
-    /// The reason `blank` with the number `number / factor`, or `number` if the factor is 0.
+    /// A reason like `blank`, whose `cost` or `passed` field is `number / factor`. A factor of 0 counts as 1.
     #[inline]
     pub(super) fn new(blank: PickReason, number: u64, factor: u32) -> LazyReason {
         LazyReason { blank, number, factor }
     }
 
-    /// The reason with its number.
+    /// The complete reason, with its `cost` or `passed` field computed.
     pub(super) fn why(self) -> PickReason {
         let number = clamp_cost(self.number / u64::from(self.factor.max(1)));
         match self.blank {

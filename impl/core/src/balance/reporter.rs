@@ -1,4 +1,5 @@
-//! Connects a health check to the registry: its notices become commands, and records become its requests.
+//! Connects a health check to the registry. It turns the check's notices into registry commands, and the
+//! registry's records into requests to the check.
 
 use super::{
     health::{HealthRequest, Incarnation, Notice},
@@ -7,7 +8,7 @@ use super::{
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
-/// Translates between one health check and the registry. Make a new one whenever the check starts.
+/// Translates between one health check and the registry. Create a new reporter whenever the check starts.
 ///
 /// ```
 /// use quorate_core::balance::{
@@ -41,9 +42,9 @@ use smol_str::SmolStr;
 pub struct Reporter {
     name: Name,
     check: SmolStr,
-    /// The incarnation in the last request to the check.
+    /// The instance's incarnation number, as last sent to the health check.
     incarnation: Incarnation,
-    /// The highest result number that this reporter has sent or seen in a record.
+    /// The highest sequence number of a check result that this reporter has sent, or has seen in the registry.
     number: u64,
 }
 
@@ -53,8 +54,8 @@ impl Reporter {
         Reporter { name, check: check.into(), incarnation: Incarnation::default(), number: 0 }
     }
 
-    /// The request that tells the check the registry's current state. `probe` is as in
-    /// [`HealthRequest::Registered`].
+    /// Builds the request that passes the instance's current registry record to the health check. `probe` is
+    /// as in [`HealthRequest::Registered`].
     ///
     /// Call it when the check starts, when the record changes, and when one of this reporter's commands has
     /// ended or was lost. If the registry has missed a status, the check then announces it again.
@@ -69,7 +70,7 @@ impl Reporter {
         HealthRequest::Registered { incarnation, status: checked.status, probe }
     }
 
-    /// The command for a notice of the check; `None` if the notice does not concern the registry.
+    /// Converts a notice of the health check into a registry command; `None` if the notice needs no command.
     ///
     /// Commands may arrive late and in any order, because none affects a later incarnation. An update that
     /// adds no check keeps the incarnation and its results. A removal is final, even if the instance recovers

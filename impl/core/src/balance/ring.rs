@@ -8,13 +8,14 @@
 use super::message::HostId;
 use serde::{Deserialize, Serialize};
 
-/// The number of slots that a lookup compares at once. Few keys need more.
+/// The number of consecutive entries of `Ring::slots` that a search for a key compares at once. Most searches
+/// end within the first such window.
 const WINDOW: usize = 4;
 
-/// The number of buckets per point. With fewer, more points are displaced from their bucket's slot.
+/// The number of hash-table buckets per ring point. Fewer buckets would cause more collisions between points.
 const BUCKETS_PER_POINT: usize = 2;
 
-/// The points of all hosts, in the order of the ring.
+/// A consistent-hashing ring: the points (virtual nodes) of all hosts, sorted by position.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Ring {
     /// The position of each point, with the index of its host.
@@ -23,9 +24,9 @@ pub struct Ring {
     /// the next free one, and an empty slot repeats the next point. A lookup therefore needs one memory
     /// access. The slots after the last point wrap around to the host of the first one.
     slots: Vec<(u32, u32)>,
-    /// The number of buckets.
+    /// The number of equal buckets into which the ring is divided.
     parts: usize,
-    /// The number of slots up to the last point.
+    /// The length of the prefix of `slots` that ends with the ring's last point. The rest is padding.
     used: usize,
     /// The sum of all weights, times 100.
     total: u64,
@@ -53,12 +54,12 @@ impl Ring {
         Ring { slots, parts, used, total, bound }
     }
 
-    /// The host for a key, and the number of points skipped because their hosts were overloaded. `all` is the
-    /// total number of requests in flight. `load` returns a host's requests in flight and its weight.
+    /// The host for a hash key, and the number of ring points skipped because their hosts were overloaded. `all` is the
+    /// total number of requests in flight. `load` returns a host's number of requests in flight and its weight.
     #[inline]
     pub fn host(&self, key: u64, all: u64, mut load: impl FnMut(usize) -> (u64, u64)) -> (usize, u32) {
         let (first, host) = self.next_point(position(key));
-        // The bound includes the new request: its host has at most its share, rounded up.
+        // Count the new request too. With it, a host may have at most its share of all requests, rounded up.
         let share = all.saturating_add(1).saturating_mul(self.bound.into());
         let mut has_room = move |host: usize| {
             let (own, weight) = load(host);
@@ -67,12 +68,12 @@ impl Ring {
         if has_room(host) {
             return (host, 0);
         }
-        // Loads change while they are read, so it may seem that no host has room.
+        // Other threads change the loads during the scan, so every host may seem full. Then keep the first host.
         self.pass_on(first, has_room).unwrap_or((host, 0))
     }
 
-    /// The first slot whose point is at or after `place`, and its host. The points of a window are counted
-    /// without branching, because the branch would be unpredictable.
+    /// Finds the first ring point at or after `position`, and returns its index in `slots` and its host. Each
+    /// group of `WINDOW` entries is searched without branching, because the branches would be unpredictable.
     #[inline]
     fn next_point(&self, position: u32) -> (usize, usize) {
         let mut at = bucket(position, self.parts);
@@ -87,10 +88,10 @@ impl Ring {
         }
     }
 
-    /// The hosts of all points, once around the ring, starting at slot `first`.
+    /// The host of each ring point, going once around the ring from index `first` of `slots`.
     fn walk(&self, first: usize) -> impl Iterator<Item = usize> {
         let (before, after) = self.slots[..self.used].split_at(first.min(self.used));
-        // The slots just before `first` may repeat its point.
+        // The entries just before `first` may be padding that repeats the point at `first`. Skip them.
         let before = &before
             [..before.len() - before.iter().rev().take_while(|slot| after.first() == Some(slot)).count()];
         [after, before]
@@ -99,7 +100,8 @@ impl Ring {
             .map(|slots| slots[0].1 as usize)
     }
 
-    /// The first host after slot `first` that is below its bound, and the number of points skipped.
+    /// Walks the ring from index `first` of `slots`, and returns the next host that is below its load bound,
+    /// with the number of points skipped.
     #[inline(never)]
     fn pass_on(&self, first: usize, mut has_room: impl FnMut(usize) -> bool) -> Option<(usize, u32)> {
         self.walk(first).zip(0..).skip(1).find(|(host, _)| has_room(*host))
@@ -112,14 +114,13 @@ fn bucket(position: u32, parts: usize) -> usize {
     ((u64::from(position) * parts as u64) >> u32::BITS) as usize
 }
 
-/// The position of a number on the ring.
+/// Hashes a number to a position on the ring.
 #[inline]
 fn position(number: u64) -> u32 {
     (scatter(number) >> u32::BITS) as u32
 }
 
-/// Spreads numbers that are close to each other: the last steps of SplitMix64 (Steele, Lea and Flood,
-/// OOPSLA'14).
+/// A hash function that maps nearby numbers far apart: the finaliser of SplitMix64 (Steele, Lea and Flood, OOPSLA'14).
 #[inline]
 fn scatter(number: u64) -> u64 {
     let mut mixed = number.wrapping_add(0x9E37_79B9_7F4A_7C15);
@@ -134,7 +135,7 @@ mod tests {
 
     #[test]
     fn a_key_maps_to_the_next_host_below_its_bound_with_wraparound() {
-        // Two points of host 956 collide.
+        // Host 956 is included because two of its ring points hash to the same position.
         for (ids, each) in
             [(vec![0, 1], 1), (vec![0, 1, 2], 2), ((0..64).collect(), 16), (vec![1, 956], 1_024)]
         {

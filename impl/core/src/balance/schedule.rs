@@ -3,13 +3,14 @@
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Cumulative weights: each host covers an interval as long as its weight, divided by the GCD of all weights.
+/// Cumulative weights for weighted choice. Each host covers an interval of positions, whose length is the
+/// host's weight divided by the GCD of all weights.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Shares {
     /// The position at which each host's interval ends.
     ends: Vec<u64>,
-    /// The host at the start of each equal-sized bucket. There are at most four buckets per host, and a
-    /// lookup scans a step or two from there.
+    /// An index into `ends`: the positions are divided into equal buckets, and this holds the host at the start of
+    /// each. There are at most four buckets per host, so finding a position's host takes a step or two from there.
     parts: Vec<u32>,
     /// Each bucket has 2^`shift` positions.
     shift: u32,
@@ -42,8 +43,8 @@ impl Shares {
         self.ends.last().copied().unwrap_or(0)
     }
 
-    /// A random host, in proportion to the weights. Small weights need no scan, because each bucket is one
-    /// position.
+    /// A random host, chosen in proportion to the weights. If the weights are small, each bucket holds one
+    /// position, so the host is found without a scan.
     #[inline(always)]
     pub fn draw(&self, random: u64) -> usize {
         if self.shift == 0 {
@@ -52,7 +53,7 @@ impl Shares {
         self.host(below(random, self.total()))
     }
 
-    /// The host whose interval contains `place`, which must be below [`Shares::total`].
+    /// The host whose interval contains `position`, which must be below [`Shares::total`].
     #[inline]
     pub fn host(&self, position: u64) -> usize {
         let first = self.parts[(position >> self.shift) as usize] as usize;
@@ -75,11 +76,11 @@ impl Shares {
 /// ```
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Schedule {
-    /// The host of each turn, by nginx's algorithm.
+    /// The host for each turn of the cycle, precomputed with nginx's algorithm.
     Listed(Vec<u32>),
-    /// A cycle that is too long to store. It steps through the hosts' intervals with a stride that is coprime
-    /// to their total length, so it visits every position once. The stride is the golden section of the
-    /// total, which spreads each host's turns over the cycle.
+    /// For a cycle that is too long to store. The schedule steps through the hosts' intervals with a fixed
+    /// stride. The stride is coprime to the intervals' total length, so a cycle visits every position once.
+    /// It is about that length divided by the golden ratio, which spreads each host's turns over the cycle.
     Strided {
         /// The hosts' intervals.
         shares: Shares,
@@ -89,10 +90,10 @@ pub enum Schedule {
 }
 
 impl Schedule {
-    /// A cycle is stored as a list if its length times the number of hosts is at most this.
+    /// A cycle is precomputed if the work to do so, its length times the number of hosts, is at most this.
     const WORK: u64 = 1 << 22;
-    /// A longer cycle is also stored if that takes at most this many additions per host, like the rest of a
-    /// snapshot.
+    /// A cycle that exceeds `WORK` is still precomputed if that takes at most this many additions per host.
+    /// The cost is then linear in the number of hosts, like the cost of building the rest of a snapshot.
     const WORK_EACH: u64 = 32;
 
     /// The schedule for these weights, which must not be 0.
@@ -123,7 +124,7 @@ impl Schedule {
         }
     }
 
-    /// The turn after `turn`, which is below [`Schedule::cycle`].
+    /// The schedule position that follows `turn`. `turn` must be below [`Schedule::cycle`].
     #[inline]
     pub fn after(&self, turn: u64) -> u64 {
         let step = if let Schedule::Strided { step, .. } = self { *step } else { 1 };
@@ -131,7 +132,7 @@ impl Schedule {
         if next >= cycle { next - cycle } else { next }
     }
 
-    /// The host that has this turn.
+    /// The host at position `turn` of the schedule.
     #[inline]
     pub fn host(&self, turn: u64) -> usize {
         match self {
@@ -141,13 +142,13 @@ impl Schedule {
     }
 }
 
-/// The hosts of one weight.
+/// The hosts that have the same weight.
 struct WeightGroup {
     weight: i64,
     hosts: Vec<u32>,
     /// The index in `hosts` of the host whose turn is next.
     next: usize,
-    /// The credit of that host.
+    /// The credit (nginx's current weight) of the host whose turn is next.
     credit: i64,
 }
 
@@ -194,9 +195,9 @@ pub(super) fn divisor(mut one: u64, mut other: u64) -> u64 {
     one
 }
 
-/// A number below `bound`, in proportion to `random`. Source: Lemire, *Fast Random Integer Generation in an
-/// Interval* (2019), without its last step: the probabilities differ by less than `bound` parts of 2^64, or
-/// of 2^32 where half the bits are used.
+/// Maps `random` to a nearly uniform number below `bound`, by multiplying and shifting. The probabilities
+/// differ by less than `bound` in 2^64, or in 2^32 if only half the bits of `random` are random. Source:
+/// Lemire, *Fast Random Integer Generation in an Interval* (2019), without its rejection step.
 #[inline]
 pub fn below(random: u64, bound: u64) -> u64 {
     ((u128::from(random) * u128::from(bound)) >> 64) as u64

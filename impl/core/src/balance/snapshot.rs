@@ -9,8 +9,9 @@ use super::schedule::{Schedule, Shares, divisor};
 use super::state::{Member, Members};
 use serde::{Deserialize, Serialize};
 
-/// The largest common multiple of the weights that is used. Multiplied by it, costs below 2^44 fit into 64
-/// bits. For [`Policy::PeakEwma`] that is a million requests of 17 seconds each.
+/// The upper limit on the common multiple of the weights from which `Candidate::factor` is computed. Any cost
+/// below 2^44, multiplied by this limit, fits into 64 bits. For [`Policy::PeakEwma`], a cost of 2^44 is a
+/// million requests of 17 seconds each.
 const MAX_COMMON_MULTIPLE: u64 = 1 << 20;
 
 /// An eligible host. `L` is the type of its load counter.
@@ -20,8 +21,8 @@ pub struct Candidate<L = ()> {
     pub id: HostId,
     /// The host's effective weight, which is reduced during slow start.
     pub weight: u64,
-    /// A common multiple of all weights, divided by this host's weight. Multiplying a cost by it is faster
-    /// than dividing by the weight. 0 if the common multiple is too large.
+    /// A common multiple of all weights, divided by this host's weight. Multiplying a cost by this factor is
+    /// faster than dividing the cost by the weight. 0 if the common multiple is too large.
     pub(super) factor: u32,
     /// The host's load counter.
     pub load: L,
@@ -32,7 +33,7 @@ pub struct Candidate<L = ()> {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[repr(u8)]
 pub enum Method {
-    /// There is one host at most.
+    /// There is at most one host, so there is nothing to choose.
     Only,
     /// Weighted random choice.
     Chance(Shares),
@@ -40,22 +41,22 @@ pub enum Method {
     Round,
     /// Smooth weighted round robin.
     Turns(Schedule),
-    /// The host with the fewest requests, of two.
+    /// Picks the host with the fewest requests among two random hosts.
     Two(Comparison),
-    /// The host with the fewest requests, of [`Policy::SAMPLE`].
+    /// Picks the host with the fewest requests among [`Policy::SAMPLE`] random hosts.
     Sample(Comparison),
-    /// The host with the fewest requests, of all.
+    /// Picks the host with the fewest requests among all hosts.
     All(Comparison),
-    /// The host with the least expected latency, of two.
+    /// Picks the host with the lowest expected latency among two random hosts.
     Timed(Comparison, Decay),
-    /// One of the four methods above, for weights without a small common multiple.
+    /// Replaces `Two`, `Sample`, `All` or `Timed` if the weights have no small common multiple.
     ByWeights(Comparison, Option<Decay>),
-    /// The next point on a ring.
+    /// Picks the host of the next point on a consistent-hashing ring.
     Ring(Ring),
 }
 
 impl Method {
-    /// The reason that this method reports with `count` hosts, with 0 as a placeholder for its number.
+    /// The [`PickReason`] that this method reports if there are `count` hosts, with 0 for its `cost` or `passed`.
     fn why(&self, count: usize) -> PickReason {
         match self {
             Method::Only => PickReason::Only,
@@ -81,36 +82,36 @@ pub struct Comparison {
     pub(super) of: usize,
     /// The number of possible strides between compared hosts. One is chosen at random.
     pub(super) distances: u32,
-    /// The first host is drawn from these shares, so that idle hosts get requests by weight. `None` if all
-    /// weights are equal.
+    /// The weights by which the first compared host is drawn. Ties go to that host, so idle hosts get
+    /// requests in proportion to their weights. `None` if all weights are equal.
     pub(super) first: Option<Shares>,
 }
 
-/// The hosts as they were at one moment.
+/// An immutable snapshot of the hosts, from which picks are made.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Snapshot<L = ()> {
     /// The eligible hosts, sorted by id.
     pub hosts: Vec<Candidate<L>>,
     /// The skipped hosts, each with the reason.
     pub passed: Vec<(HostId, SkipReason)>,
-    /// Panic mode: too many hosts are down for the others to carry the load.
+    /// Whether the balancer is in panic mode: so many hosts are down that the others cannot carry the load.
     pub is_panic: bool,
-    /// The hosts outside the preferred zone. They serve requests that have tried every host in the zone, or
-    /// find it full.
+    /// The hosts outside the preferred zone. A request goes to them if it has tried every host in the zone,
+    /// or if every host in the zone is at its request limit.
     pub far: Option<Box<Snapshot<L>>>,
     pub(super) method: Method,
-    /// The reason that the method reports, with 0 as a placeholder for its number.
+    /// The [`PickReason`] that picks from this snapshot report, with 0 for its `cost` or `passed`.
     pub(super) why: PickReason,
 }
 
 impl<L> Snapshot<L> {
-    /// A snapshot of `members`. `load` finds the counter of each host.
+    /// A snapshot of `members`. `load` returns the load counter of each host.
     pub fn of(members: &Members, mut load: impl FnMut(HostId) -> L) -> Snapshot<L> {
         let (config, is_panic, near) = (members.config(), members.is_panic(), members.near());
         let (mut hosts, mut distant, mut passed) = (Vec::new(), Vec::new(), Vec::new());
         for (id, member) in members.iter() {
-            // Panic mode ignores slow start, because hosts that are down have made no progress but must take
-            // load.
+            // Panic mode uses the configured weights. Hosts that are down have no slow-start progress, but
+            // must take their full share of the load.
             let weight = if is_panic { member.weight.into() } else { member.share() };
             let candidate = |load| Candidate { id, weight, factor: 0, load };
             match reason(member, is_panic.then_some(config.panic)) {
@@ -134,7 +135,7 @@ impl<L> Snapshot<L> {
     /// Whether new requests may go to a host.
     ///
     /// # Errors
-    /// The reason why they may not.
+    /// If the host gets no new requests. The error gives the reason.
     pub fn explain(&self, host: HostId) -> Result<&Candidate<L>, SkipReason> {
         if let Ok(at) = self.hosts.binary_search_by_key(&host, |candidate| candidate.id) {
             return Ok(&self.hosts[at]);
@@ -158,7 +159,7 @@ impl<L> Snapshot<L> {
         }
     }
 
-    /// The length of the cycle, for the round-robin policies.
+    /// The length of the round-robin cycle, for the round-robin policies.
     #[inline]
     pub fn cycle(&self) -> u64 {
         match &self.method {
@@ -167,7 +168,7 @@ impl<L> Snapshot<L> {
         }
     }
 
-    /// The turn after `turn`.
+    /// The position in the round-robin schedule that follows `turn`.
     #[inline]
     pub fn after(&self, turn: u64) -> u64 {
         match &self.method {
@@ -208,13 +209,14 @@ fn prepare<L>(policy: Policy, hosts: &mut [Candidate<L>]) -> Method {
     }
 }
 
-/// Precomputes what is needed to compare `of` hosts per pick.
+/// Precomputes the selection method for a policy that compares the loads of `of` hosts per pick.
 fn compare<L>(of: usize, policy: Policy, hosts: &mut [Candidate<L>]) -> Method {
     let multiple = hosts.iter().try_fold(1_u64, |multiple, host| {
         let multiple = (host.weight / divisor(host.weight, multiple)).checked_mul(multiple);
         multiple.filter(|multiple| *multiple <= MAX_COMMON_MULTIPLE)
     });
-    // When all hosts are compared, the lowest bits of a product hold the host's position.
+    // Scale the factors, so that the low bits of cost times factor are 0. `least_of_all` stores a host's
+    // position in those bits.
     let scale = if of > 2 { Policy::EXACT as u64 } else { 1 };
     for host in hosts.iter_mut() {
         host.factor = multiple.map_or(0, |multiple| (multiple / host.weight * scale) as u32);

@@ -4,7 +4,7 @@ use super::message::{Config, HostId};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// One host, with its health, ejection and slow start.
+/// One host, with its health, ejection state and slow-start progress.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Member {
     /// The configured weight.
@@ -28,12 +28,12 @@ impl Member {
         self.is_healthy && self.ejected == 0
     }
 
-    /// Whether the host has a weight and is not draining, so that it gets requests while it is up.
+    /// Whether the host has a non-zero weight and is not draining. Such a host gets requests while it is up.
     pub fn takes_requests(&self) -> bool {
         self.weight > 0 && !self.is_draining
     }
 
-    /// The effective weight: the configured weight times one more than the slow-start progress.
+    /// The effective weight during and after slow start: `weight * (warmth + 1)`.
     pub fn share(&self) -> u64 {
         u64::from(self.weight) * (u64::from(self.warmth) + 1)
     }
@@ -47,7 +47,7 @@ pub struct Members {
 }
 
 impl Members {
-    /// No hosts yet.
+    /// An empty set of hosts with this configuration.
     pub fn new(config: Config) -> Members {
         Members { config, hosts: BTreeMap::new() }
     }
@@ -77,7 +77,7 @@ impl Members {
         self.hosts.values().filter(|member| member.ejected > 0).count()
     }
 
-    /// How many hosts take requests, and how many of these are up.
+    /// The number of hosts that have a non-zero weight and are not draining, and how many of those are up.
     pub fn available(&self) -> (usize, usize) {
         let taking = || self.hosts.values().filter(|member| member.takes_requests());
         (taking().count(), taking().filter(|member| member.is_up()).count())
@@ -93,8 +93,8 @@ impl Members {
     pub fn near(&self) -> Option<u32> {
         let near = self.config.near.filter(|_| !self.is_panic())?;
         let there = self.hosts.values().filter(|member| member.zone == near.zone && member.takes_requests());
-        // A host in slow start counts only once it is half as far along as the furthest host. Otherwise it
-        // could get all of its zone's requests right after it returns.
+        // A host in slow start counts as up only once its progress is at least half of the highest progress
+        // of any host. Otherwise it could get all of its zone's requests right after it recovers.
         let warmest = self.hosts.values().map(|member| member.warmth).max().unwrap_or(0);
         let is_up = |member: &Member| member.is_up() && member.warmth >= warmest.div_ceil(2);
         let (all, up) = there.fold((0, 0), |(all, up), member| (all + 1, up + usize::from(is_up(member))));
@@ -105,7 +105,7 @@ impl Members {
     /// progress is out of range.
     ///
     /// # Panics
-    /// With the numbers that contradict each other.
+    /// If one of these invariants is violated. The message gives the offending numbers.
     pub fn check_invariants(&self) {
         let (ejected, most, (_, up)) = (self.ejected(), self.most_ejected(), self.available());
         assert!(ejected <= most, "{ejected} hosts are ejected, but the maximum is {most}");

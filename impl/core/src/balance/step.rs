@@ -11,8 +11,8 @@ impl Members {
         self.settle() || is_new
     }
 
-    /// Like [`Members::apply`], but does not readmit ejected hosts early. Call [`Members::settle`] after a
-    /// batch of changes.
+    /// Like [`Members::apply`], but does not readmit ejected hosts when too many are ejected or no host is
+    /// up. Call [`Members::settle`] to do that after a batch of changes.
     pub(super) fn note(&mut self, change: &Change) -> bool {
         match change {
             Change::Hosts(hosts) => self.configure(hosts),
@@ -26,7 +26,8 @@ impl Members {
                 self.alter(*host, |member| member.is_draining = *is_draining)
             }
             Change::Tick { failing } => {
-                // Filter before ageing: the failures of a host that returns on this tick predate its ejection.
+                // Drop hosts that are down before this tick readmits any. The failures of a readmitted host
+                // predate its ejection, and must not eject it again.
                 let is_up = |host: &&HostId| self.hosts.get(host).is_some_and(Member::is_up);
                 let failing: Vec<HostId> = failing.iter().filter(is_up).copied().collect();
                 let is_aged = self.age();
@@ -35,7 +36,7 @@ impl Members {
         }
     }
 
-    /// Replaces the configuration. Returns whether it differs from the old one.
+    /// Replaces the configuration. Returns whether the new configuration differs from the old one.
     ///
     /// A slow start keeps its relative progress, so a host at full weight stays there. An ejection is never
     /// extended, and ends early if the new limits require it.
@@ -93,7 +94,7 @@ impl Members {
         is_new
     }
 
-    /// Ejects failing hosts, as far as the bound allows, and never the last one that is up.
+    /// Ejects failing hosts, up to the maximum number of ejected hosts. Never ejects the last host that is up.
     fn eject(&mut self, failing: &[HostId]) -> bool {
         let Some(ejection) = self.config.ejection else { return false };
         let (mut room, (_, mut up)) = (self.most_ejected().saturating_sub(self.ejected()), self.available());
@@ -109,8 +110,8 @@ impl Members {
         is_new
     }
 
-    /// Readmits ejected hosts early: all of them if no host is up, or those with the lowest ids if more are
-    /// ejected than the limit now allows.
+    /// Readmits ejected hosts early. If no host is up, all are readmitted. If more hosts are ejected than the
+    /// limit now allows, those with the lowest ids are readmitted.
     pub(super) fn settle(&mut self) -> bool {
         let ejected = self.ejected();
         let most = if self.available().1 > 0 { self.most_ejected() } else { 0 };

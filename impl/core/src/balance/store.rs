@@ -28,7 +28,7 @@ use super::{
 use quorate_machine::{Replicated, Weigh};
 use serde::{Deserialize, Serialize};
 
-/// The registry and the key-value store. The state is a pure function of the log, and clones share their pages.
+/// The registry and the key-value store. The state is a pure function of the log, and clones are copy-on-write.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Store {
     /// The instances of all services.
@@ -88,8 +88,8 @@ impl Answer {
 }
 
 impl Store {
-    /// The index that the log entry at this position gives to whatever it changes. Index 1 means "never
-    /// existed".
+    /// Converts a log position into the modification index that clients see for that entry's changes. The
+    /// lowest result is 2, because index 1 means "never existed".
     pub(super) fn index_of_entry(entry: u64) -> u64 {
         entry + 2
     }

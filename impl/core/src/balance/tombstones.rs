@@ -1,4 +1,4 @@
-//! Tombstones in bounded memory: the index at which a name was last deleted.
+//! Tombstones in bounded memory. A tombstone records the log index at which a key, instance or list was deleted.
 //!
 //! A query for a deleted list must always return at least the index of the deletion, because a smaller index
 //! would look like an earlier state. One tombstone per name would grow with every service that ever existed.
@@ -8,10 +8,10 @@
 use crate::pages::{Page, Pages};
 use serde::{Deserialize, Serialize};
 
-/// The number of buckets.
+/// The number of buckets into which deleted names are hashed.
 const BUCKETS: u64 = 4_096;
 
-/// For each bucket of names, the index of the last entry that deleted one of them.
+/// For each hash bucket, the index of the last log entry that deleted a name in that bucket.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Tombstones(Pages<u16, u64>);
 
@@ -22,7 +22,7 @@ impl Tombstones {
         self.0.insert(bucket, now);
     }
 
-    /// The last entry that may have removed something with this name; 0 if there is none.
+    /// An upper bound on the index at which this name was last deleted; 0 if no name in its bucket was deleted.
     pub(super) fn last<'n>(&self, name: impl IntoIterator<Item = &'n str>) -> u64 {
         self.0.get(&bucket(name)).copied().unwrap_or_default()
     }
@@ -31,7 +31,7 @@ impl Tombstones {
         &self.0
     }
 
-    /// `None` if the pages are not in order.
+    /// Rebuilds the tombstones from snapshot pages; `None` if the pages are not in order.
     pub(super) fn restore(pages: Vec<Page<u16, u64>>) -> Option<Tombstones> {
         let pages = Pages::restore(pages)?;
         let is_sound = Pages::iter(&pages).all(|(bucket, _): (&u16, &u64)| u64::from(*bucket) < BUCKETS);
@@ -39,8 +39,8 @@ impl Tombstones {
     }
 }
 
-/// The bucket of a multi-part name, by 64-bit FNV-1a (Fowler, Noll and Vo). The standard library's hasher is
-/// not used, because replicas must agree on the bucket whatever compiler built them.
+/// The bucket of a name with several components, by 64-bit FNV-1a (Fowler, Noll and Vo). The standard
+/// library's hasher is not used, because replicas built by different compilers must agree on the bucket.
 fn bucket<'n>(name: impl IntoIterator<Item = &'n str>) -> u16 {
     let bytes = name.into_iter().flat_map(|part| part.bytes().chain([0xFF]));
     let hash = bytes.fold(0xCBF2_9CE4_8422_2325_u64, |hash, byte| {

@@ -37,14 +37,14 @@ pub struct Config {
     pub servers: Vec<NodeId>,
     /// The query to follow.
     pub question: Query,
-    /// The timeout of each blocking query, in milliseconds. Set [`Timer::Silence`] an eighth longer, because
-    /// servers add up to a sixteenth of jitter.
+    /// The timeout of each blocking query, in milliseconds. Make [`Timer::Silence`] an eighth longer than
+    /// this, because servers extend the timeout by a random jitter of up to a sixteenth.
     pub wait_ms: u32,
     /// The maximum staleness, as in [`BlockingQuery::max_age_ms`].
     pub max_age_ms: Option<u32>,
-    /// The burst size of the rate limit: how many answers in a row are followed by an immediate new query.
-    /// Further queries wait for [`Timer::Refill`], so that a rapidly changing answer does not keep a server
-    /// busy. Consul's documentation of blocking queries suggests 2. `None` disables the limit.
+    /// The burst size of the token-bucket rate limit: how many queries in a row may follow an answer
+    /// immediately. Further queries wait for [`Timer::Refill`], so that a rapidly changing answer does not
+    /// keep a server busy. Consul's documentation of blocking queries suggests 2. `None` disables the limit.
     pub burst: Option<u32>,
 }
 
@@ -53,9 +53,9 @@ pub struct Config {
 pub enum Timer {
     /// The pause before trying the next server.
     Connect,
-    /// The server should have answered by now.
+    /// The timeout for the server's reply to a query.
     Silence,
-    /// Allows one more query, up to [`Config::burst`]. The duration of this timer sets the rate.
+    /// Adds one token to the rate limit, up to [`Config::burst`]. The duration of this timer sets the query rate.
     Refill,
 }
 
@@ -67,9 +67,9 @@ pub struct Watch<M> {
     on: Connection,
     /// The index of the latest answer; 0 before the first.
     known: u64,
-    /// The current server has reported a change.
+    /// Whether the current server has reported a change.
     is_heard: bool,
-    /// The tokens used from the rate limit and not yet refilled. At `burst + 1`, the next query waits.
+    /// The number of rate-limit tokens that are used and not yet refilled. At `burst + 1`, the next query waits.
     owed: u32,
     line: PhantomData<fn() -> M>,
 }
@@ -185,12 +185,12 @@ impl<M: Plain + Ord> Watch<M> {
         }
     }
 
-    /// Moves to the next server: at once if the current one has reported a change, and otherwise after a pause.
+    /// Moves to the next server. Connects at once if the current server has reported a change, else after a pause.
     fn leave(&mut self, effects: &mut Effects<Self>) {
         self.on = self.on.next();
         effects.cancel_timer(Timer::Silence);
         match (std::mem::take(&mut self.is_heard), self.is_paused()) {
-            // The next refill sends the query.
+            // The client is rate-limited, so the query is sent when `Timer::Refill` fires.
             (_, true) => {}
             (true, false) => self.ask(effects),
             (false, false) => effects.set_timer(Timer::Connect),

@@ -7,7 +7,7 @@ use crate::sync::{Arc, Condvar, Mutex};
 use quorate_machine::RequestId;
 use std::collections::{BTreeMap, VecDeque};
 
-/// The one-shot slot in which a ticket receives its outcome.
+/// The one-shot cell through which a [`Ticket`] receives the outcome of its request.
 #[derive(Debug)]
 struct ReplySlot<R> {
     outcome: Mutex<Option<Outcome<R>>>,
@@ -64,7 +64,7 @@ pub struct Ticket<Q, R, D: Discipline = Sound> {
     id: RequestId,
     shared: Arc<Shared<Q, R, D>>,
     slot: Arc<ReplySlot<R>>,
-    /// Whether the outcome was taken, so that dropping the ticket has nothing to clean up.
+    /// Whether the caller has taken the outcome. If so, dropping the ticket needs no clean-up.
     is_finished: bool,
     _permit: Permit<D>,
 }
@@ -72,8 +72,8 @@ pub struct Ticket<Q, R, D: Discipline = Sound> {
 /// Both ends of one channel.
 pub type Endpoints<S, Q, R, D> = (Receiver<S, Q, R, D>, Handle<S, Q, R, D>);
 
-/// Creates a channel with the initial `status` and at most `window` outstanding tickets. The request of a dropped
-/// ticket no longer counts, although the machine may still be working on it.
+/// Creates a channel with the initial `status`. At most `window` tickets may exist at a time. Dropping a
+/// ticket frees its permit, although the machine may still be working on the request.
 pub fn open<S: Status, Q, R, D: Discipline>(status: S, window: usize) -> Endpoints<S, Q, R, D> {
     let (publisher, reader) = board(status);
     let queue = Queue { open: true, next: 0, submitted: VecDeque::new(), waiting: BTreeMap::new() };
@@ -94,7 +94,7 @@ impl<S: Status, Q, R, D: Discipline> Handle<S, Q, R, D> {
         self.reader.read()
     }
 
-    /// Submits a request, and blocks while the window is full.
+    /// Submits a request. Blocks while the maximum number of requests is already in flight.
     ///
     /// # Errors
     /// [`SubmitError::Closed`] after [`Handle::close`], or if the receiver was dropped.
@@ -110,7 +110,7 @@ impl<S: Status, Q, R, D: Discipline> Handle<S, Q, R, D> {
         self.enqueue(self.shared.window.try_acquire()?, request)
     }
 
-    /// Rejects all further requests. Tickets of earlier requests can still be waited for.
+    /// Rejects all further requests. Clients can still wait for the responses to earlier requests.
     pub fn close(&self) {
         lock(&self.shared.queue).open = false;
         self.shared.work.notify_all();
@@ -175,8 +175,8 @@ impl<Q, R, D: Discipline> Drop for Ticket<Q, R, D> {
 }
 
 impl<S: Status, Q, R, D: Discipline> Receiver<S, Q, R, D> {
-    /// Publishes `status` to every handle. Call it before [`Receiver::settle`] for the requests of the same step, so
-    /// that a client with a response sees a status that includes its request.
+    /// Publishes `status` to every handle. Call this before responding to the same step's requests with
+    /// [`Receiver::settle`]. A client that has its response then sees a status that reflects its request.
     pub fn publish(&mut self, status: S) {
         self.publisher.publish(status);
     }

@@ -64,7 +64,8 @@ pub use handle::{Endpoints, Handle, Receiver, Ticket, open};
 pub use seqlock::{Publisher, Reader, Status, board};
 pub use window::{Permit, Window};
 
-/// The synchronisation choices on which the channel's correctness depends. Only tests use another than [`Sound`].
+/// The synchronisation choices on which the channel's correctness depends. Production uses [`Sound`]; tests
+/// use other implementations to plant defects.
 pub trait Discipline: Send + Sync + 'static {
     /// The memory ordering of the store that publishes a status.
     const PUBLISH: Ordering;

@@ -42,8 +42,8 @@ pub trait Status: Copy {
     fn from_words(words: Self::Words) -> Self;
 }
 
-/// A double-buffered seqlock. The publisher writes to the buffer that readers are not using, and then increments
-/// the version, whose parity selects the buffer. A reader retries if the version changed during its read.
+/// A double-buffered seqlock. The parity of the version selects the buffer that readers use. The publisher writes
+/// to the other buffer, and then increments the version. A reader retries if the version changed during its read.
 #[derive(Debug)]
 struct Seqlock {
     version: AtomicU64,
@@ -84,7 +84,8 @@ impl<S: Status, D: Discipline> Publisher<S, D> {
     /// Replaces the status that readers see.
     pub fn publish(&mut self, status: S) {
         self.version += 1;
-        // A reader that sees a word of this status also sees that the version before it was published.
+        // With this fence, a reader that sees any word of the new status also sees the previous version
+        // increment. So a reader that is still reading this buffer retries.
         fence(Ordering::Release);
         let buffer = &self.seqlock.buffers[(self.version % 2) as usize];
         for (word, value) in buffer.iter().zip(status.to_words().as_ref()) {

@@ -39,7 +39,7 @@ pub(super) fn resolve(acl: &Acl, identities: &[String]) -> Result<Acl, Error> {
             Holder::Anyone | Holder::Digest(_) => vec![grant.clone()],
         };
         for grant in named {
-            // A set lookup, because a quadratic scan of a long list would stall the server.
+            // Find duplicates with a set, because a quadratic scan of a long access list would stall the server.
             if known.insert(grant.clone()) {
                 grants.push(grant);
             }

@@ -34,10 +34,11 @@ pub enum Error {
     /// The session has ended.
     #[error("the session has ended")]
     SessionExpired,
-    /// The access list is empty, has a malformed digest, or names a caller that has not authenticated.
+    /// The access list is empty, has a malformed digest, or uses the `auth` scheme although the caller has
+    /// not authenticated.
     #[error("the access list is not valid")]
     InvalidAcl,
-    /// The session password is wrong, or the connection has too many or too long identities.
+    /// The session password is wrong, or the connection exceeds the limit on the number or length of its identities.
     #[error("the password is wrong")]
     AuthFailed,
     /// The session was taken over by a later connection.

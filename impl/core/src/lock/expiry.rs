@@ -48,7 +48,7 @@ pub struct ExpiryConfig {
     pub tick_ms: u32,
 }
 
-/// The only timer: the next tick.
+/// The only timer of [`Expiry`]. It fires once per tick.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct ExpiryTimer;
 
@@ -62,7 +62,7 @@ pub enum Event {
         /// The session timeout in milliseconds.
         timeout_ms: u32,
     },
-    /// The session has written.
+    /// A log entry from the session's client was applied, which counts as a heartbeat.
     Wrote {
         /// The session.
         session: SessionId,
@@ -74,8 +74,8 @@ pub enum Event {
         /// The session.
         session: SessionId,
     },
-    /// The server has lost contact with a quorum and knows no leader. It will drop its clients before they
-    /// expire.
+    /// The server has lost contact with a quorum and knows no leader. It will disconnect its clients before
+    /// their sessions expire, so that they can find another server.
     Alone,
     /// A leader starts its term.
     Led {
@@ -105,8 +105,8 @@ impl Event {
         }
     }
 
-    /// The event for an applied entry of this session. A refused entry leaves `touches` unchanged and is
-    /// ignored.
+    /// The event for an applied log entry from this session. A refused entry does not increment `touches`, so
+    /// its event has no effect.
     pub(super) fn wrote(session: SessionId, tree: &Tree) -> Option<Event> {
         tree.session(session).map(|open| Event::Wrote { session, touches: open.touches })
     }
@@ -152,8 +152,8 @@ pub enum ExpiryMessage {
 /// An output of [`Expiry`] for the server that hosts it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Notice {
-    /// Propose this session's expiry ([`Notice::command`]), and retry until it is applied or the leader
-    /// changes.
+    /// Asks the server to propose this session's expiry ([`Notice::command`]). The server must retry until
+    /// the command is applied or the leader changes.
     Expire {
         /// The session.
         session: SessionId,
@@ -162,14 +162,14 @@ pub enum Notice {
         /// The number of the session's log entries that the leader has seen.
         touches: u64,
     },
-    /// Drop this session's connection, because its heartbeats are not reaching the leader.
+    /// Asks the server to close this session's connection, because its heartbeats are not reaching the leader.
     Drop(SessionId),
     /// A heartbeat has reached the leader, which restarted this session's timeout.
     Counted(SessionId),
 }
 
 impl Notice {
-    /// The command to propose, if there is one. `at_ms` is the time of day in milliseconds since 1970.
+    /// The command that this notice asks the server to propose, if any. `at_ms` is the time in milliseconds since 1970.
     pub fn command(&self, at_ms: u64) -> Option<Command> {
         match *self {
             Notice::Expire { session, reign, touches } => {
@@ -180,7 +180,7 @@ impl Notice {
     }
 }
 
-/// A session, as one server sees it.
+/// One server's timeout state for one session.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Watched {
     /// The session timeout in ticks, rounded up.
@@ -189,7 +189,7 @@ struct Watched {
     silent: u32,
     /// The number of log entries that the session has sent.
     touches: u64,
-    /// The leader has proposed the session's expiry.
+    /// Whether the leader has proposed the session's expiry.
     closing: bool,
     /// On a follower: ticks since the oldest heartbeat that the leader has not acknowledged.
     unheard: Option<u32>,
@@ -216,7 +216,7 @@ impl Expiry {
         self.sessions.get(&session).is_some_and(|watched| watched.closing)
     }
 
-    /// The events that bring this machine up to date with `tree`.
+    /// The events that bring this server's session timers up to date with the sessions and the leader in `tree`.
     ///
     /// Pass each one as [`ExpiryRequest::Log`] after the server starts, installs a snapshot, or regains a
     /// quorum after [`Event::Alone`]. In those cases the entries that produced `tree` are not announced one
@@ -259,7 +259,7 @@ impl Expiry {
             }
             Event::Alone => self.leader = None,
             Event::Led { reign, leader } => {
-                // Within the same term, a proposed expiry may still take effect.
+                // If the term is unchanged, an expiry proposed earlier may still take effect, so keep `closing`.
                 let is_same = reign == self.reign;
                 (self.reign, self.leader) = (reign, Some(leader));
                 for watched in self.sessions.values_mut() {
@@ -291,7 +291,8 @@ impl Expiry {
     fn on_message(&mut self, from: NodeId, message: ExpiryMessage, effects: &mut Effects<Self>) {
         match message {
             ExpiryMessage::Life { session, reign } if self.leads() && reign == self.reign => {
-                // A closing session is not acknowledged, so the follower drops its connection in time.
+                // If the session's expiry is already proposed, send no acknowledgement. The follower then
+                // disconnects the client.
                 if self.heartbeat(session, effects) == SessionStatus::Lives {
                     effects.send(from, ExpiryMessage::Counted { session, reign });
                 }
@@ -301,7 +302,7 @@ impl Expiry {
                     watched.unheard = None;
                 }
             }
-            // The message is from another term, or this server is not the leader.
+            // Ignore the message: it is from another term, or it is for the leader and this server does not lead.
             ExpiryMessage::Life { .. } | ExpiryMessage::Counted { .. } => {}
         }
     }

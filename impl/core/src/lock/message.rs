@@ -13,7 +13,7 @@ use crate::pages::Key;
 use quorate_machine::{NodeId, Weigh};
 use serde::{Deserialize, Serialize};
 
-/// A session's id: the zxid of the entry that opened it, which makes it unique across leaders.
+/// A session's id: the zxid of the log entry that opened the session. So ids are unique across leaders.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct SessionId(pub u64);
 
@@ -29,7 +29,7 @@ pub type Password = [u8; 16];
 pub struct Caller {
     /// The caller's session.
     pub session: SessionId,
-    /// The session's connection number, starting at 0. A request from an earlier connection is refused.
+    /// Which connection of the session sent the request, counted from 0. Requests from earlier connections are refused.
     pub connection: u32,
     /// The identities with which the caller has authenticated, as `user:digest`.
     pub identities: Vec<String>,
@@ -87,10 +87,11 @@ pub enum Command {
         session: SessionId,
         /// The proposer's leader term. In any other term the entry has no effect.
         reign: u64,
-        /// The number of the session's entries that the leader had seen ([`super::Session::touches`]). If
-        /// there are more by now, the entry has no effect.
+        /// How many log entries of the session the leader had seen ([`super::Session::touches`]). If the
+        /// session has sent more by the time this command is applied, the command has no effect.
         touches: u64,
-        /// The leader's clock at the proposal, in milliseconds since 1970. Lock-delays begin here.
+        /// The leader's clock at the proposal, in milliseconds since 1970. The session's lock-delays start at
+        /// this time.
         at_ms: u64,
     },
     /// Replaces the limits.
@@ -106,13 +107,13 @@ pub enum Operations {
     Many(Vec<Operation>),
 }
 
-/// Bounds on the state, the same on every replica because they change through the log.
+/// Limits on the size of the state. They are changed through the log, so they are the same on every replica.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Limits {
     /// The maximum length of a path in bytes. A longer one is refused with [`super::Error::BadArguments`].
     pub path_bytes: u32,
-    /// The maximum size of a node's data in bytes. Exceeding this limit, `nodes`, `sessions` or `ephemerals` is
-    /// refused with [`super::Error::QuotaExceeded`].
+    /// The maximum size of a node's data in bytes. A request that exceeds this limit, or the limits `nodes`,
+    /// `sessions` or `ephemerals`, is refused with [`super::Error::QuotaExceeded`].
     pub data_bytes: u32,
     /// The maximum number of nodes in the tree.
     pub nodes: u32,
@@ -126,8 +127,8 @@ pub struct Limits {
 }
 
 impl Default for Limits {
-    /// Data and answers of 1 MB, as ZooKeeper's `jute.maxbuffer`; ten million nodes, a hundred thousand
-    /// sessions.
+    /// Node data and replies are limited to 1 MB, like ZooKeeper's `jute.maxbuffer`. There may be ten million
+    /// nodes and a hundred thousand sessions.
     fn default() -> Self {
         Limits {
             path_bytes: 4096,

@@ -1,4 +1,4 @@
-//! Native locks: one queue per lock name, kept by the state machine itself.
+//! Native locks, which are built into the service: the replicated state machine keeps one queue per lock name.
 //!
 //! ZooKeeper's recipe needs several requests per acquisition. A native lock needs one, which joins the queue
 //! and gets the lock if it is free. One rule covers every kind of lock: a lock has a capacity, each request
@@ -45,7 +45,7 @@ use quorate_machine::Weigh;
 use serde::{Deserialize, Serialize};
 use std::cmp::Ordering;
 
-/// The capacity of a read/write lock, and the share of a writer.
+/// The capacity of a read/write lock. A writer requests all of it, and so excludes everyone else.
 pub const EXCLUSIVE: u32 = u32::MAX;
 
 /// The maximum lock-delay: one minute, as in Chubby and Consul, so that a faulty client cannot block a lock
@@ -72,7 +72,7 @@ pub struct Demand {
 /// A request to one lock.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum LockRequest {
-    /// Joins the queue, or does nothing if the session is in it or holds the lock.
+    /// Joins the lock's queue. Does nothing if the session is already in the queue or holds the lock.
     Acquire(Demand),
     /// Releases the lock, if the session holds it with this token.
     Release(Zxid),
@@ -89,13 +89,13 @@ pub enum LockReply {
     Waits,
     /// The session neither holds the lock nor waits for it.
     Free,
-    /// The request is refused: the share is 0, exceeds the capacity or differs from the session's earlier
-    /// request; other sessions use a different capacity; the delay or the name is too long; or the holders
-    /// and waiters of all locks have reached [`Limits::nodes`](super::Limits::nodes).
+    /// The request is refused, for one of these reasons. The share is 0, exceeds the capacity, or differs from the
+    /// session's earlier request. Other sessions use a different capacity. The lock-delay or the name is too long.
+    /// The total number of holders and waiters has reached [`Limits::nodes`](super::Limits::nodes).
     Unfit,
 }
 
-/// The end of a session's wait for a lock: a grant or a timeout. It is not part of the state.
+/// An event that ends a session's wait for a lock: a grant or a timeout. Events are not part of the replicated state.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct WaitOutcome {
     /// The session.
@@ -181,8 +181,8 @@ impl Locks {
         Some(WaitOutcome { session, name: name.to_owned(), token })
     }
 
-    /// Handles a request of an open session. Waiters that are granted the lock as a result are added to
-    /// `settled`.
+    /// Handles an open session's request to a lock. If the request causes waiters to be granted the lock,
+    /// their grants are appended to `settled`.
     pub fn ask(
         &mut self,
         now: Zxid,
@@ -211,7 +211,8 @@ impl Locks {
     }
 
     pub(super) fn status(&self, session: SessionId, name: &str) -> LockReply {
-        // Most requests come from new sessions, and the index avoids scanning a long queue for them.
+        // Most requests come from sessions that neither hold the lock nor wait for it. The index shows this
+        // without a scan of the queue.
         if !self.uses.contains(&Use { session, name: name.to_owned() }) {
             return LockReply::Free;
         }
@@ -223,7 +224,7 @@ impl Locks {
         }
     }
 
-    /// Whether the session holds or waits for exactly this share, with this capacity.
+    /// Whether the share and capacity in `demand` equal those with which the session already holds or awaits the lock.
     fn is_as_asked(&self, session: SessionId, name: &str, demand: &Demand) -> bool {
         self.get(name).is_some_and(|lock| {
             let held = lock.holders.iter().filter(|hold| hold.session == session).map(|hold| hold.share);
@@ -287,8 +288,8 @@ impl Locks {
         }
     }
 
-    /// Ends the waits and lock-delays of a lock that have run out at `at_ms` on the leader's clock. The
-    /// leader proposes this step.
+    /// Ends a lock's waits and lock-delays that have expired by `at_ms` on the leader's clock. The leader
+    /// triggers this through a log entry.
     pub fn elapse(&mut self, now: Zxid, name: &str, at_ms: u64, settled: &mut Vec<WaitOutcome>) {
         let expire = |lock: &mut Lock| lock.delays.retain(|delay| !delay.is_over(at_ms));
         self.locks.update_at(|other| other.as_str().cmp(name), expire);
@@ -302,7 +303,8 @@ impl Locks {
         self.leave(now, &late, name, settled);
     }
 
-    /// The locks for which a leader whose clock shows `now_ms` should propose [`Locks::elapse`].
+    /// The locks with a wait or lock-delay that has expired by `now_ms`. The leader should propose
+    /// [`Locks::elapse`] for each.
     pub fn due(&self, now_ms: u64) -> impl Iterator<Item = &str> {
         self.locks.iter().filter(move |(_, lock)| lock.is_due(now_ms)).map(|(name, _)| name.as_str())
     }
@@ -326,11 +328,11 @@ impl Locks {
         }
     }
 
-    /// Panics if a lock is over capacity, is stored although unused, or has a first waiter that could be
-    /// granted.
+    /// Panics if a lock's holders exceed its capacity, if an unused lock is still stored, or if the first
+    /// waiter of a lock could be granted it.
     ///
     /// # Panics
-    /// With the name of the lock.
+    /// If one of these invariants is violated. The message names the lock.
     pub fn check_invariants(&self) {
         if let Err(what) = self.consistent() {
             panic!("{what}");

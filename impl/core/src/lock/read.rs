@@ -42,7 +42,7 @@ impl Tree {
         Ok(answer)
     }
 
-    /// Collects the texts, or fails if they exceed `Limits::answer_bytes`.
+    /// Collects strings for a reply, or fails if their total size exceeds `Limits::answer_bytes`.
     fn within_bounds<'t>(&self, texts: impl Iterator<Item = &'t str>) -> Result<Vec<String>, Error> {
         const LENGTH: usize = 4;
         let (mut bytes_left, mut list) = (self.limits.answer_bytes as usize, Vec::new());

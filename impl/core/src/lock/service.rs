@@ -13,12 +13,12 @@ use crate::pages::Page;
 use quorate_machine::{Replicated, Weigh};
 use serde::{Deserialize, Serialize};
 
-/// The tree and the locks.
+/// The lock service's state machine: the ZooKeeper-style tree of nodes, and the native locks.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Service {
-    /// The tree, which has the sessions.
+    /// The tree of nodes, which also stores the sessions.
     pub tree: Tree,
-    /// The locks.
+    /// The native locks.
     pub locks: Locks,
 }
 
@@ -49,7 +49,7 @@ pub enum Entry {
         /// The operations.
         operations: Operations,
     },
-    /// The leader reports its time, so that waits and lock-delays that have run out can end.
+    /// The leader reports its clock, so that the expired waits and lock-delays of one lock are ended.
     Elapsed {
         /// The name of the lock.
         name: String,
@@ -65,15 +65,15 @@ pub enum ServiceOutput {
     Tree(Output),
     /// The reply of a native lock.
     Lock(LockReply),
-    /// The client does not hold the lock with that token, so nothing was written.
+    /// A guarded write was refused: the client does not hold the lock with the token that it sent.
     NotHeld,
 }
 
 /// An event for a server's clients. Events are not part of the state.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum ServiceEvent {
-    /// A node has changed. Only clients that the access list allows to read it are notified, because a node's
-    /// name may be secret (see ZooKeeper's CVE-2024-23944).
+    /// A node has changed. A client is notified only if the access list lets it read the node, because a
+    /// node's name may be secret (see ZooKeeper's CVE-2024-23944).
     Node(Change, Acl),
     /// A session's wait for a lock has ended.
     Settled(WaitOutcome),
@@ -105,8 +105,8 @@ impl Service {
                 ServiceOutput::Tree(output)
             }
             Entry::Lock { caller, name, ask } => match self.tree.admit(caller) {
-                // The limits do not apply to a session that already holds or waits: it may be retrying after
-                // a lost reply.
+                // The limits apply only to a session that neither holds the lock nor waits for it. Any other
+                // session may be retrying after a lost reply.
                 Ok(())
                     if matches!(ask, LockRequest::Acquire(_))
                         && self.locks.status(caller.session, name) == LockReply::Free
@@ -137,7 +137,7 @@ impl Service {
 }
 
 impl Entry {
-    /// The session expiry event that this entry causes, if any. Extends [`Event::of`] to all entries.
+    /// The event that this entry causes for the session timers, if any. Like [`Event::of`], but for all kinds of entry.
     pub fn event(&self, output: &ServiceOutput, tree: &Tree) -> Option<Event> {
         match (self, output) {
             (Entry::Tree(command), ServiceOutput::Tree(output)) => Event::of(command, output, tree),
@@ -170,7 +170,7 @@ fn owned(entry: &Entry, output: &ServiceOutput) -> Option<ServiceEvent> {
     }
 }
 
-/// The session that the command would end, and the time if it is an expiry.
+/// The session that the command would end, if any. For an expiry, also the time of the expiry.
 fn ended(command: &Command) -> Option<(SessionId, Option<u64>)> {
     match command {
         Command::Close { session } => Some((*session, None)),

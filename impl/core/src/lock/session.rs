@@ -1,4 +1,4 @@
-//! Sessions: opening, taking over, ending and expiry.
+//! Sessions: how they are opened, resumed on a new connection, closed and expired.
 
 use super::{
     error::Error,
@@ -9,7 +9,7 @@ use super::{
 use quorate_machine::NodeId;
 
 impl Tree {
-    /// Opens a session, whose id is the zxid of this entry.
+    /// Opens a session. Its id is `now`, the zxid of the log entry that is being applied.
     pub(super) fn open(&mut self, now: Zxid, timeout_ms: u32, password: Password) -> Output {
         if self.sessions.len() >= self.limits.sessions as usize {
             return Output::Refused(Error::QuotaExceeded);
@@ -60,8 +60,8 @@ impl Tree {
         Output::Done
     }
 
-    /// Ends the session, if the proposer's term is still current and the session has sent no entry since the
-    /// proposal.
+    /// Ends a session that has timed out. Does nothing if the leader term has changed, or if the session has
+    /// sent a log entry that the proposing leader had not seen.
     pub(super) fn expire(
         &mut self,
         now: Zxid,

@@ -1,4 +1,4 @@
-//! Snapshots of the tree, which share its pages.
+//! Snapshots of the tree. They are copy-on-write: a snapshot shares its pages with the tree.
 
 use super::{
     message::{Limits, SessionId},

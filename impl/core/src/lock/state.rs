@@ -18,9 +18,9 @@ use std::cmp::Ordering;
 pub struct Session {
     /// The time without a heartbeat after which the session may expire, in milliseconds.
     pub timeout_ms: u32,
-    /// The number of the connection that may write for the session. Each reattachment increments it.
+    /// The number of the connection that may write for the session. It is incremented each time the client reconnects.
     pub connection: u32,
-    /// The number of log entries that the session has sent. An expiry with a lower count has no effect.
+    /// The number of log entries that the session has sent. An expiry command with a lower count has no effect.
     pub touches: u64,
     /// The number of ephemeral nodes that the session owns.
     pub ephemerals: u32,
@@ -62,17 +62,17 @@ pub struct Tree {
     pub(super) sessions: Pages<SessionId, Session>,
     /// Every ephemeral node, by session.
     pub(super) ephemerals: Pages<Held, ()>,
-    /// Every container and TTL node. The leader removes these automatically.
+    /// Every container and TTL node. The leader removes these nodes automatically when they expire.
     pub(super) passing: Pages<Path, ()>,
     /// The term of the leader that proposed the newest entries.
     pub(super) reign: u64,
-    /// The leader of that term; `None` before the first one.
+    /// The leader that proposed the newest entries; `None` before the first leader.
     pub(super) leader: Option<NodeId>,
     pub(super) limits: Limits,
 }
 
 impl Default for Tree {
-    /// A tree with no sessions and only the root, on which anyone has all permissions.
+    /// A tree with no sessions and only the root node. Every client has all permissions on the root.
     fn default() -> Self {
         let root = Path::try_from("/".to_owned()).expect("the root is a valid path");
         let mut nodes = Pages::default();
@@ -148,7 +148,7 @@ impl Tree {
         &self.limits
     }
 
-    /// The nodes that a leader whose clock shows `now_ms` should propose to remove.
+    /// The container and TTL nodes that have expired by `now_ms`. The leader should propose to remove them.
     pub fn due(&self, now_ms: u64) -> impl Iterator<Item = &Path> {
         let paths = self.passing.iter().map(|(path, ())| path);
         paths.filter(move |path| self.node(path.as_str()).is_some_and(|node| is_due(node, now_ms)))
@@ -157,7 +157,7 @@ impl Tree {
     /// Panics if the state is inconsistent. The cost is proportional to the size of the tree.
     ///
     /// # Panics
-    /// With the path or session that is inconsistent.
+    /// If an invariant is violated. The message names the inconsistent path or session.
     pub fn check_invariants(&self) {
         if let Err(what) = self.consistent() {
             panic!("{what}");
@@ -235,7 +235,7 @@ pub(super) fn is_due(node: &Node, now_ms: u64) -> bool {
         }
 }
 
-/// The access list for a new node. If it equals the parent's, as most do, the two share their storage.
+/// The access list to store in a new node. Most lists equal the parent's, and then share the parent's allocation.
 pub(super) fn shared(acl: Acl, parent: &Node) -> Acl {
     if acl == parent.acl { parent.acl.clone() } else { acl }
 }

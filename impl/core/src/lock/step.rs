@@ -13,7 +13,7 @@ impl Replicated for Tree {
     type Output = Output;
     type Query = ReadRequest;
     type Answer = Answer;
-    /// The tree itself: a copy shares all of its pages.
+    /// A snapshot view is a clone of the tree. Cloning is cheap, because the tree is copy-on-write.
     type View = Tree;
     type Chunk = Chunk;
     type Change = Change;

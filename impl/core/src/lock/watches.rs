@@ -163,17 +163,17 @@ impl Watches {
         notified.into_iter().collect()
     }
 
-    /// Panics if the two indices differ.
+    /// Panics if the index of watches by path disagrees with the index by connection.
     ///
     /// # Panics
-    /// With the number of watches in each.
+    /// If the two indexes differ in their number of watches. The message gives both numbers.
     pub fn check_invariants(&self) {
         let (by_path, by_watcher) = (self.paths.values().map(BTreeSet::len).sum::<usize>(), self.len());
         assert_eq!(by_path, by_watcher, "the indexes by path and by connection must hold the same watches");
     }
 }
 
-/// The changes that a watch missed after zxid `since`, while it was not set.
+/// The changes after the zxid `since` that would have fired this watch, had it been set.
 ///
 /// A node that was deleted and created again counts as changed. Changes in a subtree cannot be reconstructed,
 /// so a client with an [`Interest::Below`] watch must read the subtree again.
@@ -195,8 +195,8 @@ pub fn missed(tree: &Tree, path: &str, interest: Interest, since: Zxid) -> Vec<C
     }
 }
 
-/// Whether the node certainly did not exist at `since`: its nearest existing ancestor has had the same
-/// children since.
+/// Whether the node certainly did not exist at the zxid `since`. That is the case if the children of its
+/// nearest existing ancestor have not changed after `since`.
 fn was_absent(tree: &Tree, path: &str, since: Zxid) -> bool {
     let mut above = parent(path);
     while above != "/" && tree.node(above).is_none() {

@@ -14,7 +14,7 @@ use super::{
 };
 use quorate_machine::Weigh;
 
-/// A change with the access list of its node, so that only clients that may read the node are notified.
+/// A change, together with the changed node's access list. The list decides which clients may be notified.
 pub(super) type Noted = (Change, Acl);
 
 /// The zxid and the time of a write.
@@ -24,7 +24,7 @@ pub(super) struct Moment {
     pub(super) ms: u64,
 }
 
-/// The previous state of the nodes that an operation may change.
+/// An undo record: the previous state of the nodes that an operation may change.
 struct Undo {
     /// The parent, with its path.
     parent_node: Option<(String, Node)>,
@@ -85,7 +85,7 @@ impl Tree {
         }
     }
 
-    /// Saves the nodes that the operation may change.
+    /// Builds the undo record for an operation, by saving the nodes that the operation may change.
     fn before(&self, operation: &Operation) -> Undo {
         let path = match operation {
             Operation::Create(Create { path, .. })
@@ -211,7 +211,7 @@ impl Tree {
         Ok(Outcome::Set(stat))
     }
 
-    /// The node at a path that must begin with a slash.
+    /// Looks up the node at `path`. Fails if the path does not begin with a slash, or if there is no such node.
     fn named(&self, path: &str) -> Result<&Node, Error> {
         path.starts_with('/').then_some(()).ok_or(Error::BadArguments)?;
         self.node(path).ok_or(Error::NoNode)
@@ -281,8 +281,8 @@ impl Tree {
         changes.extend(acl.map(|acl| (Change::Children(above.to_owned()), acl)));
     }
 
-    /// Removes a container or TTL node if it is still due. A child may have been created since the leader
-    /// proposed it.
+    /// Removes a container or TTL node if it is still expired. A child may have been created since the leader
+    /// proposed the removal.
     pub(super) fn reap(&mut self, now: Moment, path: &str, changes: &mut Vec<Noted>) -> Output {
         if !self.node(path).is_some_and(|node| is_due(node, now.ms)) {
             return Output::Void;

@@ -6,7 +6,7 @@ use super::{Key, Page};
 #[derive(Clone)]
 pub(super) struct FirstKeys<K> {
     keys: Vec<K>,
-    /// The [head](Key::head) of each key. A search compares these integers, and then only keys with an equal head.
+    /// The integer [prefix](Key::head) of each key. A search compares these first, and whole keys only on a tie.
     heads: Vec<u128>,
 }
 
@@ -32,14 +32,14 @@ impl<K: Key> FirstKeys<K> {
         FirstKeys { heads: keys.iter().map(Key::head).collect(), keys }
     }
 
-    /// Whether the key certainly belongs in this page. `false` if the heads alone cannot decide that.
+    /// Whether the key certainly belongs in this page, judging only by the keys' integer prefixes. `false` if unsure.
     pub(super) fn is_within(&self, page: usize, key: &K) -> bool {
         let head = key.head();
         let is_after = self.heads.get(page).is_some_and(|first| *first < head);
         is_after && self.heads.get(page + 1).is_none_or(|next| head < *next)
     }
 
-    /// The page in which a key is or would be.
+    /// The index of the page that holds a key, or would hold it.
     pub(super) fn nearest(&self, key: &K) -> usize {
         let head = key.head();
         let low = count_below(&self.heads, head);
@@ -70,15 +70,15 @@ impl<K: Key> FirstKeys<K> {
         self.keys.remove(page);
     }
 
-    /// Replaces the first key of a page with those of the pages that it was split into.
+    /// Updates the index after `page` was split. `parts` holds the first keys of the resulting pages.
     pub(super) fn split(&mut self, page: usize, parts: Self) {
         self.heads.splice(page..=page, parts.heads);
         self.keys.splice(page..=page, parts.keys);
     }
 }
 
-/// The number of sorted `heads` that are less than `head`. Each step compares three and keeps a quarter, without
-/// a branch. The standard binary search branches on 128-bit integers, and half of those branches are mispredicted.
+/// The number of values in the sorted slice `heads` that are less than `head`. This is a branchless four-way
+/// search. The standard binary search branches on 128-bit integers, and half of those branches are mispredicted.
 fn count_below(heads: &[u128], head: u128) -> usize {
     let (mut low, mut size) = (0, heads.len());
     while size >= 4 {

@@ -1,4 +1,4 @@
-//! Prefetching for lookups in two maps at once.
+//! Prefetching, so that key lookups in two maps can overlap their cache misses.
 //!
 //! A lookup in a large map misses the cache twice: for the page's fingerprints, and then for the entry. A
 //! processor overlaps cache misses if the loads are issued together.
@@ -6,11 +6,11 @@
 use super::{Cursor, Key, Pages};
 use std::hint::black_box;
 
-/// The probable position of a key, found by its fingerprint without loading any entry.
+/// The probable position of a key. It is found from a short hash of the key, without loading any entry.
 #[derive(Clone, Copy)]
 pub(crate) struct Guess(Cursor);
 
-/// Guesses the position of one key in each of two maps, with overlapping cache misses.
+/// Guesses the position of one key in each of two maps. The two searches are interleaved to overlap cache misses.
 pub(crate) fn guess_both<A: Key, B: Key, V, W>(
     (one, a): (&Pages<A, V>, &A),
     (other, b): (&Pages<B, W>, &B),
@@ -25,7 +25,7 @@ pub(crate) fn guess_both<A: Key, B: Key, V, W>(
 }
 
 impl Guess {
-    /// The cursor to pass to [`Pages::seek_after`], so that it tries this guess first.
+    /// The cursor just before the guessed position. Given this cursor, [`Pages::seek_after`] tries the guess first.
     pub(crate) fn before(self) -> Cursor {
         Cursor { index: self.0.index.and_then(|index| index.checked_sub(1)), ..self.0 }
     }

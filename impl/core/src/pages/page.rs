@@ -12,7 +12,7 @@ use std::{
 /// The maximum number of entries in a page.
 pub(super) const MAX_ENTRIES: usize = 256;
 
-/// The maximum weight in bytes of a page with more than one entry.
+/// The maximum weight of a page, in bytes. Only a page with a single entry may exceed it.
 pub(super) const MAX_WEIGHT: u64 = 256 << 10;
 
 /// One page: a shared, immutable run of entries. It serialises as a list of pairs.
@@ -26,9 +26,9 @@ pub(super) struct Inner<K, V> {
     pub(super) weight: u64,
 }
 
-/// A few bits of a key's hash. A search scans the contiguous fingerprints, and loads only the key that matches.
-/// A binary search would load eight scattered keys. A hash table would be faster to search, but an insertion
-/// would take microseconds, because the indices of all later entries change.
+/// A 16-bit hash of a key. A search scans a page's contiguous fingerprints, and loads only the matching key,
+/// whereas a binary search would load eight scattered keys. A hash table would be faster to search. But
+/// inserting into it would take microseconds, because the indices of all later entries in the page change.
 type Fingerprint = u16;
 
 /// The number of fingerprints in a cache line. They are compared together, in a few vector instructions.
@@ -58,12 +58,13 @@ impl<K: Hash, V> Inner<K, V> {
         self.fingerprints.iter().step_by(PER_CACHE_LINE).fold(0, |sum, fingerprint| sum ^ fingerprint)
     }
 
-    /// The first index with the key's fingerprint. It loads no entry, and is nearly always right if the key is present.
+    /// The index of the first entry with the key's fingerprint. If the key is present, this is nearly always
+    /// its index. No entry is loaded.
     pub(super) fn guess(&self, key: &K) -> Option<usize> {
         self.find_fingerprint(fingerprint(key), 0)
     }
 
-    /// The first index from `from` on with this fingerprint.
+    /// The first index at or after `from` whose fingerprint is `wanted`.
     fn find_fingerprint(&self, wanted: Fingerprint, from: usize) -> Option<usize> {
         let fingerprints = &self.fingerprints[from..];
         let has = |run: &[Fingerprint; PER_CACHE_LINE]| {

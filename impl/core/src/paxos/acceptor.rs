@@ -10,7 +10,7 @@ use super::state::{Replica, Role, Write};
 use crate::batch::Batch;
 use quorate_machine::{Effects, NodeId, Weigh};
 
-/// A proposal for a run of slots: the contents of a `Message::Accept`.
+/// A proposal for consecutive slots: the contents of a `Message::Accept`.
 pub(super) struct Proposal<C> {
     pub(super) ballot: Ballot,
     pub(super) floor: Slot,
@@ -40,8 +40,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         effects.send(ballot.node, Message::Promise { ballot, chosen, first: from, accepted, more });
     }
 
-    /// The accepted entries from a slot on, as many as fit into a message, and whether there are more. The list has
-    /// at least one entry if any exists, and the last item is never `None`.
+    /// Builds the contents of a promise: the accepted entries from slot `from` on, as many as fit into a message. Also
+    /// returns whether more entries follow. The list has at least one entry if any exists, and never ends in `None`.
     fn report(&self, from: Slot) -> (Vec<Option<Entry<C>>>, bool) {
         let (count, bytes) = (self.config.chunk.max(1) as usize, u64::from(self.config.message_bytes));
         let (mut accepted, mut weight, mut has_any) = (Vec::new(), 0, false);
@@ -60,9 +60,9 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         (accepted, more)
     }
 
-    /// Whether a candidate whose first unchosen slot is `from` must catch up before it gets a promise: it lags by
-    /// more than one `Learn`, or needs compacted slots. A promise cannot report compacted slots, and omitting them
-    /// would wrongly imply that nothing was accepted there.
+    /// Whether a candidate must catch up before it gets a promise. `from` is the candidate's first unchosen slot.
+    /// It must if it lags by more entries than fit into one `Learn`, or if it needs compacted slots. A promise
+    /// cannot report compacted slots, and omitting them would wrongly imply that nothing was accepted in them.
     pub(super) fn needs_catch_up(&self, from: Slot) -> bool {
         from.0 < self.durable.log.offset() || self.chosen().since(from) > u64::from(self.config.chunk)
     }
@@ -103,7 +103,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Tells `to` that a higher ballot was promised, if `Config::rejects` is set.
+    /// Tells replica `to` that this replica has promised a higher ballot. Does nothing unless `Config::rejects` is set.
     pub(super) fn reject(&mut self, to: NodeId, effects: &mut Effects<Self>) {
         if self.config.rejects {
             effects.barrier();
@@ -111,8 +111,9 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Advances and returns the end of the contiguous slots, from the ballot's floor, that this replica can
-    /// acknowledge. These are slots that the leader has proposed, and that are voted for at `ballot` or chosen.
+    /// Advances and returns the cumulative acknowledgement for `ballot`: the end of a contiguous range of
+    /// slots that starts at `floor`, the ballot's first slot. The leader has proposed every slot in the
+    /// range, and this replica has either voted for the slot at `ballot` or knows it to be chosen.
     fn extend_acknowledged(&mut self, ballot: Ballot, floor: Slot, end: Slot) -> Slot {
         let from = self.acknowledged.unwrap_or(floor).max(self.chosen().min(end));
         let upto = self.durable.voted_upto(ballot, from);
@@ -120,13 +121,13 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         upto
     }
 
-    /// Steps down for a ballot above the promised one. The caller must write the promise next.
+    /// Steps down because `ballot` is above the promised ballot. The caller must write the new promise next.
     fn yield_to(&mut self, ballot: Ballot, effects: &mut Effects<Self>) {
         self.step_down(Some(ballot.node), effects);
         self.forget_ballot(ballot);
     }
 
-    /// Clears the state that belongs to the promised ballot, because `ballot` replaces it.
+    /// Clears the state that belongs to the currently promised ballot, before the replica promises `ballot` instead.
     pub(super) fn forget_ballot(&mut self, ballot: Ballot) {
         self.acknowledged = None;
         self.note_leader();
@@ -145,7 +146,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Becomes a follower, unless it is one. `successor` is the owner of the higher ballot that caused this, if any.
+    /// Becomes a follower, if not one already. If a higher ballot is the cause, `successor` is that ballot's owner.
     pub(super) fn step_down(&mut self, successor: Option<NodeId>, effects: &mut Effects<Self>) {
         let role = std::mem::replace(&mut self.role, Role::Follower);
         if let Role::Follower = role {

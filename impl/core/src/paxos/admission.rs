@@ -23,7 +23,8 @@ use super::state::{Replica, Write};
 use quorate_machine::{Effects, NodeId};
 
 impl<C: Payload, S: Chunk> Replica<C, S> {
-    /// Sends this disk's epoch to the other replicas, and restarts the election timer, which triggers a retry.
+    /// Sends the epoch (unique id) of this replica's disk to the other replicas, unless the replica may
+    /// already vote. Restarts the election timer, whose expiry repeats the message.
     pub(super) fn introduce(&mut self, effects: &mut Effects<Self>) {
         if self.is_admitted() || self.is_observer() {
             return;
@@ -69,7 +70,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 }
 
 impl<C, S> Message<C, S> {
-    /// Whether the message asks its receiver to act as a voter: to promise, vote, confirm, grant, or campaign.
+    /// Whether the message asks its receiver to act as a voter: to promise, vote, answer a probe, grant a
+    /// pre-vote, or campaign.
     #[inline]
     pub(super) fn asks_for_a_vote(&self) -> bool {
         match self {

@@ -1,5 +1,5 @@
-//! The quorum check: a leader that no longer hears from a quorum steps down. Such a leader cannot get anything
-//! chosen, and its heartbeats would keep the replicas that it reaches from electing another.
+//! The quorum check: a leader steps down if it no longer hears from a quorum. Such a leader cannot get any value
+//! chosen. Its heartbeats would also keep the replicas that still receive them from electing another leader.
 //!
 //! A leader's election timer keeps running, and a quorum must respond in each period of it. So a leader that has
 //! lost its quorum leads for less than two periods. Votes and probe replies both count as responses. With each
@@ -29,7 +29,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Records that `from` has responded to a message of `ballot`.
+    /// Records for the quorum check that `from` has responded to a message of `ballot`.
     #[inline]
     pub(super) fn note_answer(&mut self, from: NodeId, ballot: Ballot) {
         let promised = self.durable.promised;
@@ -41,7 +41,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Probes the peers that have not responded in this period, unless a read is probing them already.
+    /// Probes the peers that have not responded in this period of the quorum check, unless a linearizable
+    /// read is probing them already.
     pub(super) fn probe_silent_peers(&self, effects: &mut Effects<Self>) {
         let Some(leader) = self.leading() else { return };
         let ballot = self.promised();

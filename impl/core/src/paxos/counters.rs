@@ -1,5 +1,5 @@
-//! Metrics: counts of a replica's inputs and outputs. The shell updates them. They are kept outside the replica,
-//! so that they do not make otherwise equal states differ.
+//! Metrics: counts of a replica's inputs and outputs. The I/O shell updates them. They are kept outside the replica's
+//! state, because otherwise a model checker would treat states that differ only in their counts as distinct.
 
 use super::message::{Chunk, Message, Notice, Payload, ReplicaRole, Request, Response, TimerKind};
 use super::state::{Replica, Write};
@@ -90,7 +90,7 @@ impl Kinds {
     }
 }
 
-/// A replica's event counts since these counters were created. The shell measures durations itself.
+/// A replica's event counts since these counters were created. Durations are left to the I/O shell to measure.
 ///
 /// For a bare [`super::Replica`], call [`Counters::input`] and [`Counters::output`]. A layer with its own request
 /// and response types calls the individual methods instead.
@@ -104,9 +104,9 @@ pub struct Counters {
     pub writes: u64,
     /// Writes that became durable.
     pub synced: u64,
-    /// Syncs that released at least one held output.
+    /// Disk syncs that released at least one output that was waiting for the disk.
     pub waited: u64,
-    /// Values accepted. A value counts each time that it is written.
+    /// Values accepted. A value that is written again, at a higher ballot for example, counts again.
     pub accepted: u64,
     /// Slots announced as chosen.
     pub chosen: u64,
@@ -127,7 +127,7 @@ pub struct Counters {
     pub installed: u64,
     /// Times that a partly received snapshot was abandoned for another.
     pub started_anew: u64,
-    /// Incarnations in which a peer reported an earlier disk of this replica ([`Notice::Refused`]).
+    /// Incarnations in which a peer reported that this replica has lost an earlier disk ([`Notice::Refused`]).
     pub refused: u64,
     /// Chunks of snapshots written to disk.
     pub chunks: u64,
@@ -202,7 +202,7 @@ impl Counters {
         }
     }
 
-    /// Counts `writes` records that became durable, and the `released` outputs that had waited for them.
+    /// Counts a disk sync, which made `writes` records durable and released `released` waiting outputs.
     pub fn persisted(&mut self, writes: usize, released: usize) {
         self.synced += writes as u64;
         self.waited += u64::from(released > 0);

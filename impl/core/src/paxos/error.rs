@@ -26,12 +26,12 @@ pub enum ConfigError {
         /// The quorum of phase 2.
         accept: u16,
     },
-    /// An acceptor would drop an `Accept` with a full batch.
+    /// `reach` is below `batch`, so an acceptor would drop an `Accept` with a full batch.
     #[error("`reach` must be at least `batch` ({batch}), got {reach}")]
     ShortReach {
-        /// Slots past its log's end that an acceptor stores.
+        /// How many slots past the end of its log an acceptor stores.
         reach: u32,
-        /// Commands in one `Accept`.
+        /// The maximum number of commands in one `Accept`.
         batch: u32,
     },
     /// `quorum_check` is on and `heartbeats` is off, so an idle leader would get no responses and step down.

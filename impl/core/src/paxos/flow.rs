@@ -17,8 +17,9 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         vec![Progress { matched: floor, sent: floor, holds: floor, quiet: true, taught: None }; count]
     }
 
-    /// Whether this catch-up message was the last one sent to `member` in this heartbeat period; records it if not.
-    /// A lagging member repeats its request with every chosen command, and would otherwise get many copies.
+    /// Whether `member` was just sent this same catch-up message, in the current heartbeat period. If not,
+    /// records the message as sent. A lagging member repeats its request after every chosen command, and
+    /// would otherwise get many copies.
     pub(super) fn is_repeated_catch_up(&mut self, member: NodeId, what: (Slot, u32)) -> bool {
         let Role::Leader(leader) = &mut self.role else { return false };
         let progress = leader.peers.get_mut(usize::from(member.0));
@@ -32,7 +33,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Sends a proposal to the other replicas whose windows are open.
+    /// Sends a proposal to each other replica that has space in its flow-control window.
     pub(super) fn send_to_peers(&mut self, proposal: &Proposal<C>, effects: &mut Effects<Self>) {
         let (peers, window) = (self.peers(), self.config.peer_window);
         if window == 0 {
@@ -49,7 +50,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Records a member's report that it has every slot from this ballot's floor up to `upto` on its disk.
+    /// Records a member's report that its disk holds every slot from the ballot's first slot up to `upto`.
     pub(super) fn note_held(&mut self, member: NodeId, upto: Slot, effects: &mut Effects<Self>) {
         if let Role::Leader(leader) = &mut self.role
             && let Some(progress) = leader.peers.get_mut(usize::from(member.0))
@@ -60,8 +61,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.note_progress(member, upto, effects);
     }
 
-    /// Records that a member has, or was just sent, every slot from this ballot's floor up to `upto`. Sends it the
-    /// later slots as far as its window allows. Does nothing unless this replica leads.
+    /// Records that a member has, or was just sent, every slot from the ballot's first slot up to `upto`. Then
+    /// sends the member later slots, as far as its window allows. Does nothing unless this replica leads.
     pub(super) fn note_progress(&mut self, member: NodeId, upto: Slot, effects: &mut Effects<Self>) {
         let Role::Leader(leader) = &mut self.role else { return };
         let next = leader.next;
@@ -77,8 +78,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.hand_over(effects);
     }
 
-    /// Sends a peer up to `limit` proposals that it has not been sent, as far as its window allows. Sends nothing
-    /// if it needs compacted slots, which it gets as a snapshot.
+    /// Sends a peer up to `limit` of the proposals not yet sent to it, as far as its window allows. Sends
+    /// nothing if the peer needs compacted slots, because it must get those as a snapshot.
     fn send_backlog(&mut self, peer: NodeId, limit: usize, effects: &mut Effects<Self>) {
         let (ballot, chosen, window) = (self.promised(), self.chosen(), self.config.peer_window);
         let Role::Leader(Leader { floor, next, peers, .. }) = &mut self.role else { return };
@@ -98,8 +99,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Handles the resend timer. Each peer that has made no progress in the last period is sent its first
-    /// unacknowledged proposal again. It also gets a `Commit`, so that it requests the chosen slots that it lacks.
+    /// Handles the resend timer. Each peer that has made no progress since the last expiry is sent its first
+    /// unacknowledged proposal again. The peer also gets a `Commit`, which makes it request any missing chosen slots.
     pub(super) fn resend_within_windows(&mut self, effects: &mut Effects<Self>) {
         let (ballot, chosen) = (self.promised(), self.chosen());
         self.forget_catch_ups();
@@ -116,7 +117,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Sends the chosen entries from `first` on to the observers that have all earlier ones.
+    /// Sends the chosen entries from slot `first` on to each observer that was already sent all earlier entries.
     pub(super) fn push_to_observers(&mut self, first: Slot, effects: &mut Effects<Self>) {
         if self.config.observers == 0 {
             return;
@@ -133,7 +134,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Pushes one `Learn` to the observers. Its `chosen` ends with its entries, since later ones are pushed too.
+    /// Sends these chosen entries to the observers in one `Learn`. The message reports no later slots as
+    /// chosen, so that observers do not request entries that will be pushed anyway.
     fn push_entries(&mut self, first: Slot, entries: &Batch<Entry<C>>, effects: &mut Effects<Self>) {
         let (window, upto) = (self.config.peer_window, first.after(entries.len()));
         let Role::Leader(leader) = &mut self.role else { return };

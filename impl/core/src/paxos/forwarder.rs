@@ -55,7 +55,7 @@ pub enum ForwarderMessage<M, C> {
 /// A service's request to execute a command.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Propose<C> {
-    /// The id of this incarnation of the server. Its lowest 16 bits are the server's node id.
+    /// The id of the proposing server's current incarnation. Its lowest 16 bits are the server's node id.
     pub name: u64,
     /// The command's sequence number, counted from 0 in each incarnation.
     pub sequence: u64,
@@ -68,7 +68,8 @@ pub struct Propose<C> {
 pub enum Execution<O> {
     /// The command took effect, and this server has applied it.
     Done {
-        /// The index of an entry that this server has applied: the command's own, or a later one after a snapshot.
+        /// A log index that this server has applied. It is the command's index, or a later one if the command
+        /// arrived in a snapshot.
         index: u64,
         /// The output.
         output: O,
@@ -93,18 +94,18 @@ struct Pending<C> {
     command: C,
 }
 
-/// A [`Server`] that forwards proposals to the leader, in a client session of its own.
+/// A [`Server`] that forwards proposals to the leader. It acts as a client of the leader, with its own session.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct Forwarder<A: Replicated> {
     server: Server<A>,
-    /// The id of this incarnation, known from the first proposal.
+    /// The id of this server's current incarnation, taken from the first [`Propose`] request.
     name: Option<u64>,
     /// This incarnation's session, once it is open.
     session: Option<ClientId>,
     /// The commands that have no response yet, by sequence number.
     pending: BTreeMap<u64, Pending<A::Command>>,
-    /// What was sent to the leader. It is all sent again after a leader change, or on a retry.
+    /// Tracks the requests sent to the leader. They are all sent again after a leader change, or on a retry.
     asked: Asked,
 }
 
@@ -126,7 +127,7 @@ struct Asked {
 
 type MessageOf<A> = ForwarderMessage<<Server<A> as Machine>::Message, <A as Replicated>::Command>;
 
-/// The id of requests whose response is ignored, because the outcome is read from the local log.
+/// The request id for requests whose responses the forwarder ignores, because it reads their outcome from its own log.
 const IGNORED: RequestId = RequestId(u64::MAX);
 
 impl<A: Replicated> Machine for Forwarder<A> {
@@ -151,10 +152,10 @@ impl<A: Replicated> Machine for Forwarder<A> {
             Input::Timer(Timer::Retry) => {
                 let oldest = self.pending.first_key_value().map(|(number, _)| *number);
                 let asked = std::mem::take(&mut self.asked);
-                // If the oldest command has completed, the log is making progress and the others need no retry.
+                // If the oldest command has completed, the log is making progress, so no command needs a retry.
                 let is_stuck = self.session.is_none() || oldest == asked.oldest;
                 let fruitless = if is_stuck { asked.fruitless.checked_add(1).unwrap_or(8) } else { 0 };
-                // Back off: resending everything in flight would keep a slow log slow.
+                // Back off exponentially, because resending everything in flight would further load a slow log.
                 let retries = is_stuck && (fruitless.is_power_of_two() || fruitless.is_multiple_of(8));
                 self.asked = match retries {
                     true => Asked { leader: asked.leader, fruitless, ..Asked::default() },
@@ -167,7 +168,7 @@ impl<A: Replicated> Machine for Forwarder<A> {
                 ForwarderMessage::Opened { name, session } if Some(name) == self.name => {
                     self.session.get_or_insert(session);
                 }
-                // A response to an earlier incarnation.
+                // Ignore a response that is addressed to an earlier incarnation of this server.
                 ForwarderMessage::Opened { .. } => {}
                 ForwarderMessage::Forward { stamp, command } => self.execute(stamp, command, effects),
             },
@@ -199,12 +200,12 @@ impl<A: Replicated> Forwarder<A> {
         self.pending.len()
     }
 
-    /// Sends the leader the next unsent request: for a session, or a command within the pipeline limit. Returns
-    /// whether there may be more to send.
+    /// Sends the leader the next unsent request: first the request to open a session, then commands up to the
+    /// pipeline limit. Returns whether there may be more to send.
     fn forward_next(&mut self, effects: &mut Effects<Self>) -> bool {
         let (own, leader) = (self.server.replica().id(), self.server.replica().leader());
         if leader != self.asked.leader {
-            // A new leader has received none of the requests.
+            // The leader has changed, so every request must be sent again.
             let Asked { is_timed, oldest, .. } = self.asked;
             self.asked = Asked { leader, is_timed, oldest, ..Asked::default() };
         }
@@ -283,7 +284,7 @@ impl<A: Replicated> Forwarder<A> {
 
     /// Removes the pending commands that this notice completes, and returns their responses.
     fn settled(&mut self, notice: &<Self as Machine>::Notice) -> Vec<(RequestId, Execution<A::Output>)> {
-        // A server without a readable snapshot has an outdated client table.
+        // If the server could not read its snapshot, its client table is outdated and cannot show any outcome.
         if self.server.is_blind() {
             return Vec::new();
         }
@@ -298,7 +299,7 @@ impl<A: Replicated> Forwarder<A> {
                 let own: Vec<(u64, u64)> = (first.0..).zip(values.iter()).filter_map(own).collect();
                 let settled: Vec<_> =
                     own.iter().filter_map(|(number, at)| self.settle(*number, *at)).collect();
-                // A command that was chosen but not executed belongs to an evicted session.
+                // If one of this server's commands was chosen but not executed, its session has been evicted.
                 let is_refused = own.iter().any(|(number, _)| self.pending.contains_key(number));
                 if is_refused && !self.is_known() { self.refuse() } else { settled }
             }
@@ -377,7 +378,7 @@ impl<A: Replicated> Agreed for Forwarder<A> {
         self.server.replica().durable().epoch
     }
 
-    /// An applied entry was chosen, so a quorum has it on disk.
+    /// Always true: an applied entry was chosen, so a quorum has it on disk.
     fn is_safe_when_applied(&self) -> bool {
         true
     }

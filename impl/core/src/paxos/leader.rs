@@ -21,10 +21,10 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// The slot that a command of this weight would be proposed for.
+    /// Checks that the leader can take a command of this weight, and returns the slot that the command would get.
     ///
     /// # Errors
-    /// The response that refuses the command.
+    /// If the leader cannot take the command. The error is the response for the client.
     #[inline(always)]
     pub(super) fn admit(&self, weight: u64) -> Result<Slot, Response> {
         let Role::Leader(leader) = &self.role else {
@@ -42,7 +42,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         Ok(leader.next.after(waiting))
     }
 
-    /// Proposes an admitted command now, or queues it until the window has space and a batch has formed.
+    /// Proposes a command that has passed `admit`, or queues it until the window has space and a batch has formed.
     #[inline(always)]
     pub(super) fn enqueue(&mut self, command: C, effects: &mut Effects<Self>) {
         let Replica { config, role: Role::Leader(leader), chosen, .. } = self else { return };
@@ -60,7 +60,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// How many slots may be proposed now. The window limits both unchosen slots and those not on the leader's disk.
+    /// How many more slots may be proposed now. The window limits the number of unchosen slots, and also the
+    /// number of slots that are not yet on the leader's disk.
     fn free_slots(&self) -> u64 {
         let Some(leader) = self.leading() else { return 0 };
         let own = leader.peers.get(usize::from(self.id.0)).map_or(Slot::LIMIT, |own| own.matched);
@@ -88,11 +89,11 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Phase 2a for the next slots. The leader votes last, in the same step, so that the barrier of its vote does
-    /// not delay the proposals to its peers.
+    /// Phase 2a for the next slots. The leader sends the proposals first and then votes itself, in the same
+    /// step. So the proposals do not wait for the leader's disk write.
     pub(super) fn propose(&mut self, mut values: vec::Drain<'_, Value<C>>, effects: &mut Effects<Self>) {
         let Some(first) = self.send_next(&mut values, effects) else { return };
-        // Usually one `Accept` takes all values, and this list allocates nothing.
+        // Usually all values fit into one `Accept`, so `more` stays empty and does not allocate.
         let more: Vec<_> = iter::from_fn(|| self.send_next(&mut values, effects)).collect();
         self.accept(first, effects);
         more.into_iter().for_each(|proposal| self.accept(proposal, effects));
@@ -135,8 +136,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         Some(Proposal { ballot, floor, first, values, chosen })
     }
 
-    /// Handles `Message::Accepted`: `from` has every slot before `upto` on its disk, voted for at this ballot or
-    /// known to be chosen. A slot is chosen once a quorum has voted for it at this ballot.
+    /// Handles `Message::Accepted`. For every slot before `upto`, replica `from` has a value on disk that it either
+    /// voted for at this ballot or knows to be chosen. A slot is chosen once a quorum has voted for it at this ballot.
     pub(super) fn accepted(&mut self, from: NodeId, ballot: Ballot, upto: Slot, effects: &mut Effects<Self>) {
         let (promised, chosen) = (self.promised(), self.chosen());
         let Some(leader) = self.leading() else { return };
@@ -150,7 +151,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         if self.config.peer_window > 0 {
             let had_room = self.free_slots() > 0;
             self.note_held(from, upto, effects);
-            // This replica's own disk has caught up.
+            // If the leader's own disk was limiting the window and has now caught up, propose the queued commands.
             if !had_room && self.free_slots() > 0 {
                 self.flush(effects);
             }
@@ -169,7 +170,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Uses the window space that newly chosen slots have freed. The next proposal, or else a `Commit`, tells the peers.
+    /// Runs after slots are chosen: proposes queued commands in the freed window space. The peers learn of
+    /// the chosen slots from that proposal, or from a `Commit` if no command is queued.
     fn after_choosing(&mut self, first: Slot, effects: &mut Effects<Self>) {
         let waiting = self.leading().is_some_and(|leader| !leader.queue.is_empty());
         if waiting {
@@ -184,7 +186,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.hand_over(effects);
     }
 
-    /// The heartbeat timer fired.
+    /// Handles the heartbeat timer.
     pub(super) fn heartbeat(&mut self, effects: &mut Effects<Self>) {
         if self.leading().is_some() {
             self.forget_catch_ups();
@@ -195,8 +197,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Handles the resend timer: sends each peer the proposals that it has not acknowledged and that are not known
-    /// to be chosen. Peers request chosen slots themselves.
+    /// Handles the resend timer: sends each peer its unacknowledged proposals again. Slots that are known to
+    /// be chosen are skipped, because peers request those themselves.
     pub(super) fn resend(&mut self, effects: &mut Effects<Self>) {
         let (ballot, chosen) = (self.promised(), self.chosen());
         let Some(leader) = self.leading() else { return };

@@ -12,11 +12,13 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             return self.reject(from, effects);
         }
         self.observe_ballot(ballot, effects);
-        // Follow this leader. The owner of the higher ballot has not led with it, or will send another message.
+        // Follow this leader, although a higher ballot was heard of. Either that ballot's owner never became
+        // leader, or it will send another message.
         if ballot > self.promised() && ballot < self.heard {
             (self.heard, self.is_outlived) = (ballot, false);
         }
-        // If the promised ballot's leader is still active, any higher ballot has failed or will be heard again.
+        // If the leader of the promised ballot is still active, follow it. A higher ballot that was heard of
+        // has either failed, or its owner will send another message.
         if ballot == self.promised() || ballot == self.heard {
             self.is_outlived = ballot < self.heard;
         }
@@ -28,8 +30,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.request_missing(from, chosen, effects);
     }
 
-    /// Learns the slots before `chosen` that this replica voted for at `ballot`. Those votes hold the chosen values,
-    /// because a ballot proposes one value per slot. A vote at another ballot proves nothing.
+    /// Learns the slots before `chosen` in which this replica voted at `ballot`. Those votes hold the chosen
+    /// values, because a ballot proposes one value per slot. A vote at another ballot may hold a different value.
     pub(super) fn learn_from_votes(&mut self, ballot: Ballot, chosen: Slot, effects: &mut Effects<Self>) {
         if chosen <= self.chosen() {
             return;
@@ -50,7 +52,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Sends a lagging member the chosen values from `from` on, or a snapshot if those slots are compacted.
+    /// Sends a lagging member the chosen values from slot `from` on, or a snapshot if those slots are compacted.
     pub(super) fn send_catch_up(&mut self, to: NodeId, from: Slot, effects: &mut Effects<Self>) {
         if from.0 < self.durable.log.offset() {
             return self.offer_snapshot(to, effects);
@@ -64,7 +66,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.note_progress(to, upto, effects);
     }
 
-    /// The chosen entries from `from` on that fit into one message: at least one, if any exists.
+    /// The chosen entries from slot `from` on, as many as fit into one message. Returns at least one, if any exists.
     pub(super) fn catch_up_entries(&self, from: Slot) -> Batch<Entry<C>> {
         let (count, bytes) = (self.config.chunk.max(1) as usize, u64::from(self.config.message_bytes));
         let slots = from.0..self.chosen().0.min(from.after(count).0);
@@ -78,8 +80,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         entries.collect()
     }
 
-    /// Handles chosen values from another replica. A leader ignores them: it learns its own proposals from votes, or
-    /// it has been deposed and will find out.
+    /// Handles chosen values from another replica. A leader ignores them. Either it will learn those slots
+    /// from the votes for its own proposals, or it has been deposed and will soon step down.
     pub(super) fn learn(
         &mut self,
         from: NodeId,
@@ -100,7 +102,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.request_missing(from, chosen, effects);
         let has_all = self.standing() == ReplicaRole::Follower && self.chosen() >= chosen;
         if has_all && (self.config.peer_window > 0 || self.config.pin_bytes > 0) {
-            // A member casts no votes for learned slots, so it reports its progress by asking for the next one.
+            // Learned slots are not acknowledged by votes. So report progress by requesting the next slot.
             effects.barrier();
             effects.send(from, Message::CatchUp { from: self.chosen() });
         }
@@ -121,7 +123,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Publishes the chosen values from `first` on to the local process.
+    /// Publishes the chosen values from slot `first` on to the local process.
     pub(super) fn announce(&mut self, mut first: Slot, effects: &mut Effects<Self>) {
         let chosen = self.chosen();
         while let Some(run) = self.durable.log.run_at(first.0).filter(|_| first < chosen) {

@@ -8,27 +8,28 @@ use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::{fmt, hash, iter, ops::Range};
 
-/// The slots `offset..end`. Each is empty or holds a tag and a value; the last one is never empty.
+/// The slots `offset..end`. Each slot is empty, or holds a value and a tag (in Paxos, the ballot). The last
+/// slot is never empty.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Log<K, T> {
     offset: u64,
-    /// In order, without overlaps, none of them empty.
+    /// The filled slots, as runs in ascending order. Runs are never empty and do not overlap.
     runs: VecDeque<Run<K, T>>,
 }
 
 /// Consecutive filled slots with the same tag.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Run<K, T> {
-    /// The first of the slots.
+    /// The number of the run's first slot.
     pub first: u64,
     /// The tag that the slots share.
     pub tag: K,
-    /// Their values.
+    /// The value of each slot, in order.
     pub values: Batch<T>,
 }
 
 impl<K: Copy, T> Run<K, T> {
-    /// One past the last of the slots.
+    /// The slot number just after the run's last slot.
     pub fn end(&self) -> u64 {
         self.first + self.values.len() as u64
     }
@@ -57,7 +58,7 @@ impl<K: Copy, T> Log<K, T> {
         self.offset
     }
 
-    /// One past the last full slot; the offset if there is none.
+    /// The slot number just after the last filled slot; the offset if no slot is filled.
     pub fn end(&self) -> u64 {
         self.runs.back().map_or(self.offset, Run::end)
     }
@@ -74,7 +75,7 @@ impl<K: Copy, T> Log<K, T> {
         self.runs.get(self.first_ending_after(slot)).filter(|run| run.first <= slot)
     }
 
-    /// One past the full slots, contiguous from `from`, that have this tag; `from` if there are none.
+    /// The first slot at or after `from` that is empty or has a tag other than `tag`.
     #[inline(always)]
     pub fn tagged_upto(&self, from: u64, tag: K) -> u64
     where
@@ -151,7 +152,7 @@ impl<K: Copy, T> Log<K, T> {
         overlapping.map(move |run| run.within(slots.clone()))
     }
 
-    /// The full and empty slots from `from` (or the offset) to the end, with their numbers.
+    /// Every slot, filled or empty, from `from` to the end, with its number. Starts at the offset if that is later.
     pub fn iter_from(&self, from: u64) -> impl Iterator<Item = (u64, Option<(K, &T)>)> {
         let from = from.max(self.offset);
         let mut runs = self.runs.range(self.first_ending_after(from)..).peekable();
@@ -162,8 +163,8 @@ impl<K: Copy, T> Log<K, T> {
         })
     }
 
-    /// The index of the first run that ends after `slot`. Most lookups are for the newest runs, so the search
-    /// starts there and takes steps of doubling length.
+    /// The index of the first run that ends after `slot`. Most callers want a recent slot, so this is an
+    /// exponential search from the newest run.
     fn first_ending_after(&self, slot: u64) -> usize {
         if let Some(newest) = self.runs.back().filter(|run| run.first <= slot) {
             return self.runs.len() - usize::from(slot < newest.end());
@@ -255,7 +256,7 @@ mod tests {
         assert_eq!(log.iter_from(u64::MAX).count() + log.runs(7..u64::MAX).count(), 0);
     }
 
-    /// Compares every way to overlap three short runs with a map.
+    /// Writes three short runs in every possible overlap, and compares the log with a map from slot to value.
     #[test]
     fn overlapping_runs_behave_like_a_map() {
         let shapes: Vec<(u64, u64)> =

@@ -16,8 +16,8 @@ use std::fmt;
 pub struct Slot(pub u64);
 
 impl Slot {
-    /// An upper bound that no cluster reaches. Messages with a later slot are ignored, so that sums of slots and
-    /// lengths cannot overflow.
+    /// An upper bound on slot numbers that no cluster reaches. Messages with a later slot are ignored, so
+    /// that adding a length to a slot cannot overflow.
     pub const LIMIT: Slot = Slot(1 << 60);
 
     /// The slot `count` positions later.
@@ -37,15 +37,15 @@ impl fmt::Display for Slot {
     }
 }
 
-/// The number of a proposal. Ordered by round, then replica, then incarnation; it belongs to one incarnation of one
-/// replica, so no two proposers ever share one (*Paxos Made Simple*, section 2.2: disjoint sets of numbers).
+/// A proposal number. Ballots are ordered by round, then replica, then incarnation. Each ballot belongs to one
+/// incarnation of one replica, so no two proposers ever share a ballot (*Paxos Made Simple*, section 2.2).
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Ballot {
-    /// Grows with every campaign. 0 only in [`Ballot::ZERO`].
+    /// The round, which grows with every campaign. It is 0 only in [`Ballot::ZERO`].
     pub round: u64,
     /// The owner of the ballot.
     pub node: NodeId,
-    /// The incarnation of that replica that created the ballot.
+    /// The incarnation in which the owner created the ballot.
     pub incarnation: u32,
 }
 
@@ -93,8 +93,8 @@ impl<C: Weigh> Weigh for Value<C> {
 /// A value and the ballot at which it was accepted.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Entry<C> {
-    /// The ballot of the `Accept` that stored the value. [`Ballot::ZERO`] for a value that was learned as chosen
-    /// and that this replica never voted for; such a slot always lies below the chosen prefix's end.
+    /// The ballot of the `Accept` that stored the value. It is [`Ballot::ZERO`] if this replica learned the
+    /// value as chosen without voting for it. Such an entry is always within the chosen prefix.
     pub ballot: Ballot,
     /// The value.
     pub value: Value<C>,
@@ -103,24 +103,27 @@ pub struct Entry<C> {
 /// A message between replicas. `S` is one chunk of a snapshot.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Message<C, S = ()> {
-    /// Phase 1a, for all slots at once from the sender's first unchosen one.
+    /// Phase 1a. One message covers all slots from the sender's first unchosen slot on.
     Prepare {
         /// The sender's new ballot.
         ballot: Ballot,
-        /// The sender's first unchosen slot; a later one if the receiver has reported those before it.
+        /// The first slot that the promise should report. It is the sender's first unchosen slot, or a later
+        /// slot if the sender is requesting the next part of a split promise.
         from: Slot,
     },
     /// Phase 1b: the sender will accept nothing at a lower ballot.
     Promise {
         /// The ballot promised.
         ballot: Ballot,
-        /// The sender knows every slot before this one to be chosen; its entries for those are final.
+        /// The sender knows every slot before this one to be chosen. Its entries for those slots hold the
+        /// chosen values.
         chosen: Slot,
         /// `Prepare::from`: the slot of the first item of `accepted`.
         first: Slot,
         /// The entries that the sender has accepted from `first` on. The last item is never `None`.
         accepted: Vec<Option<Entry<C>>>,
-        /// Whether more entries follow that did not fit into this message. The receiver requests them by `Prepare`.
+        /// Whether further entries did not fit into this message. If so, the receiver requests them with
+        /// another `Prepare`.
         more: bool,
     },
     /// The reply to a message whose ballot is below the sender's promise.
@@ -128,21 +131,23 @@ pub enum Message<C, S = ()> {
         /// The ballot that the sender has promised.
         promised: Ballot,
     },
-    /// Phase 2a, for a run of slots.
+    /// Phase 2a, for one or more consecutive slots.
     Accept {
         /// The leader's ballot.
         ballot: Ballot,
-        /// The first slot that this ballot proposes: the leader's first unchosen one when phase 1 ended.
+        /// The first slot that this ballot proposes. It is the slot that was the leader's first unchosen one
+        /// when phase 1 ended.
         floor: Slot,
-        /// The slot of the first of the values.
+        /// The slot of the first item of `values`.
         first: Slot,
         /// The values proposed. Never empty.
         values: Batch<Value<C>>,
         /// The leader knows every slot before this one to be chosen.
         chosen: Slot,
     },
-    /// Phase 2b, cumulative. For every slot from the ballot's floor up to `upto`, the sender has this ballot's value
-    /// on disk: accepted at this ballot, or known to be chosen, in which case no ballot proposes another.
+    /// Phase 2b, as a cumulative acknowledgement. The sender has this ballot's value on disk for every slot
+    /// from the ballot's first slot up to `upto`. It has either accepted the value at this ballot, or knows
+    /// the value to be chosen; no ballot proposes another value for a chosen slot.
     Accepted {
         /// The ballot accepted.
         ballot: Ballot,
@@ -161,16 +166,16 @@ pub enum Message<C, S = ()> {
         /// The sender's first unchosen slot.
         from: Slot,
     },
-    /// Chosen values.
+    /// Chosen values, for a lagging replica or an observer.
     Learn {
         /// The slot of the first entry.
         first: Slot,
-        /// Entries that are final. Their ballots are those of the sender's log, and mean nothing to the receiver.
+        /// The chosen entries. Their ballots come from the sender's log, and the receiver ignores them.
         entries: Batch<Entry<C>>,
-        /// The sender knows every slot before this one to be chosen: perhaps more than it sends at once.
+        /// The sender knows every slot before this one to be chosen. That may be more slots than this message carries.
         chosen: Slot,
     },
-    /// One chunk of a snapshot, for a member that lacks chosen values which the sender has compacted.
+    /// One chunk of a snapshot. It is sent when a member needs slots that the sender has already compacted.
     Snapshot {
         /// The snapshot is the state after exactly the slots before this one, which are all chosen.
         upto: Slot,
@@ -195,18 +200,18 @@ pub enum Message<C, S = ()> {
     Probe {
         /// The leader's ballot.
         ballot: Ballot,
-        /// The round of probes at this ballot: at least 1 for reads, and 0 for the quorum check.
+        /// The number of the probe round within this ballot: at least 1 for reads, and 0 for the quorum check.
         round: u64,
     },
     /// The reply to a probe: the sender had promised nothing above `ballot` when it received that probe.
     Alive {
-        /// `Probe::ballot`.
+        /// The ballot of the probe that is answered.
         ballot: Ballot,
-        /// `Probe::round`.
+        /// The round of the probe that is answered.
         round: u64,
     },
-    /// Asks whether the receiver would promise `ballot`. It promises nothing; the sender campaigns only if a
-    /// quorum would.
+    /// Asks whether the receiver would promise `ballot`. The receiver makes no promise yet. The sender
+    /// campaigns only if a quorum would promise.
     PreVote {
         /// The ballot that the sender would campaign with.
         ballot: Ballot,
@@ -215,17 +220,18 @@ pub enum Message<C, S = ()> {
     },
     /// Grants a pre-vote: the sender would promise `ballot`, and has not heard from a leader recently.
     PreGrant {
-        /// `PreVote::ballot`.
+        /// The ballot of the pre-vote that is granted.
         ballot: Ballot,
     },
-    /// Announces the sender's disk. The sender may not vote until enough others know it as its first disk.
+    /// Announces the epoch (unique id) of the sender's disk. The sender may not vote until enough peers have
+    /// recorded this disk as its first. This keeps a replica that has lost a disk from voting.
     Introduce {
         /// The epoch of the sender's disk.
         epoch: u64,
     },
-    /// The reply to `Introduce`: the first disk of the receiver that the sender has heard of.
+    /// The reply to `Introduce`. It names the first disk that the sender recorded for the receiver.
     Known {
-        /// The epoch of that disk.
+        /// The epoch of the receiver's first disk, as recorded by the sender.
         epoch: u64,
     },
     /// Transfers leadership: the leader of `ballot` tells the receiver to campaign immediately.

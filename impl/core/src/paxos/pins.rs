@@ -1,5 +1,5 @@
-//! Pins: a sender keeps the snapshot that a member is receiving, and the log above it, even after it has taken a
-//! newer snapshot. Otherwise each new snapshot would restart the transfer, which might then never finish.
+//! Snapshot pinning. While a member receives a snapshot, the sender keeps that snapshot and the log after it, even if
+//! the sender takes a newer snapshot. Otherwise each new snapshot would restart the transfer, which might never finish.
 //!
 //! A pin belongs to one member. It is created when the first chunks are sent, and advances with the member's
 //! reported progress. It is released when the member has all chosen slots. If the pinned log outweighs
@@ -30,7 +30,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         pinned.into_iter().chain(&self.durable.snapshot).find(|snapshot| snapshot.upto == upto)
     }
 
-    /// Advances or releases the pin of a member that reports having every slot before `upto`.
+    /// Handles a member's report that it has every slot before `upto`: advances the member's pin, or releases it.
     pub(super) fn move_pin(&mut self, member: NodeId, upto: Slot) {
         let chosen = self.chosen();
         let Some(pin) = self.pins.get_mut(&member) else { return };
@@ -41,10 +41,11 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Lowers the truncation point `cut` to keep pinned slots. First releases pins that exceed `Config::pin_bytes`.
+    /// Lowers the log's truncation point `cut`, so that pinned slots are kept. First releases any pin that
+    /// would keep more log than `Config::pin_bytes` allows.
     pub(super) fn pinned_cut(&mut self, cut: Slot) -> Slot {
         let lowest = self.pins.values().map(|pin| pin.from).min().unwrap_or(cut).min(cut);
-        // Iterate upwards, because a sequential scan of the log is much faster than a lookup for each slot.
+        // Iterate in slot order, because a sequential scan of the log is much faster than a search for each slot.
         let slots = || self.durable.log.iter_from(lowest.0).take_while(|(slot, _)| *slot < cut.0);
         let weight =
             |held: Option<(Ballot, &Value<C>)>| Config::SLOT + held.map_or(0, |(_, value)| value.weight());

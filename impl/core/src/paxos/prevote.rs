@@ -10,8 +10,8 @@ use super::state::{Poll, Replica};
 use quorate_machine::{Effects, NodeId};
 
 impl<C: Payload, S: Chunk> Replica<C, S> {
-    /// Handles the election timer. On a leader it ends a period of the quorum check, or a transfer. On any other
-    /// replica it means that no leader was heard from.
+    /// Handles the election timer. On a leader, the timeout ends a period of the quorum check and abandons
+    /// any leadership transfer. On any other replica, the timeout means that no leader was heard from.
     pub(super) fn election_timeout(&mut self, effects: &mut Effects<Self>) {
         if self.standing() == ReplicaRole::Leader {
             self.end_period(effects);
@@ -47,7 +47,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.pre_grant(self.id, ballot, effects);
     }
 
-    /// Handles `Message::PreVote`. A sender that lags too far behind to get a promise is sent catch-up data instead.
+    /// Handles `Message::PreVote`. If the sender lags too far to get a promise, it is sent catch-up data, not a grant.
     pub(super) fn pre_vote(&mut self, ballot: Ballot, from: Slot, effects: &mut Effects<Self>) {
         if ballot <= self.promised() {
             return self.reject(ballot.node, effects);
@@ -63,8 +63,9 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Handles `Message::PreGrant`, and campaigns once a quorum has granted. If a higher ballot was seen meanwhile,
-    /// the pre-vote is abandoned: the grants are not for a ballot above that one, whose leader may be healthy.
+    /// Handles `Message::PreGrant`, and campaigns once a quorum has granted the pre-vote. If this replica has
+    /// seen a higher ballot meanwhile, it abandons the pre-vote instead. That ballot's leader may be healthy,
+    /// and the grants do not cover a ballot that would depose it.
     pub(super) fn pre_grant(&mut self, from: NodeId, ballot: Ballot, effects: &mut Effects<Self>) {
         let Some(poll) = self.poll.as_mut().filter(|poll| poll.ballot == ballot) else { return };
         poll.grants.add(from);

@@ -1,4 +1,4 @@
-//! The proposer before it leads: phase 1, over all open slots at once.
+//! The proposer as a candidate: phase 1, which covers all unchosen slots at once.
 
 use super::message::{Ballot, Chunk, Entry, Message, Notice, Payload, ReplicaRole, Slot, TimerKind, Value};
 use super::state::{Candidate, Leader, Reads, Replica, Role, Write};
@@ -33,8 +33,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// The ballot that this replica would campaign with. `None` if it leads already, if it may not lead, or if
-    /// there is no higher round.
+    /// The ballot that this replica would campaign with. `None` if the replica already leads, if it may not
+    /// lead, or if the round number has reached its maximum.
     pub(super) fn next_ballot(&self) -> Option<Ballot> {
         let round = self.promised().max(self.heard).round + 1;
         let may_lead = self.standing() != ReplicaRole::Leader && !self.stopped && self.is_admitted();
@@ -74,7 +74,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Learns the entries that the promise reports as chosen. They are final, whatever their ballots.
+    /// Learns the entries that the promise reports as chosen. Their values are final, regardless of their ballots.
     fn learn_from_promise(&mut self, from: NodeId, report: &Report<C>, effects: &mut Effects<Self>) {
         let is_final = usize::try_from(report.chosen.since(report.first)).unwrap_or(usize::MAX);
         if report.chosen <= self.chosen() {
@@ -85,8 +85,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.learn(from, report.first, entries, upto, effects);
     }
 
-    /// Phase 1 is complete: propose again, for every open slot, the value of the highest ballot, and a no-op where
-    /// no value was reported (*Paxos Made Simple*, section 3). Clients are served after that.
+    /// Becomes the leader after phase 1. For every unchosen slot, proposes the reported value with the highest ballot,
+    /// or a no-op if no value was reported (*Paxos Made Simple*, section 3). Client commands get the slots after these.
     fn lead(&mut self, effects: &mut Effects<Self>) {
         let floor = self.chosen();
         let replicas = usize::from(self.config.replicas);
@@ -126,7 +126,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
     }
 }
 
-/// The value to propose for a slot, given the entry of the highest ballot that was reported for it.
+/// The value to propose for a slot: that of the highest-ballot entry in the promises, or a no-op if there is none.
 fn adopted<C: Clone>(reported: Option<&Entry<C>>) -> Value<C> {
     reported.map_or(Value::Noop, |entry| entry.value.clone())
 }

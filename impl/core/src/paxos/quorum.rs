@@ -13,12 +13,12 @@ use serde::{Deserialize, Serialize};
 pub struct Quorums {
     /// The number of promises that complete phase 1.
     pub prepare: u16,
-    /// The number of votes at one ballot that choose a value.
+    /// The number of votes at the same ballot that are needed to choose a value.
     pub accept: u16,
 }
 
 impl Quorums {
-    /// The smallest majorities of `replicas`.
+    /// Majority quorums for a cluster of `replicas` replicas.
     pub fn majority(replicas: u16) -> Self {
         let majority = replicas / 2 + 1;
         Quorums { prepare: majority, accept: majority }
@@ -33,7 +33,7 @@ impl Quorums {
     }
 }
 
-/// The members of a cluster. Ids are given out in order: the replicas that vote, then the observers.
+/// The members of a cluster. The voting replicas have the lowest ids, and the observers have the following ones.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Members {
     /// How many replicas vote. Their ids are `0..replicas`.
@@ -64,7 +64,7 @@ impl Members {
     }
 }
 
-/// The replicas that have answered. An answer that arrives twice counts once.
+/// The set of replicas that have answered a request, for counting a quorum. A duplicate answer counts once.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Tally(Set<NodeId>);
 

@@ -1,5 +1,5 @@
-//! Linearizable reads without a clock (read index). The leader confirms that it still led after a read arrived,
-//! and then returns the slots that the read must see.
+//! Linearizable reads without a clock (read index). After a read arrives, the leader confirms with a quorum
+//! that it still leads. It then returns the read index: the read must see every slot before that index.
 //!
 //! The leader probes its peers for higher promises. A quorum without one intersects every phase 1 quorum, so no
 //! later leader existed when the round of probes began. Every write acknowledged before then is in the leader's
@@ -30,8 +30,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Starts a round of probes for all waiting reads. The leader counts itself immediately, because it has
-    /// promised no higher ballot.
+    /// Starts a round of probes for all waiting reads. The leader counts itself towards the quorum
+    /// immediately, because it has promised no higher ballot.
     fn begin_round(&mut self, effects: &mut Effects<Self>) {
         let Role::Leader(Leader { reads, .. }) = &mut self.role else { return };
         reads.round += 1;
@@ -40,7 +40,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.count_alive(effects);
     }
 
-    /// Probes the peers that have not replied in the current round, if one is running. Also used to retransmit.
+    /// Probes the peers that have not replied in the current probe round, if there is one. Also used to retransmit.
     pub(super) fn send_probes(&self, effects: &mut Effects<Self>) {
         let Some(Leader { reads, .. }) = self.leading() else { return };
         if reads.is_probing() {
@@ -75,7 +75,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Ends the round once a quorum has replied, and starts another for reads that arrived during it.
+    /// Ends the probe round once a quorum has replied, and starts another for the reads that arrived during it.
     fn count_alive(&mut self, effects: &mut Effects<Self>) {
         let quorum = self.config.quorums.accept;
         let Role::Leader(Leader { reads, .. }) = &mut self.role else { return };
@@ -90,7 +90,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Responds to the reads whose round is complete and whose slots are chosen.
+    /// Responds to each read whose probe round is complete and whose slots, up to its read index, are all chosen.
     pub(super) fn answer_reads(&mut self, effects: &mut Effects<Self>) {
         let chosen = self.chosen();
         let Role::Leader(Leader { reads, .. }) = &mut self.role else { return };
@@ -106,17 +106,17 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 }
 
 impl Reads {
-    /// Whether a round is running. `alive` is never empty then, because the leader counts itself immediately.
+    /// Whether a probe round is running. During a round, `alive` always contains at least the leader itself.
     fn is_probing(&self) -> bool {
         !self.alive.is_empty()
     }
 
-    /// Whether a round is running and `peer` has not replied in it.
+    /// Whether a probe round is running and `peer` has not replied in it.
     pub(super) fn awaits(&self, peer: NodeId) -> bool {
         self.is_probing() && !self.alive.contains(peer)
     }
 
-    /// Ends the current round, after a quorum has replied.
+    /// Ends the current probe round, after a quorum has replied.
     fn end_round(&mut self) {
         self.alive = Tally::default();
         let round = self.round;

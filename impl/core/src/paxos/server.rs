@@ -67,7 +67,7 @@ pub struct Server<A: Replicated> {
     capture: Option<Capture<A>>,
     /// The weight of the commands executed since the last snapshot. Only tracked if `log_bytes` is set.
     weight: u64,
-    /// The replica's effects in one step. Empty between steps; a reused buffer.
+    /// A reused buffer for the effects that the embedded replica emits in one step. It is empty between steps.
     #[serde(skip)]
     effects: Effects<LogOf<A>>,
 }
@@ -103,7 +103,7 @@ impl<A: Replicated> Machine for Server<A> {
                 self.note_unreadable(effects);
                 self.replica.handle(Input::Start, &mut self.effects);
             }
-            // A server without a readable state must not become leader, because it could serve no client.
+            // A server that could not restore its snapshot must not become leader, because it cannot serve clients.
             Input::Message { message, .. } if self.is_blind() && message.makes_leader() => {}
             Input::Message { from, message } => {
                 self.replica.handle(Input::Message { from, message }, &mut self.effects);
@@ -148,12 +148,12 @@ impl<A: Replicated> Server<A> {
         &self.replica
     }
 
-    /// The state after every slot before [`Server::applied`].
+    /// The state machine, after executing every slot before [`Server::applied`].
     pub fn state(&self) -> &A {
         &self.executor.state
     }
 
-    /// The client table after every slot before [`Server::applied`].
+    /// The client table, after executing every slot before [`Server::applied`].
     pub fn clients(&self) -> &Table<A::Output> {
         &self.executor.clients
     }
@@ -189,8 +189,8 @@ impl<A: Replicated> Server<A> {
         }
     }
 
-    /// Deals with a client's request. Returns the request to pass on to the replica; `None` if it was answered
-    /// here, or its command submitted.
+    /// Handles a client's request. Returns the request to pass on to the replica, or `None` if this function
+    /// has already answered the request or submitted its command.
     #[inline(always)]
     fn request(
         &mut self,
@@ -215,7 +215,7 @@ impl<A: Replicated> Server<A> {
         None
     }
 
-    /// Proposes a command. The request is registered as a waiter first, so that it cannot miss the outcome.
+    /// Proposes a command. The request is registered as waiting first, so that it cannot miss the command's outcome.
     #[inline(always)]
     fn submit(&mut self, id: RequestId, command: Command<A::Command>, effects: &mut Effects<Self>) {
         match self.replica.admit(command.weight()) {
@@ -227,8 +227,8 @@ impl<A: Replicated> Server<A> {
         }
     }
 
-    /// The immediate response to a retried command, from the client table of any replica. This is only a shortcut:
-    /// a duplicate that is chosen but not yet executed passes here, and is detected on execution.
+    /// The response to a retried command, if this replica's client table has it. This is only a shortcut. It misses a
+    /// duplicate whose first copy is chosen but not yet executed; such a duplicate is detected on execution.
     #[inline(always)]
     fn known(&self, stamp: &CommandId) -> Option<ResponseOf<A>> {
         match self.executor.known(stamp) {
@@ -238,7 +238,7 @@ impl<A: Replicated> Server<A> {
         }
     }
 
-    /// Writes the next chunk of the snapshot, and arms the timer for the one after it.
+    /// Writes the next chunk of the snapshot that is being captured, and arms the timer for the following chunk.
     fn capture(&mut self, effects: &mut Effects<Self>) {
         let Some(mut capture) = self.capture.take() else { return };
         let (upto, at, of) = (capture.upto, capture.at, capture.chunks());

@@ -1,4 +1,5 @@
-//! Snapshots: captured, sent and received one chunk at a time. They go to members that need compacted slots.
+//! Snapshots, which are captured, sent and received one chunk at a time. A member is sent a snapshot when it
+//! needs slots that the sender has compacted.
 //!
 //! The receiver drives a transfer. It requests more chunks only when the previous ones are on its disk, and resumes
 //! after a restart. Votes and heartbeats continue during a transfer.
@@ -16,9 +17,10 @@ pub(super) struct Piece<S> {
 }
 
 impl<C: Payload, S: Chunk> Replica<C, S> {
-    /// Stores chunk `at` of `of` of a snapshot from the layer above, which is its state after exactly the slots before
-    /// `upto`. The last chunk completes the snapshot, which replaces the previous one. The log below it is then
-    /// truncated, except for `Config::retain` slots.
+    /// Stores one chunk of a snapshot that the layer above the log is capturing. `at` is the chunk's index,
+    /// and `of` is the total number of chunks. The snapshot is the state after exactly the slots before
+    /// `upto`. The last chunk completes the snapshot, which replaces the previous one. The log before `upto`
+    /// is then truncated, except for `Config::retain` slots.
     ///
     /// Chunks must be a function of the state alone: replicas with equal states must produce equal chunks, whatever
     /// their histories. A receiver may get some chunks from one replica and the rest from another.
@@ -48,8 +50,9 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.durable.snapshot_upto()
     }
 
-    /// Completes the partial snapshot if all its chunks are stored. It replaces the previous one. A snapshot from
-    /// another replica supersedes every slot before its end, whatever the log holds there.
+    /// Completes the partial snapshot if all its chunks are stored, and makes it replace the previous
+    /// snapshot. A snapshot from another replica supersedes every slot before its end, regardless of the
+    /// log's entries for those slots.
     pub(super) fn finish_snapshot(&mut self, effects: &mut Effects<Self>) {
         let Some(partial) = self.durable.partial.as_ref().filter(|partial| partial.next() >= partial.of)
         else {
@@ -71,7 +74,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// The first slot to retain below a snapshot, within the limits `retain` and `log_bytes`.
+    /// The first slot to keep in the log after a snapshot that ends at `upto`, within the limits `retain` and
+    /// `log_bytes`.
     fn retained_from(&self, upto: Slot) -> Slot {
         let first = upto.0.saturating_sub(self.config.retain.into());
         let limit = u64::from(self.config.log_bytes);
@@ -98,7 +102,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
         let next = self.next_chunk(from, &piece);
         if next != Some(piece.at) {
-            // A part of the offered snapshot is here already, perhaps from before a restart.
+            // This replica already has the first chunks of the offered snapshot, perhaps from before a restart.
             if piece.at == 0 && next.is_some() {
                 self.request_chunks(from, effects);
             }
@@ -119,8 +123,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// The first missing chunk of the offered snapshot. `None` if the offer is to be ignored: a newer snapshot is
-    /// being received, and the offer is not from the current leader.
+    /// The index of the first chunk that this replica lacks of the offered snapshot. `None` if the offer should be
+    /// ignored, because a newer snapshot is being received and the offer is not from the current leader.
     fn next_chunk(&self, from: NodeId, piece: &Piece<S>) -> Option<u32> {
         let Some(partial) = &self.durable.partial else { return Some(0) };
         if (partial.upto, partial.of) == (piece.upto, piece.of) {
@@ -129,12 +133,12 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         (piece.upto >= partial.upto || self.leader() == Some(from)).then_some(0)
     }
 
-    /// The partial snapshot, if it is being received. A local capture is never ahead of the chosen prefix.
+    /// The partial snapshot, if it comes from another replica. Only such a snapshot can end after the chosen prefix.
     pub(super) fn receiving(&self) -> Option<&Partial<S>> {
         self.durable.partial.as_ref().filter(|partial| partial.upto > self.chosen())
     }
 
-    /// Requests the next missing chunks, once the earlier ones are on disk. So the disk paces the transfer.
+    /// Requests the next missing chunks, once the earlier ones are on disk. So the receiver's disk paces the transfer.
     pub(super) fn request_chunks(&self, to: NodeId, effects: &mut Effects<Self>) {
         if let Some(partial) = self.receiving() {
             let (upto, at) = (partial.upto, partial.next());
@@ -143,8 +147,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Handles `Message::Fetch`: sends the chunks from `at` on. If that snapshot is gone, the member's catch-up
-    /// starts over.
+    /// Handles `Message::Fetch`: sends the requested snapshot's chunks from index `at` on. If this replica no
+    /// longer has that snapshot, the member's catch-up starts over.
     pub(super) fn fetch(&mut self, to: NodeId, from: Slot, upto: Slot, at: u32, effects: &mut Effects<Self>) {
         self.note_held(to, from.min(self.chosen()), effects);
         let is_here = from.0 < self.durable.log.offset() && self.snapshot_for(to, upto).is_some();
@@ -157,7 +161,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.send_chunks(to, upto, at, effects);
     }
 
-    /// Sends the first chunks of the snapshot that is pinned for this member. Pins the newest one if there is none.
+    /// Sends a member the first chunks of its pinned snapshot. If the member has no pin, pins the newest
+    /// snapshot first.
     pub(super) fn offer_snapshot(&mut self, to: NodeId, effects: &mut Effects<Self>) {
         if self.pinned(to).is_none() {
             self.pin(to);
@@ -166,7 +171,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.send_chunks(to, upto, 0, effects);
     }
 
-    /// Sends the chunks from `at` to the end of its group of `Config::chunks`. The receiver requests each group.
+    /// Sends the chunks from index `at` to the end of that chunk's group. Chunks are sent in groups of
+    /// `Config::chunks`, and the receiver requests each group separately.
     fn send_chunks(&mut self, to: NodeId, upto: Slot, at: u32, effects: &mut Effects<Self>) {
         let group = self.config.chunks.max(1);
         if self.is_repeated_catch_up(to, (upto, (at / group).saturating_add(1))) {

@@ -18,34 +18,36 @@ use serde::{Deserialize, Serialize};
 pub struct Replica<C, S = ()> {
     pub(super) id: NodeId,
     pub(super) config: Config,
-    /// The number of this incarnation, which is part of its ballots.
+    /// This replica's incarnation number, which distinguishes its ballots from those before a restart.
     pub(super) incarnation: u32,
     /// The disk as it will be once every write so far is durable.
     pub(super) durable: Durable<C, S>,
     /// Every slot before this one is known to be chosen. May be ahead of `durable.chosen`.
     pub(super) chosen: Slot,
-    /// The highest ballot heard of, if it is above the promised one; else [`Ballot::ZERO`].
+    /// The highest ballot that this replica has seen, if that is above its promised ballot; otherwise [`Ballot::ZERO`].
     pub(super) heard: Ballot,
     /// Whether the leader of the promised ballot has sent a `Commit` since `heard` was recorded.
     pub(super) is_outlived: bool,
-    /// One past the slots that are acknowledged at the promised ballot; `None` before its first `Accept`.
+    /// The end of the slots that this replica has acknowledged at the promised ballot; `None` until it
+    /// receives an `Accept` of that ballot.
     pub(super) acknowledged: Option<Slot>,
-    /// The replicas that know this disk as this replica's first. Empty once it is admitted.
+    /// The peers that have recorded this replica's current disk as its first disk. Empty once the replica may vote.
     pub(super) known_by: Tally,
-    /// Whether another replica knows an earlier disk of this one.
+    /// Whether a peer has reported that this replica had an earlier disk, which is now lost.
     pub(super) refused: bool,
     /// Whether this replica was asked to stop, and so no longer campaigns.
     pub(super) stopped: bool,
-    /// With pre-votes: whether the election timer has fired since this replica last heard from a leader.
+    /// Whether the election timer has fired since this replica last heard from a leader. Only used with pre-votes.
     pub(super) lonely: bool,
     /// The pre-vote in progress, if any.
     pub(super) poll: Option<Poll>,
-    /// The pin of each member that is receiving a snapshot from this replica, or is catching up after one.
+    /// The snapshot and log that this replica keeps for each member that is receiving a snapshot from it, or
+    /// is catching up after one.
     pub(super) pins: Map<NodeId, Pin<S>>,
     pub(super) role: Role<C>,
 }
 
-/// The snapshot and log suffix that are kept for a member that receives a snapshot from this replica.
+/// The snapshot and log suffix that this replica keeps while it sends a snapshot to one member.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Pin<S> {
     /// The snapshot that the member is receiving; `None` once the member has it.
@@ -61,7 +63,7 @@ pub(super) struct Poll {
     pub(super) grants: Tally,
 }
 
-/// The state that belongs to a replica's role. Its ballot is the promised one.
+/// The state that is specific to a replica's role. A candidate or leader always uses the replica's promised ballot.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) enum Role<C> {
     Follower,
@@ -73,9 +75,10 @@ pub(super) enum Role<C> {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Candidate<C> {
     pub(super) promises: Tally,
-    /// The replicas that have promised and have more to report, each with the end of its reported slots.
+    /// The replicas whose promise is split over several messages and still incomplete, each with the end of
+    /// the slots that it has reported so far.
     pub(super) reported: Map<NodeId, Slot>,
-    /// For each open slot, the entry of the highest ballot among the promises.
+    /// For each unchosen slot, the entry with the highest ballot in the promises so far.
     pub(super) best: Map<Slot, Entry<C>>,
 }
 
@@ -88,15 +91,15 @@ impl<C> Default for Candidate<C> {
 /// The state of a leader and its proposals.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Leader<C> {
-    /// The first slot of this ballot.
+    /// The first slot that this leader proposes with its ballot.
     pub(super) floor: Slot,
     /// The slot of the next proposal.
     pub(super) next: Slot,
-    /// By replica, one past the last open slot that it has acknowledged; slot 0 if it has acknowledged none.
+    /// For each replica, the end of the unchosen slots that it has acknowledged; slot 0 if it has acknowledged none.
     pub(super) acked: Vec<Slot>,
-    /// Commands that wait for their `Accept`.
+    /// The commands that are queued and not yet proposed.
     pub(super) queue: Vec<Value<C>>,
-    /// The weight of the queue.
+    /// The total weight (approximate size in bytes) of the queued commands.
     pub(super) weight: u64,
     /// The progress of each member, including observers. Empty if `Config::peer_window` is 0.
     pub(super) peers: Vec<Progress>,
@@ -111,31 +114,33 @@ pub(super) struct Leader<C> {
 /// The leader's view of one member's progress.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Progress {
-    /// One past the slots, from the ballot's floor, that the member acknowledged, reported, or was sent as catch-up.
+    /// The member has every slot from the ballot's first slot up to this one, or was sent them as catch-up data.
     pub(super) matched: Slot,
     /// One past the slots that were sent to the member. At least `matched`.
     pub(super) sent: Slot,
-    /// One past the slots, from the ballot's floor, that the member reported to be on its disk. At most `matched`,
-    /// because catch-up messages may be lost.
+    /// The member has reported that its disk holds every slot from the ballot's first slot up to this one.
+    /// This can be below `matched`, because catch-up messages may be lost.
     pub(super) holds: Slot,
     /// Whether the member has made no progress since the resend timer last fired.
     pub(super) quiet: bool,
-    /// The last catch-up sent, which is not repeated in a period: `(first slot, 0)` or `(snapshot end, group + 1)`.
+    /// The last catch-up message sent to the member, which is not sent again in the same heartbeat period. It
+    /// is `(first slot, 0)` for log entries, and `(snapshot end, chunk group + 1)` for snapshot chunks.
     pub(super) taught: Option<(Slot, u32)>,
 }
 
 /// The reads that wait for their read index.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Reads {
-    /// One past the slots that phase 1 proposed again, until they are chosen. They may hold writes that an earlier
-    /// leader acknowledged. 0 if reads are disabled.
+    /// The end of the slots that the leader proposed again after phase 1. Reads wait until these slots are
+    /// chosen, because they may hold writes that an earlier leader acknowledged. 0 once they are chosen, or
+    /// if reads are disabled.
     pub(super) floor: Slot,
-    /// The last round of probes.
+    /// The number of the last probe round.
     pub(super) round: u64,
-    /// The replicas that have replied in the current round. Empty between rounds.
+    /// The replicas that have replied in the current probe round. Empty between rounds.
     pub(super) alive: Tally,
-    /// Sorted by round: first the confirmed reads, which wait for their slots to be chosen; then those of the current
-    /// round; then those that arrived during it.
+    /// The waiting reads, sorted by probe round. First come the confirmed reads, which wait for their slots
+    /// to be chosen. Then come the reads of the current round, and then those that arrived during that round.
     pub(super) waiting: Vec<Waiting>,
 }
 
@@ -152,9 +157,9 @@ pub(super) struct Waiting {
 /// A leadership transfer in progress.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Transfer {
-    /// The successor. `None` until a stopping leader has finished its commands in flight.
+    /// The replica that is to take over. `None` while a stopping leader is still finishing its commands in flight.
     pub(super) to: Option<NodeId>,
-    /// The request for the transfer; `None` if the leader stops.
+    /// The request that asked for the transfer; `None` if the leader is handing over because it is stopping.
     pub(super) id: Option<RequestId>,
     /// Whether `TimeoutNow` was sent to the successor.
     pub(super) told: bool,
@@ -171,7 +176,7 @@ impl<C: Plain, S: Plain> Replica<C, S> {
         &self.config
     }
 
-    /// The number of this incarnation.
+    /// This replica's incarnation number.
     pub fn incarnation(&self) -> u32 {
         self.incarnation
     }
@@ -186,7 +191,7 @@ impl<C: Plain, S: Plain> Replica<C, S> {
         self.durable.promised
     }
 
-    /// The highest ballot heard of above the promised one; [`Ballot::ZERO`] if there is none.
+    /// The highest ballot that this replica has seen above its promised ballot; [`Ballot::ZERO`] if there is none.
     pub fn heard(&self) -> Ballot {
         self.heard
     }
@@ -205,8 +210,8 @@ impl<C: Plain, S: Plain> Replica<C, S> {
         }
     }
 
-    /// The current leader's ballot, as far as this replica knows. That is the highest ballot seen, unless the leader of
-    /// the promised ballot has sent a `Commit` since.
+    /// The current leader's ballot, as far as this replica knows. Normally that is the highest ballot seen.
+    /// It is the promised ballot if that ballot's leader has sent a `Commit` after the higher one was seen.
     pub fn follows(&self) -> Ballot {
         if self.is_outlived { self.promised() } else { self.promised().max(self.heard) }
     }
@@ -238,7 +243,7 @@ impl<C: Plain, S: Plain> Replica<C, S> {
         self.durable.may_vote()
     }
 
-    /// Whether another replica knows an earlier disk of this one.
+    /// Whether a peer has reported that this replica had an earlier disk, which is now lost.
     pub fn is_refused(&self) -> bool {
         self.refused
     }

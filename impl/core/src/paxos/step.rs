@@ -70,7 +70,7 @@ impl<C: Payload, S: Chunk> Machine for Replica<C, S> {
 }
 
 impl<C: Payload, S: Chunk> Replica<C, S> {
-    /// Handles the first input of an incarnation: announces again the chosen slots on disk, from the snapshot on.
+    /// Handles the first input after a start: announces again the chosen slots that are on disk after the snapshot.
     fn start(&mut self, effects: &mut Effects<Self>) {
         self.await_leader(effects);
         self.announce(self.durable.snapshot_upto(), effects);
@@ -95,7 +95,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             Message::Commit { ballot, chosen } => self.commit(from, ballot, chosen, effects),
             Message::CatchUp { from: first } => {
                 self.move_pin(from, first);
-                // It may have learned, from an earlier leader, more than this one knows to be chosen.
+                // Cap the reported progress: the sender may have learned more slots from an earlier leader
+                // than this replica knows to be chosen.
                 self.note_held(from, first.min(self.chosen()), effects);
                 self.send_catch_up(from, first, effects);
             }

@@ -86,7 +86,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// The peer with the most slots on disk. `None` if there is no peer, or if progress is not tracked.
+    /// The best successor: the peer with the most slots on disk. `None` if there is no peer, or if peers'
+    /// progress is not tracked.
     fn successor(&self) -> Option<NodeId> {
         let leader = self.leading().filter(|leader| !leader.peers.is_empty())?;
         self.peers().max_by_key(|peer| (leader.peers[usize::from(peer.0)].holds, Reverse(*peer)))

@@ -1,4 +1,4 @@
-//! Records with fixed fields.
+//! ZooKeeper's records with a fixed list of fields, and the traits that encode and decode them.
 
 use super::input::{Input, Malformed};
 
@@ -94,7 +94,7 @@ pub struct Connected {
 /// The header of each request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Header {
-    /// The client's number for the request: -2 for a ping, -4 for an authentication.
+    /// The client's id for the request, which the reply echoes. A ping uses -2, and an authentication uses -4.
     pub xid: i32,
     /// The kind of request ([`super::Request::code`]).
     pub code: i32,
@@ -114,7 +114,7 @@ pub struct Reply {
 /// A watch event. It follows a [`Reply`] whose `xid` is -1.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 pub struct Event {
-    /// 1: node created; 2: node deleted; 3: data changed; 4: children changed.
+    /// The kind of event: 1 is node created, 2 is node deleted, 3 is data changed, and 4 is children changed.
     pub kind: i32,
     /// The connection state; 3 means connected.
     pub state: i32,
@@ -129,21 +129,21 @@ pub struct Stat {
     pub czxid: i64,
     /// The zxid of the last change to the node's data.
     pub mzxid: i64,
-    /// The time of its creation, in milliseconds since 1970.
+    /// The time of the node's creation, in milliseconds since 1970.
     pub ctime: i64,
-    /// The time of the last write of its data.
+    /// The time of the last write to the node's data, in milliseconds since 1970.
     pub mtime: i64,
-    /// The number of writes of its data.
+    /// The number of writes to the node's data.
     pub version: i32,
-    /// The number of changes to its children.
+    /// The number of changes to the node's children.
     pub cversion: i32,
-    /// The number of changes to its access list.
+    /// The number of changes to the node's access list.
     pub aversion: i32,
     /// The session that owns the node; 0 if it is not ephemeral.
     pub ephemeral_owner: i64,
-    /// The number of bytes of its data.
+    /// The length of the node's data in bytes.
     pub data_length: i32,
-    /// The number of its children.
+    /// The number of the node's children.
     pub num_children: i32,
     /// The zxid of the last creation or deletion of a child.
     pub pzxid: i64,
@@ -195,7 +195,7 @@ impl Decode for Connect {
             timeout_ms: input.int()?,
             session: input.long()?,
             password: input.buffer()?.to_vec(),
-            // Clients before 3.4 do not send it.
+            // Clients before ZooKeeper 3.4 do not send the read-only flag.
             read_only: !input.is_empty() && input.boolean()?,
         })
     }

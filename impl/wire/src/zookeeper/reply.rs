@@ -34,9 +34,10 @@ pub enum Body {
 /// The result of one operation of a [`Request::Multi`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Part {
-    /// The operation took effect. The code ([`Request::result_code`]) determines the format of the body.
+    /// The operation took effect. The opcode ([`Request::result_code`]) determines the format of the body.
     Done(i32, Body),
-    /// The multi failed. The failing operation has its error code, those before it have 0, and those after it -2.
+    /// The multi request failed. The number is the error code for the operation that failed, 0 for the
+    /// operations before it, and -2 for the operations after it.
     Refused(i32),
 }
 
@@ -79,7 +80,7 @@ impl Body {
         })
     }
 
-    /// The reply to a create request. It includes `stat` if that kind of request returns metadata.
+    /// The reply to a create request. It includes `stat` only if `creation` asks for the node's metadata.
     pub fn created(creation: &Creation, path: String, stat: Stat) -> Self {
         let has_stat = creation.with_stat || creation.mode >= 4;
         if has_stat { Body::Created(path, stat) } else { Body::Path(path) }

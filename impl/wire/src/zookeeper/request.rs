@@ -10,12 +10,12 @@ use super::{
 pub struct Creation {
     /// The node's path, or the path's prefix if the node is sequential.
     pub path: String,
-    /// Its data.
+    /// The node's data.
     pub data: Vec<u8>,
-    /// Its access list.
+    /// The node's access list.
     pub acl: Vec<Access>,
-    /// 0 persistent, 1 ephemeral, 2 persistent and sequential, 3 ephemeral and sequential, 4 container, 5 with a time to
-    /// live, 6 with a time to live and sequential.
+    /// ZooKeeper's create mode: 0 is persistent, 1 ephemeral, 2 persistent and sequential, 3 ephemeral and
+    /// sequential, 4 container, 5 with a time to live, and 6 sequential with a time to live.
     pub mode: i32,
     /// The time to live, in milliseconds, if the mode is 5 or 6.
     pub ttl_ms: i64,
@@ -23,7 +23,8 @@ pub struct Creation {
     pub with_stat: bool,
 }
 
-/// The watches that a reconnecting client restores. The server immediately sends the events that it missed.
+/// The watches that a client restores after reconnecting. The server immediately sends the events that the
+/// client missed.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Watches {
     /// The zxid of the newest write that the client has seen.
@@ -98,7 +99,7 @@ pub enum Request {
         /// Whether the reply includes the node's metadata.
         with_stat: bool,
     },
-    /// Waits until the server has applied everything that the leader had.
+    /// Waits until the server has applied every write that the leader had when the request arrived.
     Sync {
         /// The path.
         path: String,
@@ -134,7 +135,7 @@ pub enum Request {
     Close,
 }
 
-/// The code that ends a list of operations or results.
+/// The opcode that marks the end of the operations or results of a multi request.
 pub(super) const END: i32 = -1;
 
 impl Request {
@@ -167,7 +168,7 @@ impl Request {
         }
     }
 
-    /// The opcode of this operation's result in a multi. All creates that return metadata share the opcode 15.
+    /// The opcode of this operation's result within a multi reply. All create requests that return metadata use 15.
     pub fn result_code(&self) -> i32 {
         match self.code() {
             19 | 21 => 15,
@@ -266,7 +267,7 @@ fn mode(code: i32, input: &mut Input<'_>) -> Result<i32, Malformed> {
 }
 
 impl Encode for Request {
-    /// Appends the fields, without the code.
+    /// Appends the request's fields, without its opcode.
     fn encode(&self, out: &mut Vec<u8>) {
         let watched = |path: &str, watch: bool, out: &mut Vec<u8>| {
             put_buffer(path.as_bytes(), out);

@@ -4,7 +4,7 @@ use crate::cluster::{Cluster, bare};
 use quorate_core::paxos::{Ballot, Config, Message, Slot, TimerKind, Value, Write};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Executions per claim, and steps in each.
+/// The number of random executions on which each claim is checked. Each execution has `STEPS` steps.
 const RUNS: u64 = 150;
 const STEPS: usize = 250;
 const REPLICAS: u16 = 3;
@@ -41,7 +41,7 @@ pub(crate) fn in_every_execution(claim: impl Fn(&History)) {
         chosen += history.chosen().len();
         claim(&history);
     }
-    assert!(chosen > 100, "only {chosen} values were chosen: the claim was hardly tested");
+    assert!(chosen > 100, "expected more than 100 chosen values in all runs, got {chosen}");
 }
 
 fn execution(seed: u64, config: Config) -> History {
@@ -67,7 +67,7 @@ fn execution(seed: u64, config: Config) -> History {
     History { seed, cluster }
 }
 
-/// Delivers any message, and sometimes keeps it to be delivered again.
+/// Delivers a random message, and sometimes leaves a duplicate of it in the network.
 fn deliver_some(cluster: &mut Cluster, random: &mut Random) {
     if cluster.network.is_empty() {
         return;
@@ -83,7 +83,7 @@ fn deliver_some(cluster: &mut Cluster, random: &mut Random) {
 }
 
 impl History {
-    /// Every proposal issued: slot, number, value.
+    /// Every proposal that a leader sent, as (slot, ballot, value).
     pub(crate) fn issued(&self) -> BTreeSet<(Slot, Ballot, Value<u32>)> {
         let mut issued = BTreeSet::new();
         for (.., message) in &self.cluster.sent {
@@ -96,7 +96,7 @@ impl History {
         issued
     }
 
-    /// Every proposal accepted, on disk: slot, number, acceptor, value.
+    /// Every vote that reached an acceptor's disk, as (slot, ballot, acceptor, value).
     pub(crate) fn accepted(&self) -> BTreeSet<(Slot, Ballot, u16, Value<u32>)> {
         let mut accepted = BTreeSet::new();
         for (node, write) in &self.cluster.written {
@@ -108,7 +108,7 @@ impl History {
         accepted
     }
 
-    /// Every proposal that a majority accepted: slot, number, value.
+    /// Every proposal that a majority accepted, as (slot, ballot, value).
     pub(crate) fn chosen(&self) -> BTreeSet<(Slot, Ballot, Value<u32>)> {
         let mut voters: BTreeMap<_, BTreeSet<u16>> = BTreeMap::new();
         for (slot, ballot, node, value) in self.accepted() {
@@ -122,9 +122,9 @@ impl History {
             .collect()
     }
 
-    /// The replicas that promised this number.
+    /// The replicas that promised this ballot.
     pub(crate) fn promised(&self, number: Ballot) -> BTreeSet<u16> {
-        // A proposer sends no promise to itself. Its write of the number counts as its promise.
+        // A proposer's promise to itself is not a network message. Count its disk write of the ballot instead.
         let own = self.cluster.written.iter().filter_map(|(node, write)| match write {
             Write::Promise(ballot) if *ballot == number && number.node.0 == *node => Some(*node),
             _ => None,

@@ -1,11 +1,11 @@
-//! *Paxos Made Live: An Engineering Perspective* (Chandra, Griesemer & Redstone, 2007), obligation by obligation, on
-//! production servers under the driver. The paper's master is our leader, its value our command, its instance our slot.
+//! Tests of production servers against the requirements in *Paxos Made Live: An Engineering Perspective* (Chandra,
+//! Griesemer & Redstone, 2007). The paper says master, value and instance for our leader, command and slot.
 
 mod masters;
 mod snapshots;
 mod testing;
 
-/// The section, its obligation, and the test of that obligation.
+/// Each row holds a section of the paper, a requirement from that section, and the name of the requirement's test.
 pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "3",
@@ -19,33 +19,33 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     ),
     (
         "4.1",
-        "A coordinator that was replaced without noticing cannot have a value chosen, and gives way when it is rejected.",
+        "A coordinator that was replaced without noticing cannot have a value chosen, and steps down when it is rejected.",
         "a_replaced_coordinator_chooses_nothing_and_steps_down",
     ),
     (
         "4.1",
-        "A new coordinator goes on with whatever the old one may have had chosen.",
-        "a_new_coordinator_keeps_what_the_old_one_answered",
+        "A new coordinator proposes again every value that may have been chosen under the old one.",
+        "a_new_coordinator_keeps_the_values_that_the_old_one_acknowledged",
     ),
     ("4.2", "Any replica may become the coordinator at any time.", "any_replica_may_become_the_master"),
     (
         "4.2",
-        "While the coordinator stays the same it asks for no promises.",
+        "Phase 1 is not repeated as long as the coordinator stays the same.",
         "a_stable_master_does_not_repeat_phase_one",
     ),
     (
         "4.2",
         "A value costs each replica one write, and all of them write at the same time.",
-        "a_value_costs_each_replica_one_write_and_all_write_at_once",
+        "a_value_costs_each_replica_one_write_and_replicas_write_in_parallel",
     ),
     (
         "4.2",
-        "Values of several clients that wait at the same time travel together.",
+        "Values that several clients submit at the same time are batched.",
         "values_of_several_clients_are_batched",
     ),
     (
         "4.2",
-        "After a crash a replica replays its log and has the state that it had.",
+        "After a crash a replica rebuilds its state by replaying its log.",
         "a_crashed_replica_replays_its_log",
     ),
     (
@@ -55,24 +55,24 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     ),
     (
         "5.2",
-        "A read at a replica that wrongly takes itself for the master is never stale.",
+        "A replica that wrongly believes that it is the master returns no stale read.",
         "a_master_that_was_replaced_answers_no_read",
     ),
     ("5.2", "A read needs no slot in the log.", "a_read_at_the_master_writes_nothing"),
     (
         "5.2",
-        "A replica that was cut off for a while does not unseat the master with a higher number when it returns.",
-        "a_replica_that_returns_does_not_unseat_the_master",
+        "A replica that returns from a partition does not depose the master with a higher ballot.",
+        "a_replica_back_from_a_partition_does_not_depose_the_master",
     ),
     (
         "5.3",
         "A request that was received in one epoch is not answered in another, even by the same replica.",
-        "a_request_does_not_outlive_the_epoch_in_which_it_was_received",
+        "a_pending_request_fails_when_its_masters_epoch_ends",
     ),
     (
         "5.3",
         "A replica that becomes master again does so in another epoch.",
-        "a_master_that_returns_has_another_epoch",
+        "a_reelected_master_has_a_higher_epoch",
     ),
     (
         "5.5",
@@ -89,7 +89,11 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
         "Snapshot and log agree at every moment: a crash between any two writes leaves a state that can be rebuilt.",
         "a_crash_between_any_two_writes_of_a_snapshot_loses_nothing",
     ),
-    ("5.5", "The log goes on while a snapshot is taken.", "commands_are_executed_while_a_snapshot_is_taken"),
+    (
+        "5.5",
+        "The log keeps growing while a snapshot is taken.",
+        "commands_are_executed_while_a_snapshot_is_taken",
+    ),
     ("5.5", "A snapshot that fails truncates nothing.", "a_failed_snapshot_truncates_nothing"),
     ("5.5", "Each replica takes snapshots on its own.", "a_replica_takes_a_snapshot_without_the_others"),
     (
@@ -99,12 +103,12 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     ),
     (
         "5.5",
-        "The sender may take a newer snapshot, and truncate the log further, while it sends.",
-        "a_snapshot_is_finished_although_its_sender_takes_a_newer_one",
+        "The sender of a snapshot may take a newer one, and truncate its log further, during the transfer.",
+        "a_snapshot_transfer_finishes_although_its_sender_takes_a_newer_snapshot",
     ),
     (
         "5.5",
-        "The sender may fail; another replica sends the rest.",
+        "If the sender of a snapshot fails, another replica sends the rest.",
         "another_replica_sends_the_rest_of_a_snapshot",
     ),
     (
@@ -139,21 +143,21 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     ),
     (
         "7",
-        "A request with an unknown outcome, because its master changed, can be sent again without being executed twice.",
+        "A request whose outcome is unknown after a master change can be retried without being executed twice.",
         "a_request_retried_after_a_master_change_executes_once",
     ),
     (
         "7",
-        "A large file that is written must not hold up the small writes of the log: it is written in small pieces.",
+        "A large file is written in small pieces, so that it does not delay the writes of the log.",
         "snapshot_chunks_and_votes_are_interleaved_on_disk",
     ),
 ];
 
-/// The section, its obligation, and the reason why it has no test here.
+/// The paper's requirements that have no test here. Each row holds the section, the requirement, and the reason.
 pub(crate) const ELSEWHERE: &[(&str, &str, &str)] = &[
     (
         "5.1",
-        "A replica whose files were altered notices it by their checksums.",
+        "A replica detects corrupted files by their checksums.",
         "Belongs to a storage layer: the core is given the disk's contents and has no files.",
     ),
     (
@@ -165,7 +169,7 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str)] = &[
     ),
     (
         "5.2",
-        "A master holds a lease, which it renews, and during which the others refuse other masters.",
+        "A master holds and renews a lease. During the lease, the replicas refuse any other master.",
         "Not used: a lease assumes bounded clock drift. A read costs one round trip to a quorum instead.",
     ),
     (
@@ -175,7 +179,7 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str)] = &[
     ),
     (
         "5.4",
-        "Replicas join and leave by values in the log.",
+        "Membership changes are made through the log.",
         "Not implemented: the members are fixed for a cluster's lifetime, in its configuration.",
     ),
     (
@@ -185,12 +189,12 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str)] = &[
     ),
     (
         "5.6",
-        "Operations on the database, compare-and-swap and MultiOp among them, are values that are done as a whole.",
+        "Each database operation, including compare-and-swap and MultiOp, is one atomically applied value.",
         "Belongs to the state machine: each of its commands is executed atomically.",
     ),
     (
         "6.1",
-        "The algorithm is one state machine, apart from threads, files and network, and can be read as such.",
+        "The algorithm is written as one explicit state machine, separate from threads, files and network.",
         "Enforced by the build: the core's crate has no clock, thread, socket or file, and CI rejects a change that \
          adds one.",
     ),
@@ -206,7 +210,7 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str)] = &[
     ),
     (
         "6.4",
-        "Concurrency is kept out of what must be repeatable.",
+        "Code whose runs must be reproducible is single-threaded.",
         "Holds by construction: a server is one value with one entry point. loom checks the handle that threads share.",
     ),
     (

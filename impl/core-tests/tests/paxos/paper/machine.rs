@@ -1,4 +1,5 @@
-//! Sections 2.3 to 3: learning, progress, stable storage, and the sequence of instances.
+//! Tests for sections 2.3 to 3 of *Paxos Made Simple*: learning, progress, stable storage, and the sequence
+//! of instances.
 
 use crate::cluster::{Cluster, ballot, bare, command, commands, entry, with_commits};
 use quorate_core::paxos::{Config, Message, Response, Slot, TimerKind, Value};
@@ -8,13 +9,13 @@ fn is_accept(message: &Message<u32>) -> bool {
 }
 
 #[test]
-fn a_leader_learns_from_a_majority_and_not_before() {
+fn a_leader_learns_a_value_only_once_a_majority_has_accepted_it() {
     let mut cluster = Cluster::new(Config::bare(5, 8));
     cluster.elect(0);
     cluster.submit(0, 1);
     cluster.deliver_among(&[0, 1]);
     assert_eq!(cluster.history.learned[0], [], "two votes of five are not a majority");
-    // The same vote again does not count.
+    // A duplicate vote does not count.
     let accepted = Message::Accepted { ballot: ballot(1, 0), upto: Slot(1) };
     cluster.deliver((quorate_machine::NodeId(1), quorate_machine::NodeId(0), accepted));
     assert_eq!(cluster.history.learned[0], []);
@@ -33,7 +34,7 @@ fn the_leader_informs_the_other_learners() {
 }
 
 #[test]
-fn a_chosen_value_that_no_learner_knows_is_found_by_proposing() {
+fn a_new_proposal_discovers_a_chosen_value_that_no_learner_knows() {
     let mut cluster = Cluster::new(bare());
     cluster.elect(0);
     cluster.submit(0, 9);
@@ -76,7 +77,7 @@ fn a_restarted_proposer_begins_with_a_higher_number() {
     let mut cluster = Cluster::new(bare());
     cluster.sync_at_once = false;
     cluster.timer(1, TimerKind::Election);
-    assert!(cluster.sent.is_empty(), "the number is not yet on disk");
+    assert!(cluster.sent.is_empty(), "nothing may be sent before the ballot is on disk");
     let writes = cluster.unsynced(1);
     cluster.sync(1, writes);
     let used = cluster.replica(1).promised();
@@ -88,7 +89,7 @@ fn a_restarted_proposer_begins_with_a_higher_number() {
 }
 
 #[test]
-fn one_prepare_covers_every_open_slot() {
+fn one_prepare_covers_every_unchosen_slot() {
     let mut cluster = Cluster::new(bare());
     cluster.elect(0);
     cluster.submit_all(0, 0..5);
@@ -139,7 +140,7 @@ fn gaps_are_filled_with_noops() {
     assert_eq!(
         cluster.submit(2, 9),
         Response::Queued { slot: Slot(4) },
-        "commands of clients come after the gaps"
+        "new client commands must get the slots after the gaps"
     );
 }
 
@@ -153,7 +154,7 @@ fn commands_are_proposed_before_earlier_ones_are_chosen() {
 }
 
 #[test]
-fn a_leader_gets_a_window_ahead_and_no_further() {
+fn a_leader_proposes_at_most_one_window_beyond_the_chosen_slots() {
     let mut cluster = Cluster::new(Config::bare(3, 3));
     cluster.elect(0);
     let answers: Vec<_> = (0..4).map(|n| cluster.submit(0, n)).collect();

@@ -1,12 +1,12 @@
-//! *Paxos Made Moderately Complex* (van Renesse & Altinbuken, 2015), invariant by invariant, on the production replica
-//! and on servers under the driver. The paper's replica, leader and acceptor are one process here. Its `slot_out` is a
+//! Tests of the production replica and server against the invariants in *Paxos Made Moderately Complex* (van Renesse &
+//! Altinbuken, 2015). The paper's replica, leader and acceptor are one process here. The paper's `slot_out` is a
 //! server's applied index, its `decisions` are the chosen values, and its scout and commander are phases 1 and 2.
 
 mod pragmatic;
 mod replicas;
 mod synod;
 
-/// The section, its obligation, and the test of that obligation.
+/// Each row holds a section of the paper, a requirement from that section, and the name of the requirement's test.
 pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "2.1 R1",
@@ -17,9 +17,9 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "2.1 R3",
         "A replica's state results from applying the decisions up to slot_out, in order, to the initial state.",
-        "the_state_results_from_the_decisions_in_order",
+        "the_state_equals_the_result_of_applying_the_decisions_in_order",
     ),
-    ("2.1 R4", "slot_out never decreases.", "slot_out_never_goes_back"),
+    ("2.1 R4", "slot_out never decreases.", "the_applied_index_slot_out_never_decreases"),
     (
         "2.1 R5",
         "Nothing is proposed for a slot that is WINDOW or more beyond slot_out.",
@@ -38,7 +38,7 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "2.1",
         "Commands are distinguished by client and number, not by their operation.",
-        "equal_operations_of_different_commands_are_both_performed",
+        "two_commands_with_the_same_operation_are_both_performed",
     ),
     ("2.1", "A client that retries at any replica gets the same result.", "a_retry_gets_the_same_result"),
     (
@@ -54,17 +54,17 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "2.2 A2",
         "An acceptor accepts at the ballot that it has adopted, and at no other.",
-        "an_acceptor_accepts_at_its_ballot_only",
+        "an_acceptor_accepts_only_at_its_promised_ballot",
     ),
     (
         "2.2 A3",
-        "An acceptor forgets nothing that it accepted, except for a later vote or as garbage.",
+        "An acceptor keeps each vote until a later vote replaces it or it is garbage-collected.",
         "an_acceptor_forgets_no_vote",
     ),
     (
         "2.2 A4",
         "Two acceptors that accepted at one ballot for one slot accepted the same command.",
-        "one_ballot_and_slot_have_one_command_on_all_acceptors",
+        "all_acceptors_accept_the_same_command_for_a_ballot_and_slot",
     ),
     (
         "2.2 A5",
@@ -73,8 +73,8 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     ),
     (
         "2.2",
-        "An acceptor answers a lower ballot with its own.",
-        "an_acceptor_answers_a_lower_ballot_with_its_own",
+        "An acceptor answers a request at a lower ballot with its own ballot.",
+        "an_acceptor_rejects_a_lower_ballot_and_reports_its_promised_ballot",
     ),
     (
         "2.3 C1",
@@ -94,7 +94,7 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "2.3",
         "A commander that hears of a higher ballot gives up, and its leader turns passive.",
-        "a_commander_that_hears_of_a_higher_ballot_turns_its_leader_passive",
+        "a_leader_steps_down_on_seeing_a_higher_ballot_in_phase_two",
     ),
     (
         "2.4",
@@ -109,24 +109,24 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     (
         "2.4",
         "A scout that hears of a higher ballot gives up.",
-        "a_scout_that_hears_of_a_higher_ballot_gives_up",
+        "a_candidate_gives_up_on_seeing_a_higher_ballot_in_phase_one",
     ),
     ("2.4", "A passive leader proposes nothing.", "a_passive_leader_proposes_nothing"),
     ("2.4", "An active leader proposes as soon as it is asked.", "an_active_leader_proposes_at_once"),
     (
         "2.4",
         "A preempted leader chooses its next ballot above the one that preempted it.",
-        "a_preempted_leader_exceeds_the_ballot_that_preempted_it",
+        "a_preempted_leader_campaigns_with_a_ballot_above_the_preempting_one",
     ),
     (
         "2.4",
-        "An active leader proposes another command for every request: no slot gets a second one.",
+        "An active leader gives each request its own slot, and never proposes two commands for one slot.",
         "a_leader_gives_each_request_a_slot_of_its_own",
     ),
     (
         "3",
         "A preempted leader does not compete at once, but waits as long as the other leader is alive.",
-        "a_preempted_leader_waits_before_it_competes",
+        "a_preempted_leader_waits_for_its_election_timeout_before_campaigning",
     ),
     (
         "4.1",
@@ -140,13 +140,13 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     ),
     (
         "4.2",
-        "Only slots that this process has performed and can restore from its disk are garbage.",
-        "only_performed_slots_that_are_on_disk_are_collected",
+        "A process garbage-collects only slots that it has performed and can restore from its disk.",
+        "only_executed_slots_in_a_durable_snapshot_are_garbage_collected",
     ),
     (
         "4.2",
-        "An acceptor that has collected slots does not report them as slots in which it accepted nothing.",
-        "a_collected_slot_is_not_reported_as_empty",
+        "An acceptor does not report garbage-collected slots as empty.",
+        "a_garbage_collected_slot_is_not_reported_as_empty",
     ),
     (
         "4.3",
@@ -155,27 +155,27 @@ pub(crate) const OBLIGATIONS: &[(&str, &str, &str)] = &[
     ),
     (
         "4.4",
-        "A leader and the acceptor beside it exchange no messages over the network, and its vote counts.",
-        "a_leader_hears_its_own_acceptor_without_the_network",
+        "The vote of a leader's colocated acceptor counts, and needs no network message.",
+        "a_leaders_own_vote_counts_without_a_network_message",
     ),
     (
         "4.4",
-        "A replica names the leader that is active to clients, and need not tell all leaders.",
-        "a_replica_names_the_active_leader",
+        "A replica redirects clients to the active leader, instead of sending proposals to all leaders.",
+        "a_replica_redirects_clients_to_the_active_leader",
     ),
     (
         "4.5",
         "A read-only command takes no slot, and is performed after the leader has heard from a majority.",
-        "a_read_takes_no_slot_and_asks_a_majority",
+        "a_read_uses_no_slot_and_is_confirmed_by_a_majority",
     ),
     (
         "4.5",
-        "A read-only command waits for every slot that may have been decided before it was asked.",
+        "A read-only command waits for every slot that may have been decided before the command arrived.",
         "a_read_waits_for_slots_that_may_have_been_decided",
     ),
 ];
 
-/// The section, its obligation, and the reason why it has no test here.
+/// The paper's requirements that have no test here. Each row holds the section, the requirement, and the reason.
 pub(crate) const ELSEWHERE: &[(&str, &str, &str)] = &[
     (
         "2.1",
@@ -194,7 +194,7 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str)] = &[
     ),
     (
         "3",
-        "A leader watches the one that preempted it with pings, and adapts its time-outs to what it sees.",
+        "A preempted leader monitors the new leader with pings, and adapts its timeouts.",
         "Belongs to the shell, which chooses the duration of each timer. The core has no clock.",
     ),
     (
@@ -207,5 +207,9 @@ pub(crate) const ELSEWHERE: &[(&str, &str, &str)] = &[
         "An acceptor that lost its disk must not take part.",
         "Tested in admission.rs: with disk epochs, a replica that lost its disk does not vote.",
     ),
-    ("4.5", "With leases a read needs no round.", "Not used: a lease assumes bounded clock drift."),
+    (
+        "4.5",
+        "With leases, a read needs no round trip to a quorum.",
+        "Not used: a lease assumes bounded clock drift.",
+    ),
 ];

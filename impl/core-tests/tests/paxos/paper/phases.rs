@@ -1,4 +1,4 @@
-//! Section 2.2: the two phases, at the proposer and at the acceptor.
+//! Tests for section 2.2 of *Paxos Made Simple*: the two phases, at the proposer and at the acceptor.
 
 use crate::cluster::{Cluster, ballot, bare, command, commands, entry};
 use quorate_core::paxos::{Ballot, Config, Message, ReplicaRole, Slot, TimerKind, Value};
@@ -13,7 +13,7 @@ fn accept(ballot: Ballot, value: u32) -> Message<u32> {
     Message::Accept { ballot, floor: Slot(0), first: Slot(0), values, chosen: Slot(0) }
 }
 
-/// Delivers a request to replica 2, sent by the owner of its number, and returns the answer.
+/// Delivers a `Prepare` or an `Accept` to replica 2, from the owner of the message's ballot, and returns the reply.
 fn answer(cluster: &mut Cluster, message: Message<u32>) -> Option<Message<u32>> {
     let (Message::Prepare { ballot, .. } | Message::Accept { ballot, .. }) = message else {
         unreachable!("expected a Prepare or an Accept")
@@ -29,7 +29,7 @@ fn promise(ballot: Ballot, accepted: Vec<Option<(Ballot, u32)>>) -> Option<Messa
 }
 
 #[test]
-fn a_campaign_sends_a_new_number_to_every_acceptor() {
+fn a_campaign_sends_a_new_ballot_to_every_acceptor() {
     let mut cluster = Cluster::new(bare());
     cluster.timer(0, TimerKind::Election);
     cluster.timer(0, TimerKind::Election);
@@ -48,7 +48,7 @@ fn a_promise_forbids_lower_accepts() {
 }
 
 #[test]
-fn a_promise_reports_the_highest_accepted_proposal_with_its_own_number() {
+fn a_promise_reports_the_highest_accepted_proposal_and_that_proposals_ballot() {
     let mut cluster = Cluster::new(bare());
     answer(&mut cluster, accept(ballot(1, 0), 5));
     answer(&mut cluster, accept(ballot(3, 0), 6));
@@ -57,12 +57,12 @@ fn a_promise_reports_the_highest_accepted_proposal_with_its_own_number() {
     assert_eq!(
         reported,
         promise(ballot(9, 0), vec![Some((ballot(3, 0), 6))]),
-        "the report has the number of the accepted proposal, not that of the last promise"
+        "the promise must report the ballot of the accepted proposal, not the promised ballot"
     );
 }
 
 #[test]
-fn nothing_is_issued_before_a_majority_responds() {
+fn nothing_is_proposed_before_a_majority_has_promised() {
     let mut cluster = Cluster::new(Config::bare(5, 8));
     cluster.timer(0, TimerKind::Election);
     cluster.deliver_among(&[0, 1]);
@@ -73,7 +73,8 @@ fn nothing_is_issued_before_a_majority_responds() {
     assert_eq!(cluster.replica(0).standing(), ReplicaRole::Leader, "three of five are a majority");
 }
 
-/// The values that replica 2 proposes after promises from two replicas that accepted different values at these numbers.
+/// The values that replica 2 proposes after promises from two replicas. One of them accepted the value 10 at
+/// ballot `at_one`, and the other accepted 20 at ballot `at_two`.
 fn adopt(at_one: Ballot, at_two: Ballot) -> Vec<Value<u32>> {
     let mut cluster = Cluster::new(Config::bare(5, 8));
     cluster.deliver((at_one.node, NodeId(3), accept(at_one, 10)));
@@ -90,18 +91,18 @@ fn adopt(at_one: Ballot, at_two: Ballot) -> Vec<Value<u32>> {
 }
 
 #[test]
-fn the_value_of_the_highest_numbered_response_is_issued() {
+fn the_reported_value_with_the_highest_ballot_is_proposed() {
     assert_eq!(adopt(ballot(1, 0), ballot(2, 1)), commands([20]));
     assert_eq!(adopt(ballot(3, 0), ballot(2, 1)), commands([10]));
     assert_eq!(
         adopt(ballot(2, 0), ballot(2, 1)),
         commands([20]),
-        "in the same round, the number of the higher replica is higher"
+        "within a round, the ballot with the higher replica id must win"
     );
 }
 
 #[test]
-fn without_a_reported_proposal_the_client_chooses_the_value() {
+fn the_clients_value_is_proposed_if_no_promise_reports_a_value() {
     let mut cluster = Cluster::new(bare());
     cluster.elect(1);
     assert!(cluster.network.is_empty(), "nothing to propose again");
@@ -111,7 +112,7 @@ fn without_a_reported_proposal_the_client_chooses_the_value() {
 }
 
 #[test]
-fn acceptors_that_did_not_respond_may_accept() {
+fn an_acceptor_that_missed_phase_one_may_accept_in_phase_two() {
     let mut cluster = Cluster::new(bare());
     cluster.elect_among(0, &[0, 1]);
     cluster.lose_all();
@@ -122,7 +123,7 @@ fn acceptors_that_did_not_respond_may_accept() {
 }
 
 #[test]
-fn a_proposal_of_the_promised_number_is_accepted_and_a_lower_one_is_not() {
+fn a_proposal_at_the_promised_ballot_is_accepted_and_a_lower_one_is_not() {
     let mut cluster = Cluster::new(bare());
     answer(&mut cluster, prepare(ballot(2, 0)));
     let accepted = Some(Message::Accepted { ballot: ballot(2, 0), upto: Slot(1) });
@@ -132,7 +133,7 @@ fn a_proposal_of_the_promised_number_is_accepted_and_a_lower_one_is_not() {
     assert_eq!(
         answer(&mut cluster, accept(ballot(2, 1), 7)),
         accepted,
-        "higher than the promise, although never prepared here"
+        "a ballot above the promise must be accepted, even without a prepare"
     );
 }
 
@@ -145,7 +146,7 @@ fn a_lower_prepare_gets_no_promise() {
 }
 
 #[test]
-fn a_higher_accept_replaces_the_lower_one() {
+fn a_vote_at_a_higher_ballot_replaces_the_earlier_vote() {
     let mut cluster = Cluster::new(bare());
     answer(&mut cluster, accept(ballot(1, 0), 5));
     answer(&mut cluster, accept(ballot(2, 1), 6));
@@ -166,7 +167,7 @@ fn an_acceptors_promise_and_vote_survive_a_restart() {
 }
 
 #[test]
-fn an_abandoned_number_is_never_used_again() {
+fn an_abandoned_ballot_is_never_used_again() {
     let mut cluster = Cluster::new(bare());
     let mut numbers = Vec::new();
     for attempt in 0..4 {
@@ -194,6 +195,6 @@ fn a_rejected_proposer_abandons_its_proposal() {
     assert_eq!(
         cluster.replica(0).promised(),
         ballot(6, 0),
-        "the next number is above the one in the rejection"
+        "the next ballot must exceed the ballot in the rejection"
     );
 }

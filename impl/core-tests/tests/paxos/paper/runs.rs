@@ -1,4 +1,4 @@
-//! Random executions of servers with failures and retrying clients, and the recovery when the failures end.
+//! Random executions of servers with failures and retrying clients. After the failures end, the servers must recover.
 
 use super::history::Random;
 use crate::ledger::Ledger;
@@ -8,16 +8,17 @@ use quorate_core::paxos::{self, Durable, ReplicaRole, TimerKind};
 use quorate_machine::{RequestId, cluster};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A message between servers, and the disk of one.
+/// A message in flight between two servers.
 pub(crate) type Envelope = cluster::Envelope<Server<Ledger>>;
 pub(crate) type Disk = Durable<Command, Chunk>;
 
-/// Executions per claim, and steps in each.
+/// The number of random executions on which each claim is checked. Each execution has `STEPS` steps.
 const RUNS: u64 = 60;
 const STEPS: usize = 1200;
 const SERVERS: u16 = 3;
 
-/// The maximum number of commands of a client before the failures end. Their amounts must differ and fit into a byte.
+/// The maximum number of commands per client before the failures end. Every command adds a different amount
+/// to the ledger, and the amounts must fit into a byte.
 const MAX_COMMANDS: u64 = 90;
 
 /// The number of rounds in which the servers must recover after the failures end.
@@ -29,15 +30,15 @@ pub(crate) struct Run {
     pub(crate) seed: u64,
     pub(crate) cluster: Ledgers,
     random: Random,
-    /// The unanswered requests, each with its client and the number of its command.
+    /// The unanswered requests, each with its client and its command's sequence number.
     asked: BTreeMap<RequestId, (u64, u64)>,
-    /// By client, the number of its current command.
+    /// The sequence number of each client's current command.
     open: [u64; 2],
-    /// The answers, by client and number.
+    /// The output of each answered command, by client and sequence number.
     answers: BTreeMap<(u64, u64), u64>,
 }
 
-/// The production configuration with all mechanisms, and with limits so small that each of them is reached.
+/// The production configuration with all mechanisms enabled, and with limits so small that a run reaches each limit.
 fn tight_limits(seed: u64) -> Config {
     let log = paxos::Config {
         window: 4,
@@ -58,7 +59,7 @@ fn tight_limits(seed: u64) -> Config {
     Config { log, compact_every: 5, ..small() }
 }
 
-/// The amount that a command adds. No two commands of an execution add the same.
+/// The amount that a client's command adds to the ledger. No two commands of an execution add the same amount.
 fn value(client: u64, number: u64) -> u8 {
     (1 + client + 2 * number) as u8
 }
@@ -68,7 +69,7 @@ pub(crate) fn in_every_run(claim: impl Fn(&mut Run)) {
     in_every_step(|_| {}, claim);
 }
 
-/// Like [`in_every_run`], and `watch` sees the execution after every step.
+/// Like [`in_every_run`], but also calls `watch` after every step.
 pub(crate) fn in_every_step(mut watch: impl FnMut(&Run), claim: impl Fn(&mut Run)) {
     let mut answered = 0;
     for seed in 1..=RUNS {
@@ -80,7 +81,7 @@ pub(crate) fn in_every_step(mut watch: impl FnMut(&Run), claim: impl Fn(&mut Run
         answered += run.answers.len();
         claim(&mut run);
     }
-    assert!(answered > 200, "only {answered} commands were answered: the claim was hardly tested");
+    assert!(answered > 200, "expected more than 200 answered commands in all runs, got {answered}");
 }
 
 impl Run {
@@ -126,7 +127,7 @@ impl Run {
         }
     }
 
-    /// Delivers a message, mostly the oldest. Sometimes loses it, or keeps a copy to deliver it again.
+    /// Delivers a message, usually the oldest one. Sometimes drops the message, or leaves a duplicate in the network.
     fn deliver_some(&mut self) {
         let waiting = self.cluster.network.len();
         if waiting == 0 {
@@ -143,7 +144,7 @@ impl Run {
         }
     }
 
-    /// One of the clients sends its current command to `node`, perhaps again.
+    /// Makes a random client send its current command to `node`. This may be a retry.
     fn ask(&mut self, node: u16) {
         let client = self.random.below(2) as u64;
         if self.open[client as usize] >= MAX_COMMANDS {
@@ -174,8 +175,8 @@ impl Run {
         }
     }
 
-    /// Ends all failures, and returns the number of rounds until each client has had two more commands answered
-    /// and every server has executed everything. `None` if that takes too long.
+    /// Ends all failures, and runs rounds until each client has had two more commands answered and every
+    /// server has executed everything. Returns the number of rounds, or `None` if `ROUNDS` were not enough.
     pub(crate) fn heal(&mut self) -> Option<usize> {
         for node in 0..SERVERS {
             if !self.cluster.is_up(node) {
@@ -195,7 +196,8 @@ impl Run {
         })
     }
 
-    /// Fires every timer once, but election timers only while there is no leader. Then the clients ask the leader.
+    /// Runs one round: fires every timer once, and then sends the clients' commands to the leader. Election
+    /// timers fire only while there is no leader.
     fn round(&mut self) {
         self.cluster.deliver_all();
         for node in 0..SERVERS {
@@ -224,12 +226,12 @@ impl Run {
         (0..SERVERS).filter(leads).max_by_key(|node| self.cluster.machine(*node).replica().promised())
     }
 
-    /// Asserts that each command took effect at most once, and that each answer is the sum before its command,
-    /// in the order of execution. Call this after the servers have recovered.
+    /// Asserts that each command took effect at most once, and that its answer is the sum of the amounts
+    /// executed before it. Call this after the servers have recovered.
     pub(crate) fn assert_each_once(&self) {
         let (seed, entries) = (self.seed, &self.cluster.machine(0).state().entries);
         let once: BTreeSet<u8> = entries.iter().copied().collect();
-        assert_eq!(once.len(), entries.len(), "seed {seed}: executed twice in {entries:?}");
+        assert_eq!(once.len(), entries.len(), "seed {seed}: a command was executed twice in {entries:?}");
         for ((client, number), output) in &self.answers {
             let at = entries.iter().position(|entry| *entry == value(*client, *number));
             let at = at.unwrap_or_else(|| {

@@ -1,4 +1,4 @@
-//! Sections 2.1 and 2.2: statements about every execution.
+//! Tests for sections 2.1 and 2.2 of *Paxos Made Simple*: the safety properties that hold in every execution.
 
 use super::history::{History, in_every_execution};
 use crate::cluster::{Cluster, ballot, bare, command, commands, entry, with_commits};
@@ -63,7 +63,7 @@ fn different_proposals_have_different_numbers() {
     });
 }
 
-/// Asserts that every proposal above a chosen one, in the same slot, has the same value.
+/// Asserts that if a value is chosen, every proposal in `others` for the same slot with a higher ballot has that value.
 fn agree_above_the_chosen(history: &History, others: &BTreeSet<(Slot, Ballot, Value<u32>)>) {
     for (slot, number, value) in history.chosen() {
         for (_, higher, other) in others.iter().filter(|(at, other, _)| *at == slot && *other > number) {
@@ -73,12 +73,12 @@ fn agree_above_the_chosen(history: &History, others: &BTreeSet<(Slot, Ballot, Va
 }
 
 #[test]
-fn a_value_chosen_at_a_higher_number_is_the_same() {
+fn once_a_value_is_chosen_higher_ballots_choose_only_that_value() {
     in_every_execution(|history| agree_above_the_chosen(history, &history.chosen()));
 }
 
 #[test]
-fn a_value_accepted_above_a_chosen_one_is_the_same() {
+fn once_a_value_is_chosen_higher_ballots_accept_only_that_value() {
     in_every_execution(|history| {
         let accepted = history.accepted().into_iter().map(|(slot, number, _, value)| (slot, number, value));
         agree_above_the_chosen(history, &accepted.collect());
@@ -86,12 +86,12 @@ fn a_value_accepted_above_a_chosen_one_is_the_same() {
 }
 
 #[test]
-fn a_value_issued_above_a_chosen_one_is_the_same() {
+fn once_a_value_is_chosen_higher_ballots_propose_only_that_value() {
     in_every_execution(|history| agree_above_the_chosen(history, &history.issued()));
 }
 
 #[test]
-fn an_issued_value_is_the_highest_that_a_majority_accepted() {
+fn a_proposal_has_the_value_of_the_highest_vote_in_a_majority_that_promised() {
     const MAJORITIES: [[u16; 2]; 3] = [[0, 1], [0, 2], [1, 2]];
     in_every_execution(|history| {
         let accepted = history.accepted();
@@ -115,7 +115,7 @@ fn an_issued_value_is_the_highest_that_a_majority_accepted() {
 }
 
 #[test]
-fn requests_may_be_ignored() {
+fn replicas_agree_although_acceptors_ignore_requests() {
     let mut cluster = Cluster::new(with_commits());
     cluster.elect_among(0, &[0, 1]);
     for n in 0..6 {
@@ -151,7 +151,8 @@ fn duelling_proposers_may_choose_nothing() {
         cluster.restart(node);
         cluster.timer(node, TimerKind::Election);
         cluster.timer(node, TimerKind::Election);
-        // The proposals of one candidate only arrive after the acceptors have promised the other's higher number.
+        // Delay all `Accept` messages, so that each candidate's proposals arrive only after the acceptors
+        // have promised the other candidate's higher ballot.
         cluster.deliver_where(|(_, _, message)| !matches!(message, Message::Accept { .. }));
         cluster.submit(node, 1);
         cluster.network.retain(|(.., message)| matches!(message, Message::Accept { .. }));
@@ -171,7 +172,7 @@ fn one_proposer_with_a_majority_succeeds() {
 }
 
 #[test]
-fn two_leaders_at_once_choose_one_value() {
+fn two_concurrent_leaders_choose_only_one_value_per_slot() {
     let mut cluster = Cluster::new(with_commits());
     cluster.elect_among(0, &[0, 1]);
     cluster.elect_among(1, &[1, 2]);

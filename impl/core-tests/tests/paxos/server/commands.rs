@@ -33,7 +33,11 @@ fn a_retry_is_answered_from_the_client_table_without_the_log() {
     assert_eq!(cluster.answer(0, add(0, 0, 5)), done(9));
     let sent = cluster.sent.len();
     for node in 0..3 {
-        assert_eq!(cluster.answer(node, add(0, 0, 5)), done(9), "any server has the table");
+        assert_eq!(
+            cluster.answer(node, add(0, 0, 5)),
+            done(9),
+            "every server must answer the retry from its client table"
+        );
     }
     assert_eq!(cluster.sent.len(), sent, "nothing is proposed for a retry");
     let past = Request::Execute { stamp: stamp(0, 1, 1), command: 6 };
@@ -42,8 +46,8 @@ fn a_retry_is_answered_from_the_client_table_without_the_log() {
     assert_eq!(entries(&cluster, 0), [9, 5, 6]);
 }
 
-/// Defect P19 (duplicate execution): the leader fails before it responds, the client retries, and both attempts
-/// are chosen.
+/// Guards against defect P19 (duplicate execution): the leader fails before it responds, the client retries,
+/// and both attempts are chosen.
 #[test]
 fn a_command_chosen_in_two_slots_is_executed_in_the_first() {
     let mut cluster = Ledgers::new(small());
@@ -53,14 +57,18 @@ fn a_command_chosen_in_two_slots_is_executed_in_the_first() {
     cluster.lose_all();
     cluster.promise(1, 2);
     let again = cluster.ask(1, add(0, 0, 5));
-    assert_eq!(cluster.reply(again), None, "server 1 has not executed it yet");
+    assert_eq!(cluster.reply(again), None, "server 1 must not reply before it has executed the command");
     cluster.deliver_among(&[1, 2]);
     cluster.lose_all();
     assert_eq!(cluster.reply(again), Some(&done(0)));
     assert_eq!(cluster.machine(1).applied().0, 2, "chosen twice");
     assert_eq!(entries(&cluster, 1), [5], "executed once");
     assert_eq!(cluster.answer(1, add(1, 0, 1)), done(5));
-    assert_eq!(cluster.reply(first), Some(&not_leader(1)), "the first attempt was given up");
+    assert_eq!(
+        cluster.reply(first),
+        Some(&not_leader(1)),
+        "the old leader must answer the first attempt with `NotLeader`"
+    );
     assert_eq!(entries(&cluster, 0), [5, 1]);
 }
 
@@ -85,7 +93,7 @@ fn a_retry_gets_the_first_response_after_all_servers_restart() {
     (0..3).for_each(|node| cluster.crash(node, 0));
     (0..3).for_each(|node| cluster.restart(node));
     for node in 0..3 {
-        assert_eq!(entries(&cluster, node), [3, 5], "executed again from the log");
+        assert_eq!(entries(&cluster, node), [3, 5], "the commands must be replayed from the log");
         assert_eq!(cluster.answer(node, add(0, 0, 5)), done(3), "server {node}");
     }
 }
@@ -115,7 +123,11 @@ fn a_session_is_opened_through_the_log_and_its_eviction_is_reported_everywhere()
     cluster.elect(0);
     let opened = |client| Response::Opened { client: ClientId(client) };
     assert_eq!(cluster.answer(0, add(2, 0, 1)), Response::Refused(Refusal::NoSession));
-    assert_eq!(cluster.answer(0, Request::Open), opened(3), "the id is slot 1 plus two static clients");
+    assert_eq!(
+        cluster.answer(0, Request::Open),
+        opened(3),
+        "the client id must be the slot, 1, plus the 2 static clients"
+    );
     assert_eq!(cluster.answer(0, Request::Open), opened(4));
     assert_eq!(cluster.answer(0, add(3, 0, 1)), done(0));
     assert_eq!(cluster.answer(0, Request::Open), opened(6));
@@ -153,8 +165,8 @@ fn a_full_leader_rejects_a_command_without_executing_it() {
     assert_eq!(cluster.answer(0, send(2)), done(2));
 }
 
-/// While a quorum of disks stalls, no client gets a response. When the disks recover, all clients get theirs, in
-/// the order of their requests.
+/// While the disks of a quorum stall, no client gets a response. When the disks recover, every client gets
+/// its response, in the order of the requests.
 #[test]
 fn clients_wait_while_a_quorum_of_disks_stalls() {
     let mut cluster = Ledgers::new(small());
@@ -169,7 +181,7 @@ fn clients_wait_while_a_quorum_of_disks_stalls() {
     assert_eq!(
         (cluster.unanswered(), cluster.machine(0).waiting()),
         (5, 5),
-        "one disk of three is not enough"
+        "no client may be answered while only one of three disks has synced"
     );
     for (index, id) in asked.iter().enumerate() {
         assert_eq!(cluster.reply(*id), None);
@@ -188,7 +200,8 @@ fn clients_wait_while_a_quorum_of_disks_stalls() {
     assert_eq!(cluster.unanswered(), 0);
 }
 
-/// The leader's own disk stalls: the others are a quorum without it, and its clients are answered.
+/// The leader's own disk stalls. The other servers form a quorum without it, so the leader can still answer
+/// its clients.
 #[test]
 fn clients_are_answered_while_the_disk_of_the_leader_stalls() {
     let mut cluster = Ledgers::new(small());
@@ -215,7 +228,11 @@ fn a_leader_that_steps_down_fails_all_waiting_requests() {
     let read = cluster.ask(0, Request::Read { query: () });
     cluster.lose_all();
     cluster.elect_among(1, &[1, 2]);
-    assert_eq!((cluster.unanswered(), cluster.machine(0).waiting()), (3, 3), "server 0 does not know yet");
+    assert_eq!(
+        (cluster.unanswered(), cluster.machine(0).waiting()),
+        (3, 3),
+        "requests must keep waiting until server 0 learns that it was deposed"
+    );
     cluster.answer(1, add(1, 0, 7));
     for asked in [command, open, read] {
         assert_eq!(cluster.reply(asked), Some(&not_leader(1)));
@@ -243,8 +260,8 @@ fn a_read_sees_every_completed_command() {
     assert_eq!(answer, Response::Answer { answer: 5, index: paxos::Slot(1) });
 }
 
-/// Defect P23 (stale reads): a partitioned leader must not answer from its state after a new leader has
-/// answered a write.
+/// Guards against defect P23 (stale reads): a partitioned leader must not answer a read from its own state
+/// after a new leader has acknowledged a write.
 #[test]
 fn a_partitioned_leader_answers_no_read() {
     let mut cluster = Ledgers::new(small());
@@ -271,8 +288,8 @@ fn a_partitioned_leader_answers_no_read() {
     assert_eq!(fresh, Response::Answer { answer: 12, index: paxos::Slot(2) });
 }
 
-/// A new leader serves reads only once the values from phase 1 are chosen, because an earlier leader may have
-/// answered them.
+/// A new leader serves reads only once the values that it found in phase 1 are chosen, because an earlier
+/// leader may already have acknowledged those writes to clients.
 #[test]
 fn a_new_leaders_read_waits_for_writes_that_the_old_one_may_have_answered() {
     let mut cluster = Ledgers::new(small());

@@ -11,7 +11,7 @@ use std::thread;
 
 type Requests = Receiver<Status, LedgerRequest, Answer, Sound>;
 
-/// The only server of its cluster, elected.
+/// The server of a single-node cluster, already elected as leader.
 fn alone() -> Driver<Server<Ledger>> {
     elected(&Config { log: paxos::Config::bare(1, 64), ..small() })
 }
@@ -55,7 +55,7 @@ fn serve(mut driver: Driver<Server<Ledger>>, mut receiver: Requests) -> Server<L
     driver.machine().clone()
 }
 
-/// CloseOnDrop the channel on drop, so that the serving thread ends even if the test fails.
+/// Closes the channel on drop, so that the serving thread ends even if the test fails.
 struct CloseOnDrop(Handle<Status, LedgerRequest, Answer, Sound>);
 
 impl Drop for CloseOnDrop {
@@ -64,7 +64,7 @@ impl Drop for CloseOnDrop {
     }
 }
 
-/// A client that is answered sees a status in which its command is chosen.
+/// Also checks that after each response, the published status shows the client's command as chosen.
 #[test]
 fn client_threads_submit_wait_and_close() {
     let driver = alone();
@@ -101,7 +101,7 @@ fn client_threads_submit_wait_and_close() {
     });
 }
 
-/// The channel has more permits than the leader's window has slots. Excess requests get `Full`, and are retried.
+/// The channel admits more requests than fit into the leader's window. The excess requests get `Full`, and are retried.
 #[test]
 fn a_client_gets_full_from_a_busy_leader_and_its_retry_succeeds() {
     let config = Config { log: paxos::Config { window: 2, ..paxos::Config::bare(1, 2) }, ..small() };
@@ -130,9 +130,9 @@ fn a_client_gets_full_from_a_busy_leader_and_its_retry_succeeds() {
     assert_eq!(outcomes, [answered(2), answered(3)]);
 }
 
-/// While the disk stalls, no client of the channel gets a response. When it recovers, all of them do.
+/// While the server's disk stalls, no client of the channel gets a response. When the disk recovers, all of them do.
 #[test]
-fn clients_at_the_handle_wait_while_the_disk_stalls() {
+fn clients_of_the_request_channel_wait_while_the_disk_stalls() {
     let mut driver = alone();
     let (mut receiver, handle) = open(Status::of(driver.machine().replica()), 4);
     let tickets = [0, 1].map(|client| handle.submit(add(client, 0, 1)).expect("the channel is open"));
@@ -140,7 +140,7 @@ fn clients_at_the_handle_wait_while_the_disk_stalls() {
     receiver.take().into_iter().for_each(|(id, request)| driver.request(id, request, &mut out));
     assert!(!out.iter().any(|output| matches!(output, Output::Reply { .. })));
     let tickets = tickets.map(|ticket| ticket.try_wait().expect_err("nothing is on disk"));
-    drop(handle.try_submit(add(0, 1, 1)).expect("there is room for more"));
+    drop(handle.try_submit(add(0, 1, 1)).expect("the channel should have a free permit"));
     assert_eq!(receiver.waiting(), 2);
     settle(&mut driver, &mut out, Some(&mut receiver));
     assert_eq!(tickets.map(Ticket::wait), [0, 1].map(|sum| Outcome::Answered(done(sum))));

@@ -1,5 +1,5 @@
-//! Scripted tests of small clusters of servers under the driver. Random runs with every kind of fault, and the
-//! planted defects that those must find, are in `checks/paxos/src/server`.
+//! Scripted tests of small clusters of servers under the driver. The random runs with fault injection are in
+//! `checks/paxos/src/server`, along with the planted defects that they must detect.
 
 mod commands;
 mod handle;

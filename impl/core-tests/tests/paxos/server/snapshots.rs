@@ -1,4 +1,4 @@
-//! Snapshots on servers: their contents, that they block nothing, and that they resume after an interruption.
+//! Tests that a server's snapshots hold the right state, block no commands, and resume after an interruption.
 
 use crate::servers::{Chunk, Command, Ledgers, add, done, small};
 use quorate_core::paxos::server::clients::Refusal;
@@ -11,7 +11,7 @@ fn compacting() -> Config {
     Config { compact_every: 8, ..small() }
 }
 
-/// Makes client 0 add 1 for each of these sequence numbers.
+/// Executes one command of client 0 for each of these sequence numbers. Each command adds 1 to the ledger.
 fn fill(cluster: &mut Ledgers, leader: u16, sequences: std::ops::Range<u64>) {
     for sequence in sequences {
         cluster.ask(leader, add(0, sequence, 1));
@@ -32,12 +32,20 @@ fn a_snapshot_is_captured_chunk_by_chunk_while_commands_continue() {
     let mut cluster = Ledgers::new(compacting());
     cluster.elect(0);
     fill(&mut cluster, 0, 0..8);
-    assert_eq!(cluster.machine(0).capturing(), Some((Slot(8), 0, 3)), "the table, and two chunks of four");
+    assert_eq!(
+        cluster.machine(0).capturing(),
+        Some((Slot(8), 0, 3)),
+        "expected three chunks: the client table, and two of four commands each"
+    );
     assert!(cluster.notices.contains(&(0, Notice::Capturing(Slot(8)))));
-    assert_eq!(chunks_written(&cluster, 0), [], "taking the view writes nothing");
+    assert_eq!(chunks_written(&cluster, 0), [], "starting a snapshot must write no chunk");
     for at in 0..3 {
         let before = cluster.machine(0).applied();
-        assert_eq!(cluster.answer(0, add(0, 8 + at, 1)), done(8 + at), "a command between two chunks");
+        assert_eq!(
+            cluster.answer(0, add(0, 8 + at, 1)),
+            done(8 + at),
+            "a command must be executed between two chunks"
+        );
         cluster.timer(0, TimerKind::Capture);
         assert_eq!(chunks_written(&cluster, 0).len() as u64, at + 1, "each timer expiry writes one chunk");
         assert_eq!(cluster.machine(0).applied(), before.after(1));
@@ -53,24 +61,29 @@ fn a_snapshot_is_captured_chunk_by_chunk_while_commands_continue() {
             ServerChunk::Sessions(_) => Vec::new(),
         })
         .collect();
-    assert_eq!(state, [1; 8], "PX-S15: the state after exactly 8 slots, whatever was executed meanwhile");
+    assert_eq!(state, [1; 8], "PX-S15: the snapshot must hold exactly 8 slots, despite later commands");
     assert_eq!(cluster.disks[0].log.offset(), 8, "the log is truncated below the snapshot");
 }
 
 #[test]
-fn a_snapshot_boundary_inside_a_batch_is_exact() {
+fn a_snapshot_ends_at_its_exact_slot_even_in_the_middle_of_a_batch() {
     let mut config = compacting();
     (config.log.queue, config.log.batch) = (8, 8);
     let mut cluster = Ledgers::new(config);
     cluster.elect(0);
     fill(&mut cluster, 0, 0..5);
-    // The first is proposed alone, the others together when it is chosen: slots 6 to 9.
+    // The first command is proposed alone. The other three are batched, and the batch spans the snapshot
+    // boundary at slot 8.
     for sequence in 5..9 {
         cluster.ask(0, add(0, sequence, 1));
     }
     cluster.deliver_all();
     assert_eq!((cluster.machine(0).applied(), cluster.machine(0).state().sum()), (Slot(9), 9));
-    assert_eq!(cluster.machine(0).capturing(), Some((Slot(8), 0, 3)), "the view was taken within the batch");
+    assert_eq!(
+        cluster.machine(0).capturing(),
+        Some((Slot(8), 0, 3)),
+        "the snapshot must end at slot 8, in the middle of the batch"
+    );
     cluster.capture_all(0);
     let snapshot = cluster.disks[0].snapshot.as_ref().expect("the snapshot is complete");
     assert_eq!(snapshot.upto, Slot(8));
@@ -88,7 +101,11 @@ fn a_restart_recovers_from_the_snapshot_and_the_later_log() {
     (0..3).for_each(|node| cluster.restart(node));
     for node in 0..3 {
         assert_eq!((cluster.machine(node).applied(), cluster.machine(node).state().sum()), (Slot(11), 11));
-        assert_eq!(cluster.answer(node, add(0, 10, 1)), done(10), "the table is in the snapshot");
+        assert_eq!(
+            cluster.answer(node, add(0, 10, 1)),
+            done(10),
+            "the retry must be answered from the restored client table"
+        );
         assert_eq!(cluster.answer(node, add(0, 9, 1)), Response::Refused(Refusal::Stale));
     }
 }
@@ -131,7 +148,7 @@ fn a_crash_before_the_last_write_of_a_snapshot_leaves_the_older_state() {
     assert_eq!(cluster.disks[0].snapshot.as_ref().map(|snapshot| snapshot.upto), Some(Slot(8)));
 }
 
-/// Server 2 is down for so long that the others have truncated the slots that it lacks.
+/// A cluster in which server 2 has been down for so long that the others have truncated the slots that it lacks.
 fn with_an_absent_server() -> Ledgers {
     let mut cluster = Ledgers::new(compacting());
     cluster.elect(0);
@@ -146,7 +163,7 @@ fn with_an_absent_server() -> Ledgers {
 }
 
 #[test]
-fn an_absent_server_installs_a_snapshot_and_answers_from_its_table() {
+fn a_lagging_server_installs_a_snapshot_and_answers_retries_from_its_client_table() {
     let mut cluster = with_an_absent_server();
     cluster.restart(2);
     fill(&mut cluster, 0, 18..19);
@@ -180,7 +197,7 @@ fn a_snapshot_install_resumes_after_a_crash() {
     assert_eq!(cluster.machine(2).state().sum(), 20);
 }
 
-/// The view was taken under one leader, and is written under the next ones.
+/// The snapshot is started under one leader, and the leader changes after each chunk is written.
 #[test]
 fn a_snapshot_capture_continues_across_leader_changes() {
     let mut cluster = Ledgers::new(compacting());
@@ -225,8 +242,8 @@ fn a_snapshot_install_continues_under_another_leader() {
     assert_eq!(cluster.machine(2).state().sum(), 23);
 }
 
-/// A peer sends invalid chunks, slots and votes that decode. Clients keep getting responses, and the fake chunks do not
-/// keep a server from installing the real snapshot.
+/// A peer sends messages that decode, but have invalid chunks, slots and votes. Clients keep getting
+/// responses, and the fake chunks do not keep a server from installing the real snapshot.
 #[test]
 fn invalid_messages_block_neither_clients_nor_snapshot_transfer() {
     let mut cluster = with_an_absent_server();
@@ -283,14 +300,15 @@ fn a_server_with_an_unreadable_snapshot_neither_serves_nor_leads() {
     cluster.restart(2);
     assert!(cluster.machine(2).is_blind(), "the snapshot is still unreadable after a restart");
     assert_eq!(cluster.answer(0, add(0, 18, 1)), done(18), "the other servers keep serving");
-    // Server 2 has the whole log, so it could be picked as the successor. It must not take over.
+    // Server 2 has the whole log, so it qualifies as a successor. But its snapshot is unreadable, so it must
+    // not take over.
     cluster.ask(0, Request::Transfer { to: NodeId(2) });
     cluster.deliver_all();
     assert_ne!(cluster.machine(2).replica().leader(), Some(NodeId(2)));
 }
 
 #[test]
-fn an_observer_executes_and_is_never_asked_to_vote() {
+fn an_observer_executes_commands_and_is_never_asked_to_vote() {
     let mut config = compacting();
     config.log.observers = 1;
     let mut cluster = Ledgers::new(config);
@@ -303,9 +321,9 @@ fn an_observer_executes_and_is_never_asked_to_vote() {
     assert!(!cluster.sent.iter().any(|(from, _, m)| from.0 == 3 && matches!(m, Message::Accepted { .. })));
 }
 
-/// A server that cannot read its snapshot still has its log and votes, so it forms a quorum with one other server.
+/// A server that cannot read its snapshot still has its log and votes, so it can form a quorum with one other server.
 #[test]
-fn a_server_with_an_unreadable_snapshot_helps_to_elect_another() {
+fn a_server_with_an_unreadable_snapshot_still_votes_in_elections() {
     let mut cluster = with_an_absent_server();
     cluster.restart(2);
     let piece = |at, chunk| Message::Snapshot { upto: Slot(8), at, of: 2, chunk };

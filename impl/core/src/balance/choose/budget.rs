@@ -5,12 +5,12 @@ use crate::balance::message::Retries;
 use crate::sync::{AtomicU64, Ordering};
 use std::marker::PhantomData;
 
-/// The remaining retry budget. It is written only between a retry and the moment when it is full again.
+/// The remaining retry budget. Requests only read it while it is full, and write it only to refill it after a retry.
 #[derive(Debug)]
 pub(super) struct RetryBudget<D = Sound> {
-    /// In hundredths of a retry.
+    /// The remaining budget, in hundredths of a retry.
     left: AtomicU64,
-    /// The [`Retries`] packed into one atomic, so that a reload changes both numbers at once.
+    /// The [`Retries`] settings packed into one atomic, so that a reload changes `burst` and `percent` at once.
     retries: AtomicU64,
     of: PhantomData<D>,
 }
@@ -39,7 +39,7 @@ impl<D: Discipline> RetryBudget<D> {
         Retries { burst: (word >> u32::BITS) as u32, percent: word as u32 }
     }
 
-    /// Whether a request would add to the budget. Usually the budget is full.
+    /// Whether a request would add to the budget. Usually it would not, because the budget is full.
     #[inline]
     pub(super) fn can_earn(&self) -> bool {
         let left = self.left.load(Ordering::Relaxed);

@@ -26,8 +26,7 @@ impl<T, D: Discipline> SnapshotCell<T, D> {
         SnapshotCell { version: AtomicU64::new(0), slot: Mutex::new(Arc::new(value)), of: PhantomData }
     }
 
-    /// Replaces the value, then increments the version, so that a reader that sees the version also finds the
-    /// value.
+    /// Replaces the value, then increments the version. So a reader that sees the new version also sees the new value.
     pub(super) fn publish(&self, value: T) {
         let announce = || self.version.fetch_add(1, Ordering::Release);
         if !D::SWAPS_FIRST {
@@ -37,11 +36,11 @@ impl<T, D: Discipline> SnapshotCell<T, D> {
         if D::SWAPS_FIRST {
             announce();
         }
-        // Dropped outside the lock, because freeing a large snapshot takes time.
+        // The old value is dropped outside the lock, because freeing a large snapshot takes time.
         drop(old);
     }
 
-    /// The newest value.
+    /// A reference to the newest value, with its version.
     #[cold]
     pub(super) fn hold(&self) -> Held<T> {
         let version = self.version.load(Ordering::Acquire);

@@ -1,4 +1,4 @@
-//! The counters of one host. They outlive snapshots, so a reconfiguration keeps them.
+//! The load counters of one host. They outlive the snapshots that refer to them, so a reconfiguration keeps them.
 
 use super::{Discipline, Sound};
 use crate::balance::latency::{Decay, Latency};
@@ -8,14 +8,14 @@ use crate::sync::{Arc, AtomicU64, Ordering};
 use std::hint::cold_path;
 use std::marker::PhantomData;
 
-/// A snapshot as pickers use it: each host with its counters.
+/// A snapshot of the hosts in which each host has its shared [`Load`] counters. Pickers use this type.
 pub(super) type LiveSnapshot<D> = Snapshot<Arc<Load<D>>>;
 
 /// The requests, failures and latency of one host.
 ///
 /// The counters use relaxed ordering: a pick may read stale loads, and the models allow for that.
 #[derive(Debug)]
-// A comparison reads the first two fields, so they should share a cache line.
+// Comparing hosts reads the first two fields, so these fields should share a cache line.
 #[repr(C)]
 pub struct Load<D = Sound> {
     /// The low 32 bits count the requests in flight. The high bits hold the [`IN_TOTAL`] flag.
@@ -62,8 +62,8 @@ impl<D: Discipline> Load<D> {
         self.limit.store(config.limit.into(), Ordering::Relaxed);
     }
 
-    /// Starts counting the host's current and future requests in the total. The flag and the count share one
-    /// atomic, so a request that starts or ends concurrently is counted exactly once.
+    /// Starts counting this host's current and future requests in the total over all hosts. The `IN_TOTAL` flag and the
+    /// request count share one atomic, so a request that starts or ends concurrently is counted exactly once.
     pub(super) fn join_total(&self) {
         let before = self.in_flight.fetch_or(IN_TOTAL, Ordering::Relaxed);
         if before < IN_TOTAL {
@@ -71,7 +71,7 @@ impl<D: Discipline> Load<D> {
         }
     }
 
-    /// Takes the host's requests out of the total.
+    /// Stops counting this host's requests in the total over all hosts.
     pub(super) fn leave_total(&self) {
         let before = self.in_flight.fetch_and(!IN_TOTAL, Ordering::Relaxed);
         self.all.fetch_sub(before.saturating_sub(IN_TOTAL), Ordering::Relaxed);
@@ -95,7 +95,7 @@ impl<D: Discipline> Load<D> {
     }
 
     /// The cost by which policies compare hosts: the number of requests in flight. An idle host costs 0
-    /// whatever its weight, so that every host gets traffic.
+    /// regardless of its weight, so that every host gets traffic.
     ///
     /// For [`Policy::PeakEwma`] the cost is the expected latency of the next request: the requests in flight
     /// plus one, times the estimated latency.
@@ -163,7 +163,7 @@ fn try_increment<D: Discipline>(counter: &AtomicU64, limit: u64) -> Option<u64> 
     Some(before)
 }
 
-/// A request in flight. It counts for its host until it is dropped.
+/// A guard for a request in flight. The request counts towards its host's load until the guard is dropped.
 #[derive(Debug)]
 pub struct InFlight<D: Discipline = Sound>(Arc<Load<D>>);
 

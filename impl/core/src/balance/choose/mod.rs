@@ -24,16 +24,16 @@ pub use publisher::Publisher;
 use super::error::Invalid;
 use super::message::Config;
 
-/// Switches for planting concurrency defects. Production uses [`Sound`]; loom tests must fail if one is
-/// changed.
+/// Switches for planting concurrency defects in the balancer. Production uses [`Sound`]. The loom tests must
+/// fail if any switch differs from its value in [`Sound`].
 pub trait Discipline: Send + Sync + 'static {
-    /// The new snapshot is in place before its version is announced.
+    /// Whether the new snapshot is stored before the version counter is incremented.
     const SWAPS_FIRST: bool;
-    /// Counters are updated with one atomic read-modify-write.
+    /// Whether counters are updated with one atomic read-modify-write.
     const IS_ATOMIC: bool;
-    /// The amount by which the end of a request decrements its host's count.
+    /// The amount by which a host's count of requests in flight is decremented when a request ends.
     const RETURNS: u64;
-    /// A request that is dropped counts as ended.
+    /// Whether dropping a request's guard ends the request.
     const ENDS_WHEN_DROPPED: bool;
 }
 

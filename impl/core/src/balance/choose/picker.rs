@@ -1,4 +1,4 @@
-//! A per-thread handle to the balancer, and the guard for a picked request.
+//! A per-thread handle to the balancer, and the guard that tracks a request once its host is picked.
 
 use super::budget::RetryBudget;
 use super::cell::{Held, SnapshotCell};
@@ -18,8 +18,8 @@ use std::fmt;
 pub struct Picker<D: Discipline = Sound> {
     cell: Arc<SnapshotCell<LiveSnapshot<D>, D>>,
     held: Held<LiveSnapshot<D>>,
-    /// The position in the round-robin schedule. It starts at random for each picker and snapshot, so that
-    /// pickers do not all hit the same host at once, and frequent changes favour no host.
+    /// The position in the round-robin schedule. Each picker starts at a random position in each new
+    /// snapshot. So pickers do not all hit the same host at once, and frequent snapshots favour no host.
     turn: Option<u64>,
     /// The total number of requests in flight, if the policy needs it.
     all: Arc<AtomicU64>,
@@ -27,7 +27,7 @@ pub struct Picker<D: Discipline = Sound> {
     budget: Arc<RetryBudget<D>>,
 }
 
-/// The inputs of a pick. A random number is enough for most policies, and `picker.pick(random)` takes one.
+/// The inputs of a pick. Most policies need only the random number, so a plain `u64` converts into this type.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct PickRequest {
     /// A random number. All its bits are used.
@@ -58,7 +58,7 @@ impl<D: Discipline> Picker<D> {
     ///
     /// # Errors
     /// If no host takes new requests.
-    // When inlined, the result stays in registers. Returning it through memory doubles the time of a pick.
+    // Inlining keeps the result in registers. Returning the result through memory doubles the time of a pick.
     #[inline(always)]
     pub fn pick(&mut self, request: impl Into<PickRequest>) -> Result<Pick<D>, Refused> {
         let request = request.into();
@@ -91,8 +91,8 @@ impl<D: Discipline> Picker<D> {
         let request = request.into();
         self.refresh();
         let snapshot = &*self.held.value;
-        // A retry does not advance the schedule. Otherwise a failing host's neighbour would get all its
-        // requests, or lose its own.
+        // A retry does not advance the round-robin schedule. Otherwise the host after a failing one would get
+        // all of the failing host's requests, or would lose its own turn.
         let (turn, all) = (below(request.random, snapshot.cycle()), self.all.load(Ordering::Relaxed));
         let draw = Draw { random: request.random, turn, key: request.key, all };
         let cost = |host: &Candidate<Arc<Load<D>>>| host.load.cost(request.now_ms);
@@ -110,7 +110,7 @@ impl<D: Discipline> Picker<D> {
         Ok(pick)
     }
 
-    /// Counts the request for the chosen host, or for another one if that host is at its limit.
+    /// Adds the request to the load of the chosen host, or of another host if the chosen one is at its request limit.
     fn begin(
         &self,
         from: &LiveSnapshot<D>,
@@ -123,7 +123,7 @@ impl<D: Discipline> Picker<D> {
         Ok(Pick { host: host.id, reason: why.into(), running: Some(running) })
     }
 
-    /// Counts the request for the next host that is below its limit, trying the preferred zone first.
+    /// Adds the request to the load of an untried host that is below its request limit. Tries the preferred zone first.
     #[cold]
     fn find_capacity(&self, random: u64, tried: &[HostId]) -> Result<Pick<D>, Refused> {
         let near = &*self.held.value;
@@ -142,7 +142,7 @@ impl<D: Discipline> Picker<D> {
         others.find_map(begin).ok_or(Refused::Full)
     }
 
-    /// Returns the host that a request would get, without counting the request.
+    /// Returns the host that a request would get, without adding the request to that host's load.
     ///
     /// # Errors
     /// If no host takes new requests.
@@ -167,14 +167,14 @@ impl<D: Discipline> Picker<D> {
         }
     }
 
-    /// Decides as [`choose`] does, from the newest snapshot.
+    /// Refreshes the snapshot, and picks a host from it with [`choose`].
     #[inline(always)]
     fn choose(&mut self, request: PickRequest) -> (usize, u64) {
         self.refresh();
         choose(&self.held.value, request.random, Live { request, turn: &mut self.turn, all: &self.all })
     }
 
-    /// Why there is no host.
+    /// The error to return when the snapshot has no eligible host.
     #[cold]
     fn refusal(&self) -> Refused {
         self.held.value.refusal().unwrap_or(Refused::NoHosts)

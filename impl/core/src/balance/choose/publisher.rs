@@ -41,7 +41,7 @@ impl<D: Discipline> Publisher<D> {
             match change {
                 Change::Hosts(_) => self.count_hosts(),
                 Change::Tick { .. } => self.reset_failures_of_down_hosts(),
-                // Reset only this host. Scanning all hosts per change is quadratic when a whole site fails.
+                // Reset only this host's failure count. A scan of all hosts per change is quadratic when a site fails.
                 Change::Health { host, is_healthy: false } => {
                     self.loads.get(host).into_iter().for_each(|load| load.forgive());
                 }
@@ -75,7 +75,7 @@ impl<D: Discipline> Publisher<D> {
     /// # Errors
     /// If the configuration is invalid. The old one then stays in effect.
     pub fn reload(&mut self, config: Config) -> Result<(), Invalid> {
-        // An ejected host may return now.
+        // The reload may readmit an ejected host, which must not keep its old failure count.
         self.reset_failures_of_down_hosts();
         if self.members.reload(config)? {
             self.loads.values().for_each(|load| load.reload(&config));
@@ -101,7 +101,7 @@ impl<D: Discipline> Publisher<D> {
         self.publish(&[Change::Tick { failing }])
     }
 
-    /// The hosts, with their health, ejection and slow start.
+    /// The hosts, with their health, ejection state and slow-start progress.
     pub fn members(&self) -> &Members {
         &self.members
     }
@@ -127,7 +127,7 @@ impl<D: Discipline> Publisher<D> {
         self.cell.publish(Snapshot::of(&self.members, load));
     }
 
-    /// Resets the failure counts of hosts that are down, because those failures come from earlier requests.
+    /// Resets the failure counts of hosts that are down, so that old failures do not eject a host once it recovers.
     fn reset_failures_of_down_hosts(&self) {
         let down = self.members.iter().filter(|(_, member)| !member.is_up());
         down.filter_map(|(host, _)| self.loads.get(&host)).for_each(|load| load.forgive());

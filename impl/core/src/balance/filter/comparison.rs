@@ -14,8 +14,8 @@ pub struct Comparison {
     pub selector: Selector,
     /// The condition on the field.
     pub operator: Operator,
-    /// Negates the operator: `!=`, `not in`. For an instance with several checks, one check must meet the
-    /// negation.
+    /// Whether the operator is negated, as in `!=` and `not in`. If an instance has several health checks, it
+    /// is enough that one of them satisfies the negated condition.
     pub is_negated: bool,
 }
 
@@ -50,7 +50,7 @@ pub enum Invalid {
     /// There are too many comparisons.
     #[error("there are more than 64 comparisons")]
     Many,
-    /// The parts do not form one postfix expression.
+    /// The filter's operands and operators do not form exactly one postfix expression.
     #[error("an operator is missing an operand, or two operands have no operator")]
     Operands,
 }

@@ -64,7 +64,7 @@ pub use selector::Selector;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// The maximum number of comparisons in a filter, so that their results fit into a `u64`.
+/// The maximum number of comparisons in a filter, so that a `u64` can hold one result bit for each.
 pub const MAX_COMPARISONS: usize = 64;
 
 /// The maximum length of a compared value, in bytes. No string in the registry is longer.
@@ -73,13 +73,13 @@ pub const MAX_VALUE_BYTES: usize = 512;
 /// One element of a filter in postfix order.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Part {
-    /// An operand.
+    /// A comparison, which is an operand.
     Test(Comparison),
     /// Negates the preceding operand.
     Not,
-    /// Both preceding operands hold.
+    /// The conjunction of the two preceding operands.
     And,
-    /// At least one of the two preceding operands holds.
+    /// The disjunction of the two preceding operands.
     Or,
 }
 
@@ -91,7 +91,7 @@ pub enum Part {
 pub struct Filter(Arc<[Part]>);
 
 impl Filter {
-    /// Builds a filter from parts in postfix order. Double negations are removed.
+    /// Builds a filter from its operands and operators in postfix order. Double negations are removed.
     ///
     /// # Errors
     /// If the parts do not form one expression, there are more than 64 comparisons, or a comparison is invalid.
@@ -121,15 +121,15 @@ impl Filter {
         if operands > 1 { Err(Invalid::Operands) } else { Ok(Filter(kept.into())) }
     }
 
-    /// The parts, in postfix order.
+    /// The filter's operands and operators, in postfix order.
     pub fn parts(&self) -> &[Part] {
         &self.0
     }
 
     /// Evaluates the filter, calling `meets` to evaluate each comparison.
     pub fn holds(&self, mut meets: impl FnMut(&Comparison) -> bool) -> bool {
-        // The operand stack, with its top in the lowest bit. `new` has checked that it cannot overflow or
-        // underflow.
+        // The operand stack, one bit per operand, with the top in the lowest bit. `Filter::new` has checked
+        // that the stack cannot overflow or underflow.
         let mut results = 0_u64;
         for part in self.parts() {
             results = match part {

@@ -4,9 +4,9 @@ use serde::{Deserialize, Serialize};
 
 /// The dead state, from which no match is possible.
 const NONE: u16 = 0;
-/// The state after a match.
+/// The accepting state, which the automaton reaches when it has found a match.
 const MATCH: u16 = 1;
-/// The start state, which has the first row of the table.
+/// The start state. Its transitions are the first row of the transition table.
 const FIRST: u16 = 2;
 
 /// A regular expression, compiled to a deterministic automaton.

@@ -78,7 +78,7 @@ enum Binding {
     Nothing,
 }
 
-/// The text, in parentheses if its precedence is below `least`.
+/// The text of an expression, in parentheses if the expression's precedence is below `least`.
 fn enclosed((text, binding): (String, Binding), least: Binding) -> String {
     if binding < least { format!("({text})") } else { text }
 }
@@ -98,7 +98,7 @@ impl Display for Filter {
                 (Part::Not, Some(last)) => (format!("not {}", enclosed(last, Binding::Not)), Binding::Not),
                 (Part::And, Some(last)) => both(Binding::And, Binding::Not, "and", texts.pop(), last),
                 (Part::Or, Some(last)) => both(Binding::Or, Binding::And, "or", texts.pop(), last),
-                // `Filter::new` has counted the operands.
+                // Cannot happen: `Filter::new` has checked that every operator has its operands.
                 (_, None) => continue,
             };
             texts.push(text);

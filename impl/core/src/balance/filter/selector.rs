@@ -9,27 +9,27 @@ pub enum Selector {
     Service,
     /// `Service.ID`: the name of the instance.
     Id,
-    /// `Service.Address`: its address.
+    /// `Service.Address`: the instance's address.
     Address,
-    /// `Service.Port`: its port.
+    /// `Service.Port`: the instance's port.
     Port,
-    /// `Service.Weights.Passing`: its load-balancing weight.
+    /// `Service.Weights.Passing`: the instance's load-balancing weight.
     Weight,
-    /// `Service.Tags`: its tags.
+    /// `Service.Tags`: the instance's tags.
     Tags,
-    /// `Service.Meta`: the keys of its metadata.
+    /// `Service.Meta`: the keys of the instance's metadata.
     Meta,
-    /// `Service.Meta.<key>`: the value under a key of its metadata.
+    /// `Service.Meta.<key>`: the value of one key in the instance's metadata.
     Fact(String),
-    /// `Checks`: all its checks.
+    /// `Checks`: all health checks of the instance.
     Checks,
-    /// `Checks.CheckID`: the name of any of its checks.
+    /// `Checks.CheckID`: the name of any health check of the instance.
     CheckId,
-    /// `Checks.Status`: the status of any of its checks, `passing`, `warning` or `critical`.
+    /// `Checks.Status`: the status of any health check of the instance: `passing`, `warning` or `critical`.
     CheckStatus,
 }
 
-/// The selector names that the error for an unknown selector lists.
+/// The valid selector names, as listed in the error message for an unknown selector.
 pub(super) const KNOWN: &str = "\
     Service.Service, Service.ID, Service.Address, Service.Port, Service.Weights.Passing, Service.Tags, Service.Meta, \
     Service.Meta.<key>, Checks, Checks.CheckID and Checks.Status";

@@ -1,4 +1,5 @@
-//! The settings of a health check, and its messages to and from the instance and the hosting server.
+//! The settings of a health check, and the messages that it exchanges with the checked instance and with the
+//! server that runs the check.
 
 use quorate_machine::NodeId;
 use serde::{Deserialize, Serialize};
@@ -6,8 +7,8 @@ use serde::{Deserialize, Serialize};
 /// The node id of the checked instance, to which probes are sent.
 pub const INSTANCE: NodeId = NodeId(1);
 
-/// Identifies one registration of an instance. Later registrations have greater numbers, such as their log
-/// index.
+/// Identifies one registration of an instance. Later registrations have greater numbers; the log index of the
+/// registration is a suitable number.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Incarnation(pub u64);
 
@@ -39,13 +40,13 @@ pub struct Config {
     pub source: Source,
     /// The number of consecutive failures after which an instance is critical.
     pub failures: u8,
-    /// The number of consecutive failures after which a passing instance is in warning. No effect unless
-    /// below `failures`.
+    /// The number of consecutive failures after which a passing instance gets the status `Warning`. Has no
+    /// effect unless it is below `failures`.
     pub warnings: u8,
     /// The number of consecutive successes after which an instance is no longer critical.
     pub successes: u8,
-    /// Flap damping: an instance that has become critical this many times stays critical until it has had no
-    /// failure for `calm_ms`. 0 disables it.
+    /// Flap damping: after becoming critical this many times, an instance stays critical until it has had no
+    /// failure for `calm_ms`. 0 disables flap damping.
     pub falls: u8,
     /// The time between two probes.
     pub interval_ms: u32,
@@ -58,7 +59,7 @@ pub struct Config {
 }
 
 impl Default for Config {
-    /// A probe every 10 seconds with a timeout of 5. Two consecutive failures or successes change the status.
+    /// A probe every 10 seconds, with a 5-second timeout. Two consecutive failures or successes change the status.
     fn default() -> Config {
         Config {
             source: Source::Probes,
@@ -104,7 +105,7 @@ pub enum HealthRequest {
         incarnation: Incarnation,
         /// The status that the registry has.
         status: Status,
-        /// Must exceed every probe id used before this server restarted. The time in milliseconds will do.
+        /// A probe id above every id used before this server restarted. The current time in milliseconds is suitable.
         probe: u64,
     },
     /// The registry no longer has the instance.
@@ -118,14 +119,14 @@ pub enum HealthRequest {
 pub enum ReportReply {
     /// The report was accepted.
     Counted,
-    /// There is no such registration, or its check uses probes.
+    /// There is no such registration, or its check probes the instance instead of accepting reports.
     Unknown,
 }
 
 /// An output of a health check.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Notice {
-    /// A result was counted. `None` means a timeout.
+    /// The check has counted a probe result or a report towards its thresholds. `None` means a timeout.
     Counted(Option<Status>),
     /// The instance's status has changed and should be reported to the registry.
     Became {
@@ -140,7 +141,7 @@ pub enum Notice {
     Reap(Incarnation),
 }
 
-/// The timers. [`Health::delay_ms`](super::Health::delay_ms) says how long each runs.
+/// The timers of a health check. [`Health::delay_ms`](super::Health::delay_ms) gives their durations.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Timer {
     /// The next probe is due.

@@ -61,18 +61,18 @@ pub struct Health {
     incarnation: Incarnation,
     /// `None` if the instance is not registered.
     status: Option<Status>,
-    /// The last probe.
+    /// The id of the last probe that was sent.
     probe: Probe,
-    /// The last probe has no result yet.
+    /// Whether the last probe still awaits its result.
     is_awaited: bool,
-    /// The instance has not been probed since it was registered.
+    /// Whether the instance has not been probed since it was registered.
     is_new: bool,
-    /// Consecutive successes and consecutive failures. At least one of the two is 0.
+    /// The number of consecutive successes. It is 0 whenever the count of consecutive failures, `failed`, is not.
     good: u8,
     failed: u8,
     /// The flap count: how often the instance has become critical since the last reset.
     falls: u8,
-    /// [`Timer::Calm`] fired while the instance was failing. The next result restarts the timer.
+    /// Whether [`Timer::Calm`] fired while the instance was failing. If so, the next result restarts that timer.
     is_restless: bool,
 }
 
@@ -171,7 +171,7 @@ impl Health {
         }
     }
 
-    /// Counts a result; `None` is a timeout.
+    /// Counts a probe result or a report towards the thresholds, and updates the status. `None` is a timeout.
     fn count(&mut self, result: Option<Status>, effects: &mut Effects<Self>) {
         let Some(before) = self.status else { return };
         effects.publish(Notice::Counted(result));
@@ -196,7 +196,7 @@ impl Health {
         }
     }
 
-    /// The status after a result that has been counted.
+    /// The instance's new status, given its previous status and a result that is already in the counters.
     fn judge(&self, before: Status, result: Status) -> Status {
         let Config { source, failures, warnings, successes, .. } = self.config;
         let threshold = |threshold: u8| if source == Source::Reports { 1 } else { threshold.max(1) };
@@ -211,8 +211,7 @@ impl Health {
         }
     }
 
-    /// Whether the success threshold is met. An instance that meets it and is still critical is held for
-    /// flapping.
+    /// Whether the instance has had enough consecutive successes to recover. Flap damping may still keep it critical.
     fn has_recovered(&self) -> bool {
         let reports = self.config.source == Source::Reports;
         self.good >= if reports { 1 } else { self.config.successes.max(1) }
@@ -240,8 +239,8 @@ impl Health {
                 self.falls = 0;
                 effects.publish(Notice::Calm);
             }
-            // The notice repeats until the registry removes the instance. An instance that has recovered, and
-            // is only held for flapping, is not removed.
+            // The `Reap` notice repeats until the registry removes the instance. It is not sent for an
+            // instance that has recovered and is critical only because of flap damping.
             Timer::Reap if self.status == Some(Status::Critical) => {
                 if !self.has_recovered() {
                     effects.publish(Notice::Reap(self.incarnation));
@@ -296,7 +295,7 @@ impl Machine for Health {
                 }
             }
             Input::Timer(timer) => self.take(timer, effects),
-            // Probes are for the instance.
+            // A `Probe` message is addressed to the instance, so the check ignores it.
             Input::Start | Input::Message { message: ProbeMessage::Probe(_), .. } => {}
         }
     }

@@ -5,7 +5,7 @@ use quorate_machine::Weigh;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
-/// A session's id: the index of the entry that opened it.
+/// A session's id: the index of the log entry that opened the session.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct SessionId(pub u64);
 
@@ -35,23 +35,23 @@ pub enum Command {
         /// The time.
         at_ms: u64,
     },
-    /// Writes a value. A key that is held stays held.
+    /// Writes a value. If a session has locked the key, the session keeps the lock.
     Set {
         /// The key.
         key: String,
         /// The value.
         value: Arc<[u8]>,
-        /// Check-and-set: write only if this is the key's index. 0 requires that the key does not exist.
+        /// Check-and-set: write only if this equals the key's modification index. 0 requires that the key is absent.
         seen: Option<u64>,
     },
-    /// Deletes a key, held or not.
+    /// Deletes a key, even if a session has locked it.
     Delete {
         /// The key.
         key: String,
-        /// Check-and-set: delete only if this is the key's index.
+        /// Check-and-set: delete only if this equals the key's modification index.
         seen: Option<u64>,
     },
-    /// Acquires a free key and writes a value. The current holder can also write this way.
+    /// Locks a free key for a session, and writes a value. The current holder can repeat this to update the value.
     Acquire {
         /// The key.
         key: String,
@@ -90,10 +90,10 @@ impl Weigh for Command {
 pub enum Output {
     /// The session is open.
     Opened(SessionId),
-    /// The command succeeded. The number is the fencing token after [`Command::Acquire`], the entry's index
-    /// after [`Command::End`], and otherwise the key's index.
+    /// The command succeeded. For [`Command::Acquire`] the number is the fencing token. For [`Command::End`]
+    /// it is the log entry's index. For other commands it is the key's modification index.
     Done(u64),
-    /// Nothing has changed.
+    /// The command was refused, and changed nothing.
     Refused(Refused),
 }
 
@@ -111,7 +111,7 @@ pub enum Refused {
     /// The check-and-set failed. The number is the key's current index.
     #[error("the key has changed; its index is now {0}")]
     Changed(u64),
-    /// This other session holds the key.
+    /// Another session, with this id, holds the key.
     #[error("the key is held by session {}", .0.0)]
     Taken(SessionId),
     /// The session of the last holder has ended, and its lock-delay is not over.
@@ -133,7 +133,7 @@ pub enum Refused {
 pub enum Query {
     /// One key.
     Key(String),
-    /// All keys with this prefix. If the prefix ends in `/`, the answer's index grows only when one of these
-    /// keys changes. Otherwise it also grows when another key in the same folder is deleted.
+    /// All keys with this prefix. If the prefix ends in `/`, the answer's index grows only when a matching
+    /// key changes. For other prefixes, the index also grows when any key in the same folder is deleted.
     Below(String),
 }

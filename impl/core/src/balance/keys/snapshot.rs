@@ -1,4 +1,4 @@
-//! Snapshots of the key-value store, which share its pages.
+//! Snapshots of the key-value store. They are copy-on-write: a snapshot shares its pages with the store.
 
 use super::{
     message::{Command, Output, Query, SessionId},
@@ -16,9 +16,9 @@ use serde::{Deserialize, Serialize};
 pub enum Chunk {
     /// The first chunk.
     Head {
-        /// The number of lock-delays that remained after the last sweep.
+        /// The number of lock-delays that remained after expired ones were last removed.
         swept: u64,
-        /// The total number of entries in each of the other kinds of chunk, in order.
+        /// The total numbers of entries in the `Sessions`, `Entries`, `Resting` and `Deleted` chunks.
         lengths: [u64; 4],
     },
     /// A page of sessions.
@@ -83,7 +83,7 @@ impl Replicated for Keys {
         page.unwrap_or_else(|| Chunk::Head { swept: view.swept, lengths: view.lengths() })
     }
 
-    /// Validates the result, because the chunks may come from a damaged disk.
+    /// Rebuilds the store from snapshot chunks, and validates it, because the chunks may come from a damaged disk.
     fn restore(chunks: &[Chunk]) -> Option<Keys> {
         let Some((Chunk::Head { swept, lengths }, rest)) = chunks.split_first() else { return None };
         let (mut sessions, mut entries) = (Vec::new(), Vec::new());

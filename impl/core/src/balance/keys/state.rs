@@ -54,7 +54,8 @@ impl Weigh for Session {
 /// The answer to a [`Query`].
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Answer {
-    /// The index grows whenever the answer changes, and never decreases. 1 means that nothing ever existed.
+    /// The answer's index, which grows whenever the answer changes and never decreases. 1 means that no
+    /// matching key ever existed.
     pub index: u64,
     /// The content.
     pub found: Found,
@@ -69,14 +70,14 @@ pub enum Found {
     Keys(Vec<(String, Entry)>),
 }
 
-/// All keys and sessions. The state is a pure function of the log, and clones share their pages.
+/// All keys and sessions. The state is a pure function of the log, and clones are copy-on-write.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Keys {
     pub(super) entries: Pages<String, Entry>,
     pub(super) sessions: Pages<SessionId, Session>,
-    /// Keys under a lock-delay, each with the time at which it ends.
+    /// The keys under a lock-delay, each with the time at which its delay ends.
     pub(super) resting: Pages<String, u64>,
-    /// The number of lock-delays that remained after the last sweep.
+    /// The number of lock-delays that remained after expired ones were last removed.
     pub(super) swept: u64,
     /// Tombstones for deleted keys and their folders.
     pub(super) deleted: Tombstones,
@@ -99,7 +100,7 @@ impl Keys {
         self.sessions.iter().map(|(id, session)| (*id, session))
     }
 
-    /// Whether a lock-delay is recorded for the key. It may already have run out.
+    /// Whether a lock-delay is recorded for the key. The recorded delay may already have expired.
     pub fn is_resting(&self, key: &str) -> bool {
         self.resting.find(named(key)).is_some()
     }
@@ -137,10 +138,10 @@ impl Keys {
         Answer { index: self.index(query), found }
     }
 
-    /// Panics if keys and sessions contradict each other. Its cost is proportional to the number of keys.
+    /// Panics if keys and sessions contradict each other. The cost is proportional to the number of keys.
     ///
     /// # Panics
-    /// With the key.
+    /// If a key and a session disagree on who holds the key. The message names the key.
     pub fn check_invariants(&self) {
         if let Err(what) = self.consistent() {
             panic!("{what}");
@@ -165,7 +166,7 @@ impl Keys {
     }
 }
 
-/// The order of keys, for [`Pages::find`].
+/// A comparator that searches for `key`, to pass to [`Pages::find`].
 fn named(key: &str) -> impl Fn(&String) -> Ordering {
     move |other| other.as_str().cmp(key)
 }

@@ -13,8 +13,8 @@ pub const MAX_DELAY_MS: u32 = 60_000;
 const MAX_KEY_BYTES: usize = 512;
 /// The maximum size of a value, in bytes, as in Consul.
 const MAX_VALUE_BYTES: usize = 512 << 10;
-/// The maximum number of keys, and of sessions. Bounds the damage from a client that creates new ones on
-/// every start.
+/// The maximum number of keys, and of sessions. It stops a client that creates new keys or sessions on every
+/// start from exhausting memory.
 const MAX_ENTRIES: usize = 1_000_000;
 /// The maximum total size of keys and values, which every server keeps in memory.
 const MAX_TOTAL_BYTES: u64 = 4 << 30;
@@ -22,7 +22,7 @@ const MAX_TOTAL_BYTES: u64 = 4 << 30;
 const MAX_HELD_KEYS: usize = 1_000;
 
 impl Keys {
-    /// Performs a command, and adds every key that it changes to `changed`.
+    /// Performs a command. Appends a query to `changed` for every key that the command changes.
     pub(super) fn perform(&mut self, index: u64, command: &Command, changed: &mut Vec<Query>) -> Output {
         // Index 1 is reserved for keys that never existed, so the first entry gets index 2.
         let now = index + 2;
@@ -87,7 +87,8 @@ impl Keys {
         self.swept = self.resting.len() as u64;
     }
 
-    /// Looks up a key, and fails if `seen` is set and differs from its index. A missing key has index 0.
+    /// Looks up a key for check-and-set. Fails if `seen` is set and differs from the key's modification
+    /// index. A missing key has index 0.
     fn seen(&self, key: &String, seen: Option<u64>) -> Result<Option<&Entry>, Refused> {
         let entry = self.entries.get(key);
         let known = entry.map_or(0, |entry| entry.modified);
@@ -166,7 +167,7 @@ impl Keys {
             return Ok(same.modified);
         }
         let created = before.map(|entry| entry.created);
-        // Only growth is limited, so releasing a key with its current value always succeeds.
+        // The size limits apply only to writes that grow the store, so releasing a key with its current value succeeds.
         let grows = before.is_none_or(|entry| entry.value.len() < value.len());
         let is_full = grows && self.entries.weight() + value.len() as u64 > MAX_TOTAL_BYTES;
         if is_full || (created.is_none() && self.entries.len() >= MAX_ENTRIES) {
@@ -187,8 +188,9 @@ fn is_over(until_ms: u64, at_ms: u64) -> bool {
     until_ms <= at_ms || until_ms > at_ms.saturating_add(10 * u64::from(MAX_DELAY_MS))
 }
 
-/// Whether to sweep ended lock-delays now. Sweeping when their number has doubled keeps the amortised cost
-/// constant. A sweep must also come before the limit is reached, at which no key could be acquired.
+/// Whether to remove expired lock-delays now, given how many are stored (`resting`) and how many the last
+/// sweep left (`swept`). Sweeping when their number has doubled keeps the amortised cost constant. A sweep is
+/// also due before their number reaches `MAX_ENTRIES`, because no key could be acquired at that limit.
 fn is_time_to_sweep(resting: u64, swept: u64) -> bool {
     resting > 64 + 2 * swept || resting >= (swept + MAX_ENTRIES as u64) / 2
 }
@@ -237,7 +239,7 @@ mod tests {
         }
     }
 
-    /// Pseudo-random writes and removals in three folders.
+    /// Applies pseudo-random writes and deletions to keys in three folders.
     #[test]
     fn an_answers_index_grows_exactly_when_the_answer_changes() {
         let mut keys = Keys::default();

@@ -7,8 +7,8 @@ use std::{
     sync::Arc,
 };
 
-/// Cached answers by query. Clients that were woken by one change query again one by one, possibly after the
-/// next change. The cache lets them share that answer too.
+/// The cached answer to each query. After a change, the woken clients send their next queries one by one, and
+/// another change may come first. The cache lets those clients share one computed answer.
 ///
 /// The answers are derived from the replicated state and do not affect behaviour, so `Eq` and `Hash` ignore
 /// them.

@@ -22,9 +22,9 @@ pub(super) struct PendingQuery {
 pub(super) struct Freshness {
     /// The state includes every command that was acknowledged before this time.
     since_ms: Option<u64>,
-    /// The sequence number of the no-op in flight.
+    /// The sequence number of the no-op command that is in flight to confirm freshness, if any.
     running: Option<u64>,
-    /// The queries that arrived before the no-op in flight was proposed.
+    /// The queries that the no-op in flight will confirm, because they arrived before it was proposed.
     before: BTreeMap<Connection, PendingQuery>,
     /// The queries that wait for the next no-op.
     next: BTreeMap<Connection, PendingQuery>,
@@ -62,12 +62,12 @@ impl Freshness {
         is_wanted
     }
 
-    /// Records that a command proposed at `at_ms` has been applied.
+    /// Records that the state is fresh as of `at_ms`, because a command proposed at that time has been applied.
     pub(super) fn has_all_before(&mut self, at_ms: u64) {
         self.since_ms = self.since_ms.max(Some(at_ms));
     }
 
-    /// Completes the no-op, and returns the queries that arrived before it was proposed.
+    /// Records that the no-op in flight was applied, and returns the queries that arrived before it was proposed.
     pub(super) fn end(&mut self) -> BTreeMap<Connection, PendingQuery> {
         self.running = None;
         std::mem::take(&mut self.before)

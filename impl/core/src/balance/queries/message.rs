@@ -8,15 +8,15 @@ use std::sync::Arc;
 /// A message to or from a [`Queries`](super::Queries) server. `M` is the message type of the log.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum QueryMessage<M> {
-    /// Between servers.
+    /// Between servers: a message of the replicated log.
     Log(M),
-    /// To a server. A new query replaces the one that is waiting on the same connection.
+    /// From a client: a query. It replaces any query that is waiting on the same connection.
     Ask(Connection, BlockingQuery),
-    /// To a client.
+    /// To a client: the reply to its query.
     Reply(Connection, Reply),
     /// The connection is gone.
     Closed(Connection),
-    /// From a server to itself: its incarnation number is durable.
+    /// From a server to itself: the server's new incarnation number is now on disk, so it may propose commands.
     Born,
 }
 
@@ -25,8 +25,8 @@ pub enum QueryMessage<M> {
 pub struct BlockingQuery {
     /// What to read.
     pub question: Query,
-    /// The index that the client already has. The server replies once the answer has a greater one; for 0, at
-    /// once.
+    /// The index of the answer that the client already has. The server replies as soon as the current answer
+    /// has a greater index. With 0, it replies at once.
     pub after: u64,
     /// The timeout in milliseconds. `None` waits indefinitely.
     pub wait_ms: Option<u32>,
@@ -42,11 +42,11 @@ pub enum Reply {
     Changed {
         /// The answer.
         answer: Arc<Answer>,
-        /// The maximum staleness in milliseconds: the answer includes every command that was acknowledged
-        /// earlier than that. `None` if the server cannot tell.
+        /// The answer's maximum staleness: it includes every command that was acknowledged more than this
+        /// many milliseconds ago. `None` if the server cannot tell.
         age_ms: Option<u64>,
     },
-    /// The query timed out, and the server has nothing newer than the client.
+    /// The query timed out, and the server has no newer answer than the client.
     Unchanged,
     /// The server could not confirm in time that its state is fresh enough. Try another server.
     Behind,

@@ -62,16 +62,16 @@ use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, sync::Arc};
 use waits::Waits;
 
-/// The limits on a server's in-flight commands: their number, and their total size in bytes.
+/// The maximum number of commands that a server has in flight. `MAX_TOTAL_BYTES` limits their total size.
 const MAX_IN_FLIGHT: usize = 10_000;
 const MAX_TOTAL_BYTES: u64 = 64 << 20;
 
 /// A request from the process that hosts the server.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum ServerRequest {
-    /// Executes a command once, and responds with its output. The response is `None` if the outcome is unknown
-    /// because the log has evicted this server from its client table, or if 10,000 commands or 64 MiB are
-    /// already in flight, as can happen while there is no leader.
+    /// Executes a command once, and responds with its output. The response is `None` in two cases. Either the
+    /// log has evicted this server from its client table, so the outcome is unknown. Or 10,000 commands or 64
+    /// MiB are already in flight, which can happen while there is no leader.
     Execute(Command),
     /// Reports the time, in milliseconds since any epoch, and times out overdue queries. There is no response.
     /// Staleness is only as precise as the interval between these requests, and is unknown before the first.
@@ -93,9 +93,9 @@ struct Pending {
 pub struct Queries<L> {
     log: L,
     id: NodeId,
-    /// The incarnation number, starting at 1.
+    /// This server's incarnation number, which is 1 at its first start and grows with each restart.
     life: u32,
-    /// The incarnation number is durable. Proposing earlier would let the next incarnation reuse request ids.
+    /// Whether the incarnation number is on disk. No command is proposed until then, to keep request ids unique.
     is_born: bool,
     /// The sequence number of the next command.
     next: u64,
@@ -209,7 +209,7 @@ impl<L: Agreed<State = Store>> Queries<L> {
             Input::Message { message: QueryMessage::Closed(on), .. } => self.forget(on),
             // These messages are meant for clients, or are another server's `Born`.
             Input::Message { message: QueryMessage::Reply(..) | QueryMessage::Born, .. } => {}
-            // Without a leader, commands would pile up without bound and all run once there is one.
+            // Limit the commands in flight. While there is no leader, they would pile up without bound.
             Input::Request { id, request: ServerRequest::Execute(_) }
                 if self.under_way.len() >= MAX_IN_FLIGHT || self.weight >= MAX_TOTAL_BYTES =>
             {
@@ -240,7 +240,7 @@ impl<L: Agreed<State = Store>> Queries<L> {
         }
     }
 
-    /// Feeds an input to the log and passes on its effects. Commands are settled after all other effects,
+    /// Feeds an input to the log and passes on the log's effects. Commands are completed only after that,
     /// because the log may have cancelled a timer, or written something that must be durable first.
     fn drive(&mut self, input: Input<L>, effects: &mut Effects<Self>) {
         let mut wanted = Effects::default();
@@ -319,14 +319,14 @@ impl<L: Agreed<State = Store>> Queries<L> {
         self.freshness.remove(on);
     }
 
-    /// Proposes a no-op if queries are waiting for proof that the state is fresh.
+    /// Proposes a no-op if queries need fresher state. Once the no-op is applied, the state is fresh enough.
     fn confirm_freshness(&mut self, effects: &mut Effects<Self>) {
         if self.freshness.begin(self.next) {
             self.begin(None, Command::Sync, effects);
         }
     }
 
-    /// Answers a query if its result is newer than the client's, and otherwise lets it wait.
+    /// Answers a query if the current answer has a greater index than the client's. Otherwise the query waits.
     fn answer_or_wait(&mut self, on: Connection, pending: PendingQuery, effects: &mut Effects<Self>) {
         let PendingQuery { ask, until_ms } = pending;
         if self.log.state().index(&ask.question) > ask.after {
@@ -359,7 +359,7 @@ impl<L: Agreed<State = Store>> Queries<L> {
         questions.iter().for_each(|question| self.wake(question, entry, effects));
     }
 
-    /// Answers the clients that wait on this query with an older index. `entry` made the change, if known.
+    /// Answers this query's waiting clients whose index is outdated. `entry` is the log index of the change, if known.
     fn wake(&mut self, question: &Query, entry: Option<u64>, effects: &mut Effects<Self>) {
         let index = || match (question, entry) {
             // Use the entry's index directly, because computing a prefix's index scans all its keys.
@@ -379,7 +379,8 @@ impl<L: Agreed<State = Store>> Queries<L> {
 
     fn elapse(&mut self, ms: u64, effects: &mut Effects<Self>) {
         self.cache.forget();
-        // A clock that is set back must not delay timeouts. The first report says nothing about elapsed time.
+        // Only forward steps count, so a clock that is set back delays no timeout. The first report only
+        // starts the clock.
         let passed = match std::mem::replace(&mut self.clock_ms, ms) {
             0 => ms.min(1),
             before => ms.saturating_sub(before),

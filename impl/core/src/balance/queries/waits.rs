@@ -23,7 +23,7 @@ pub(super) struct Waits {
     waits: BTreeMap<Connection, Wait>,
     /// The connections that wait on each query.
     by_question: BTreeMap<Query, BTreeSet<Connection>>,
-    /// The connections whose query has a timeout, by deadline.
+    /// The connections whose query has a timeout, sorted by deadline.
     by_time: BTreeSet<(u64, Connection)>,
 }
 
@@ -38,8 +38,8 @@ impl Waits {
         self.by_question.keys().cloned().collect()
     }
 
-    /// The waiting queries that these changes affect. Each is listed once, even if the end of a session changes
-    /// thousands of keys in one folder.
+    /// The waiting queries that these changes affect. Each query is listed once, even if thousands of the
+    /// changed keys match it.
     pub(super) fn concerned(&self, changes: &[Query]) -> Vec<Query> {
         if let [changed] = changes {
             return self.touched(changed);
@@ -60,8 +60,8 @@ impl Waits {
         touched
     }
 
-    /// The waiting prefix queries that match this key, longest prefix first. The search skips unrelated
-    /// queries, and prefixes on which no client waits.
+    /// The waiting prefix queries that match this key, longest prefix first. The search visits neither
+    /// unrelated queries nor prefixes without a waiting client.
     fn folders(&self, key: &str) -> Vec<Query> {
         let below = |start: &str| Query::Keys(keys::Query::Below(start.to_owned()));
         let (first, mut last, mut found) = (below(""), Bound::Included(below(key)), Vec::new());
@@ -81,7 +81,7 @@ impl Waits {
         found
     }
 
-    /// The waiting filtered queries on this list of instances.
+    /// The waiting queries that apply a filter to this list of instances.
     fn filtered(&self, list: &Query) -> Vec<Query> {
         let Query::Registry(registry::Query::Instances(set)) = list else { return Vec::new() };
         // The default filter sorts first.
@@ -90,7 +90,7 @@ impl Waits {
         self.by_question.range(from..).map(|(question, _)| question).take_while(is_part).cloned().collect()
     }
 
-    /// The connections that wait on this query with an index below `index()`.
+    /// The connections that wait on this query and whose client has an index below `index()`.
     pub(super) fn with_less(&self, question: &Query, index: impl FnOnce() -> u64) -> Vec<Connection> {
         let Some(all) = self.by_question.get(question) else { return Vec::new() };
         let index = index();

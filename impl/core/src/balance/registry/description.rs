@@ -1,11 +1,11 @@
-//! A shared instance with an inline copy of its tags.
+//! A reference-counted service instance, with an inline copy of its tags for fast access.
 
 use super::message::Instance;
 use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 use std::{borrow::Cow, fmt, ops::Deref, sync::Arc};
 
-/// The maximum size of the packed tags in bytes. Up to 23 are stored inline; more cost one cache miss.
+/// The maximum size of the packed tags, in bytes. Up to 23 bytes are stored inline; longer tags cost one cache miss.
 const PACKED: usize = 256;
 
 /// A shared [`Instance`]. It dereferences to the instance, and is printed and serialised as one. Create it
@@ -14,14 +14,14 @@ const PACKED: usize = 256;
 #[serde(from = "Arc<Instance>", into = "Arc<Instance>")]
 pub struct Description {
     instance: Arc<Instance>,
-    /// The tags, each followed by a comma; `None` if they are too long or contain a comma. Every health
-    /// change needs the tags, and in a large registry reading them from the instance costs up to three
-    /// dependent cache misses.
+    /// The instance's tags in one string, each followed by a comma; `None` if the tags are too long or
+    /// contain a comma. Every health change reads the tags. In a large registry, reading them from the
+    /// instance instead costs up to three dependent cache misses.
     packed: Option<SmolStr>,
 }
 
 impl Description {
-    /// The first byte of the packed tags. Reading it prefetches them.
+    /// The first byte of the packed tags. Callers read it to prefetch the tags into the CPU cache.
     pub(super) fn first_byte(&self) -> Option<u8> {
         self.packed.as_ref()?.bytes().next()
     }

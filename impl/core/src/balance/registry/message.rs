@@ -45,7 +45,7 @@ impl Weigh for Name {
     }
 }
 
-/// An instance of a service, as its owner describes it.
+/// An instance of a service, as submitted for registration.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Instance {
     /// The instance's service and id.
@@ -140,21 +140,21 @@ impl Weigh for Instance {
 /// One entry of the log.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Command {
-    /// Registers an instance or updates it. Existing checks keep their status, and new ones start as
-    /// critical. Adding a check starts a new incarnation.
+    /// Registers an instance or updates it. Existing health checks keep their status, and new ones start as
+    /// critical. Adding a check gives the instance a new incarnation number.
     Register {
         /// The instance.
         instance: Arc<Instance>,
-        /// The newest index that the sender has seen, or 0. If the instance was removed or updated after that
-        /// index, the command is stale and has no effect.
+        /// The newest registry index that the sender has seen, or 0. If the instance was removed or updated
+        /// after that index, the command is stale and has no effect.
         seen: u64,
     },
     /// Removes an instance.
     Deregister {
         /// The instance.
         name: Name,
-        /// Removes only this incarnation. `None` removes any, and also invalidates registrations that are in
-        /// flight.
+        /// Removes the instance only if it has this incarnation number. `None` removes it unconditionally,
+        /// and also makes its registrations that are still in flight stale.
         incarnation: Option<Incarnation>,
     },
     /// Records the result of a health check.
@@ -167,8 +167,8 @@ pub enum Command {
         check: SmolStr,
         /// The result.
         status: Status,
-        /// Must exceed the number of every earlier result of this check. Use a counter or the time in
-        /// milliseconds.
+        /// The result's sequence number, which must exceed that of every earlier result of this check. Use a
+        /// counter or the time in milliseconds.
         number: u64,
     },
     /// Turns maintenance mode on or off. An instance in maintenance counts as critical.
@@ -197,15 +197,16 @@ pub enum Output {
     Registered {
         /// The incarnation, which health reports must carry.
         incarnation: Incarnation,
-        /// The index of the last update. The next registration must pass at least this as `seen`.
+        /// The index of the instance's last update. Its next registration must pass at least this value as `seen`.
         described: u64,
     },
     /// The command succeeded.
     Done,
     /// There is no such instance, registration or check.
     Unknown,
-    /// The command is out of date. For a registration, the number is the index that the sender had not seen;
-    /// retry with it as `seen` to register anyway. For a report, it is the number of the stored result.
+    /// The command is out of date. For a registration, the number is the index of a change that the sender
+    /// had not seen; retry with that index as `seen` to register anyway. For a report, the number is the
+    /// sequence number of the stored result.
     Stale(u64),
     /// The instance is invalid.
     Invalid(Invalid),
@@ -213,7 +214,7 @@ pub enum Output {
     Full,
 }
 
-/// Selects a list of instances. Each list has its own index.
+/// Selects a list of instances by service, tag and health. Each list has its own modification index.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Set {
     /// The service.
@@ -243,7 +244,7 @@ pub enum Query {
     Services,
     /// The instances in this list.
     Instances(Set),
-    /// The instances in this list that match a filter. As in Consul, the index is that of the whole list, so
-    /// it also grows when an instance that does not match changes.
+    /// The instances in this list that match a filter. As in Consul, the answer has the index of the
+    /// unfiltered list. So the index also grows when a non-matching instance changes.
     Filtered(Set, Filter),
 }

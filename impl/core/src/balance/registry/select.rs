@@ -1,4 +1,4 @@
-//! The evaluation of a filter on a record.
+//! Evaluates a filter expression on a registered instance.
 
 use super::{message::Instance, state::Record};
 use crate::balance::{

@@ -1,4 +1,4 @@
-//! Snapshots of the registry, which share its pages.
+//! Snapshots of the registry. They are copy-on-write: a snapshot shares its pages with the registry.
 
 use super::{
     message::{Command, Name, Output, Query, Set},
@@ -18,13 +18,13 @@ pub enum Chunk {
     Head {
         /// The index of the entry that last changed the names or tags of services.
         services: u64,
-        /// The number of tombstones in all `Removed` and all `Emptied` chunks, so that a missing chunk is
-        /// detected.
+        /// The total numbers of tombstones in the `Removed` chunks and in the `Emptied` chunks. They let
+        /// `restore` detect a missing chunk.
         graves: [u32; 2],
     },
     /// A page of instances.
     Instances(Page<Name, Record>),
-    /// A page of lists.
+    /// A page with the index and size of lists of instances.
     Lists(Page<Set, List>),
     /// A page of tombstones for removed instances.
     Removed(Page<u16, u64>),
@@ -81,7 +81,7 @@ impl Replicated for Registry {
         instances.or(lists).or(removed).or(emptied).unwrap_or_else(head)
     }
 
-    /// Validates the result, because the chunks may come from a damaged disk.
+    /// Rebuilds the registry from snapshot chunks, and validates it, because the chunks may come from a damaged disk.
     fn restore(chunks: &[Chunk]) -> Option<Registry> {
         let Some((Chunk::Head { services, graves }, rest)) = chunks.split_first() else { return None };
         let (mut instances, mut lists) = (Vec::new(), Vec::new());

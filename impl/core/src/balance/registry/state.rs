@@ -1,4 +1,4 @@
-//! The replicated state: records of instances, and the lists that they are in.
+//! The registry's replicated state: a record for each instance, and the lists of instances that clients can query.
 
 use super::description::Description;
 use super::message::{Instance, Name, Query, Set};
@@ -22,7 +22,7 @@ use std::{
 pub struct Checked {
     /// The status.
     pub status: Status,
-    /// The number of the result; 0 before the first.
+    /// The sequence number of the result; 0 before the check's first result.
     pub number: u64,
 }
 
@@ -120,8 +120,8 @@ impl Registry {
         self.instances.get(name)
     }
 
-    /// The minimum `seen` for the next registration of an instance: the index of its last update or its
-    /// removal.
+    /// The lowest `seen` value that the next `Command::Register` of this instance may carry: the index of the
+    /// instance's last update or removal.
     pub fn known(&self, name: &Name) -> u64 {
         self.instance(name).map_or_else(|| self.removed.last(name.tombstone_key()), |record| record.described)
     }
@@ -136,7 +136,7 @@ impl Registry {
         self.instances.is_empty()
     }
 
-    /// The instances in a list, by name.
+    /// The instances that `set` selects, sorted by name.
     pub fn members<'r>(&'r self, set: &'r Set) -> impl Iterator<Item = &'r Record> {
         let own = self.instances.from(|name| match name.service.cmp(&set.service) {
             Ordering::Equal => Ordering::Greater,
@@ -177,10 +177,10 @@ impl Registry {
         Answer { index: self.index(query), found }
     }
 
-    /// Panics if the lists contradict the instances. Its cost is proportional to the size of the registry.
+    /// Panics if the stored lists contradict the instances. The cost is proportional to the size of the registry.
     ///
     /// # Panics
-    /// With the list.
+    /// If an instance's record or a stored list is inconsistent. The message names it.
     pub fn check_invariants(&self) {
         if let Err(what) = self.consistent() {
             panic!("{what}");

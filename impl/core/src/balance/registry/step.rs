@@ -12,17 +12,17 @@ use quorate_machine::Weigh;
 use smol_str::SmolStr;
 use std::sync::Arc;
 
-/// The maximum number of instances, so that a client that registers a new one on every start cannot exhaust
-/// memory.
+/// The maximum number of instances. It stops a client that registers a new instance on every start from
+/// exhausting memory.
 const MAX_INSTANCES: usize = 1_000_000;
 
 /// The maximum total size of all instances, in bytes.
 const MAX_TOTAL_BYTES: u64 = 4 << 30;
 
-/// The number of a service's lists to prefetch. An instance with one tag is in four.
+/// The number of a service's instance lists to prefetch. An instance with one tag belongs to up to four lists.
 const LISTS: usize = 4;
 
-/// A cursor at an instance, and a cursor just before the lists of its service.
+/// Two search positions: of an instance's record, and of the entry just before its service's instance lists.
 #[derive(Clone, Copy)]
 struct Cursors {
     record: Cursor,
@@ -44,7 +44,7 @@ impl Name {
 }
 
 impl Registry {
-    /// Performs a command, and adds every list that it changes to `changed`.
+    /// Performs a command. Appends a query to `changed` for every list of instances that the command changes.
     pub(super) fn perform(&mut self, index: u64, command: &Command, changed: &mut Vec<Query>) -> Output {
         // Index 1 is reserved for lists that never existed, so the first entry gets index 2.
         let now = index + 2;
@@ -76,7 +76,7 @@ impl Registry {
         }
     }
 
-    /// Finds an instance and the lists of its service, overlapping the cache misses of the two lookups.
+    /// Finds an instance's record and its service's lists. The two searches are interleaved to overlap cache misses.
     fn seek(&self, name: &Name) -> Cursors {
         let all = Set { service: name.service.clone(), tag: None, is_passing: false };
         let (record, lists) = guess_both((&self.instances, name), (&self.lists, &all));
@@ -161,7 +161,7 @@ impl Registry {
         Output::Done
     }
 
-    /// Sets or removes a record.
+    /// Stores or removes an instance's record.
     fn replace(
         &mut self,
         now: u64,
@@ -178,7 +178,7 @@ impl Registry {
         self.note(now, cursor.lists, touched, changed);
     }
 
-    /// Updates an instance's health or maintenance mode, but not its description.
+    /// Updates an instance's check results or maintenance mode, and leaves its registered fields unchanged.
     fn revise(
         &mut self,
         now: u64,
@@ -196,11 +196,11 @@ impl Registry {
         self.note(now, cursor.lists, touched, changed);
     }
 
-    /// Updates the member count of every touched list, and sets its index to `now`.
+    /// Updates the size of every list of instances in `touched`, and sets the list's index to `now`.
     fn note(&mut self, now: u64, mut cursor: Cursor, touched: Vec<Touched>, changed: &mut Vec<Query>) {
         let mut is_new_name = false;
         for Touched { set, had, has } in touched {
-            // These lists are usually adjacent.
+            // The touched lists are usually adjacent in the map, so search from the previous one.
             cursor = self.lists.seek_after(cursor, &set);
             let members = self.lists.at(cursor).map_or(0, |list| list.members);
             let after = members + u32::from(has) - u32::from(had);
@@ -224,7 +224,8 @@ fn is_healthy(record: &Record) -> bool {
     record.status() == Status::Passing
 }
 
-/// A list that a change affects, and whether it contained the instance before (`had`) and after (`has`).
+/// A list affected by a change to an instance. `had` and `has` say whether the list contains the instance
+/// before and after the change.
 struct Touched {
     set: Set,
     had: bool,
@@ -246,7 +247,7 @@ impl<'r> Listed<'r> {
         Listed { is_there: record.is_some(), is_healthy, tags }
     }
 
-    /// Every list that an instance was in before a change or is in after it, in order.
+    /// Every list that contains the instance before a change (`self`) or after it (`after`), sorted.
     fn touched(self, service: &SmolStr, after: Listed) -> Vec<Touched> {
         let mut touched = Vec::with_capacity(2 + 2 * self.tags.len().max(after.tags.len()));
         let mut touch = |tag: Option<&SmolStr>, had, has| {

@@ -1,10 +1,11 @@
-//! The settings of a request, and its messages to and from its client and the balancer.
+//! The retry settings of a request, and the messages that its retry state machine exchanges with the client
+//! and the balancer.
 
 use crate::balance::{HostId, Outcome, Refused};
 use quorate_machine::NodeId;
 use serde::{Deserialize, Serialize};
 
-/// The node id of the balancer, with which a request exchanges messages.
+/// The node id under which a request's retry state machine addresses the balancer.
 pub const BALANCER: NodeId = NodeId(0);
 
 /// The attempt limit and timeouts of a request.
@@ -68,7 +69,7 @@ pub enum Failure {
     Late,
 }
 
-/// A message between a request and the balancer.
+/// A message between a request's retry state machine and the balancer.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum AttemptMessage {
     /// To the balancer: send the request to a host that is not in `tried`. The balancer replies at once with
@@ -79,8 +80,8 @@ pub enum AttemptMessage {
         /// The hosts on which the request has failed.
         tried: Vec<HostId>,
     },
-    /// To the balancer: an attempt has ended. End its [`Pick`](crate::balance::Pick) with this outcome, and
-    /// cancel the call if it is still in flight.
+    /// To the balancer: an attempt has ended. The balancer must end the attempt's [`Pick`](crate::balance::Pick)
+    /// with this outcome, and cancel the call to the host if it is still in flight.
     Over {
         /// The attempt number.
         number: u8,
@@ -135,7 +136,7 @@ pub enum Stop {
     Refused(Refused),
 }
 
-/// The timers. [`Attempts::delay_ms`](super::Attempts::delay_ms) gives their durations.
+/// The timers of a request. [`Attempts::delay_ms`](super::Attempts::delay_ms) gives their durations.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Timer {
     /// The timeout of the current attempt.

@@ -1,4 +1,5 @@
-//! The attempts of one request: retry on another host after a failure, and always reply to the client.
+//! The retry state machine of one request. It retries on another host after a failure, and always replies to
+//! the client.
 //!
 //! * **Another host.** A retry goes to a host that this request has not tried.
 //! * **At most once.** A non-idempotent request is retried only if it did not reach its host.
@@ -53,7 +54,7 @@ pub struct Attempts {
     client: Option<(RequestId, Repeat)>,
     /// The number of the last attempt; 0 before the first.
     number: u8,
-    /// The last attempt is in flight.
+    /// Whether the last attempt is still in flight.
     is_running: bool,
     /// The hosts tried so far.
     tried: Vec<HostId>,
@@ -70,7 +71,7 @@ impl Attempts {
         }
     }
 
-    /// Whether the client still waits.
+    /// Whether the client is still waiting for the reply.
     pub fn is_open(&self) -> bool {
         self.client.is_some()
     }

@@ -1,4 +1,4 @@
-//! The kinds of lock that a client can take, and the dispatch to the strategy for each.
+//! The kinds of lock that a client can take, and the dispatch of each call to the state machine for that kind.
 
 use super::{Step, recipe::Recipe, share::Share};
 use crate::lock::{
@@ -8,7 +8,7 @@ use crate::lock::{
 };
 use serde::{Deserialize, Serialize};
 
-/// A lock of the service.
+/// The lock that a client takes: its kind, name and parameters.
 ///
 /// ```
 /// use quorate_core::lock::client::Lock;
@@ -22,24 +22,24 @@ use serde::{Deserialize, Serialize};
 /// ```
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Lock {
-    /// ZooKeeper's lock recipe: the queue consists of nodes. Nodes are named as Kazoo names them, so Kazoo's
-    /// `Lock` and `Election` on the same folder share the queue.
+    /// A lock that follows ZooKeeper's lock recipe, in which each waiting client creates a node. Nodes are named
+    /// as the Python client Kazoo names them, so Kazoo's `Lock` and `Election` on the same folder share the queue.
     ///
     /// This lock does **not** exclude Curator's `InterProcessMutex` on the same path: Curator orders nodes by
     /// the text after `lock-`, which these names lack.
     Queue {
-        /// The node whose children are the queue. It must exist.
+        /// The path of the node whose children form the lock's queue. This node must exist.
         folder: String,
         /// The data of the client's own node, such as its address or name. Every client can read it.
         data: Data,
     },
-    /// A share of a native lock, which is acquired in one round trip.
+    /// A share of a native lock's capacity. The server keeps the queue, so acquiring takes one round trip.
     Share {
         /// The name of the lock.
         name: String,
         /// The part of the capacity that the client takes.
         share: u32,
-        /// The capacity. All clients of a lock must agree on it.
+        /// The lock's total capacity. All clients of a lock must agree on it.
         capacity: u32,
         /// The lock-delay in milliseconds: how long the share stays taken after its holder's session expires.
         delay_ms: u32,
@@ -126,8 +126,8 @@ impl Strategy {
         }
     }
 
-    /// A request that performs `operations` only if the client still holds the lock when they are applied.
-    /// `None` if the client does not hold the lock now.
+    /// Builds a guarded write: the server performs `operations` only if the client still holds the lock at
+    /// that point. `None` if the client does not hold the lock now.
     pub(super) fn guard(&self, operations: Operations) -> Option<ClientRequest> {
         match self {
             Strategy::Queue(recipe) => recipe.guard(operations),
@@ -164,7 +164,7 @@ impl Strategy {
         }
     }
 
-    /// Handles the end of a wait for a native lock.
+    /// Handles the event that ends a wait for a native lock: a grant or a timeout.
     pub(super) fn on_wait_outcome(&mut self, settled: &WaitOutcome) -> Step {
         match self {
             Strategy::Queue(_) => Step::Nothing,

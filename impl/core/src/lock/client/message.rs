@@ -35,7 +35,7 @@ pub enum Request {
     /// Writes, regardless of who holds the lock.
     Write(Operations),
     /// Writes only if the client still holds the lock when the write is applied. With [`Lock::Queue`], the
-    /// first outcome in the response belongs to the check that the client's node exists.
+    /// client prepends a check that its node exists, so the response begins with one extra outcome.
     Guarded(Operations),
     /// Makes later reads see every write that was acknowledged to any client before this request.
     Sync,
@@ -66,15 +66,14 @@ pub enum Notice {
     Suspended,
     /// The session has ended, and any lock that it held is released.
     Lost,
-    /// The client holds the lock with this fencing token. Repeated after a reconnection if it still holds the
-    /// lock.
+    /// The client holds the lock with this fencing token. The notice is repeated after a reconnection if the
+    /// client still holds the lock.
     Holds(Zxid),
-    /// The client neither holds the lock nor waits for it. Follows a [`Request::Release`]. Without a release,
-    /// it means that another client deleted this client's node; the client does not try to acquire the lock
-    /// again.
+    /// The client neither holds the lock nor waits for it. This notice normally follows a [`Request::Release`].
+    /// Otherwise another client has deleted this client's node, and this client does not try to acquire the lock again.
     Free,
-    /// The lock cannot be acquired: the folder does not exist, other clients use a different capacity, or a
-    /// limit is reached.
+    /// The lock cannot be acquired: the queue's parent node does not exist, other clients use a different
+    /// capacity, or a server limit is reached.
     Failed,
 }
 

@@ -57,7 +57,7 @@ enum Step {
     Free,
     /// The client lost its node or its position in the queue without releasing it.
     Gone,
-    /// The client lacks permission to read or leave the queue. The request removes its node.
+    /// The client lacks permission to read or leave the lock's queue. It sends this request to remove its node.
     Abandon(ClientRequest),
     Failed,
 }
@@ -73,7 +73,7 @@ pub enum SessionState {
     Lost,
 }
 
-/// The xid of a ping, as in ZooKeeper.
+/// The xid (request id) that ZooKeeper reserves for pings.
 const PING: i32 = -2;
 
 /// A client with one lock. `M` is the message type of the servers' log, which a client never sees.
@@ -87,17 +87,17 @@ pub struct Client<M> {
     /// The highest zxid that the client has seen.
     seen: Zxid,
     way: Strategy,
-    /// The application wants the lock.
+    /// Whether the application wants the lock.
     wants: bool,
-    /// The application has released the lock and is owed a [`Notice::Free`].
+    /// Whether the application has released the lock and still awaits a [`Notice::Free`].
     owes: bool,
-    /// The xid of the last call on this connection.
+    /// The xid of the last request on this connection.
     xid: i32,
-    /// The xid of the last call for the lock. Replies to earlier calls for the lock are ignored.
+    /// The xid of the last request that concerns the lock. Replies to earlier such requests are ignored.
     asked: i32,
     /// The application's unanswered requests, by xid.
     calls: BTreeMap<i32, RequestId>,
-    /// The last ping is unanswered.
+    /// Whether the last ping is still unanswered.
     is_unheard: bool,
     timeout_ms: u32,
     line: PhantomData<fn() -> M>,
@@ -220,7 +220,7 @@ impl<M: Plain + Ord> Client<M> {
         if !wants && self.way.is_idle() {
             return effects.publish(Notice::Free);
         }
-        // An acquire during a release reports the release as complete, without waiting for its reply.
+        // If the application acquires during a release, report `Free` now, without waiting for the server's reply.
         if std::mem::replace(&mut self.owes, !wants) && wants {
             effects.publish(Notice::Free);
         }
@@ -367,8 +367,8 @@ impl<M: Plain + Ord> Client<M> {
         }
     }
 
-    /// Stops acquiring and publishes `reason`, or [`Notice::Free`] if the application has already released
-    /// the lock.
+    /// Stops trying to acquire the lock, and publishes `reason`. Publishes [`Notice::Free`] instead if the
+    /// application has already released the lock.
     fn give_up(&mut self, reason: Notice, effects: &mut Effects<Self>) {
         if std::mem::take(&mut self.owes) {
             effects.publish(Notice::Free);
@@ -383,7 +383,7 @@ impl<M: Plain + Ord> Client<M> {
     }
 
     fn call(&mut self, request: ClientRequest, effects: &mut Effects<Self>) {
-        // Negative xids are reserved.
+        // After an overflow, restart at 1, because negative xids are reserved.
         self.xid = self.xid.checked_add(1).unwrap_or(1);
         self.send(FrontendMessage::Call(self.on, Call { xid: self.xid, wish: request }), effects);
     }

@@ -29,7 +29,7 @@ use serde::{Deserialize, Serialize};
 /// The marker that Kazoo's `Lock` expects before the sequence number in a node's name.
 const KAZOO: &str = "__lock__";
 
-/// One client's state for one recipe lock.
+/// One client's state for one lock that follows ZooKeeper's recipe.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(super) struct Recipe {
     /// The node whose children are the queue.
@@ -41,18 +41,18 @@ pub(super) struct Recipe {
     phase: Phase,
 }
 
-/// The client's position in the recipe.
+/// The client's current step in the lock recipe.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 enum Phase {
     /// Neither holding the lock nor waiting for it.
     Idle,
     /// Creating the client's node, whose name starts with this prefix.
     Creating(String),
-    /// The reply to the create was lost; searching for a node with this prefix.
+    /// The reply to the create request was lost, so the client is searching for its node by this name prefix.
     Finding(String),
-    /// The node was found at this path; reading its creation zxid.
+    /// The client has found its node at this path, and is reading the node's creation zxid.
     Examining(String),
-    /// Listing the queue.
+    /// Listing the nodes in the queue, to find the client's position.
     Looking(Own),
     /// Watching the predecessor, `before`.
     Waiting { own: Own, before: String },
@@ -64,7 +64,7 @@ enum Phase {
     Ending,
 }
 
-/// The node of the client.
+/// The client's own node in the lock's queue.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Own {
     path: String,
@@ -105,7 +105,8 @@ impl Recipe {
         self.request()
     }
 
-    /// Releases the lock, or stops waiting for it. Does nothing while a create or a listing is in flight.
+    /// Releases the lock, or stops waiting for it. Does nothing while a request to create the client's node
+    /// or to list the queue is in flight.
     pub(super) fn release(&mut self) -> Step {
         match &self.phase {
             Phase::Holding(own) | Phase::Waiting { own, .. } => {
@@ -116,7 +117,8 @@ impl Recipe {
         }
     }
 
-    /// Prepends a check that the client's node exists. No other client can hold the lock while it does.
+    /// Builds a write that first checks that the client's node exists. While that node exists, no other
+    /// client can hold the lock.
     pub(super) fn guard(&self, operations: Operations) -> Option<ClientRequest> {
         let Phase::Holding(own) = &self.phase else { return None };
         let check = Operation::Check { path: own.path.clone(), expected: None };
@@ -127,7 +129,7 @@ impl Recipe {
         Some(ClientRequest::Write(Operations::Many([check].into_iter().chain(operations).collect())))
     }
 
-    /// Resets the state after the session has ended, which deletes the node.
+    /// Resets the state after the session has ended. The server has then deleted the client's ephemeral node.
     pub(super) fn forget(&mut self) {
         self.phase = Phase::Idle;
     }
@@ -210,7 +212,7 @@ impl Recipe {
             }
             (Phase::Releasing(_), Body::Said(output)) if is_deleted(&output) => return Step::Free,
             (Phase::Looking(own), _) => return self.abandon(own),
-            // The reply to closing the session.
+            // This is the reply to a request that closed the session. It needs no action.
             (Phase::Idle, _) => return Step::Nothing,
             (Phase::Finding(_) | Phase::Releasing(_), _) => {
                 self.phase = Phase::Ending;
@@ -220,18 +222,18 @@ impl Recipe {
                 self.phase = Phase::Ending;
                 return Step::Nothing;
             }
-            // The lock cannot be acquired: its folder is missing, or a limit is reached.
+            // The lock cannot be acquired: the queue's parent node is missing, or a server limit is reached.
             (_, _) => return Step::Failed,
         };
         match &self.phase {
             Phase::Holding(own) => Step::Holds(own.token),
-            // Another client has deleted the node.
+            // Another client has deleted this client's node.
             Phase::Idle => Step::Gone,
             _ => self.request(),
         }
     }
 
-    /// Leaves the queue, because the client lacks permission to read it.
+    /// Leaves the queue by deleting the client's node, because the client lacks permission to list the queue.
     fn abandon(&mut self, own: Own) -> Step {
         self.phase = Phase::Releasing(own);
         match self.request() {
@@ -254,7 +256,7 @@ impl Recipe {
         }
     }
 
-    /// The path of a node in the queue. The folder may be the root.
+    /// The full path of the queue's node with this name. The queue's parent node may be the root.
     fn below(&self, name: &str) -> String {
         format!("{}/{name}", self.folder.trim_end_matches('/'))
     }
@@ -284,8 +286,8 @@ fn is_deleted(output: &ServiceOutput) -> bool {
     )
 }
 
-/// The ten-digit suffix of a sequential node's name, which sorts numerically. Nodes without one are not part of
-/// the queue.
+/// The ten-digit sequence number at the end of a node's name. It has a fixed width, so text order is numeric
+/// order. `None` for a name without one: such a node is not part of the queue.
 fn number(name: &str) -> Option<&str> {
     let digits = name.get(name.len().checked_sub(10)?..)?;
     digits.bytes().all(|byte| byte.is_ascii_digit()).then_some(digits)

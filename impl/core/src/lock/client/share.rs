@@ -68,7 +68,7 @@ impl Share {
         self.enter(Phase::Asking)
     }
 
-    /// Releases the lock, or leaves the queue. Does nothing until the request in flight is answered.
+    /// Releases the lock, or leaves the queue. Does nothing while a request is in flight.
     pub(super) fn release(&mut self) -> Step {
         match self.phase {
             Phase::Holding(token) => self.enter(Phase::Releasing(token)),
@@ -96,7 +96,7 @@ impl Share {
         }
     }
 
-    /// Enters a phase and returns its request.
+    /// Enters a phase, and returns the request that the client must send in that phase.
     fn enter(&mut self, phase: Phase) -> Step {
         self.phase = phase;
         let ask = match phase {
@@ -121,7 +121,7 @@ impl Share {
                 self.phase = Phase::Waiting;
                 Step::Nothing
             }
-            // The lock was granted before the cancel was applied.
+            // The lock was granted before the cancel request was applied, so release it.
             (Phase::Leaving, LockReply::Holds(token)) => self.enter(Phase::Releasing(token)),
             (Phase::Leaving | Phase::Releasing(_), LockReply::Free) => {
                 self.phase = Phase::Idle;
@@ -148,7 +148,7 @@ impl Share {
                 self.phase = Phase::Idle;
                 Step::Gone
             }
-            // The reply to the request in flight carries the same information.
+            // Ignore the event: the reply to the request in flight reports the same outcome.
             _ => Step::Nothing,
         }
     }

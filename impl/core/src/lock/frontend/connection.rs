@@ -14,20 +14,21 @@ pub(super) struct ClientConnection {
     pub(super) identities: Vec<String>,
     /// Requests that have not started, oldest first.
     pub(super) queue: VecDeque<Call>,
-    /// A command of this client is in flight. Later requests do not start until it completes.
+    /// Whether a command of this client is in flight. Later requests do not start until that command completes.
     pub(super) is_waiting: bool,
-    /// The client has asked to close its session. It gets the reply before the connection is closed.
+    /// Whether the client has asked to close its session. It gets the reply before the connection is closed.
     pub(super) is_leaving: bool,
     /// The name of the lock whose acquire request is in flight.
     pub(super) acquires: Option<String>,
-    /// The wait for that lock ended before the acquire was answered, so the event must follow the reply.
+    /// Whether the wait for the lock in `acquires` ended before the acquire request was answered. If so, the
+    /// lock event must be sent after the reply.
     pub(super) is_owed: bool,
-    /// The client may be queued for a lock, and must be notified of the grant.
+    /// Whether the client may be in a lock's queue, and so must be notified when the lock is granted.
     pub(super) waits_for_lock: bool,
 }
 
 impl ClientConnection {
-    /// The caller for this connection's writes; `None` until it has a session.
+    /// The [`Caller`] that identifies this connection in log entries; `None` until the connection has a session.
     pub(super) fn caller(&self) -> Option<Caller> {
         let (session, connection) = self.session?;
         Some(Caller { session, connection, identities: self.identities.clone() })

@@ -24,11 +24,11 @@ pub enum FrontendMessage<M> {
     Call(Connection, Call),
     /// To a client: the answer to a [`FrontendMessage::Call`]. Answers come in the order of the calls.
     Reply(Connection, Reply),
-    /// To a client: a watch or lock event. It precedes any reply that reflects the change.
+    /// To a client: a watch or lock event. It is sent before any reply that reflects the same change.
     Event(Connection, Event),
     /// The connection is gone.
     Closed(Connection),
-    /// From a server to itself: its incarnation number is durable.
+    /// From a server to itself: the server's new incarnation number is now on disk, so it may propose commands.
     Born,
 }
 
@@ -63,7 +63,8 @@ impl<M> FrontendMessage<M> {
 pub struct ConnectRequest {
     /// The session to resume; `None` opens a new one.
     pub session: Option<SessionId>,
-    /// The session password. For a new session, the code that decodes the client's frames chooses it at random.
+    /// The session password. For a new session, the server's I/O layer chooses it at random when it decodes
+    /// the handshake.
     pub password: Password,
     /// The timeout of a new session, in milliseconds.
     pub timeout_ms: u32,
@@ -76,14 +77,14 @@ pub enum ConnectResponse {
     Open {
         /// The session.
         session: SessionId,
-        /// The negotiated timeout in milliseconds. The client should send a heartbeat after each third of it.
+        /// The negotiated session timeout in milliseconds. The client should send three heartbeats per timeout.
         timeout_ms: u32,
     },
     /// The session has ended, or the password is wrong. The connection is closed.
     Over,
 }
 
-/// A client request with its xid.
+/// A client request with its xid (request id).
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Call {
     /// The client's id for the request, echoed in the reply.
@@ -156,7 +157,7 @@ pub enum ClientRequest {
 pub struct Reply {
     /// The xid of the request.
     pub xid: i32,
-    /// The newest entry whose effects the answer can show.
+    /// The zxid of the newest log entry that the answer can reflect.
     pub zxid: Zxid,
     /// The answer.
     pub body: Body,
@@ -171,7 +172,7 @@ pub enum Body {
     Answer(Answer),
     /// The request succeeded and has no result.
     Done,
-    /// There was no such watch.
+    /// The watch that the client asked to remove does not exist.
     NoWatch,
 }
 

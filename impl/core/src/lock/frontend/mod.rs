@@ -65,10 +65,10 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct Config<L> {
     /// The settings of the log.
     pub log: L,
-    /// The maximum number of queued requests per connection. One more closes the connection.
+    /// The maximum number of queued requests per connection. A connection that exceeds it is closed.
     pub queue: u32,
-    /// The maximum number of pending handshakes, including abandoned ones. Further clients are disconnected.
-    /// This bounds memory while there is no leader and clients keep reconnecting.
+    /// The maximum number of pending handshakes, including those that their clients have abandoned. Further
+    /// clients are disconnected. This bounds memory while there is no leader and clients keep reconnecting.
     pub greetings: u32,
     /// The minimum and maximum session timeout, in milliseconds. A requested timeout is clamped to this range.
     pub timeouts_ms: (u32, u32),
@@ -77,8 +77,8 @@ pub struct Config<L> {
 /// A request from the process that hosts the front end.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum FrontendRequest {
-    /// Proposes an entry, and retries until it is applied. Used to expire a session, a node or a wait for a
-    /// lock.
+    /// Proposes an entry, and retries until it is applied. The server uses this when a session, a node or a
+    /// wait for a lock has expired.
     Propose(Entry),
     /// Sets the wall-clock time, in milliseconds since 1970, with which writes are timestamped.
     Time(u64),
@@ -131,10 +131,10 @@ enum Source {
 pub struct Frontend<L> {
     log: L,
     id: NodeId,
-    /// The incarnation number, starting at 1.
+    /// This server's incarnation number, which is 1 at its first start and grows with each restart.
     life: u32,
-    /// The incarnation number is durable. Nothing is proposed before, or the next incarnation could reuse
-    /// request ids.
+    /// Whether the incarnation number is on disk. No command is proposed until then, because otherwise the
+    /// next incarnation could reuse request ids.
     is_born: bool,
     /// The sequence number of the next command.
     next: u64,
@@ -146,7 +146,7 @@ pub struct Frontend<L> {
     timeouts_ms: (u32, u32),
     under_way: BTreeMap<u64, Pending>,
     guests: BTreeMap<Connection, ClientConnection>,
-    /// The connection of each session that has one here.
+    /// The connection of each session whose client is connected to this server.
     owners: BTreeMap<SessionId, Connection>,
     watches: Watches,
     /// The number of log entries whose changes have been sent to the clients.
@@ -332,8 +332,8 @@ impl<L: Agreed<State = Service>> Frontend<L> {
         self.drive(Input::Request { id: RequestId(number), request }, effects);
     }
 
-    /// Feeds an input to the log and passes on its effects. Commands are settled after all other effects, so
-    /// that clients are notified of every change before they get a reply that reflects it.
+    /// Feeds an input to the log and passes on the log's effects. Commands are completed only after that, so
+    /// that clients get the event for a change before any reply that reflects the change.
     fn drive(&mut self, input: Input<L>, effects: &mut Effects<Self>) {
         let mut wanted = Effects::default();
         self.log.handle(input, &mut wanted);
@@ -356,7 +356,7 @@ impl<L: Agreed<State = Service>> Frontend<L> {
                 }
             }
         }
-        // Entries that changed nothing were not announced.
+        // The log publishes no event for an entry that changed nothing, so count such entries as sent too.
         self.told = self.log.applied();
         for (number, outcome) in settled {
             match outcome {

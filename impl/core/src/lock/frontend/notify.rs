@@ -65,7 +65,7 @@ impl<L: Agreed<State = Service>> Frontend<L> {
     /// missed events cannot be reconstructed is disconnected.
     fn catch_up(&mut self, since: Zxid, effects: &mut Effects<Self>) {
         for on in self.guests.keys().copied().collect::<Vec<_>>() {
-            // A client that is closing its session needs only the reply to the close.
+            // A client that is closing its session needs no events, only the reply to its close request.
             let Some(client) = self.guests.get(&on).filter(|client| !client.is_leaving) else { continue };
             let service = self.log.state();
             let is_mine = client.session.is_none_or(|own| service.has(own));
@@ -88,7 +88,7 @@ impl<L: Agreed<State = Service>> Frontend<L> {
         }
     }
 
-    /// The events that a watch has missed since `since`. Empty if the client may not read the node.
+    /// The events that a watch has missed after the zxid `since`. Empty if the client may not read the node.
     pub(super) fn missed_by(
         &self,
         on: Connection,

@@ -1,4 +1,4 @@
-//! The path of a request: from the connection to the log or to the local state, and back.
+//! The path of a client's request: from its connection to the log or to the local state, and back as a reply.
 
 use super::{
     Body, Call, ClientConnection, ClientRequest, ConnectRequest, ConnectResponse, Event, Frontend,
@@ -23,9 +23,9 @@ const MAX_WATCHES: usize = 100_000;
 
 /// Where a request is handled.
 enum Route {
-    /// Through the log.
+    /// The request is proposed to the log as this entry.
     Log(Entry),
-    /// From this server's local state.
+    /// The request is answered from this server's local state.
     Here(ClientRequest),
 }
 
@@ -41,7 +41,7 @@ fn route(caller: Caller, at_ms: u64, request: ClientRequest) -> Route {
         ClientRequest::Guarded { name, token, operations } => {
             Entry::Guarded { caller, name, token, at_ms, operations }
         }
-        // A sync is a no-op entry: once it is applied here, so is everything before it.
+        // A sync is a no-op log entry. Once this server has applied it, the server has applied all earlier entries.
         ClientRequest::Sync => write(caller, Operations::Many(Vec::new())),
         ClientRequest::Close => Entry::Tree(Command::Close { session: caller.session }),
         here => return Route::Here(here),
@@ -73,8 +73,8 @@ impl<L: Agreed<State = Service>> Frontend<L> {
     pub(super) fn call(&mut self, on: Connection, call: Call, effects: &mut Effects<Self>) {
         let Some(client) = self.guests.get_mut(&on) else { return };
         if let (Some((session, _)), ClientRequest::Ping) = (client.session, &call.wish) {
-            // Pings bypass the queue. Behind a write that waits for a leader, the client would think the
-            // server dead.
+            // Pings bypass the request queue. If a ping were queued behind a write that waits for a leader,
+            // the client would conclude that the server is dead.
             effects.publish(Notice::Alive(session));
             let reply = Reply { xid: call.xid, zxid: Zxid(self.log.applied()), body: Body::Done };
             return effects.send(on.client, FrontendMessage::Reply(on, reply));
@@ -122,7 +122,7 @@ impl<L: Agreed<State = Service>> Frontend<L> {
                 if client.identities.contains(&identity) {
                     return Body::Done;
                 }
-                // Identities are limited because every write carries all of them.
+                // The number and length of identities are limited, because every write carries all of them.
                 if client.identities.len() >= MAX_IDENTITIES || identity.len() > MAX_IDENTITY_BYTES {
                     return Body::Answer(Answer::Refused(Error::AuthFailed));
                 }
@@ -136,7 +136,8 @@ impl<L: Agreed<State = Service>> Frontend<L> {
                     full()
                 }
             }
-            // Every server has the same limits, so watches that another server accepted fit here.
+            // Refuse watches above the limits. All servers have the same limits, so watches that a client
+            // moves from another server are never refused.
             ClientRequest::Rearm { watches, .. }
                 if self.watches.count(on) + watches.len() > MAX_WATCHES
                     || watches.iter().any(|(path, _)| !self.log.state().tree.name_fits(path)) =>
@@ -170,10 +171,11 @@ impl<L: Agreed<State = Service>> Frontend<L> {
         }
     }
 
-    /// Reads and sets the watch in one step, so that no change can happen between the two.
+    /// Answers a read and sets its watch in one step, so that no change can happen between the two.
     fn read(&mut self, on: Connection, query: Query, watch: bool) -> Body {
         let own = self.guests.get(&on).and_then(|client| client.session).map(|(session, _)| session);
-        // Another session's nodes may be in folders that this client may not list.
+        // A client may list only its own ephemeral nodes. Another session's nodes may be under a parent that
+        // this client may not list.
         if matches!(query, Query::Ephemerals(session, _) if own != Some(session)) {
             return Body::Answer(Answer::Refused(Error::NoAuth));
         }
@@ -201,7 +203,7 @@ impl<L: Agreed<State = Service>> Frontend<L> {
         fits
     }
 
-    /// Completes an in-flight command, and returns the connection whose queue can proceed.
+    /// Completes an in-flight command. Returns the connection whose queued requests can now start, if any.
     ///
     /// An `output` of `None` means that the outcome will never be known. The client's connection is then
     /// closed.
@@ -217,8 +219,8 @@ impl<L: Agreed<State = Service>> Frontend<L> {
             Source::Process(id) => {
                 match output {
                     Some(output) => effects.reply(id, output),
-                    // The host process's entries carry their own preconditions, so applying one twice is
-                    // harmless.
+                    // The outcome is unknown, so propose the entry again. Entries from the hosting process
+                    // carry their own preconditions, so applying one twice is harmless.
                     None => self.propose(from, entry, effects),
                 }
                 return None;
@@ -261,7 +263,7 @@ impl<L: Agreed<State = Service>> Frontend<L> {
         Some(on)
     }
 
-    /// Completes a handshake with the log's decision.
+    /// Completes a handshake, given the output of the log entry that was to open or resume the session.
     fn finish_handshake(
         &mut self,
         on: Connection,
@@ -279,7 +281,8 @@ impl<L: Agreed<State = Service>> Frontend<L> {
         };
         // Later entries may already have ended the session or moved it to another connection.
         let Some(own) = session.filter(|own| self.log.state().has(*own)) else {
-            // A client that hit the session limit never had a session, so it is not told that one has ended.
+            // A client that was refused by the limit on sessions never had a session. So do not send it
+            // `Over`, which means that its session has ended.
             let is_refused = matches!(output, ServiceOutput::Tree(Output::Refused(Error::QuotaExceeded)));
             if !is_refused
                 && session.is_none_or(|(session, _)| self.log.state().tree.session(session).is_none())

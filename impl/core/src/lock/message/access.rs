@@ -8,7 +8,7 @@ use std::ops::BitOr;
 /// A node's access control list. Children do not inherit it.
 pub type Acl = Batch<Grant>;
 
-/// One entry of an access list. Unrelated to granting a lock.
+/// One entry of an access list. It grants permissions on a node, and has nothing to do with granting a lock.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Grant {
     /// Who gets the permissions.
@@ -24,7 +24,8 @@ pub enum Holder {
     Anyone,
     /// Any client that has authenticated as this `user:digest`.
     Digest(String),
-    /// All identities of the request's sender: ZooKeeper's `auth` scheme. The node stores one entry for each.
+    /// All identities of the request's sender: ZooKeeper's `auth` scheme. The node stores one `Digest` entry
+    /// per identity.
     Caller,
 }
 
@@ -33,15 +34,15 @@ pub enum Holder {
 pub struct Permissions(pub u8);
 
 impl Permissions {
-    /// To read data and list children.
+    /// Permission to read a node's data and list its children.
     pub const READ: Permissions = Permissions(1);
-    /// To set data.
+    /// Permission to set a node's data.
     pub const WRITE: Permissions = Permissions(2);
-    /// To create children.
+    /// Permission to create children.
     pub const CREATE: Permissions = Permissions(4);
-    /// To delete children.
+    /// Permission to delete children.
     pub const DELETE: Permissions = Permissions(8);
-    /// To set the access list.
+    /// Permission to set a node's access list.
     pub const ADMIN: Permissions = Permissions(16);
     /// All permissions.
     pub const ALL: Permissions = Permissions(31);

@@ -45,7 +45,7 @@ pub enum Outcome {
     Deleted,
     /// The data or the access list was replaced.
     Set(Stat),
-    /// The version is as expected.
+    /// A check operation found the expected version.
     Checked,
 }
 
@@ -77,7 +77,7 @@ pub enum Output {
     },
     /// The entry took effect and has no result.
     Done,
-    /// The entry came too late to have an effect.
+    /// The entry had no effect, because its precondition no longer held when it was applied.
     Void,
 }
 
@@ -153,7 +153,7 @@ pub enum Answer {
     Children(Vec<String>, Stat),
     /// The node's access list.
     Acl(Acl, Stat),
-    /// Paths, sorted by parent and then by name.
+    /// The paths of a session's ephemeral nodes, sorted by parent and then by name.
     Paths(Vec<String>),
     /// The query was refused.
     Refused(Error),

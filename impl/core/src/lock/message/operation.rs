@@ -11,13 +11,13 @@ pub type Data = Batch<u8>;
 /// How long a node exists.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Lifetime {
-    /// Until it is deleted.
+    /// The node exists until it is deleted.
     Persistent,
-    /// Until the session of its creator ends.
+    /// The node exists until the session of its creator ends.
     Ephemeral,
-    /// Until its last child is deleted.
+    /// The node exists until its last child is deleted.
     Container,
-    /// Until it has no children and has not been modified for this many milliseconds.
+    /// The node exists until it has no children and has not been modified for this many milliseconds.
     Ttl(u64),
 }
 
@@ -66,8 +66,8 @@ pub enum Operation {
         /// The expected version of the access list.
         expected: Option<i32>,
     },
-    /// Changes nothing, but fails if the node is missing or its version differs. Guards a multi-operation
-    /// write.
+    /// Changes nothing, but fails if the node is missing or its version differs from `expected`. Use it as a
+    /// precondition in a write with several operations.
     Check {
         /// The path.
         path: String,

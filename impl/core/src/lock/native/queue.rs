@@ -20,10 +20,10 @@ pub struct Hold {
     pub asked_ms: u64,
 }
 
-/// A share that stays taken, although the session that held it has expired.
+/// A lock-delay: a share of the lock's capacity that stays taken for a while after its holder's session has expired.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Delay {
-    /// The part of the capacity.
+    /// The part of the lock's capacity that stays taken.
     pub share: u32,
     /// When the share becomes free, on the leader's clock in milliseconds since 1970.
     pub until_ms: u64,
@@ -41,13 +41,13 @@ pub struct Wait {
 /// A native lock that is in use.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Lock {
-    /// The sum of all shares that can be held at a time.
+    /// The maximum sum of the shares that are held at the same time.
     pub capacity: u32,
     /// The holders, oldest first.
     pub holders: Vec<Hold>,
     /// The waiters, oldest first.
     pub queue: Vec<Wait>,
-    /// The shares of holders whose sessions have expired.
+    /// The lock-delays: shares that stay taken although their holders' sessions have expired.
     pub delays: Vec<Delay>,
 }
 
@@ -80,8 +80,8 @@ impl Lock {
         self.holders.iter().map(|hold| hold.share).chain(delayed).map(u64::from).sum()
     }
 
-    /// Grants the lock to waiters in order, as long as their shares fit. A smaller share never overtakes a
-    /// larger one, because writers would starve.
+    /// Grants the lock to waiters in queue order, as long as their shares fit into the free capacity. A
+    /// waiter with a small share never overtakes one with a large share, because writers would then starve.
     pub(super) fn grant(&mut self, now: Zxid, mut notify: impl FnMut(SessionId, Option<Zxid>)) {
         let mut taken = self.taken();
         let fits = |wait: &&Wait| {

@@ -7,18 +7,18 @@ use serde::{Deserialize, Serialize};
 /// How long a node exists. Like [`Lifetime`], but with the owner of an ephemeral node.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Kind {
-    /// Until it is deleted.
+    /// The node exists until it is deleted.
     Persistent,
-    /// Until this session ends.
+    /// The node exists until this session ends.
     Ephemeral(SessionId),
-    /// Until its last child is deleted.
+    /// The node exists until its last child is deleted.
     Container,
-    /// Until it has no children and has not been modified for this many milliseconds.
+    /// The node exists until it has no children and has not been modified for this many milliseconds.
     Ttl(u64),
 }
 
 impl Kind {
-    /// The kind of a node that this session creates.
+    /// The kind of a node that the session `creator` creates with this lifetime.
     pub(in crate::lock) fn of(lifetime: Lifetime, creator: SessionId) -> Kind {
         match lifetime {
             Lifetime::Persistent => Kind::Persistent,
@@ -53,7 +53,7 @@ pub struct Node {
     pub created_ms: u64,
     /// The time of the last write to the data, in milliseconds since 1970.
     pub changed_ms: u64,
-    /// The number of children ever created, which is the next sequence number.
+    /// The number of children ever created. It is the sequence number of the next sequential child.
     pub births: u64,
     /// The current number of children.
     pub children: u32,
@@ -64,7 +64,7 @@ pub struct Node {
 }
 
 impl Node {
-    /// A node that is created now.
+    /// A new node, created by the write with zxid `now` at the time `now_ms`.
     pub(in crate::lock) fn new(data: Data, acl: Acl, kind: Kind, now: Zxid, now_ms: u64) -> Self {
         Node {
             data,

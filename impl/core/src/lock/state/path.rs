@@ -5,7 +5,7 @@ use quorate_machine::Weigh;
 use serde::{Deserialize, Serialize, Serializer};
 use std::{cmp::Ordering, fmt, sync::Arc};
 
-/// A valid path: `/`, or names that each begin with a slash.
+/// A valid node path: either `/`, or one or more names that are each preceded by a slash.
 ///
 /// Paths are ordered by parent, and then by name.
 #[derive(Clone, PartialEq, Eq, Hash, Deserialize)]
@@ -24,7 +24,7 @@ impl Path {
         split(&self.0).cmp(&split(other))
     }
 
-    /// Compares this path with the smallest possible child of `parent`.
+    /// Compares this path with the lowest path that a child of `parent` could have. Used to seek to the first child.
     #[inline]
     pub(in crate::lock) fn order_of_children(&self, parent: &str) -> Ordering {
         split(&self.0).cmp(&(prefix(parent), "\0"))
@@ -53,12 +53,12 @@ fn split(path: &str) -> (&str, &str) {
     path.rsplit_once('/').unwrap_or(("", path))
 }
 
-/// The common beginning of the paths of a node's children, without the slash.
+/// The text before the last slash in the path of any child of `parent`: `parent` itself, or empty for the root.
 fn prefix(parent: &str) -> &str {
     if parent == "/" { "" } else { parent }
 }
 
-/// The path of the parent, for any text that has a slash.
+/// The parent of `path`. `path` must contain a slash, but need not be a valid path.
 pub(in crate::lock) fn parent(path: &str) -> &str {
     match split(path).0 {
         "" => "/",
@@ -69,8 +69,8 @@ pub(in crate::lock) fn parent(path: &str) -> &str {
 impl TryFrom<String> for Path {
     type Error = Error;
 
-    /// The rules are those of ZooKeeper's `PathUtils.validatePath`: names are neither empty nor `.` or `..`,
-    /// and hold no control characters, private or unassigned ones, nor any beyond U+FFFF.
+    /// Validates a path like ZooKeeper's `PathUtils.validatePath`. A name must not be empty, `.` or `..`. It
+    /// must not contain control, private-use or unassigned characters, or characters beyond U+FFFF.
     fn try_from(text: String) -> Result<Self, Error> {
         let names = text.strip_prefix('/').ok_or(Error::BadArguments)?;
         let is_odd = |c: char| matches!(c, '\0'..='\u{1f}' | '\u{7f}'..='\u{9f}' | '\u{e000}'..='\u{f8ff}' | '\u{fff0}'..='\u{10ffff}');

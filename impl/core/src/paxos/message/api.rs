@@ -36,33 +36,36 @@ pub enum Response {
     },
     /// The window and the queue are full, or too many reads are waiting. Retry after some of them complete.
     Full,
-    /// The read index. This replica was still the leader after the request arrived, so every write acknowledged
-    /// before then is below `index`. Every slot before `index` has been announced as chosen.
+    /// The read index for a linearizable read. This replica was still the leader after the request arrived.
+    /// So every write that was acknowledged before the request is in a slot below `index`. Every slot before
+    /// `index` has already been announced as chosen.
     Confirmed {
         /// A read that has seen every slot before this one is linearizable.
         index: Slot,
     },
-    /// The transfer is over: this replica no longer leads.
+    /// The leadership transfer is complete: this replica no longer leads.
     Transferred {
         /// The new leader, as far as this replica knows.
         leader: Option<NodeId>,
     },
-    /// The transfer failed, and this replica still leads. The target is not another voting replica, another transfer
-    /// is in progress, peers' progress is not tracked (`Config::peer_window` is 0), or the target timed out.
+    /// The leadership transfer failed, and this replica still leads. The possible causes are: the target is
+    /// not another voting replica; another transfer is in progress; `Config::peer_window` is 0, so the
+    /// target's progress is not tracked; the target did not take over in time.
     NotTransferred,
-    /// The replica will stop; [`Notice::Stopped`] tells when it has.
+    /// The replica will stop, and will publish [`Notice::Stopped`] when it has stopped.
     Stopping,
 }
 
 /// A notification from a replica to its own process.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Notice<C> {
-    /// These slots are chosen. Each incarnation announces every slot once and in order, from 0 or from the end of
-    /// the snapshot on its disk. Slots that a later [`Notice::Installed`] covers are skipped.
+    /// These slots are chosen. After each start, a replica announces every chosen slot once and in order. It
+    /// begins at slot 0, or at the end of the snapshot on its disk. It skips the slots that an installed
+    /// snapshot covers ([`Notice::Installed`]).
     Chosen {
         /// The first slot.
         first: Slot,
-        /// The values from there on.
+        /// The chosen values of the slots from `first` on.
         values: Batch<Value<C>>,
     },
     /// The replica's role has changed.
@@ -73,8 +76,8 @@ pub enum Notice<C> {
         /// One past the last slot that the snapshot covers.
         upto: Slot,
     },
-    /// A partly received snapshot was abandoned for another, which starts at its first chunk. Either the sender no
-    /// longer has the earlier snapshot, or the sender has changed.
+    /// The replica abandoned a partly received snapshot, and is receiving another one from its first chunk.
+    /// Either the sender no longer has the earlier snapshot, or the sender has changed.
     StartedAnew {
         /// One past the last slot that the new snapshot covers.
         upto: Slot,
@@ -82,14 +85,15 @@ pub enum Notice<C> {
     /// The replica has finished its work after [`Request::Stop`], but still responds to other replicas. Exit the
     /// process soon: a stopped replica grants pre-votes even while a healthy leader exists.
     Stopped,
-    /// Enough other replicas know this disk as the replica's first one, so it votes from now on.
+    /// Enough peers have recorded the replica's current disk as its first disk, so the replica votes from now on.
     Admitted,
-    /// Another replica knows an earlier, lost disk of this one. Unless enough others know this disk as the first, the
-    /// replica never votes again under its id; it only learns and serves catch-up. Published once per incarnation.
+    /// A peer has recorded an earlier disk for this replica, so this replica has lost a disk. The replica can still be
+    /// admitted if enough other peers record its current disk as its first. Otherwise it never votes again under its
+    /// id, and only learns values and serves catch-up requests. Published at most once per incarnation.
     Refused {
-        /// The replica that knows the earlier disk.
+        /// The peer that has recorded the earlier disk.
         by: NodeId,
-        /// The epoch of that disk.
+        /// The epoch of the earlier disk.
         epoch: u64,
     },
 }
@@ -108,13 +112,14 @@ pub enum ReplicaRole {
 /// The timers of a replica.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum TimerKind {
-    /// Starts an election after a period without a leader. On a leader, it times the quorum check and transfers.
+    /// Starts an election after a period without a leader. On a leader, it is the timeout for the quorum
+    /// check and for a leadership transfer.
     Election,
     /// Makes a leader send a heartbeat.
     Heartbeat,
     /// Makes a leader resend unacknowledged proposals.
     Resend,
-    /// Schedules background work of the layer above, such as the next chunk of a snapshot. The shell may make it
-    /// arbitrarily short. The log itself neither arms nor handles it.
+    /// Schedules background work of the layer above the log, such as writing the next chunk of a snapshot.
+    /// The I/O shell may make this timer arbitrarily short. The log itself neither arms nor handles it.
     Capture,
 }

@@ -11,8 +11,8 @@ impl<C, S> Message<C, S> {
     }
 
     /// Whether a correct replica could have sent this message from `from` to `to`, judging by the message alone.
-    /// Replicas ignore messages that fail this check. A message that decodes may still be nonsense, and the slot
-    /// and ballot arithmetic relies on it being filtered out here.
+    /// Replicas ignore messages that fail this check. A message can decode and still hold invalid values, and the
+    /// arithmetic on slots and ballots assumes that this check has filtered such messages out.
     pub fn is_plausible(&self, from: NodeId, to: NodeId, members: Members) -> bool {
         let voters = members.votes(from) && members.votes(to);
         let slots = |first: Slot, count: usize| first.after(count) <= Slot::LIMIT;

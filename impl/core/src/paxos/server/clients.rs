@@ -35,16 +35,16 @@ use shard::Shard;
 pub struct Limits {
     /// The number of static clients. Their ids are `0..residents`; they need no `Open` and are never evicted.
     pub residents: u32,
-    /// The maximum number of open sessions, not counting static clients. Opening one more evicts the oldest unused
-    /// session if at least an eighth of all are unused (one is enough with fewer than 16 sessions). Otherwise it
-    /// evicts the least recently active of the used sessions.
+    /// The maximum number of open sessions, not counting static clients. Opening one more evicts a session. If at least
+    /// an eighth of the sessions have never sent a command, the oldest of those is evicted; with fewer than 16
+    /// sessions, one such session is enough. Otherwise the least recently active of the other sessions is evicted.
     pub sessions: u32,
-    /// The maximum number of commands that one client may have in flight, and of replies kept for it.
+    /// The maximum number of commands that one client may have in flight. It also limits the client's cached replies.
     pub pipeline: u32,
 }
 
 impl Default for Limits {
-    /// No static clients, 4096 sessions, and 64 commands in flight for each.
+    /// No static clients, up to 4096 sessions, and up to 64 commands in flight per client.
     fn default() -> Self {
         Limits { residents: 0, sessions: 4096, pipeline: 64 }
     }
@@ -55,7 +55,7 @@ impl Default for Limits {
 pub struct Opened {
     /// The id of the new session's client.
     pub client: ClientId,
-    /// The client whose session was evicted.
+    /// The client whose session was evicted to make space for the new one, if any.
     pub evicted: Option<ClientId>,
 }
 
@@ -66,15 +66,15 @@ pub struct Table<O: Plain> {
     limits: Limits,
     /// The number of open sessions, not counting static clients.
     open: u32,
-    /// First come the shards of static clients, in id order without gaps, so that an id is an index. The other
-    /// clients are hashed by id into the remaining shards, whose number is a power of two.
+    /// The shards of the table. The first ones hold the static clients in id order, so that an id gives the position
+    /// directly. The other clients are hashed by id into the remaining shards, whose number is a power of two.
     shards: Vec<Shard<O>>,
 }
 
-/// The number of clients in a static shard, and the average in the other shards when the table is full. The first
-/// change of a shard after a view copies this many clients.
+/// The number of clients in each shard of static clients, and the average in the other shards when the table
+/// is full. The first write to a shard after [`Table::view`] copies this many clients.
 const CLIENTS_PER_SHARD: u64 = 64;
-/// Shards in one chunk of a snapshot.
+/// The number of shards in one chunk of a snapshot.
 const SHARDS_PER_CHUNK: usize = 16;
 
 impl<O: Plain> Table<O> {
@@ -117,7 +117,7 @@ impl<O: Plain> Table<O> {
         Ok(Opened { client, evicted })
     }
 
-    /// Looks up a command without executing it. This is enough to answer a retry.
+    /// Looks up a command in the table without executing it, so that a retry can be answered from the cached reply.
     #[inline(always)]
     pub fn known(&self, stamp: &CommandId) -> CommandStatus<'_, O> {
         let shard = &self.shards[self.shard_of(stamp.client)];
@@ -168,8 +168,8 @@ impl<O: Plain> Table<O> {
         shards.iter().flat_map(|shard| shard.iter())
     }
 
-    /// Builds a table from these clients, and adds any missing static client. Clients that exceed `limits` are left
-    /// out, because the input comes from a disk or a peer.
+    /// Builds a table from the clients in a snapshot, and adds any missing static client. The input comes
+    /// from a disk or a peer and may be invalid, so clients that exceed `limits` are left out.
     pub fn restore<'a>(limits: Limits, clients: impl IntoIterator<Item = &'a Client<O>>) -> Self {
         let residents = u64::from(limits.residents).div_ceil(CLIENTS_PER_SHARD);
         let others = u64::from(limits.sessions).div_ceil(CLIENTS_PER_SHARD).max(1).next_power_of_two();
@@ -190,7 +190,8 @@ impl<O: Plain> Table<O> {
         client.0 < u64::from(self.limits.residents)
     }
 
-    /// Whether a non-static client has sent a command since its session was opened. Its id encodes the opening slot.
+    /// Whether a non-static client has sent a command since it opened its session. The client's id gives the
+    /// slot in which the session was opened.
     fn is_used(&self, client: &Client<O>) -> bool {
         client.active > client.id.0.saturating_sub(self.limits.residents.into())
     }
@@ -215,10 +216,11 @@ impl<O: Plain> Table<O> {
         }
     }
 
-    /// Evicts one non-static session, by a scan of all of them. If at least an eighth are unused (or one, with fewer
-    /// than 16), it evicts the oldest unused one. So a client that keeps reopening, because its responses are lost,
-    /// displaces at most that share. Otherwise it evicts the least recently active used session, so that clients
-    /// that arrive together do not evict each other before their first command.
+    /// Evicts one non-static session, which is found by a full scan. A session is unused if it has never sent
+    /// a command. If at least an eighth of the sessions are unused (or one, with fewer than 16 sessions), the
+    /// oldest unused one is evicted. So a client that keeps reopening its session, because the responses are
+    /// lost, displaces at most that share. Otherwise the least recently active used session is evicted, so
+    /// that clients that arrive together do not evict each other before their first command.
     fn evict(&mut self) -> Option<ClientId> {
         let all = self.shards.iter().flat_map(|shard| shard.iter());
         let others: Vec<&Client<O>> = all.filter(|client| !self.is_static(client.id)).collect();
@@ -306,7 +308,7 @@ mod tests {
         let (first, second) = (open(&mut table, 200), open(&mut table, 201));
         assert_eq!(table.execute(202, &stamp(first.0, 0, 0), || 2), Ok(&2));
         assert_eq!(table.execute(203, &stamp(second.0, 0, 0), || 3), Ok(&3));
-        // A client that keeps reopening displaces at most an eighth of the sessions.
+        // A client that keeps opening new sessions displaces at most an eighth of the existing ones.
         let kept = (0..40).map(|again| open(&mut table, 300 + again)).last().expect("40 were opened");
         assert_eq!(table.execute(400, &stamp(first.0, 0, 0), || 0), Ok(&2));
         assert_eq!(table.execute(401, &stamp(kept.0, 0, 0), || 4), Ok(&4));

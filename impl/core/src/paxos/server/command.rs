@@ -1,4 +1,4 @@
-//! The log entries and snapshot parts of a server, and its requests, responses and notices.
+//! A server's log entries, snapshot chunks, requests, responses and notices.
 
 use super::clients::{Client, ClientId, CommandId, Limits, Refusal};
 use crate::batch::Batch;
@@ -40,7 +40,7 @@ impl Config {
 /// An entry of the log.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Command<C> {
-    /// Open a session. Its client id is this entry's slot plus the number of static clients.
+    /// Open a session. The new client id is this entry's slot number plus the number of static clients.
     Open,
     /// Execute a client's command, unless it was executed before.
     Execute {
@@ -122,16 +122,17 @@ pub enum Response<O, R> {
         /// The replica to ask instead, as far as this one knows.
         leader: Option<NodeId>,
     },
-    /// A queue is full. This request does not cause the command to be executed.
+    /// The leader's queue is full, so the request was rejected. An earlier attempt of the same command may
+    /// still be executed.
     Full,
     /// The command or session was refused. Every replica gives the same refusal.
     Refused(Refusal),
-    /// The transfer is over: this replica no longer leads.
+    /// The leadership transfer is complete: this replica no longer leads.
     Transferred {
         /// The new leader, as far as this replica knows.
         leader: Option<NodeId>,
     },
-    /// The transfer failed; this replica still leads.
+    /// The leadership transfer failed; this replica still leads.
     NotTransferred,
     /// The replica will stop.
     Stopping,
@@ -140,17 +141,18 @@ pub enum Response<O, R> {
 /// A notification from a server to its own process. `D` is a change of the state machine.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Notice<C, D = ()> {
-    /// A notice of the log. Chosen values are already executed, and an installed snapshot is already restored.
+    /// A notice of the log. The server publishes it after executing the chosen values or restoring the
+    /// installed snapshot.
     Log(message::Notice<Command<C>>),
-    /// The entry at this slot made changes that watchers may need. Published before the reply to the entry's
-    /// client, and before the log's own notice.
+    /// Executing the entry at this slot changed the state machine in ways that watchers may need to know.
+    /// Published before the reply to the entry's client, and before the log's own notice for the slot.
     Changed {
         /// The slot.
         at: Slot,
         /// The changes, in order.
         changes: Vec<D>,
     },
-    /// This client's session was evicted for a new one. Published by every replica that executes the slot.
+    /// This client's session was evicted to make space for a new one. Every replica publishes this notice.
     Evicted(ClientId),
     /// The server has started to capture a snapshot of the state after exactly the slots before this one.
     Capturing(Slot),

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 /// A chunk of a snapshot of `A` and its client table.
 pub(super) type ChunkOf<A> = ServerChunk<<A as Replicated>::Output, <A as Replicated>::Chunk>;
 
-/// The state machine and the client table, after the same slots.
+/// The state machine and the client table. Both have always executed the same slots.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub(super) struct Executor<A: Replicated> {
@@ -94,11 +94,11 @@ impl<A: Replicated> Executor<A> {
     }
 }
 
-/// A snapshot that is being captured, one chunk at a time, of the state as it was at one slot.
+/// A snapshot in progress. It captures the state as it was at one slot, one chunk at a time.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub(super) struct Capture<A: Replicated> {
-    /// Every slot before this one was executed.
+    /// The snapshot covers exactly the slots before this one.
     pub(super) upto: Slot,
     /// The index of the next chunk.
     pub(super) at: u32,

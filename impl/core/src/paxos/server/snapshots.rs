@@ -12,8 +12,9 @@ impl<A: Replicated> Server<A> {
         self.capture.is_none().then(|| Slot((passed + 1).saturating_mul(every)))
     }
 
-    /// Takes a view of the state and starts the capture. If the disk has the first chunks of the same snapshot, from
-    /// before a restart or from another replica, the capture resumes after them.
+    /// Takes a copy-on-write view of the state, and starts to capture a snapshot from it. The disk may
+    /// already hold the first chunks of the same snapshot, from before a restart or from another replica. The
+    /// capture then resumes after those chunks.
     pub(super) fn begin_capture(&mut self, effects: &mut Effects<Self>) {
         self.weight = 0;
         let mut capture = Capture::new(&mut self.executor);
@@ -30,7 +31,8 @@ impl<A: Replicated> Server<A> {
         self.capture = Some(capture);
     }
 
-    /// Adds these values to the weight since the last snapshot, and returns whether `log_bytes` requires a new one.
+    /// Adds the weight of these values to the total since the last snapshot. Returns whether the total now
+    /// calls for a new snapshot (see `Config::log_bytes`).
     pub(super) fn is_heavy(&mut self, values: &[ValueOf<A>]) -> bool {
         let limit = u64::from(self.config.log.log_bytes);
         if limit == 0 || self.config.compact_every == 0 {

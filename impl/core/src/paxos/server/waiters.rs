@@ -20,7 +20,7 @@ impl Waiters {
         self.0.push_back((slot, id));
     }
 
-    /// Takes the request that waits for `slot`. Callers ask for the slots in order.
+    /// Removes and returns the request that waits for `slot`. Callers must pass slots in ascending order.
     #[inline(always)]
     pub(super) fn take(&mut self, slot: Slot) -> Option<RequestId> {
         self.0.pop_front_if(|(first, _)| *first == slot).map(|(_, id)| id)

@@ -20,20 +20,22 @@ pub struct Config {
     pub batch: u32,
     /// The maximum number of commands queued at the leader. Further commands get `Response::Full`.
     pub queue: u32,
-    /// The maximum number of entries in one `Learn`. A candidate that lags by more must catch up to get a promise.
+    /// The maximum number of entries in one `Learn`. A candidate that lags by more entries than this must
+    /// catch up before it gets a promise.
     pub chunk: u32,
-    /// How many slots past the end of its log an acceptor stores proposals that arrive out of order.
+    /// An acceptor stores an out-of-order proposal only if it is within this many slots past the end of its log.
     pub reach: u32,
     /// Whether a leader sends heartbeats.
     pub heartbeats: bool,
-    /// Whether a leader sends a `Commit` as soon as slots are chosen, if it has no proposal to piggyback that on.
+    /// Whether a leader sends a `Commit` as soon as slots are chosen, unless a new proposal can carry that information.
     pub commit_messages: bool,
     /// Whether a leader repeats proposals when its resend timer fires.
     pub resend: bool,
-    /// Whether a message of a lower ballot is answered by `Reject`.
+    /// Whether a replica replies with `Reject` to a message whose ballot is below its promise.
     pub rejects: bool,
-    /// The end of the chosen prefix is written to disk after this many newly chosen slots; 0 for never. The write has
-    /// no barrier and only speeds up restarts, because a restarted replica can learn the prefix again.
+    /// The end of the chosen prefix is written to disk after this many newly chosen slots; 0 for never.
+    /// Nothing waits for this write. It only speeds up restarts, because a restarted replica can also learn
+    /// the prefix from its peers.
     pub chosen_every: u32,
     /// The number of observers, which learn the log but never vote. Their ids follow those of the replicas.
     pub observers: u16,
@@ -41,28 +43,30 @@ pub struct Config {
     pub retain: u32,
     /// The number of snapshot chunks that are sent in reply to one request.
     pub chunks: u32,
-    /// The maximum number of unacknowledged slots that a leader sends to one member; 0 for no limit. If not 0, the
-    /// leader tracks each member's progress, and stops proposing when its own disk lags by `window` slots. A member
-    /// then requests more entries only once the previous ones are on its disk.
+    /// The maximum number of unacknowledged slots that a leader sends to one member; 0 for no limit. A
+    /// non-zero value also enables three other mechanisms. The leader tracks each member's progress. The
+    /// leader stops proposing when its own disk lags by `window` slots. A lagging member requests more
+    /// entries only once the previous ones are on its disk.
     pub peer_window: u32,
     /// The maximum [weight](quorate_machine::Weigh) of the commands in one message; 0 for no limit. A single heavier
     /// command is sent alone. Larger promises and catch-ups are split into several messages.
     pub message_bytes: u32,
-    /// The maximum weight of the commands queued at the leader, unless a single one weighs more; 0 for no limit.
+    /// The maximum total weight of the commands queued at the leader; 0 for no limit. A single command may exceed it.
     pub queue_bytes: u32,
     /// The maximum number of reads that wait at the leader. Further reads get `Response::Full`.
     pub reads: u32,
     /// Whether a replica holds a pre-vote before it campaigns, to check that a quorum has lost the leader too.
     pub pre_vote: bool,
-    /// Whether a leader steps down if no quorum responds within one period of its election timer. The leader probes
-    /// silent peers with its heartbeats. Use this together with `pre_vote`: otherwise a leader that can send but not
-    /// receive leads for ever, and keeps the replicas that it reaches from electing another.
+    /// Whether a leader steps down if no quorum responds within one period of its election timer. The leader
+    /// probes silent peers with its heartbeats. Enable this whenever `pre_vote` is on. Otherwise a leader that can
+    /// send but not receive leads forever, and its heartbeats keep the other replicas from electing a new one.
     pub quorum_check: bool,
-    /// The maximum weight of the extra log, beyond `retain`, that is kept for members that are receiving an older
-    /// snapshot; 0 to keep nothing for them. Each slot adds [`Config::SLOT`] to the weight.
+    /// The maximum weight of the log that is kept, beyond `retain`, for members that are still receiving an
+    /// older snapshot; 0 to keep nothing for them. Each slot adds [`Config::SLOT`] to the weight.
     pub pin_bytes: u32,
-    /// A snapshot is taken once the log since the last one exceeds this weight, and at most this weight is retained
-    /// below it. 0 limits the log only by its number of slots, each of which may hold a megabyte.
+    /// A snapshot is taken once the log since the last snapshot exceeds this weight. The value also limits
+    /// the weight of the log that is retained before a snapshot. With 0, only the number of slots limits the
+    /// log, although each slot may hold a megabyte.
     pub log_bytes: u32,
 }
 
@@ -70,8 +74,9 @@ impl Config {
     /// The overhead of each slot, which is added to its command's weight for `pin_bytes` and `log_bytes`.
     pub const SLOT: u64 = 64;
 
-    /// How many other replicas must know a disk as a replica's first before that replica votes. Two groups of this
-    /// size share more members than the number of other disks that may be lost at once.
+    /// How many peers must record a replica's disk as its first disk before the replica may vote. Any two
+    /// groups of this many peers have a common member that has not lost its own disk, as long as no more
+    /// disks are lost at once than the quorums tolerate.
     pub(in crate::paxos) fn witnesses(&self) -> u16 {
         let others = self.replicas.saturating_sub(1);
         let lost = self.replicas.saturating_sub(self.quorums.prepare.min(self.quorums.accept));

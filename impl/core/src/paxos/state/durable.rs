@@ -10,23 +10,23 @@ use serde::{Deserialize, Serialize};
 /// One record of the write-ahead log.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum Write<C, S = ()> {
-    /// The number of this incarnation, written before its first ballot.
+    /// The replica's incarnation number, written before the incarnation creates its first ballot.
     Incarnation(u32),
-    /// The disk's epoch. To detect lost disks, the shell writes this as the first record of an empty disk, before it
-    /// starts the replica. The number is random and not 0, so that no other disk of this replica has it.
+    /// The disk's epoch: a random, non-zero id that distinguishes it from every other disk of this replica. To detect
+    /// lost disks, the I/O shell writes this as the first record of an empty disk, before it starts the replica.
     Epoch(u64),
-    /// The first epoch that this replica heard of from another one.
+    /// The first disk epoch that this replica received from another replica.
     Known {
         /// The owner of the disk.
         node: NodeId,
         /// The epoch.
         epoch: u64,
     },
-    /// Enough other replicas know the disk of this epoch as the first one, so the replica may vote.
+    /// Enough peers have recorded the disk with this epoch as the replica's first disk, so the replica may vote.
     Admitted(u64),
-    /// Nothing will be accepted at a lower ballot.
+    /// A promise: the replica will accept nothing at a ballot below this one.
     Promise(Ballot),
-    /// Values accepted at `ballot`, for the slots from `first` on. Promises the ballot as well.
+    /// Values accepted at `ballot`, for the slots from `first` on. The record also serves as a promise for `ballot`.
     Accept {
         /// The ballot.
         ballot: Ballot,
@@ -81,19 +81,20 @@ pub struct Partial<S> {
     pub upto: Slot,
     /// The total number of chunks.
     pub of: u32,
-    /// The first chunks. Fewer than `of`, except where a crash came between the last one and [`Write::Snapshot`].
+    /// The chunks stored so far. There are fewer than `of`, unless the replica crashed after writing the last
+    /// chunk and before writing [`Write::Snapshot`].
     pub chunks: Vec<S>,
 }
 
 /// A replica's durable state: everything that survives a crash.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Durable<C, S = ()> {
-    /// The disk's epoch; 0 if lost disks are not detected. With 0 the replica votes from the start, and its disk must
-    /// never be replaced.
+    /// The disk's epoch (unique id); 0 if lost disks are not detected. With 0 the replica votes from the
+    /// start, and its disk must never be replaced.
     pub epoch: u64,
-    /// Whether enough other replicas know this disk as the replica's first one.
+    /// Whether enough peers have recorded this disk as the replica's first disk, so that the replica may vote.
     pub admitted: bool,
-    /// The first epoch that was heard of from each other replica.
+    /// The first disk epoch that this replica received from each other replica.
     pub known: Map<NodeId, u64>,
     /// The last incarnation that created a ballot; 0 if none did.
     pub incarnation: u32,
@@ -105,7 +106,7 @@ pub struct Durable<C, S = ()> {
     pub chosen: Slot,
     /// The newest snapshot. It covers every slot that was truncated from the log.
     pub snapshot: Option<Snapshot<S>>,
-    /// The chunks stored so far of the next snapshot.
+    /// The incomplete snapshot that is being captured or received, if any.
     pub partial: Option<Partial<S>>,
 }
 
@@ -161,7 +162,7 @@ impl<C: Plain, S: Plain> Durable<C, S> {
         self.log.run_at(slot.0).map(|run| run.tag)
     }
 
-    /// One past the slots, contiguous from `from`, that hold votes at `ballot`; `from` if it holds none.
+    /// The first slot at or after `from` that does not hold a vote at `ballot`.
     pub fn voted_upto(&self, ballot: Ballot, from: Slot) -> Slot {
         Slot(self.log.tagged_upto(from.0, ballot))
     }
@@ -176,7 +177,7 @@ impl<C: Plain, S: Plain> Durable<C, S> {
         self.snapshot.as_ref().map_or(Slot(0), |snapshot| snapshot.upto)
     }
 
-    /// Applies one write. A running replica and recovery both use this, so that their states cannot differ.
+    /// Applies one write. Both a running replica and crash recovery call this function, so their states cannot differ.
     #[inline(always)]
     pub fn apply(&mut self, write: &Write<C, S>) {
         match write {
@@ -218,7 +219,7 @@ impl<C: Plain, S: Plain> Durable<C, S> {
         self.chosen = self.chosen.max(first.after(entries.len()));
     }
 
-    /// Stores a chunk. An out-of-order chunk, which no replica writes, is ignored.
+    /// Stores a snapshot chunk. A chunk that is out of order is ignored; a correct replica never writes one.
     fn add(&mut self, upto: Slot, at: u32, of: u32, chunk: &S) {
         if at == 0 {
             self.partial = Some(Partial { upto, of, chunks: Vec::new() });
@@ -242,7 +243,7 @@ impl<S> Partial<S> {
         u32::try_from(self.chunks.len()).unwrap_or(u32::MAX)
     }
 
-    /// Whether this chunk is the next one.
+    /// Whether the chunk with these coordinates is the next one that this partial snapshot needs.
     pub fn expects(&self, upto: Slot, at: u32, of: u32) -> bool {
         (self.upto, self.next(), self.of) == (upto, at, of)
     }

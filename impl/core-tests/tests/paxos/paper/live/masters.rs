@@ -1,4 +1,5 @@
-//! Sections 3 to 5.3 and 7: values, masters, epochs.
+//! Tests for sections 3 to 5.3 and 7 of *Paxos Made Live*: choosing values, masters (leaders), and epochs
+//! (leader terms).
 
 use super::super::runs::Envelope;
 use crate::servers::{Command, Ledgers, add, done, small, stamp};
@@ -23,7 +24,7 @@ fn a_submitted_value_reaches_every_state_machine_and_is_answered() {
     let mut cluster = Ledgers::new(small());
     cluster.elect(0);
     let asked = cluster.ask(0, add(0, 0, 5));
-    assert_eq!(cluster.reply(asked), None, "only the leader has it");
+    assert_eq!(cluster.reply(asked), None, "no reply is due while only the leader has the command");
     cluster.deliver_all();
     assert_eq!(cluster.reply(asked), Some(&done(0)));
     for node in cluster.nodes() {
@@ -43,13 +44,17 @@ fn nothing_is_promised_or_acknowledged_before_it_is_on_disk() {
     assert_eq!(everything(&mut cluster), 0, "the candidate's own promise must be on disk first");
     let writes = cluster.unsynced(0);
     cluster.sync(0, writes);
-    assert_eq!(everything(&mut cluster), 2, "two requests, and no promise before a sync");
+    assert_eq!(everything(&mut cluster), 2, "expected two prepares, and no promise before a sync");
     assert_eq!(cluster.disks[0].promised, cluster.machine(0).replica().promised());
     cluster.sync(1, 1);
     assert!(matches!(cluster.sent[2], (NodeId(1), NodeId(0), Message::Promise { .. })));
     cluster.deliver_all();
     let asked = cluster.ask(0, add(0, 0, 5));
-    assert_eq!(everything(&mut cluster), 5, "two proposals more, and no vote before a sync");
+    assert_eq!(
+        everything(&mut cluster),
+        5,
+        "expected two more messages, both proposals, and no vote before a sync"
+    );
     cluster.sync(0, 1);
     cluster.sync(1, 1);
     assert!(matches!(cluster.sent[5], (NodeId(1), NodeId(0), Message::Accepted { .. })));
@@ -72,7 +77,7 @@ fn a_replaced_coordinator_chooses_nothing_and_steps_down() {
 }
 
 #[test]
-fn a_new_coordinator_keeps_what_the_old_one_answered() {
+fn a_new_coordinator_keeps_the_values_that_the_old_one_acknowledged() {
     let mut cluster = Ledgers::new(small());
     cluster.elect(0);
     let asked = cluster.ask(0, add(0, 0, 5));
@@ -104,7 +109,7 @@ fn a_stable_master_does_not_repeat_phase_one() {
 }
 
 #[test]
-fn a_value_costs_each_replica_one_write_and_all_write_at_once() {
+fn a_value_costs_each_replica_one_write_and_replicas_write_in_parallel() {
     let mut cluster = Ledgers::new(small());
     cluster.elect(0);
     cluster.sync_at_once = false;
@@ -188,7 +193,11 @@ fn a_master_that_was_replaced_answers_no_read() {
     let stale = cluster.ask(0, read());
     assert_eq!(cluster.reply(stale), None, "server 0 must not answer from its own state");
     cluster.deliver_all();
-    assert_eq!(cluster.reply(stale), None, "the others have promised a higher ballot and do not confirm");
+    assert_eq!(
+        cluster.reply(stale),
+        None,
+        "the read must not be confirmed by servers that promised a higher ballot"
+    );
     assert_eq!(cluster.answer(1, read()), Response::Answer { answer: 5, index: Slot(1) });
 }
 
@@ -203,7 +212,7 @@ fn a_read_at_the_master_writes_nothing() {
 }
 
 #[test]
-fn a_replica_that_returns_does_not_unseat_the_master() {
+fn a_replica_back_from_a_partition_does_not_depose_the_master() {
     let mut config = small();
     (config.log.pre_vote, config.log.rejects) = (true, true);
     let mut cluster = Ledgers::new(config);
@@ -223,7 +232,7 @@ fn a_replica_that_returns_does_not_unseat_the_master() {
 }
 
 #[test]
-fn a_request_does_not_outlive_the_epoch_in_which_it_was_received() {
+fn a_pending_request_fails_when_its_masters_epoch_ends() {
     let mut cluster = Ledgers::new(small());
     cluster.elect(0);
     let asked = cluster.ask(0, add(0, 0, 5));
@@ -239,7 +248,7 @@ fn a_request_does_not_outlive_the_epoch_in_which_it_was_received() {
 }
 
 #[test]
-fn a_master_that_returns_has_another_epoch() {
+fn a_reelected_master_has_a_higher_epoch() {
     let mut cluster = Ledgers::new(small());
     let mut epochs = Vec::new();
     for node in [0, 1, 0, 0] {
@@ -263,7 +272,7 @@ fn an_overloaded_master_refuses_requests_and_stays_master() {
     assert_eq!(full, 96, "the window takes two commands, and the queue two");
     let sent = cluster.sent.len();
     cluster.timer(0, TimerKind::Heartbeat);
-    assert_eq!(cluster.sent.len(), sent + 2, "its heartbeats do not wait for the commands");
+    assert_eq!(cluster.sent.len(), sent + 2, "the master's heartbeats must not wait for the commands");
     cluster.deliver_all();
     assert_eq!(cluster.machine(0).replica().standing(), ReplicaRole::Leader);
     assert_eq!((cluster.unanswered(), cluster.machine(0).state().sum()), (0, 4));

@@ -1,4 +1,4 @@
-//! Sections 5.5 and 7: snapshots, and replicas that catch up with them.
+//! Tests for sections 5.5 and 7 of *Paxos Made Live*: snapshots, and catch-up by snapshot.
 
 use super::super::runs::{Disk, Envelope, Run, in_every_step};
 use crate::ledger::Ledger;
@@ -8,7 +8,8 @@ use quorate_core::paxos::server::{Config, Notice, Server, ServerChunk};
 use quorate_core::paxos::{Message, Slot, TimerKind, Write};
 use quorate_machine::{Machine, NodeId, Replicated};
 
-/// A snapshot after every 8 slots. The first one has three chunks: the client table, and two chunks of four commands.
+/// A configuration with a snapshot after every 8 slots. The first snapshot has three chunks: one for the
+/// client table, and two with four commands each.
 fn compacting() -> Config {
     Config { compact_every: 8, ..small() }
 }
@@ -20,7 +21,7 @@ fn fill(cluster: &mut Ledgers, leader: u16, numbers: std::ops::Range<u64>) {
     }
 }
 
-/// Server 0 leads and is about to capture the state after 8 slots.
+/// A cluster in which server 0 leads, and is about to capture a snapshot of the first 8 slots.
 fn capturing() -> Ledgers {
     let mut config = compacting();
     config.log.chosen_every = 1;
@@ -30,7 +31,8 @@ fn capturing() -> Ledgers {
     cluster
 }
 
-/// Server 2 lacks slots that the others have truncated, and has received the first chunk of their snapshot.
+/// A cluster in which server 2 lacks slots that the others have truncated, and has received only the first
+/// chunk of their snapshot.
 fn installing() -> Ledgers {
     let mut config = compacting();
     config.log.heartbeats = true;
@@ -94,7 +96,11 @@ fn a_crash_between_any_two_writes_of_a_snapshot_loses_nothing() {
         let mut cluster = capturing();
         cluster.sync_at_once = false;
         cluster.capture_all(0);
-        assert_eq!(cluster.driver(0).unsynced(), 4, "three chunks, and the record that completes them");
+        assert_eq!(
+            cluster.driver(0).unsynced(),
+            4,
+            "expected three chunks and the snapshot's completion record"
+        );
         cluster.crash(0, kept);
         cluster.sync_at_once = true;
         cluster.restart(0);
@@ -149,11 +155,15 @@ fn a_lagging_replica_gets_a_snapshot_and_the_rest_of_the_log() {
     cluster.timer(0, TimerKind::Heartbeat);
     cluster.deliver_all();
     assert_eq!(cluster.disks[2].snapshot_upto(), Slot(8));
-    assert_eq!(cluster.machine(2).state().entries, [1; 9], "eight from the snapshot, and one from the log");
+    assert_eq!(
+        cluster.machine(2).state().entries,
+        [1; 9],
+        "expected eight commands from the snapshot and one from the log"
+    );
 }
 
 #[test]
-fn a_snapshot_is_finished_although_its_sender_takes_a_newer_one() {
+fn a_snapshot_transfer_finishes_although_its_sender_takes_a_newer_snapshot() {
     let mut cluster = installing();
     cluster.crash(2, 0);
     fill(&mut cluster, 0, 9..17);
@@ -175,7 +185,7 @@ fn another_replica_sends_the_rest_of_a_snapshot() {
     let is_later = |(from, to, message): &Envelope| {
         (from.0, to.0) == (1, 2) && matches!(message, Message::Snapshot { at: 1.., .. })
     };
-    assert!(cluster.sent.iter().any(is_later), "the rest came from server 1");
+    assert!(cluster.sent.iter().any(is_later), "server 1 must send the remaining chunks");
     let begun = |(node, write): &&(u16, Write<Command, Chunk>)| {
         *node == 2 && matches!(write, Write::Chunk { at: 0, .. })
     };

@@ -1,4 +1,4 @@
-//! Section 6: consistency checks, and tests under random failures.
+//! Tests for section 6 of *Paxos Made Live*: consistency checks, and random failures.
 
 use super::super::runs::{Disk, Run, in_every_run};
 use crate::ledger::Ledger;
@@ -8,7 +8,8 @@ use quorate_core::paxos::server::{Command, Server};
 use quorate_core::paxos::{Ballot, Slot, Value, Write};
 use quorate_machine::{Driver, NodeId};
 
-/// A disk with a vote above its promise is impossible, because a vote also raises the promise.
+/// A vote also raises the promise. So a disk with a vote above its promised ballot is corrupt, and the
+/// replica must panic.
 #[test]
 #[should_panic(expected = "promised")]
 fn a_replica_in_an_impossible_state_is_stopped() {
@@ -20,7 +21,8 @@ fn a_replica_in_an_impossible_state_is_stopped() {
     Driver::<Server<Ledger>>::start_checked(&small(), NodeId(0), &disk, &mut Vec::new());
 }
 
-/// The cluster compares its servers after every step. This test also compares them with the responses to their clients.
+/// The test cluster already compares the servers' states after every step. This test also checks the final
+/// state against the responses that the clients got.
 #[test]
 fn random_failures_leave_the_replicas_consistent() {
     in_every_run(|run| {

@@ -1,4 +1,5 @@
-//! Section 4: state reduction, garbage collection, disks, collocation, and read-only commands.
+//! Tests for section 4 of *Paxos Made Moderately Complex*: state reduction, garbage collection, disks,
+//! collocation, and read-only commands.
 
 use super::super::runs::{Run, in_every_step};
 use crate::cluster::{Cluster, ballot, bare, command, entry};
@@ -8,7 +9,7 @@ use quorate_core::paxos::server::{Config, Request, Response};
 use quorate_core::paxos::{Message, Slot, TimerKind};
 use quorate_machine::NodeId;
 
-/// Makes replica 2 accept a value, sent by the owner of the ballot.
+/// Makes replica 2 accept `value` at the ballot with this round and owner.
 fn vote(cluster: &mut Cluster, round: u64, node: u16, value: u32) {
     let values = Batch::one(command(value));
     let ballot = ballot(round, node);
@@ -17,7 +18,7 @@ fn vote(cluster: &mut Cluster, round: u64, node: u16, value: u32) {
     cluster.lose_all();
 }
 
-/// The answer of replica 2 to a prepare request of replica 1 for all slots.
+/// Sends replica 2 a `Prepare` for all slots, from replica 1 with this round, and returns the reply.
 fn report(cluster: &mut Cluster, round: u64) -> Option<Message<u32>> {
     let request = Message::Prepare { ballot: ballot(round, 1), from: Slot(0) };
     cluster.deliver((NodeId(1), NodeId(2), request));
@@ -57,7 +58,7 @@ fn a_scout_asks_for_undecided_slots_only() {
 }
 
 #[test]
-fn only_performed_slots_that_are_on_disk_are_collected() {
+fn only_executed_slots_in_a_durable_snapshot_are_garbage_collected() {
     let watch = |run: &Run| {
         for node in (0..3).filter(|node| run.cluster.is_up(*node)) {
             let (disk, server) = (&run.cluster.disks[usize::from(node)], run.cluster.machine(node));
@@ -79,7 +80,7 @@ fn only_performed_slots_that_are_on_disk_are_collected() {
 }
 
 #[test]
-fn a_collected_slot_is_not_reported_as_empty() {
+fn a_garbage_collected_slot_is_not_reported_as_empty() {
     let mut cluster = Ledgers::new(Config { compact_every: 8, ..small() });
     cluster.elect(0);
     cluster.crash(2, 0);
@@ -114,18 +115,22 @@ fn an_acceptor_recovers_its_ballot_and_its_votes() {
 }
 
 #[test]
-fn a_leader_hears_its_own_acceptor_without_the_network() {
+fn a_leaders_own_vote_counts_without_a_network_message() {
     let mut cluster = Cluster::new(bare());
     cluster.elect_among(0, &[0, 1]);
     cluster.lose_all();
     cluster.submit(0, 1);
     cluster.deliver_among(&[0, 1]);
-    assert_eq!(cluster.replica(0).chosen(), Slot(1), "its own vote and one other are a majority of three");
+    assert_eq!(
+        cluster.replica(0).chosen(),
+        Slot(1),
+        "the leader's own vote and one other must choose the slot"
+    );
     assert!(cluster.sent.iter().all(|(from, to, _)| from != to));
 }
 
 #[test]
-fn a_replica_names_the_active_leader() {
+fn a_replica_redirects_clients_to_the_active_leader() {
     let mut cluster = Ledgers::new(small());
     for leader in [1, 0] {
         cluster.elect(leader);
@@ -135,7 +140,7 @@ fn a_replica_names_the_active_leader() {
 }
 
 #[test]
-fn a_read_takes_no_slot_and_asks_a_majority() {
+fn a_read_uses_no_slot_and_is_confirmed_by_a_majority() {
     let mut cluster = Ledgers::new(small());
     cluster.elect(0);
     cluster.answer(0, add(0, 0, 5));

@@ -1,4 +1,4 @@
-//! Section 2.1: replicas and clients.
+//! Tests for section 2.1 of *Paxos Made Moderately Complex*: replicas and clients.
 
 use super::super::history::in_every_execution;
 use super::super::runs::{in_every_run, in_every_step};
@@ -34,9 +34,10 @@ fn everything_before_slot_out_is_decided() {
     });
 }
 
-/// Collects the decisions from the disks after every step, before they are truncated, and applies them at the end.
+/// Collects the chosen values from the disks after every step, before the logs are truncated. At the end,
+/// applying those values in order must give each server's state.
 #[test]
-fn the_state_results_from_the_decisions_in_order() {
+fn the_state_equals_the_result_of_applying_the_decisions_in_order() {
     let decisions = RefCell::new((0, BTreeMap::new()));
     let watch = |run: &super::super::runs::Run| {
         let (seed, decisions) = &mut *decisions.borrow_mut();
@@ -75,7 +76,7 @@ fn the_state_results_from_the_decisions_in_order() {
 }
 
 #[test]
-fn slot_out_never_goes_back() {
+fn the_applied_index_slot_out_never_decreases() {
     let reached = RefCell::new((0, [Slot(0); 3]));
     let watch = |run: &super::super::runs::Run| {
         let (seed, reached) = &mut *reached.borrow_mut();
@@ -112,8 +113,8 @@ fn nothing_is_proposed_beyond_the_window() {
     assert_eq!(last(&cluster), Some(slot_out.after(window as usize)));
 }
 
-/// A command of client 0 is chosen twice: in slot 0 by servers 0 and 1, and in slot 1 because the client
-/// retried at server 1.
+/// A cluster in which one command of client 0 is chosen twice. Servers 0 and 1 chose it in slot 0. The client
+/// then retried at server 1, which got it chosen again in slot 1.
 fn decided_twice() -> Ledgers {
     let mut cluster = Ledgers::new(small());
     cluster.elect(0);
@@ -148,7 +149,7 @@ fn a_slot_with_a_duplicate_command_is_skipped() {
 }
 
 #[test]
-fn equal_operations_of_different_commands_are_both_performed() {
+fn two_commands_with_the_same_operation_are_both_performed() {
     let mut cluster = Ledgers::new(small());
     cluster.elect(0);
     let asked: Vec<Answer> =
@@ -169,7 +170,7 @@ fn a_retry_gets_the_same_result() {
     assert_eq!(
         cluster.answer(1, add(0, 0, 5)),
         Response::Refused(Refusal::Stale),
-        "the answer is dropped once the client no longer needs it"
+        "the cached reply must be dropped once the client has acknowledged it"
     );
 }
 

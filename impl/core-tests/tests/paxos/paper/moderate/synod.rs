@@ -1,4 +1,5 @@
-//! Sections 2.2 to 2.4: acceptors, commanders, scouts and leaders.
+//! Tests for sections 2.2 to 2.4 of *Paxos Made Moderately Complex*: acceptors, commanders (phase 2), scouts
+//! (phase 1) and leaders.
 
 use super::super::history::{History, in_every_execution};
 use crate::cluster::{Cluster, ballot, bare, command, commands, with_commits};
@@ -9,7 +10,7 @@ use quorate_core::paxos::{
 use quorate_machine::NodeId;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Checks a claim on each record of each disk, in order. The claim sees the disk before and after the record.
+/// Replays each disk's writes in order, and calls `claim` for each write with the disk's state before and after it.
 fn in_every_record(claim: impl Fn(u64, &Durable<u32>, &Write<u32>, &Durable<u32>)) {
     in_every_execution(|history| {
         for node in 0..3 {
@@ -33,7 +34,7 @@ fn an_acceptor_adopts_increasing_ballots_only() {
 }
 
 #[test]
-fn an_acceptor_accepts_at_its_ballot_only() {
+fn an_acceptor_accepts_only_at_its_promised_ballot() {
     in_every_record(|seed, _, write, after| {
         if let Write::Accept { ballot, .. } = write {
             assert_eq!(*ballot, after.promised, "seed {seed}");
@@ -46,7 +47,7 @@ fn an_acceptor_forgets_no_vote() {
     in_every_record(|seed, before, write, after| {
         for slot in (before.chosen.0..before.end().0).map(Slot) {
             let (voted, votes) = (before.vote(slot), after.vote(slot));
-            // A learned value replaces a vote for another value.
+            // The exception: a chosen value that the replica learns may replace its vote for another value.
             let is_settled = slot < after.chosen;
             assert!(voted <= votes || is_settled, "seed {seed}: slot {slot} at {voted:?}, then {write:?}");
         }
@@ -76,7 +77,7 @@ fn accepted(history: &History) -> BTreeSet<(Slot, Ballot, Value<u32>)> {
 }
 
 #[test]
-fn one_ballot_and_slot_have_one_command_on_all_acceptors() {
+fn all_acceptors_accept_the_same_command_for_a_ballot_and_slot() {
     in_every_execution(|history| is_one_command(history.seed, accepted(history).into_iter()));
 }
 
@@ -101,7 +102,7 @@ fn accept(ballot: Ballot, first: u64, value: u32) -> Message<u32> {
 }
 
 #[test]
-fn an_acceptor_answers_a_lower_ballot_with_its_own() {
+fn an_acceptor_rejects_a_lower_ballot_and_reports_its_promised_ballot() {
     let mut cluster = Cluster::new(Config { rejects: true, ..bare() });
     let own = ballot(5, 1);
     cluster.deliver((NodeId(1), NodeId(2), Message::Prepare { ballot: own, from: Slot(0) }));
@@ -125,7 +126,7 @@ fn a_commander_waits_for_a_majority_and_informs_every_replica() {
 }
 
 #[test]
-fn a_commander_that_hears_of_a_higher_ballot_turns_its_leader_passive() {
+fn a_leader_steps_down_on_seeing_a_higher_ballot_in_phase_two() {
     let mut cluster = Cluster::new(Config { rejects: true, ..bare() });
     cluster.elect(0);
     cluster.elect_among(1, &[1, 2]);
@@ -136,8 +137,8 @@ fn a_commander_that_hears_of_a_higher_ballot_turns_its_leader_passive() {
     assert_eq!(cluster.submit(0, 2), Response::NotLeader { leader: Some(NodeId(1)) });
 }
 
-/// The values that replica 2 proposes after it has asked replicas 3 and 4 of five, which accepted these values
-/// in slots 0 and 1.
+/// The values that replica 2 proposes after phase 1 with replicas 3 and 4, in a cluster of five. `at_three`
+/// and `at_four` are the votes of those two replicas in slots 0 and 1.
 fn gathered(at_three: [(Ballot, u32); 2], at_four: [(Ballot, u32); 2]) -> Vec<Value<u32>> {
     let mut cluster = Cluster::new(Config::bare(5, 8));
     for (node, proposals) in [(3, at_three), (4, at_four)] {
@@ -169,7 +170,7 @@ fn the_highest_ballot_is_selected_separately_for_each_slot() {
 }
 
 #[test]
-fn a_scout_that_hears_of_a_higher_ballot_gives_up() {
+fn a_candidate_gives_up_on_seeing_a_higher_ballot_in_phase_one() {
     let mut cluster = Cluster::new(Config { rejects: true, ..bare() });
     cluster.deliver((NodeId(1), NodeId(2), Message::Prepare { ballot: ballot(5, 1), from: Slot(0) }));
     cluster.lose_all();
@@ -200,7 +201,7 @@ fn an_active_leader_proposes_at_once() {
 }
 
 #[test]
-fn a_preempted_leader_exceeds_the_ballot_that_preempted_it() {
+fn a_preempted_leader_campaigns_with_a_ballot_above_the_preempting_one() {
     let mut cluster = Cluster::new(Config { rejects: true, ..bare() });
     cluster.elect(0);
     let preempting = ballot(7, 1);
@@ -221,7 +222,7 @@ fn a_leader_gives_each_request_a_slot_of_its_own() {
 }
 
 #[test]
-fn a_preempted_leader_waits_before_it_competes() {
+fn a_preempted_leader_waits_for_its_election_timeout_before_campaigning() {
     let mut cluster = Cluster::new(Config { rejects: true, heartbeats: true, ..bare() });
     cluster.elect(0);
     cluster.elect_among(1, &[1, 2]);

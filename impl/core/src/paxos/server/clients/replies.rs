@@ -34,11 +34,13 @@ pub struct CommandId {
 /// Why a command was not executed.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Refusal {
-    /// The client has acknowledged the reply, so it was discarded. Whether the command took effect is unknown.
+    /// The client has already acknowledged this command's reply, so the reply was discarded. The table no
+    /// longer shows whether the command took effect.
     Stale,
     /// The client has no session: it never opened one, or the session was evicted.
     NoSession,
-    /// The sequence number is [`Limits::pipeline`](super::Limits::pipeline) or more above the lowest unacknowledged one.
+    /// The command's sequence number exceeds the client's lowest unacknowledged one by
+    /// [`Limits::pipeline`](super::Limits::pipeline) or more.
     TooFar,
 }
 
@@ -60,10 +62,10 @@ pub struct Client<O> {
     /// The log index of the client's latest activity.
     pub(super) active: u64,
     acknowledged: Sequence,
-    /// The reply to sequence number `acknowledged`, if that was executed. Stored inline, so that a client with one
-    /// command in flight needs no allocation.
+    /// The reply to the command with sequence number `acknowledged`, if that command was executed. It is
+    /// stored inline, so that a client with one command in flight needs no allocation.
     first: Option<O>,
-    /// The replies to the following sequence numbers. Together with `first`, never longer than the pipeline.
+    /// The replies to the commands after `acknowledged`. Together with `first`, at most `Limits::pipeline` entries.
     rest: VecDeque<Option<O>>,
 }
 
@@ -96,7 +98,8 @@ impl<O> Client<O> {
         }
     }
 
-    /// Slides the window: skips `between` replies in `rest`, and moves the next one to `first`.
+    /// Advances the cached replies: discards the first `between` entries of `rest`, and moves the next entry
+    /// to `first`.
     fn advance(&mut self, between: u64) {
         let gone = usize::try_from(between).unwrap_or(usize::MAX).min(self.rest.len());
         self.rest.drain(..gone);

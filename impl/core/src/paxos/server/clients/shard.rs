@@ -4,8 +4,8 @@ use super::replies::{Client, ClientId};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::{hash, mem, ops::Deref, sync::Arc};
 
-/// Clients sorted by id. A view shares them. The first change after a view copies them; later changes are
-/// made in place.
+/// Part of the client table: some clients, sorted by id. A snapshot view of the table shares this list. The
+/// first write after a view is taken copies the list, and later writes are made in place.
 #[derive(Clone, Debug)]
 pub(super) enum Shard<O> {
     Own(Vec<Client<O>>),
@@ -79,7 +79,7 @@ impl<O: Clone> Shard<O> {
         clients
     }
 
-    /// Unshares the clients, on the first change after a view.
+    /// Copies the clients that are shared with a snapshot view, so that this shard can be changed.
     #[cold]
     fn copy(&mut self) {
         if let Shard::Shared(clients) = self {
