@@ -237,7 +237,8 @@ fn least_of_all<L>(
     const { assert!(Policy::EXACT.is_power_of_two(), "wrapping subtraction needs a power-of-two modulus") };
     let first = comparison.start(random, hosts.len());
     let rank = |(index, host): (usize, &Candidate<L>)| {
-        // A factor is at most 2^26, and its low bits are free for the distance. No host has 2^37 requests.
+        // `factor` is at most 2^26 and a multiple of `EXACT`, so the low bits of the product can hold the
+        // host's distance from `first`. No host has 2^37 requests in flight.
         cost(host).min(1 << 37) * u64::from(host.factor) + (index.wrapping_sub(first) % Policy::EXACT) as u64
     };
     let least = hosts.iter().enumerate().map(rank).fold(u64::MAX, u64::min);

@@ -179,7 +179,7 @@ impl<L> Snapshot<L> {
     }
 }
 
-/// Why a host gets no new requests, if it gets none.
+/// Why a host gets no new requests; `None` if the host is eligible.
 fn reason(member: &Member, panic: Option<Panic>) -> Option<SkipReason> {
     match (member, panic) {
         (Member { weight: 0, .. }, _) => Some(SkipReason::Weightless),

@@ -89,7 +89,7 @@ impl Members {
         up * 100 < all * self.config.panic_threshold as usize
     }
 
-    /// The preferred zone, if requests currently stay in it.
+    /// The preferred zone, if enough of its hosts are up for requests to stay in it.
     pub fn near(&self) -> Option<u32> {
         let near = self.config.near.filter(|_| !self.is_panic())?;
         let there = self.hosts.values().filter(|member| member.zone == near.zone && member.takes_requests());

@@ -17,7 +17,7 @@ impl Members {
         match change {
             Change::Hosts(hosts) => self.configure(hosts),
             Change::Health { host, is_healthy } => self.alter(*host, |member| {
-                // A host that recovers starts slowly again.
+                // A host that recovers goes through slow start again.
                 if member.is_healthy != *is_healthy {
                     (member.is_healthy, member.warmth) = (*is_healthy, 0);
                 }

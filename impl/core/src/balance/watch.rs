@@ -211,7 +211,7 @@ pub fn changes(members: &Members, instances: &[Record]) -> Vec<Change> {
         let was_healthy = members.get(host.id).is_none_or(|member| member.is_healthy);
         (is_healthy != was_healthy).then_some((host.id, is_healthy))
     });
-    // Recoveries come first. Otherwise all hosts could briefly appear to be down.
+    // List recoveries before failures. Otherwise all hosts could briefly appear to be down.
     let (recovered, failed): (Vec<_>, Vec<_>) = health.partition(|(_, is_healthy)| *is_healthy);
     let health =
         recovered.into_iter().chain(failed).map(|(host, is_healthy)| Change::Health { host, is_healthy });

@@ -270,7 +270,7 @@ impl Expiry {
         }
     }
 
-    /// Handles a heartbeat: the leader restarts the timeout, and a follower forwards it.
+    /// Handles a client's heartbeat. The leader restarts the session's timeout; a follower forwards the heartbeat.
     fn heartbeat(&mut self, session: SessionId, effects: &mut Effects<Self>) -> SessionStatus {
         let (leads, leader, reign) = (self.leads(), self.leader, self.reign);
         let Some(watched) = self.sessions.get_mut(&session).filter(|watched| !watched.closing) else {

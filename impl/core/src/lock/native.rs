@@ -194,7 +194,8 @@ impl Locks {
         let status = self.status(session, name);
         match (ask, status) {
             (LockRequest::Acquire(demand), LockReply::Free) => self.acquire(now, session, name, *demand),
-            // A reader that now requests the write share must not be told that it holds it.
+            // Refuse a repeated acquire with a different share. Otherwise a reader that now asks for write
+            // access would be told that it holds the lock.
             (LockRequest::Acquire(demand), _) if !self.is_as_asked(session, name, demand) => LockReply::Unfit,
             (LockRequest::Acquire(_), _) => status,
             (LockRequest::Release(token), LockReply::Holds(own)) if *token == own => {

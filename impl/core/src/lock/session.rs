@@ -33,7 +33,8 @@ impl Tree {
         self.sessions.update(&id, take_over).unwrap_or(Output::Void)
     }
 
-    /// Checks that the caller's connection owns an open session, and counts the entry as a heartbeat.
+    /// Checks that the caller's session is open and owned by the caller's connection. Counts the request as a
+    /// heartbeat.
     pub(super) fn admit(&mut self, caller: &Caller) -> Result<(), Error> {
         let session = self.session(caller.session).ok_or(Error::SessionExpired)?;
         (session.connection == caller.connection).then_some(()).ok_or(Error::SessionMoved)?;

@@ -225,7 +225,7 @@ impl Tree {
 /// A value that no counter reaches by increments of one. A larger counter indicates corruption.
 const COUNTER_LIMIT: u64 = 1 << 62;
 
-/// Should the leader remove the node?
+/// Whether a container or TTL node has expired by `now_ms`, so that the leader should remove it.
 pub(super) fn is_due(node: &Node, now_ms: u64) -> bool {
     node.children == 0
         && match node.kind {

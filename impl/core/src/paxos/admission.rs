@@ -35,7 +35,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         self.admit_if_known(effects);
     }
 
-    /// Handles `Message::Introduce`: replies with the sender's first known epoch, once that is on this disk.
+    /// Handles `Message::Introduce`. Durably records the sender's disk epoch, unless an epoch is already
+    /// recorded for the sender. Replies with the recorded epoch.
     pub(super) fn introduced(&mut self, from: NodeId, epoch: u64, effects: &mut Effects<Self>) {
         let first = self.durable.known.get(&from).copied();
         if first.is_none() {
@@ -45,7 +46,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         effects.send(from, Message::Known { epoch: first.unwrap_or(epoch) });
     }
 
-    /// Handles `Message::Known`: `from` knows `epoch` as this replica's first disk, which may be the current one.
+    /// Handles `Message::Known`: `epoch` is the first disk epoch that `from` recorded for this replica. It
+    /// belongs either to this replica's current disk or to a lost one.
     pub(super) fn known(&mut self, from: NodeId, epoch: u64, effects: &mut Effects<Self>) {
         if self.is_admitted() {
             return;
@@ -59,7 +61,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Admits this replica if enough others know this disk as its first. A single-replica cluster needs no witness.
+    /// Lets this replica vote, once enough peers have recorded its current disk as its first disk. In a
+    /// single-replica cluster, no peer is needed.
     fn admit_if_known(&mut self, effects: &mut Effects<Self>) {
         if self.known_by.reached(self.config.witnesses()) {
             self.known_by.clear();

@@ -152,7 +152,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
 }
 
 impl Progress {
-    /// Whether slots up to `end` may be sent. A proposal of any length may be sent if nothing else is in flight.
+    /// Whether the member's window allows sending the slots up to `end`. If nothing is in flight, a proposal
+    /// of any length is allowed.
     fn admits(&self, end: Slot, window: u32) -> bool {
         self.sent == self.matched || end.since(self.matched) <= u64::from(window)
     }

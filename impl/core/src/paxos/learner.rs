@@ -108,7 +108,7 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         }
     }
 
-    /// Requests the missing slots before `chosen` from `from`, which knows them to be chosen.
+    /// Asks replica `from` for the slots before `chosen` that this replica lacks. `from` knows them to be chosen.
     fn request_missing(&mut self, from: NodeId, chosen: Slot, effects: &mut Effects<Self>) {
         if self.chosen() >= chosen {
             return;

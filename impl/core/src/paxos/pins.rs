@@ -11,7 +11,7 @@ use super::state::{Config, Pin, Replica, Snapshot};
 use quorate_machine::{NodeId, Weigh};
 
 impl<C: Payload, S: Chunk> Replica<C, S> {
-    /// Pins the newest snapshot for a member that is about to receive it.
+    /// Pins the newest snapshot for a member that is about to receive it, so that a newer snapshot does not discard it.
     pub(super) fn pin(&mut self, member: NodeId) {
         if let Some(snapshot) = self.durable.snapshot.as_ref().filter(|_| self.config.pin_bytes > 0) {
             let from = snapshot.upto;

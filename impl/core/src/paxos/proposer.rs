@@ -43,7 +43,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         (may_lead && round <= Ballot::LAST_ROUND).then_some(ballot)
     }
 
-    /// Handles a promise, or one part of it. A quorum of complete promises makes this replica the leader.
+    /// Handles a promise, or one message of a split promise. A quorum of complete promises makes this replica
+    /// the leader.
     pub(super) fn promise(&mut self, from: NodeId, report: Report<C>, effects: &mut Effects<Self>) {
         let ballot = self.promised();
         let Role::Candidate(candidate) = &self.role else { return };
@@ -61,7 +62,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
             }
         }
         if report.more && !candidate.promises.contains(from) {
-            // The rest of the sender's report cannot change, because it no longer accepts lower ballots.
+            // Request the rest of the promise. The sender's entries cannot change meanwhile, because it no
+            // longer accepts lower ballots.
             let upto = upto.max(reported).max(open);
             candidate.reported.insert(from, upto);
             self.await_leader(effects);
@@ -132,7 +134,8 @@ fn adopted<C: Clone>(reported: Option<&Entry<C>>) -> Value<C> {
 }
 
 impl<C> Candidate<C> {
-    /// Keeps the entry of the highest ballot.
+    /// Records an entry from a promise, unless an entry with an equal or higher ballot is already recorded
+    /// for the slot.
     fn consider(&mut self, slot: Slot, entry: Entry<C>) {
         if self.best.get(&slot).is_none_or(|best| best.ballot < entry.ballot) {
             self.best.insert(slot, entry);

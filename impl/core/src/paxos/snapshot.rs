@@ -61,7 +61,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         let upto = partial.upto;
         let is_ahead = upto > self.chosen();
         let cut = if is_ahead {
-            // The log entries before the snapshot are not known to be chosen, so no receiver needs them.
+            // The snapshot is ahead of this replica's chosen prefix. The older log entries may not be chosen,
+            // so there is no reason to keep them for other members.
             self.pins.clear();
             upto
         } else {
@@ -95,7 +96,8 @@ impl<C: Payload, S: Chunk> Replica<C, S> {
         Slot(kept.map_or(upto.0, |(slot, _)| *slot))
     }
 
-    /// Handles a chunk of another replica's snapshot. A leader ignores it, because it learns its proposals from votes.
+    /// Handles a chunk of another replica's snapshot. A leader ignores the chunk, because it learns chosen
+    /// slots from the votes for its own proposals.
     pub(super) fn receive_chunk(&mut self, from: NodeId, piece: Piece<S>, effects: &mut Effects<Self>) {
         if self.standing() == ReplicaRole::Leader || piece.upto <= self.chosen() {
             return;

@@ -47,7 +47,7 @@ impl<T, D: Discipline> SnapshotCell<T, D> {
         Held { value: Arc::clone(&self.slot.lock().expect(UNPOISONED)), version }
     }
 
-    /// Updates `held` if the version has changed. Returns whether it has.
+    /// Updates `held` to the newest value if the version has changed. Returns whether `held` was updated.
     #[inline]
     pub(super) fn refresh(&self, held: &mut Held<T>) -> bool {
         let is_old = self.version.load(Ordering::Acquire) != held.version;

@@ -173,7 +173,7 @@ impl<D: Discipline> InFlight<D> {
     pub fn end(self, outcome: Outcome) {
         let failures = &self.0.failures;
         match outcome {
-            // The common case. A load is cheaper than a store to a shared cache line.
+            // The common case: there are no failures to reset. Reading a shared cache line is cheaper than writing it.
             Outcome::Answered if failures.load(Ordering::Relaxed) == 0 => {}
             Outcome::Answered => failures.store(0, Ordering::Relaxed),
             Outcome::Failed | Outcome::Late | Outcome::Abandoned => {

@@ -80,7 +80,7 @@ impl<D: Discipline> Publisher<D> {
         if self.members.reload(config)? {
             self.loads.values().for_each(|load| load.reload(&config));
             self.budget.reload(config.retries);
-            // The total must be maintained for as long as a ring is published.
+            // The hash ring needs the total of requests in flight for as long as pickers can see the ring.
             if needs_total(&config) {
                 self.loads.values().for_each(|load| load.join_total());
                 self.publish_snapshot();

@@ -41,7 +41,7 @@ impl Freshness {
     pub(super) fn is_enough(&self, ask: &BlockingQuery, now_ms: u64) -> bool {
         match ask.max_age_ms {
             None => true,
-            // The clock is too coarse: a command may have been acknowledged later within the same millisecond.
+            // A staleness of 0 always needs a no-op. A command may have been acknowledged within this millisecond.
             Some(0) => false,
             Some(most) => self.age_ms(now_ms).is_some_and(|age| age <= most.into()),
         }
@@ -52,8 +52,8 @@ impl Freshness {
         self.next.insert(on, pending);
     }
 
-    /// Starts a no-op with this sequence number if queries are waiting and none is in flight. Returns whether
-    /// it did.
+    /// Marks a no-op with this sequence number as in flight, if queries are waiting and no other no-op is in
+    /// flight. Returns whether the caller must propose the no-op.
     pub(super) fn begin(&mut self, number: u64) -> bool {
         let is_wanted = self.running.is_none() && !self.next.is_empty();
         if is_wanted {

@@ -277,7 +277,7 @@ impl<L: Agreed<State = Store>> Queries<L> {
     fn settle(&mut self, number: u64, output: Option<Output>, effects: &mut Effects<Self>) {
         let Some(Pending { id, at_ms, command }) = self.under_way.remove(&number) else { return };
         self.weight -= command.weight();
-        // A command that was proposed before the first `Time` request has no known age.
+        // A command proposed before the first `Time` request has no timestamp, so it proves no freshness.
         if output.is_some() && at_ms > 0 {
             self.freshness.has_all_before(at_ms);
         }
@@ -353,7 +353,7 @@ impl<L: Agreed<State = Store>> Queries<L> {
     fn notify(&mut self, event: LogEvent<'_, Query>, effects: &mut Effects<Self>) {
         let (questions, entry): (Vec<Query>, _) = match event {
             LogEvent::Applied { index, changes } => (self.waits.concerned(changes), Some(index)),
-            // The changes in between were never announced.
+            // A snapshot does not say what changed, so every waiting query is evaluated again.
             LogEvent::Installed { .. } => (self.waits.questions(), None),
         };
         questions.iter().for_each(|question| self.wake(question, entry, effects));

@@ -49,7 +49,7 @@ impl Record {
         checks.chain(maintenance).max().unwrap_or(Status::Passing)
     }
 
-    /// All lists that contain the instance, sorted.
+    /// The selectors of all lists that contain this instance, sorted.
     pub(super) fn sets(&self) -> Vec<Set> {
         let Instance { name, tags, .. } = &*self.instance;
         let is_passing = self.status() == Status::Passing;

@@ -120,8 +120,8 @@ impl Registry {
             record.checks.get(at).copied()
         };
         let new = Checked { status: Status::Critical, number: 0 };
-        // A new check may reuse an old name. A new incarnation keeps late results of the old check from
-        // counting.
+        // An added check may have the name of a removed one. So adding a check starts a new incarnation,
+        // which makes the registry ignore late results of the removed check.
         let is_kept = instance.checks.iter().all(|check| old(check).is_some());
         let incarnation = before.filter(|_| is_kept).map_or(Incarnation(now), |record| record.incarnation);
         let record = Record {

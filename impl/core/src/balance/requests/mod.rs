@@ -93,8 +93,8 @@ impl Attempts {
         effects.send(BALANCER, AttemptMessage::Try { number: self.number, tried: self.tried.clone() });
     }
 
-    /// Records the host of the current attempt, and returns whether it was unknown. Both `Sent` and `Failed`
-    /// name the host, and either may arrive first.
+    /// Records the host of the current attempt, and returns whether this is the first message to name it.
+    /// Both `Sent` and `Failed` name the host, and either may arrive first.
     fn note(&mut self, host: HostId) -> bool {
         let is_new = self.tried.len() < usize::from(self.number);
         if is_new {

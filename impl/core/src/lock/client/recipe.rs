@@ -138,7 +138,7 @@ impl Recipe {
     pub(super) fn resume(&mut self, seen: Zxid) -> Step {
         match &self.phase {
             Phase::Creating(prefix) => self.phase = Phase::Finding(prefix.clone()),
-            // Another client may have deleted the node.
+            // Check that the client's node still exists, because another client may have deleted it.
             Phase::Holding(own) => {
                 return Step::Call(ClientRequest::Read {
                     query: Query::Exists(own.path.clone()),
@@ -261,8 +261,8 @@ impl Recipe {
         format!("{}/{name}", self.folder.trim_end_matches('/'))
     }
 
-    /// The phase that follows from a listing: the first client holds the lock, and the others watch their
-    /// predecessors.
+    /// The next phase, given the names of the nodes in the queue. The client holds the lock if its node is
+    /// first, and otherwise watches its predecessor.
     fn look(&self, own: Own, names: &[String]) -> Phase {
         let mine = own.path.rsplit('/').next().unwrap_or_default();
         let before = names.iter().filter(|name| number(name).is_some_and(|other| Some(other) < number(mine)));

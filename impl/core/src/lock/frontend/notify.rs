@@ -39,7 +39,7 @@ impl<L: Agreed<State = Service>> Frontend<L> {
             }
             Change::Settled(settled) => {
                 let Some(on) = self.owners.get(&settled.session) else { return };
-                // If the acquire is still unanswered, the event is sent after its reply.
+                // If the client's acquire request is still unanswered, delay this event until after the reply.
                 let is_asking =
                     |client: &&mut ClientConnection| client.acquires.as_ref() == Some(&settled.name);
                 match self.guests.get_mut(on).filter(is_asking) {

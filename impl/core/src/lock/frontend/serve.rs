@@ -252,7 +252,7 @@ impl<L: Agreed<State = Service>> Frontend<L> {
             self.close(on, effects);
             return None;
         }
-        // The wait may be over already.
+        // The lock may already have been granted, or the wait may have timed out. If so, send the event now.
         let settled = acquired.zip(caller).and_then(|(name, caller)| {
             let settled = self.log.state().locks.settled(caller.session, &name);
             settled.filter(|_| waits || is_owed)

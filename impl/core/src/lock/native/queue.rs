@@ -116,7 +116,7 @@ impl Lock {
         self.holders.is_empty() && self.queue.is_empty() && self.delays.is_empty()
     }
 
-    /// Removes the sessions, which are sorted, from the holders and from the queue.
+    /// Removes these sessions from the holders and from the queue. `sessions` must be sorted.
     pub(super) fn forget(&mut self, sessions: &[SessionId]) {
         self.holders.retain(|hold| sessions.binary_search(&hold.session).is_err());
         self.queue.retain(|wait| sessions.binary_search(&wait.session).is_err());
