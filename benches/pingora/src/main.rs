@@ -3,11 +3,13 @@
 //!
 //! That balancer comes with a whole proxy, which takes minutes to build. So this package is a workspace of its own.
 
-
-use quorate_benches::{clock::{Lap, lap}, picks::{self, ask}};
 use pingora_load_balancing::{
     LoadBalancer,
     selection::{BackendIter, BackendSelection, Consistent, Random, RoundRobin},
+};
+use quorate_benches::{
+    clock::{Lap, lap},
+    picks::{self, ask},
 };
 use std::hint::black_box;
 
