@@ -2,12 +2,11 @@
 //!
 //! Every kind of check gets its claims from [`claims`], so that no check overlooks a property.
 
-use quorate_spec::{Claim, Claims, Shape, Spec};
+use quorate_spec::{Claim, Claims, Liveness, Shape, Spec};
 use stateright::{Expectation, Model, Property};
 
-/// The text of a claim that stands for an `eventually` property. Such a claim is never triggered, so it fails in
-/// every kind of check. The text marks it, because wrappers of a model forward the text of each claim.
-const EVENTUALLY: &str = "not evaluated: `eventually` is about whole runs, including cycles; claim it with `at_end` if all runs end";
+/// The reason why random runs do not evaluate a liveness claim.
+pub(crate) const NEEDS_SEARCH: &str = "liveness needs an exhaustive search";
 
 /// The claims of `model`, followed by those of its stateright properties that do not restate a claim.
 pub(crate) fn claims<M: Spec>(model: &M) -> Claims<M> {
@@ -49,9 +48,18 @@ pub(crate) fn replaced<M: Spec>(model: &M) -> Option<String> {
     (!names.is_empty()).then(line)
 }
 
-/// The reason why no check evaluates the claim with this text; `None` for an ordinary claim.
-pub(crate) fn unsupported(text: &str) -> Option<&'static str> {
-    (text == EVENTUALLY).then_some(EVENTUALLY)
+/// The lines of a result of random runs that name the properties of `model` that they do not evaluate.
+pub(crate) fn unsampled<M: Spec>(model: &M) -> Vec<String> {
+    let mut ids = Vec::new();
+    for claim in claims(model).as_slice().iter().filter(|claim| claim.liveness().is_some()) {
+        ids.push(claim.id());
+    }
+    replaced(model).into_iter().chain(not_evaluated(&ids, NEEDS_SEARCH)).collect()
+}
+
+/// Whether `model` has a liveness claim.
+pub(crate) fn has_liveness<M: Spec>(model: &M) -> bool {
+    claims(model).as_slice().iter().any(|claim| claim.liveness().is_some())
 }
 
 /// The line of a result that names the claims that its check did not evaluate; `None` if there are none.
@@ -75,8 +83,10 @@ pub(crate) fn free_id<M: Model>(claims: &Claims<M>, wanted: &'static str) -> &'s
 fn restated<'c, M: Model>(claims: &'c [Claim<M>], property: &Property<M>) -> Option<&'c Claim<M>> {
     let claim = claims.iter().find(|claim| claim.id() == property.name)?;
     let is_alike = matches!(
-        (claim.shape(), &property.expectation),
-        (Shape::Always(_), Expectation::Always) | (Shape::Sometimes(_), Expectation::Sometimes)
+        (claim.shape(), claim.liveness(), &property.expectation),
+        (Shape::Always(_), None, Expectation::Always)
+            | (Shape::Sometimes(_), None, Expectation::Sometimes)
+            | (_, Some(Liveness::Eventually), Expectation::Eventually)
     );
     is_alike.then_some(claim)
 }
@@ -86,6 +96,6 @@ fn add<M: Model>(claims: &mut Claims<M>, property: &Property<M>) {
     match property.expectation {
         Expectation::Always => claims.always(id, property.name, property.condition),
         Expectation::Sometimes => claims.sometimes(id, property.name, property.condition),
-        Expectation::Eventually => claims.always(id, EVENTUALLY, property.condition).when(|_, _| false),
+        Expectation::Eventually => claims.eventually(id, property.name, property.condition),
     };
 }

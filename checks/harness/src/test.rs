@@ -19,7 +19,7 @@ use crate::guard::{hush, quietly};
 use crate::plural::plural;
 use crate::refine::{OnWorld, Refinement, Refines};
 use crate::registry::{Check, Conclusion, Context, Judgement, Outcome, PropertyResult};
-use crate::trace::{CheckInfo, Form, Recorder, Trace, step_changes};
+use crate::trace::{CheckInfo, Form, Recorder, Trace, ending, loop_heading, step_changes};
 use crate::verdict::{Run, Verdict};
 use crate::world::WorldModel;
 use quorate_spec::{Spec, Tier};
@@ -315,6 +315,9 @@ fn steps_of(trace: &Trace, detailed: usize) -> String {
     }
     let mut before = None;
     for (index, (step, state)) in harness.steps.iter().zip(trace.states.iter()).enumerate() {
+        if let Some(heading) = loop_heading(trace, index) {
+            let _ = write!(text, "\n  {heading}");
+        }
         if index > 0 {
             let _ = write!(text, "\n  {index:>4}  {}", visible(&step.label));
             if let Some(actions) = step.refines.as_deref().filter(|actions| *actions != "stutter") {
@@ -326,6 +329,9 @@ fn steps_of(trace: &Trace, detailed: usize) -> String {
             let _ = write!(text, "\n          {}", visible(&change.to_string()));
         }
         before = Some(state);
+    }
+    for line in ending(trace) {
+        let _ = write!(text, "\n  {}", visible(&line));
     }
     text
 }

@@ -112,20 +112,22 @@ pub enum Verdict<M: Model> {
         /// The probability that a fingerprint collision hid a state. 0 if whole states are compared.
         collision_odds: f64,
     },
-    /// No violation in the states examined, but the search was cut. States beyond the cut may violate the claim.
+    /// No violation in the states examined, but the search was cut. States beyond the cut may violate the claim. A
+    /// liveness claim is also bounded if a bound of the model disables a fair action.
     Bounded {
         /// The limit that cut the search, as a phrase: `1000000 states`.
         limit: String,
         /// The number of states found and not expanded; 0 if the search was stopped on purpose or by a panic.
         frontier: u64,
     },
-    /// The claim is false, and this run shows it.
+    /// The claim is false, and this run shows it. For a liveness claim the run is a lasso: its last state occurred
+    /// before, and the steps since then repeat forever; or no fair action is enabled there, and the run stops.
     Violated(Run<M>),
     /// A `sometimes` claim is satisfied in a reachable state, and this run leads there.
     Reached(Run<M>),
     /// Every reachable state was examined, and none satisfies the `sometimes` claim.
     Unreached,
-    /// The claim was never tested: its trigger never fired, or it is an `eventually` property of stateright.
+    /// The claim was never tested: its trigger never fired.
     Vacuous,
     /// The result is unreliable, because the search may have missed states. Either the model is
     /// nondeterministic, or its `Hash` omits part of the state, or a canonical form merges inequivalent states.

@@ -1,5 +1,6 @@
 //! Claims: invariants of states, invariants of steps, conditions on terminal states, and reachability goals.
 
+use crate::liveness::Liveness;
 use crate::predicate::{Answer, OfState, OfStep, StateFn, StepFn};
 use crate::reason::Reason;
 use crate::step::Step;
@@ -8,7 +9,7 @@ use std::panic::Location;
 
 /// The form of a claim, with its predicate.
 pub enum Shape<M: Model> {
-    /// Holds in every reachable state.
+    /// Holds in every reachable state. The goal of a liveness claim has this shape too: see [`Claim::liveness`].
     Always(OfState<M>),
     /// Holds for every step from a reachable state, including steps that lead to an already visited state.
     AlwaysStep(OfStep<M>),
@@ -39,6 +40,7 @@ pub struct Claim<M: Model> {
     text: &'static str,
     shape: Shape<M>,
     trigger: Trigger<M>,
+    liveness: Option<Liveness>,
     place: &'static Location<'static>,
 }
 
@@ -63,8 +65,22 @@ impl<M: Model> Claim<M> {
         self.shape
     }
 
+    /// The form of a liveness claim; `None` for any other claim.
+    ///
+    /// A liveness claim is about whole runs, so it is never triggered by a single state or step. Code that does not
+    /// know about liveness therefore reports it as vacuous, and never as true.
+    pub fn liveness(&self) -> Option<Liveness> {
+        self.liveness
+    }
+
     /// Whether the claim applies to this state.
     pub fn triggered_at(&self, model: &M, state: &M::State) -> bool {
+        self.liveness.is_none() && self.premise_at(model, state)
+    }
+
+    /// Whether the claim's trigger holds in this state. Unlike [`Claim::triggered_at`], this can be true of a liveness
+    /// claim.
+    pub fn premise_at(&self, model: &M, state: &M::State) -> bool {
         match self.trigger {
             Trigger::Everywhere => true,
             Trigger::State(when) => when.holds(model, state),
@@ -75,6 +91,7 @@ impl<M: Model> Claim<M> {
     /// Whether the claim applies to this step.
     pub fn triggered_by(&self, model: &M, before: &M::State, action: &M::Action, after: &M::State) -> bool {
         match self.trigger {
+            _ if self.liveness.is_some() => false,
             Trigger::Everywhere => true,
             Trigger::State(when) => when.holds(model, after),
             Trigger::Step(when) => when.holds(model, before, action, after),
@@ -269,6 +286,22 @@ impl<M: Model> Claims<M> {
             claim.id
         );
         claim.trigger = trigger;
+        if claim.liveness == Some(Liveness::Eventually) && !matches!(trigger, Trigger::Everywhere) {
+            claim.liveness = Some(Liveness::LeadsTo);
+        }
+        self
+    }
+
+    /// Sets the [`Claim::liveness`] of the last added claim. Use it when forwarding another model's claim, after
+    /// forwarding its [`Claim::premise_at`] as the trigger.
+    ///
+    /// # Panics
+    /// If no claim was added yet, or if a form is given and the claim is not [`Shape::Always`].
+    pub fn with_liveness(&mut self, form: Option<Liveness>) -> &mut Self {
+        let claim = self.list.last_mut().expect("expected a claim for this form; add the claim first");
+        let fits = form.is_none() || matches!(claim.shape, Shape::Always(_));
+        assert!(fits, "{}: the goal of a liveness claim must have the shape `Always`", claim.id);
+        claim.liveness = form;
         self
     }
 
@@ -298,7 +331,7 @@ impl<M: Model> Claims<M> {
             panic!("{model}: two claims have the id {id:?}: {:?} and {text:?}", other.text);
         }
         let place = Location::caller();
-        self.list.push(Claim { id, text, shape, trigger: Trigger::Everywhere, place });
+        self.list.push(Claim { id, text, shape, trigger: Trigger::Everywhere, liveness: None, place });
         self
     }
 }

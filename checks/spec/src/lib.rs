@@ -36,6 +36,8 @@ use stateright::Model;
 
 mod claim;
 mod diagram;
+mod fairness;
+mod liveness;
 mod predicate;
 mod reason;
 mod renamed;
@@ -44,6 +46,8 @@ mod step;
 mod tier;
 pub use claim::{Claim, Claims, Shape, Trigger, Truth};
 pub use diagram::{Actor, Diagram, DiagramMessage, short};
+pub use fairness::Fairness;
+pub use liveness::Liveness;
 pub use predicate::{Answer, OfState, OfStep, StateAtFn, StateFn, StepAtFn, StepFn};
 pub use reason::Reason;
 pub use step::{Observable, Step};
@@ -156,6 +160,35 @@ pub trait Spec: Model + Sized {
     /// enabled is terminal, and `at_end` claims are evaluated there.
     fn is_fault(&self, _action: &Self::Action) -> bool {
         false
+    }
+
+    /// The assumptions under which liveness claims are checked. If there are none, [`Fairness::progress`] is assumed.
+    fn fairness(&self) -> Vec<Fairness> {
+        Vec::new()
+    }
+
+    /// The number of the node that takes the action, or of anything else by which [`Fairness::per`] should tell
+    /// actions apart.
+    fn owner(&self, _action: &Self::Action) -> Option<u64> {
+        None
+    }
+
+    /// The actions that only a bound of the search disables in `state`, such as a used-up budget of retries. If one of
+    /// them is fair, liveness claims are bounded, not complete. Steps that leave [`Model::within_boundary`] need not
+    /// be listed.
+    fn withheld(&self, _state: &Self::State) -> Vec<Self::Action> {
+        Vec::new()
+    }
+
+    /// The actions whose wait begins anew when `action` is taken in `state`, such as the timers that it resets.
+    /// Fairness does not force an action that is postponed again and again.
+    fn postponed(&self, _state: &Self::State, _action: &Self::Action) -> Vec<Self::Action> {
+        Vec::new()
+    }
+
+    /// What each node waits for in a state in which a run stops, one sentence each. Traces of deadlocks show this.
+    fn waits(&self, _state: &Self::State) -> Vec<String> {
+        Vec::new()
     }
 
     /// Whether `next_state` rejects every action that is not allowed.

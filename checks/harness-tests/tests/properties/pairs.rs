@@ -33,29 +33,38 @@ type Said = (Vec<String>, Vec<String>);
 /// * `-`: this kind of model cannot state the property.
 type Row = (&'static str, fn(Graph) -> Said, &'static str, &'static str);
 
-const HOLDS: &str = "++++++!";
-const FAILS: &str = "xxxxxx!";
+const HOLDS: &str = "+++++++";
+const FAILS: &str = "xxxxxxx";
+
+/// The same for random runs, which say nothing about liveness.
+const HOLDS_IN_RUNS: &str = "++++++?";
+const FAILS_IN_RUNS: &str = "xxxxxx?";
 
 const TABLE: &[Row] = &[
     ("search", |graph| reported(&search(&graph, &Options::single())), HOLDS, FAILS),
     ("typed search", |graph| reported(&search_typed(&graph, &Options::single())), HOLDS, FAILS),
     ("encoded search", |graph| reported(&search_encoded(&graph, &Options::single())), HOLDS, FAILS),
-    ("symmetric search", symmetric, HOLDS, FAILS),
-    ("plain search", |graph| reported(&search_model(&graph, &Options::single())), "----++!", "----xx!"),
+    ("symmetric search", symmetric, "++++++x", FAILS),
+    ("plain search", |graph| reported(&search_model(&graph, &Options::single())), "----+++", "----xxx"),
     ("registered search", searched, HOLDS, FAILS),
     ("refinement, of the specification", |graph| searched(refinement(LINE, graph)), HOLDS, FAILS),
     ("refinement, of the code", |graph| searched(refinement(graph, LINE)), HOLDS, FAILS),
     ("lockstep, of the specification", |graph| lockstep(LINE, graph), "++++++?", "xxx?x??"),
     ("lockstep, of the code", |graph| lockstep(graph, LINE), "++++++?", "xxx?x??"),
-    ("random runs", sampled, HOLDS, FAILS),
-    ("random runs, of the specification", |graph| sampled(refinement(LINE, graph)), HOLDS, FAILS),
+    ("random runs", sampled, HOLDS_IN_RUNS, FAILS_IN_RUNS),
+    (
+        "random runs, of the specification",
+        |graph| sampled(refinement(LINE, graph)),
+        HOLDS_IN_RUNS,
+        FAILS_IN_RUNS,
+    ),
     (
         "proptest",
         |graph| checked(ProptestCheck::new("p", "m", graph, Form::debug()).cases(9).steps(2)),
-        HOLDS,
-        FAILS,
+        HOLDS_IN_RUNS,
+        FAILS_IN_RUNS,
     ),
-    ("choices", chosen, HOLDS, FAILS),
+    ("choices", chosen, "++++++!", "xxxxxx!"),
     ("foreign search", |graph| searched(Replayed::new(Opaque(graph))), "++++---", "xxxx---"),
     ("foreign runs", |graph| sampled(Replayed::new(Opaque(graph))), "++++---", "xxxx---"),
     ("induction", induction, "???????", "???????"),

@@ -5,7 +5,7 @@ use super::paint::Paint;
 use super::{Failure, fail};
 use crate::plural::plural;
 use crate::registry::{LiveModel, Registry};
-use crate::trace::{Trace, export, plain_steps, step_changes};
+use crate::trace::{Trace, ending, export, loop_heading, plain_steps, step_changes};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -83,12 +83,14 @@ fn print_steps(trace: &Trace, out: &mut Out<'_>, paint: Paint) {
         // Omit the actor's name if the label already begins with it.
         let actor = actor.filter(|actor| !label.starts_with(&actor.name));
         let actor = actor.map_or_else(String::new, |actor| format!("{}: ", actor.name));
+        loop_heading(trace, index).into_iter().for_each(|heading| out.line(paint.strong(heading)));
         out.line(format!("{index:>4}  {actor}{label}{}", violated.concat()));
         for change in before.iter().flat_map(|before| step_changes(before, &state)) {
             out.line(paint.faint(&format!("        {change}")));
         }
         before = Some(state);
     }
+    ending(trace).into_iter().for_each(|line| out.line(line));
 }
 
 /// Verifies each trace file against its model. Returns the highest exit code among the files.

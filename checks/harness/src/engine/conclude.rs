@@ -7,6 +7,7 @@ use super::audit::Audit;
 use super::clock;
 use super::control::Control;
 use super::keep::{Flaws, Keep};
+use super::liveness::{Cycles, UNRECORDED};
 use super::options::Options;
 use super::path::{Retraced, Retracer};
 use super::purity::{Examiner, Impurity, Initial, Purity};
@@ -95,11 +96,21 @@ where
     let odds = if search.keep.is_exact() { 0.0 } else { collision_odds(unique_states) };
     let facts = Facts { ended: &ended, unique_states, depth: progress.levels.len() as u32, odds };
     let void = search.subject.is_void(search.model);
+    if let (Some(cycles), Ended::Complete | Ended::Bounded { .. }) = (&mut progress.cycles, &ended) {
+        cycles.look();
+    }
+    let cycles = progress.cycles.as_ref().filter(|_| !void);
     let findings = search.claims.iter().enumerate().map(|(number, claim)| {
         let triggers = progress.total.triggers[number];
         let verdict = match progress.decisions[number].filter(|_| !void) {
             Some(decision) => search.decided(&retracer, claim, decision),
-            None => undecided(claim, triggers, &facts),
+            None => match (claim.liveness(), cycles) {
+                (None, _) => undecided(claim, triggers, &facts),
+                (_, Some(cycles)) => {
+                    search.liveness(number, (cycles, table), undecided(claim, triggers, &facts))
+                }
+                (_, None) => unrecorded(),
+            },
         };
         Finding { claim: *claim, verdict, triggers }
     });
@@ -112,7 +123,7 @@ where
     let wall_seconds = control.seconds();
     let (depth, mut ended) = (facts.depth, ended);
     let mut remarks = search.subject.after(search.model, ended.is_complete());
-    remarks.lines.extend(note.map(str::to_owned));
+    remarks.lines.extend(note.map(str::to_owned).into_iter().chain(cycles.map(Cycles::line)));
     if !remarks.reductions.is_empty() && !remarks.again {
         remarks.failures.extend(without_reduction(search.model, &mut findings, &mut ended));
     }
@@ -126,7 +137,7 @@ where
         coverage: progress.total.coverage.counts().to_vec(),
         cpu_seconds: own.map_or(wall_seconds, |own| own + others),
         wall_seconds,
-        store_bytes: table.bytes(),
+        store_bytes: table.bytes() + cycles.map_or(0, Cycles::bytes),
         collision_odds: odds,
         audit: None,
         sample: Audit { of: search.subject.state_name(search.model), ..sample },
@@ -144,6 +155,11 @@ where
     report
 }
 
+/// The verdict of a liveness claim whose search does not preserve cycles.
+fn unrecorded<M: Model>() -> Verdict<M> {
+    Verdict::Bounded { limit: UNRECORDED.to_owned(), frontier: 0 }
+}
+
 /// Replays every reported run with the model's state-space reduction disabled, so that the report shows real
 /// runs. Returns an error message for each run that then fails to replay or loses its finding; either means
 /// that the reduction is unsound.
@@ -155,6 +171,9 @@ where
     let mut failures = Vec::new();
     for finding in findings {
         let claim = finding.claim;
+        if claim.liveness().is_some() {
+            finding.verdict = unrecorded();
+        }
         let (Verdict::Violated(run) | Verdict::Reached(run)) = &mut finding.verdict else { continue };
         match repeated(model, run) {
             Some(whole) if shows(model, &claim, &whole) => *run = whole,

@@ -71,8 +71,7 @@ where
 
 /// Searches a plain stateright model, and checks its `properties()`.
 ///
-/// An `eventually` property is about whole runs, so a state search does not evaluate it. Its verdict is
-/// [`Vacuous`](crate::verdict::Verdict::Vacuous), and the report fails with that reason.
+/// An `eventually` property must hold in every run that goes on as long as it can, including runs that cycle.
 #[must_use = "the report may hold a violation"]
 pub fn search_model<M>(model: &M, options: &Options) -> Report<M>
 where
@@ -117,6 +116,8 @@ where
 
 /// Searches a symmetric model with symmetry reduction: it visits one state of each class of symmetric states
 /// (orbit), so `unique_states` counts orbits. The reported runs are still valid in the unreduced model.
+///
+/// The reduction does not preserve cycles, so the verdict of a liveness claim is bounded.
 #[must_use = "the report may hold a violation"]
 pub fn search_symmetric<M, C>(model: &M, symmetry: &Symmetry<M, C>, options: &Options) -> Report<M>
 where

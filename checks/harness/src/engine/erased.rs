@@ -8,13 +8,14 @@ use super::boxed::{Action, AnyState, State, States};
 use super::expand::{Lists, Notes, Rules, Visit};
 use super::fingerprint::fingerprint;
 use super::frontier::{Chunk, Queue};
+use super::liveness::Label;
 use super::options::Options;
 use super::recast::Recast;
 use super::report::Report;
 use super::subject::Subject;
 use super::table::Seen;
 use crate::steps::converted;
-use quorate_spec::{Claim, Claims, Kind, OfState, OfStep, Reason, Remarks, Shape, Trigger};
+use quorate_spec::{Claim, Claims, Fairness, Kind, OfState, OfStep, Reason, Remarks, Shape, Trigger};
 use stateright::Model;
 use std::hash::Hash;
 
@@ -57,6 +58,9 @@ pub(super) trait Object: Sync {
     fn is_void(&self) -> bool;
     fn is_fault(&self, action: &Action) -> bool;
     fn is_stutter(&self, before: &State, after: &State) -> bool;
+    fn fairness(&self) -> Vec<Fairness>;
+    fn label(&self, state: &State, action: &Action) -> Label;
+    fn withheld(&self, state: &State) -> Vec<Label>;
 }
 
 /// A model with its concrete types; implements [`Object`].
@@ -178,7 +182,8 @@ where
         for (at, claim) in self.claims.iter().enumerate() {
             claims
                 .add(claim.id(), claim.text(), shape(at, claim.shape()))
-                .triggered(trigger(at, claim.shape()));
+                .triggered(trigger(at, claim.shape()))
+                .with_liveness(claim.liveness());
         }
         claims.as_slice().to_vec()
     }
@@ -198,7 +203,7 @@ where
     }
 
     fn is_triggered(&self, claim: usize, state: &State) -> bool {
-        self.claims[claim].triggered_at(self.model, state.typed())
+        self.claims[claim].premise_at(self.model, state.typed())
     }
 
     fn is_triggered_by(&self, claim: usize, before: &State, action: &Action, after: &State) -> bool {
@@ -239,6 +244,18 @@ where
 
     fn is_stutter(&self, before: &State, after: &State) -> bool {
         self.subject.is_stutter(self.model, before.typed(), after.typed())
+    }
+
+    fn fairness(&self) -> Vec<Fairness> {
+        self.subject.fairness(self.model)
+    }
+
+    fn label(&self, state: &State, action: &Action) -> Label {
+        self.subject.label(self.model, state.typed(), action.typed())
+    }
+
+    fn withheld(&self, state: &State) -> Vec<Label> {
+        self.subject.withheld(self.model, state.typed())
     }
 }
 
@@ -343,5 +360,17 @@ impl<'m> Subject<Erased<'m>> for ByObject {
 
     fn is_stutter(self, model: &Erased<'m>, before: &State, after: &State) -> bool {
         model.0.is_stutter(before, after)
+    }
+
+    fn fairness(self, model: &Erased<'m>) -> Vec<Fairness> {
+        model.0.fairness()
+    }
+
+    fn label(self, model: &Erased<'m>, state: &State, action: &Action) -> Label {
+        model.0.label(state, action)
+    }
+
+    fn withheld(self, model: &Erased<'m>, state: &State) -> Vec<Label> {
+        model.0.withheld(state)
     }
 }

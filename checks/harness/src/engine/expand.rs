@@ -4,13 +4,14 @@
 //! fingerprints and type-erased queues of states (`erased.rs`).
 
 use super::frontier::link;
+use super::liveness::Recording;
 use super::reach::Steps;
 use super::recent::Recent;
 use super::sample;
 use super::subject::Subject;
 use super::table::Seen;
 use super::tally::{Position, Tally};
-use quorate_spec::Claim;
+use quorate_spec::{Claim, Shape};
 use stateright::Model;
 use std::any::Any;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
@@ -24,6 +25,8 @@ pub(super) struct Visit<'a> {
     pub(super) has_step_claims: bool,
     /// Whether steps are recorded, to find the states that can reach a terminal state.
     pub(super) records_steps: bool,
+    /// Whether the graph is recorded, to check liveness claims.
+    pub(super) records_graph: bool,
     /// Whether to generate successors in this level. If not, only the claims are evaluated.
     pub(super) expands: bool,
     /// Whether a violation ends the expansion of this level.
@@ -40,6 +43,8 @@ pub(super) struct Notes {
     pub(super) tally: Tally,
     /// The steps recorded in this level, if steps are recorded.
     pub(super) steps: Steps,
+    /// The part of the graph that was recorded in this level, if the graph is recorded.
+    pub(super) graph: Recording,
     pub(super) recent: Recent,
     /// The fingerprint and the parent link of each state in the batch.
     pub(super) batch: Vec<(u128, u64)>,
@@ -55,6 +60,7 @@ impl Notes {
         Notes {
             tally,
             steps: Steps::default(),
+            graph: Recording::default(),
             recent: Recent::new(),
             batch: Vec::new(),
             doing: None,
@@ -163,7 +169,35 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
                 notes.steps.end(visit.at.id);
             }
         }
+        if visit.records_graph {
+            self.close_record(state, visit.at.id, notes);
+        }
         visit.is_repeated
+    }
+
+    /// The index of the label of the step that takes `action` in `state`.
+    #[inline(never)]
+    fn label(&self, state: &M::State, action: &M::Action, graph: &mut Recording) -> u32 {
+        graph.index(self.subject.label(self.model, state, action))
+    }
+
+    /// Completes the graph's record of an expanded state: the steps that a bound disables, and the goals and premises
+    /// of the liveness claims.
+    #[inline(never)]
+    fn close_record(&self, state: &M::State, id: u32, Notes { graph, tally, .. }: &mut Notes) {
+        for label in self.subject.withheld(self.model, state) {
+            let label = graph.index(label);
+            graph.withheld(label);
+        }
+        let mut index = 0;
+        for (number, claim) in self.claims.iter().enumerate() {
+            let (Some(_), Shape::Always(goal)) = (claim.liveness(), claim.shape()) else { continue };
+            let is_premise = claim.premise_at(self.model, state);
+            tally.triggers[number] += u64::from(is_premise);
+            graph.claim(index, goal.holds(self.model, state), is_premise);
+            index += 1;
+        }
+        graph.close(id);
     }
 
     /// Takes every step from `state` and evaluates the step claims. Returns whether the state is terminal, that
@@ -186,11 +220,15 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
             let kind = tally.coverage.index(subject.kind(model, &action));
             let copy = visit.has_step_claims.then(|| action.clone());
             let is_fault = is_end && subject.is_fault(model, &action);
+            let label = visit.records_graph.then(|| self.label(state, &action, &mut notes.graph));
             let Some(next) = model.next_state(state, action) else { continue };
             let is_stutter = subject.is_stutter(model, state, &next);
             is_end &= is_fault || is_stutter;
             if !model.within_boundary(&next) {
                 tally.outside += 1;
+                if let Some(label) = label {
+                    notes.graph.withheld(label);
+                }
                 continue;
             }
             tally.transitions += 1;
@@ -203,12 +241,19 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
                 );
             }
             if is_stutter {
+                if let Some(label) = label {
+                    notes.graph.stutter(label);
+                }
                 continue;
             }
             tally.coverage.count(kind);
+            let print = identify(notes, &next);
+            if let Some(label) = label {
+                notes.graph.step(label, print);
+            }
             // Drop an already seen state at once, so that the allocator reuses its memory while it is still
             // hot.
-            let joins = notes.admit(visit, number, identify(notes, &next));
+            let joins = notes.admit(visit, number, print);
             push_if(batch, next, joins);
         }
         notes.doing = None;

@@ -6,6 +6,7 @@
 //!   stored only in the frontier.
 //! * The search counts how often each claim was triggered. A claim that was never triggered is
 //!   [`Verdict::Vacuous`].
+//! * If the model has liveness claims, the search also records its steps, and looks for fair loops among them.
 //! * A search that any limit stops early is [`Ended::Bounded`].
 //! * A search tests its own assumptions on a sample: `Hash` and `Eq` agree, the model is deterministic, and a
 //!   canonical form merges only equivalent states. If one of them fails, the verdict is [`Verdict::Unsound`].
@@ -41,6 +42,7 @@ mod graph;
 mod inductive;
 mod interrupt;
 mod keep;
+mod liveness;
 mod options;
 mod path;
 mod purity;
@@ -70,6 +72,7 @@ pub use graph::{Edge, Graph, graph};
 pub use inductive::{Induction, inductive};
 pub use interrupt::on_ctrl_c;
 pub use keep::Packed;
+pub(crate) use liveness::{assumptions, loop_of};
 pub use options::{Limits, Options, Stop, Store};
 pub use purity::Impurity;
 pub use report::{Ended, Finding, Report};

@@ -4,7 +4,6 @@ use super::audit::Audit;
 use super::purity::Impurity;
 use crate::guard::culprit;
 use crate::plural::plural;
-use crate::stated;
 use crate::verdict::{Run, Verdict};
 use quorate_spec::{Claim, Kind, Remarks, Shape};
 use stateright::Model;
@@ -17,7 +16,8 @@ pub(super) const IMPURE: &str = "the model is not a function of its state";
 pub struct Finding<M: Model> {
     /// The claim.
     pub claim: Claim<M>,
-    /// The verdict. Its run, if any, is a shortest one and does not depend on the number of threads.
+    /// The verdict. Its run, if any, does not depend on the number of threads. It is a shortest one, except that
+    /// the loop of a lasso is only short.
     pub verdict: Verdict<M>,
     /// How often the claim was triggered; for `sometimes`, the number of states in which it held.
     pub triggers: u64,
@@ -79,7 +79,7 @@ pub struct Report<M: Model> {
     pub cpu_seconds: f64,
     /// Wall-clock seconds.
     pub wall_seconds: f64,
-    /// Bytes used by the set of fingerprints and the links to parents.
+    /// Bytes used by the set of fingerprints, the links to parents and, with liveness claims, the graph.
     pub store_bytes: u64,
     /// The probability that two states shared a fingerprint, assuming random fingerprints: n² / 2^129.
     pub collision_odds: f64,
@@ -137,9 +137,7 @@ impl<M: Model> Report<M> {
             list.push("the model has no claims".to_owned());
         }
         for finding in &self.findings {
-            if let Some(why) = stated::unsupported(finding.claim.text()) {
-                list.push(format!("{}: {why}", finding.claim.id()));
-            } else if !finding.verdict.is_green() {
+            if !finding.verdict.is_green() {
                 list.push(format!("{}: {:?}", finding.claim.id(), finding.verdict));
             }
         }

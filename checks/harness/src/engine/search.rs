@@ -3,6 +3,7 @@
 use super::control::Control;
 use super::frontier::{CHUNK, Chunk, Frontier, Queue, link};
 use super::keep::Keep;
+use super::liveness::Cycles;
 use super::options::{Options, Stop};
 use super::path::{self, ROOT, Retraced, Retracer};
 use super::purity::{Initial, Purity};
@@ -47,6 +48,8 @@ pub(super) struct Progress<T> {
     pub(super) levels: Vec<u64>,
     /// All recorded steps, if steps are recorded.
     pub(super) reach: Option<Reach>,
+    /// The graph, if the model has liveness claims and the search preserves cycles.
+    pub(super) cycles: Option<Cycles>,
     /// The initial states.
     pub(super) initial: Initial,
 }
@@ -119,7 +122,11 @@ where
         let about_ends = self.claims.iter().any(|claim| matches!(claim.shape(), Shape::AtEnd(_)));
         let reach = about_ends.then(Reach::default);
         let table = RwLock::new(table);
-        Ok(Progress { table, frontier, begun: None, total, decisions, levels, reach, initial })
+        let forms: Vec<_> = self.claims.iter().map(Claim::liveness).collect();
+        let (fairness, kinds) = (self.subject.fairness(self.model), self.subject.kinds(self.model));
+        let cycles =
+            Cycles::new(&forms, (fairness, &kinds), total.found).filter(|_| !self.keep.is_quotient());
+        Ok(Progress { table, frontier, begun: None, total, decisions, levels, reach, cycles, initial })
     }
 
     /// Examines level after level until none is left or a limit stops the search. Returns how the search ended, and the
@@ -133,7 +140,7 @@ where
         let threads = self.options.threads.max(1);
         let tally = Tally::new(self.claims.len(), &self.subject.kinds(self.model));
         let mut workers: Vec<Worker<M, K::Queue>> =
-            (0..threads).map(|number| Worker::new(number, tally.clone())).collect();
+            (0..threads).map(|number| Worker::new(number, threads, tally.clone())).collect();
         let mut seconds = 0.0;
         loop {
             if progress.frontier.len() == 0 && progress.begun.is_none() {
@@ -183,6 +190,9 @@ where
             if let Some(reach) = &mut progress.reach {
                 reach.absorb(&mut worker.notes.steps, table);
             }
+            if let Some(cycles) = &mut progress.cycles {
+                cycles.absorb(&mut worker.notes.graph, table);
+            }
             produced.append(&mut worker.produced);
             replaced.append(&mut worker.replaced);
             progress.frontier.chunks.append(&mut worker.left);
@@ -223,6 +233,7 @@ where
             claims: &self.claims,
             steps: self.claims.iter().any(|claim| matches!(claim.shape(), Shape::AlwaysStep(_))),
             reach: progress.reach.as_ref().is_some_and(Reach::is_open),
+            graph: progress.cycles.is_some(),
             purity: &self.purity,
             stop: self.options.stop,
             table: &progress.table,
@@ -299,10 +310,15 @@ where
         if progress.frontier.len() > 0 {
             progress.levels.push(progress.frontier.len() as u64);
         }
-        let decided = || progress.decisions.iter().all(Option::is_some);
+        if let Some(cycles) = progress.cycles.as_mut().filter(|_| self.options.stop != Stop::Exhausted) {
+            cycles.look_early(progress.total.found);
+        }
+        let has_lasso = |claim| progress.cycles.as_ref().is_some_and(|cycles| cycles.is_violated(claim));
+        let decided =
+            || (0..self.claims.len()).all(|claim| progress.decisions[claim].is_some() || has_lasso(claim));
         let stop = match self.options.stop {
             Stop::Exhausted => false,
-            Stop::FirstViolation => violated,
+            Stop::FirstViolation => violated || (0..self.claims.len()).any(has_lasso),
             Stop::AllDecided => decided(),
         };
         // After a violation the rest of the level is examined but not expanded, so its successors are not in

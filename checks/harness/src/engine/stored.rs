@@ -270,8 +270,18 @@ fn get<R: Read>(from: &mut In<R>, kinds: &[Kind]) -> io::Result<Progress<Bytes>>
     let positions = vec![None; triggers.len()];
     let total = Tally { triggers, positions, coverage, transitions, outside, found, examined };
     // Steps and initial states are not stored, so a resumed search skips the checks that need them.
-    let (reach, initial) = (None, Initial::default());
-    Ok(Progress { table: RwLock::new(table), frontier, begun, total, decisions, levels, reach, initial })
+    let (reach, cycles, initial) = (None, None, Initial::default());
+    Ok(Progress {
+        table: RwLock::new(table),
+        frontier,
+        begun,
+        total,
+        decisions,
+        levels,
+        reach,
+        cycles,
+        initial,
+    })
 }
 
 fn get_decision<R: Read>(from: &mut In<R>) -> io::Result<Option<Decision>> {

@@ -1,7 +1,8 @@
 //! The parts of a model that a search needs besides its transitions: claims, and kinds of actions.
 
+use super::liveness::{Class, Label};
 use crate::stated;
-use quorate_spec::{Claim, Kind, Remarks, Spec};
+use quorate_spec::{Claim, Fairness, Kind, Remarks, Spec};
 use stateright::Model;
 
 /// Supplies a search with a model's claims and kinds of action.
@@ -38,6 +39,22 @@ pub(super) trait Subject<M: Model>: Copy + Sync {
     fn is_stutter(self, _model: &M, _before: &M::State, _after: &M::State) -> bool {
         false
     }
+    /// The fairness that the model states.
+    fn fairness(self, _model: &M) -> Vec<Fairness> {
+        Vec::new()
+    }
+    /// What fairness needs to know of the step that takes `action` in `state`.
+    fn label(self, model: &M, _state: &M::State, action: &M::Action) -> Label {
+        Class { kind: self.kind(model, action), is_fault: false, owner: None }.into()
+    }
+    /// The steps that only a bound disables in `state`.
+    fn withheld(self, _model: &M, _state: &M::State) -> Vec<Label> {
+        Vec::new()
+    }
+}
+
+fn class<M: Spec>(model: &M, action: &M::Action) -> Class {
+    Class { kind: model.kind(action), is_fault: model.is_fault(action), owner: model.owner(action) }
 }
 
 /// Gets the claims and the kinds of action from the model's [`Spec`].
@@ -84,6 +101,26 @@ impl<M: Spec> Subject<M> for BySpec {
     #[inline]
     fn is_stutter(self, model: &M, before: &M::State, after: &M::State) -> bool {
         model.is_stutter(before, after)
+    }
+
+    fn fairness(self, model: &M) -> Vec<Fairness> {
+        model.fairness()
+    }
+
+    fn label(self, model: &M, state: &M::State, action: &M::Action) -> Label {
+        let mut label = Label::from(class(model, action));
+        for postponed in &model.postponed(state, action) {
+            label.postpones.push(class(model, postponed));
+        }
+        label
+    }
+
+    fn withheld(self, model: &M, state: &M::State) -> Vec<Label> {
+        let mut labels = Vec::new();
+        for action in &model.withheld(state) {
+            labels.push(class(model, action).into());
+        }
+        labels
     }
 }
 
@@ -135,6 +172,18 @@ impl<M: Spec> Subject<M> for ByPart {
     #[inline]
     fn is_stutter(self, model: &M, before: &M::State, after: &M::State) -> bool {
         model.is_stutter(before, after)
+    }
+
+    fn fairness(self, model: &M) -> Vec<Fairness> {
+        model.fairness()
+    }
+
+    fn label(self, model: &M, state: &M::State, action: &M::Action) -> Label {
+        BySpec.label(model, state, action)
+    }
+
+    fn withheld(self, model: &M, state: &M::State) -> Vec<Label> {
+        BySpec.withheld(model, state)
     }
 }
 

@@ -4,6 +4,7 @@ use super::control::{Caught, Control, POLL};
 use super::expand::{Buffers, Notes, Rules, Visit};
 use super::frontier::{CHUNK, Chunk, Queue};
 use super::keep::Keep;
+use super::liveness::Recording;
 use super::options::Stop;
 use super::purity::{self, Examiner, Purity};
 use super::subject::Subject;
@@ -27,6 +28,8 @@ pub(super) struct WorkerContext<'a, M: Model, K, S> {
     pub(super) steps: bool,
     /// Whether steps and terminal states are recorded, to find the states that can reach a terminal state.
     pub(super) reach: bool,
+    /// Whether the graph is recorded, to check liveness claims.
+    pub(super) graph: bool,
     /// The sample of states that are examined twice, to test that the model is deterministic.
     pub(super) purity: &'a Purity<M>,
     pub(super) stop: Stop,
@@ -117,10 +120,12 @@ pub(super) struct Worker<M: Model, T> {
 }
 
 impl<M: Model, T: Queue> Worker<M, T> {
-    pub(super) fn new(number: usize, tally: Tally) -> Self {
+    pub(super) fn new(number: usize, threads: usize, tally: Tally) -> Self {
+        let mut notes = Notes::new(tally);
+        notes.graph = Recording::new(number, threads);
         Worker {
             number,
-            notes: Notes::new(tally),
+            notes,
             produced: Vec::new(),
             left: Vec::new(),
             replaced: Vec::new(),
@@ -230,6 +235,7 @@ impl<M: Model, T: Queue> Worker<M, T> {
             from: if level.keeping == Keeping::First { at.id } else { at.rank },
             has_step_claims: context.steps,
             records_steps: context.reach,
+            records_graph: context.graph,
             expands: level.expand,
             stops_at_violation: context.stop == Stop::FirstViolation,
             only_examine: &context.control.only_examine,
@@ -263,6 +269,9 @@ impl<M: Model, T: Queue> Worker<M, T> {
             self.seen.extend(
                 batch.iter().map(|(print, link)| table.insert(*print, *link, &mut self.ids, level.keeping)),
             );
+        }
+        if let Some(table) = guard.as_ref().filter(|_| context.graph) {
+            self.notes.graph.resolve(table);
         }
         if context.keep.is_quotient() {
             for ((state, (_, link)), seen) in self.buffers.batch.iter().zip(&self.notes.batch).zip(&self.seen)

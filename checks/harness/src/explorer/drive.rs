@@ -82,13 +82,19 @@ pub(super) fn search(live: &dyn LiveModel, body: &str) -> HttpResponse {
     let claims = live.claims();
     let wanted = claims.iter().filter(|claim| match &request.property {
         Some(property) => claim.id == *property,
-        None => claim.kind != "sometimes",
+        None => claim.kind != "sometimes" && !claim.is_liveness(),
     });
     let reach =
         claims.iter().any(|claim| Some(&claim.id) == request.property.as_ref() && claim.kind == "sometimes");
     if let Some(unknown) = request.property.as_ref().filter(|id| claims.iter().all(|claim| claim.id != **id))
     {
         return HttpResponse::wrong(format!("this model has no property {unknown}"));
+    }
+    if let Some(claim) = wanted.clone().find(|claim| claim.is_liveness()) {
+        return HttpResponse::wrong(format!(
+            "{} is a liveness claim, which only `check` evaluates",
+            claim.id
+        ));
     }
     let goal = Goal { properties: wanted.map(|claim| claim.id.clone()).collect(), depth };
     let found = live.find(&request.tokens, &goal, SEARCH_STATES);

@@ -64,7 +64,7 @@ pub use state::ReplayedState;
 use crate::plural::plural;
 use cache::{Cached, Count};
 use consistency::Consistency;
-use quorate_spec::{Actor, Claims, Counterpart, Diagram, Kind, Remarks, Spec, short};
+use quorate_spec::{Actor, Claims, Counterpart, Diagram, Fairness, Kind, Remarks, Spec, short};
 use sample::replay;
 use serde::Serialize;
 use state::History;
@@ -106,6 +106,16 @@ pub trait Foreign: Sync + Sized {
 
     /// The kind of one event.
     fn kind(&self, event: &Self::Event) -> Kind;
+
+    /// The assumptions of liveness claims: see [`Spec::fairness`].
+    fn fairness(&self) -> Vec<Fairness> {
+        Vec::new()
+    }
+
+    /// The node that takes the event: see [`Spec::owner`].
+    fn owner(&self, _event: &Self::Event) -> Option<u64> {
+        None
+    }
 
     /// Adds the claims to check. They are evaluated on projections.
     fn claims(&self, claims: &mut Claims<Replayed<Self>>);
@@ -295,6 +305,14 @@ impl<F: Foreign> Spec for Replayed<F> {
 
     fn kind(&self, event: &Self::Action) -> Kind {
         self.foreign.kind(event)
+    }
+
+    fn fairness(&self) -> Vec<Fairness> {
+        self.foreign.fairness()
+    }
+
+    fn owner(&self, event: &Self::Action) -> Option<u64> {
+        self.foreign.owner(event)
     }
 
     fn is_stutter(&self, before: &Self::State, after: &Self::State) -> bool {

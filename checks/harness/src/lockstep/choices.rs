@@ -234,8 +234,9 @@ where
             let (triggers, remarks) = (triggers.take(), model.after_runs());
             let idle =
                 claims.iter().zip(&triggers).filter(|(claim, count)| **count == 0 && is_demanded(claim));
-            let mut missing =
-                untested(&idle.map(|(claim, _)| (claim.id(), claim.text())).collect::<Vec<_>>());
+            let mut missing = untested(
+                &idle.map(|(claim, _)| (claim.id(), claim.liveness().is_some())).collect::<Vec<_>>(),
+            );
             missing.extend(unfinished(&ends, cut.get(), choices));
             missing.extend(remarks.failures);
             if !missing.is_empty() {
@@ -255,14 +256,14 @@ where
     }
 }
 
-/// The failures for the claims that no run triggered. Each claim is given by its id and its text.
-fn untested(claims: &[(&str, &str)]) -> Vec<String> {
-    let idle = claims.iter().filter(|(_, text)| stated::unsupported(text).is_none());
-    let idle: Vec<&str> = idle.map(|(id, _)| *id).collect();
+/// The failures for the claims that no run triggered. Each claim is given by its id, and by whether it is a liveness
+/// claim.
+fn untested(claims: &[(&str, bool)]) -> Vec<String> {
+    let ids =
+        |liveness: bool| claims.iter().filter(|claim| claim.1 == liveness).map(|claim| claim.0).collect();
+    let (idle, liveness): (Vec<&str>, Vec<&str>) = (ids(false), ids(true));
     let idle = (!idle.is_empty()).then(|| format!("never triggered: {}", idle.join(", ")));
-    let unsupported =
-        claims.iter().filter_map(|(id, text)| Some(format!("{id}: {}", stated::unsupported(text)?)));
-    idle.into_iter().chain(unsupported).collect()
+    idle.into_iter().chain(stated::not_evaluated(&liveness, stated::NEEDS_SEARCH)).collect()
 }
 
 /// The failure for the `at_end` claims `ends`, if `cut` runs of the greatest length did not end.

@@ -1,4 +1,4 @@
-//! Lifts claims to a refinement check. The specification's state claims are evaluated on the abstraction of
+//! Lifts claims to a refinement check. The specification's state and liveness claims are evaluated on the abstraction of
 //! every concrete state, and its `at_end` claims on that of every concrete end.
 //! The concrete model's own claims are evaluated unchanged.
 //!
@@ -7,7 +7,7 @@
 
 use super::{Mapping, Refinement};
 use crate::stated;
-use quorate_spec::{Claims, OfState, OfStep, Reason, Shape, Trigger};
+use quorate_spec::{Claim, Claims, OfState, OfStep, Reason, Shape, Trigger};
 use stateright::Model;
 
 type State<R> = <<R as Mapping>::Concrete as Model>::State;
@@ -55,7 +55,7 @@ fn own<R: Mapping>(m: &Refinement<R>, state: &State<R>, at: usize) -> Says {
 }
 
 fn own_triggered<R: Mapping>(m: &Refinement<R>, state: &State<R>, at: usize) -> Says {
-    or_silent(m.concrete_claims()[at].triggered_at(m.concrete(), state))
+    or_silent(m.concrete_claims()[at].premise_at(m.concrete(), state))
 }
 
 fn own_step<R: Mapping>(
@@ -82,7 +82,12 @@ fn own_step_triggered<R: Mapping>(
     or_silent(m.concrete_claims()[at].triggered_by(m.concrete(), before, action, after))
 }
 
-/// The reason why the specification's `at_end` claim `id` is not evaluated; `None` if it is evaluated.
+/// Whether a claim demands progress, which code may lack within the bounds of a scope.
+fn is_about_progress<M: Model>(claim: &Claim<M>) -> bool {
+    matches!(claim.shape(), Shape::AtEnd(_)) || claim.liveness().is_some()
+}
+
+/// The reason why the specification's progress claim `id` is not evaluated; `None` if it is evaluated.
 fn exclusion<R: Mapping>(m: &Refinement<R>, id: &str) -> Option<&'static str> {
     let excluded = m.mapping().unevaluated().into_iter().find(|(other, _)| *other == id);
     let is_restated = m.concrete_claims().iter().any(|own| own.id() == id);
@@ -92,7 +97,7 @@ fn exclusion<R: Mapping>(m: &Refinement<R>, id: &str) -> Option<&'static str> {
 /// One line for each property of the specification or of the concrete model that the refinement does not evaluate.
 pub(super) fn gaps<R: Mapping>(m: &Refinement<R>) -> Vec<String> {
     let mut lines = Vec::new();
-    for claim in m.abstract_claims().iter().filter(|claim| matches!(claim.shape(), Shape::AtEnd(_))) {
+    for claim in m.abstract_claims().iter().filter(|claim| is_about_progress(claim)) {
         let why = exclusion(m, claim.id());
         lines.extend(why.map(|why| format!("not evaluated: {} of the specification ({why})", claim.id())));
     }
@@ -106,15 +111,16 @@ pub(super) fn claims<R: Mapping>(m: &Refinement<R>, claims: &mut Claims<Refineme
     for (at, claim) in m.abstract_claims().iter().enumerate() {
         let in_state = OfState::at(at, is_triggered);
         let (shape, trigger) = match claim.shape() {
+            _ if is_about_progress(claim) && exclusion(m, claim.id()).is_some() => continue,
             Shape::Always(_) => (Shape::Always(OfState::at(at, lifted)), in_state),
             Shape::Sometimes(_) => (Shape::Sometimes(OfState::at(at, is_reached)), in_state),
-            Shape::AtEnd(_) if exclusion(m, claim.id()).is_some() => continue,
             Shape::AtEnd(_) => (Shape::AtEnd(OfState::at(at, lifted_end)), OfState::at(at, is_end_triggered)),
             // Step claims are checked while the specification's actions are taken.
             Shape::AlwaysStep(_) => continue,
         };
         let id = stated::free_id(claims, claim.id());
         claims.add(id, claim.text(), shape).triggered(Trigger::State(trigger)).stated_at(claim.place());
+        claims.with_liveness(claim.liveness());
     }
     own_claims(m, claims);
 }
@@ -135,5 +141,6 @@ fn own_claims<R: Mapping>(m: &Refinement<R>, claims: &mut Claims<Refinement<R>>)
         };
         let id = stated::free_id(claims, claim.id());
         claims.add(id, claim.text(), shape).triggered(trigger).stated_at(claim.place());
+        claims.with_liveness(claim.liveness());
     }
 }

@@ -53,10 +53,10 @@ pub trait Mapping: Sync {
         Vec::new()
     }
 
-    /// The `at_end` claims of the specification that this scope does not evaluate, each with its id and a reason.
+    /// The `at_end` and liveness claims of the specification that this scope does not evaluate, each with its id and a reason.
     /// The result prints them.
     ///
-    /// By default such a claim must hold wherever the code ends. That is too strict if a bound of the scope, such as
+    /// By default such a claim must hold of the code too. That is too strict if a bound of the scope, such as
     /// a timer's budget, stops the code where the specification would continue.
     fn unevaluated(&self) -> Vec<(&'static str, &'static str)> {
         Vec::new()

@@ -61,7 +61,8 @@ pub(super) struct Image<S> {
 ///
 /// It has these claims: `refines` over every step; each state claim of the specification, evaluated on the abstract
 /// state; and the concrete model's own claims. The specification's step claims are part of `refines`. Its `at_end`
-/// claims are evaluated where the code ends, unless the mapping excludes them ([`Mapping::unevaluated`]).
+/// claims are evaluated where the code ends, and its liveness claims under the fairness of the code, unless the
+/// mapping excludes them ([`Mapping::unevaluated`]).
 ///
 /// An action of the specification that the code never performs fails a complete search ([`Spec::after_search`]) and
 /// random runs ([`Spec::after_runs`]), unless the mapping waives it ([`Mapping::waived`]).
@@ -286,7 +287,7 @@ impl<R: Mapping> Refinement<R> {
             });
             let triggered = IndexSet::of(claims, |claim| {
                 let is_lifted = matches!(claim.shape(), Shape::Always(_) | Shape::Sometimes(_));
-                is_lifted && claim.triggered_at(model, &state)
+                is_lifted && claim.premise_at(model, &state)
             });
             Image { state, broken, triggered }
         })

@@ -4,7 +4,9 @@
 use super::model::Refinement;
 use super::{Mapping, explain::disabling_changes, lifted};
 use crate::trace::from_debug;
-use quorate_spec::{Actor, Claims, Counterpart, Diagram, Kind, OfStep, Reason, Remarks, Shape, Spec};
+use quorate_spec::{
+    Actor, Claims, Counterpart, Diagram, Fairness, Kind, OfStep, Reason, Remarks, Shape, Spec,
+};
 use stateright::Model;
 use std::fmt;
 
@@ -113,6 +115,26 @@ impl<R: Mapping> Spec for Refinement<R> {
 
     fn is_stutter(&self, before: &Self::State, after: &Self::State) -> bool {
         self.concrete.is_stutter(before, after)
+    }
+
+    fn fairness(&self) -> Vec<Fairness> {
+        self.concrete.fairness()
+    }
+
+    fn owner(&self, action: &Self::Action) -> Option<u64> {
+        self.concrete.owner(action)
+    }
+
+    fn withheld(&self, state: &Self::State) -> Vec<Self::Action> {
+        self.concrete.withheld(state)
+    }
+
+    fn postponed(&self, state: &Self::State, action: &Self::Action) -> Vec<Self::Action> {
+        self.concrete.postponed(state, action)
+    }
+
+    fn waits(&self, state: &Self::State) -> Vec<String> {
+        self.concrete.waits(state)
     }
 
     fn growth(&self) -> Option<String> {

@@ -144,7 +144,8 @@ impl LiveModel for AnyLive {
     fn risk(&self, trace: &Trace) -> Result<Trace, Divergence> {
         let run = replay(&self.model, &self.form, trace)?;
         let mut annotated = trace.clone();
-        if let Some(harness) = &mut annotated.harness {
+        // No finite continuation decides a liveness claim.
+        if let Some(harness) = annotated.harness.as_mut().filter(|_| trace.loop_start.is_none()) {
             let percents = risk(&self.model, &self.form, &run, &harness.check.property);
             harness.extra.insert("risk".to_owned(), percents.into());
             harness.extra.insert("risk_method".to_owned(), method().into());

@@ -5,7 +5,6 @@ use super::identity::Identity;
 use super::live_model::{ClaimInfo, LiveModel};
 use super::result::{Conclusion, Expect, Judgement, NO_PANIC, PANICKED, PropertyResult};
 use crate::guard::{caught, culprit};
-use crate::stated;
 use crate::verdict::PANIC;
 use quorate_spec::Tier;
 use std::sync::Arc;
@@ -23,12 +22,10 @@ pub struct Property {
 
 impl Property {
     /// Selects the property under which a check reports its single result, if that result covers all `claims`.
-    /// It is `chosen` if given, otherwise `refines`, otherwise the first claim that is not a `sometimes` claim.
+    /// It is `chosen` if given, otherwise `refines`, otherwise the first invariant or `at_end` claim.
     pub(super) fn representative(claims: &[ClaimInfo], chosen: Option<&str>, expect: Expect) -> Property {
         let named = |id: &str| claims.iter().find(|claim| claim.id == id);
-        let breakable = claims
-            .iter()
-            .find(|claim| claim.kind != "sometimes" && stated::unsupported(&claim.text).is_none());
+        let breakable = claims.iter().find(|claim| claim.kind != "sometimes" && !claim.is_liveness());
         let default = named("refines").or(breakable).or(claims.first());
         let id = chosen.or(default.map(|claim| claim.id.as_str())).unwrap_or(NO_PANIC);
         let text = named(id).map_or_else(String::new, |claim| claim.text.clone());
@@ -38,7 +35,9 @@ impl Property {
     /// The other claims that a result under this property covers. A check that expects a violation covers none,
     /// because it stops there.
     pub(super) fn covered(&self, claims: &[ClaimInfo]) -> Vec<Property> {
-        let others = claims.iter().filter(|claim| self.expect == Expect::Holds && claim.id != self.id);
+        let others = claims
+            .iter()
+            .filter(|claim| self.expect == Expect::Holds && claim.id != self.id && !claim.is_liveness());
         others.map(|claim| Property { id: claim.id.clone(), text: claim.text.clone(), ..*self }).collect()
     }
 

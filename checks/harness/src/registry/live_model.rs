@@ -16,10 +16,18 @@ pub struct ClaimInfo {
     pub id: String,
     /// The claim in one sentence.
     pub text: String,
-    /// `always`, `always step`, `at end` or `sometimes`.
+    /// `always`, `always step`, `at end` or `sometimes`; or the [name](quorate_spec::Liveness::name) of a
+    /// liveness form.
     pub kind: &'static str,
     /// The file and line that define the claim: `model/src/lock/recipe/property.rs:11`.
     pub place: String,
+}
+
+impl ClaimInfo {
+    /// Whether this is a liveness claim, which only an exhaustive search evaluates.
+    pub(crate) fn is_liveness(&self) -> bool {
+        !["always", "always step", "at end", "sometimes"].contains(&self.kind)
+    }
 }
 
 /// A path through a model, obtained by following tokens. Each token names one action.
@@ -114,7 +122,7 @@ pub(crate) fn claims_of<M: Spec>(model: &M) -> Vec<ClaimInfo> {
     let claims = stated::claims(model);
     let mut infos = Vec::new();
     for claim in claims.as_slice() {
-        infos.push(info(claim.id(), claim.text(), shape_name(claim.shape()), claim.place()));
+        infos.push(info(claim.id(), claim.text(), shape_name(claim), claim.place()));
     }
     infos
 }

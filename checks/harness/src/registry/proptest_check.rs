@@ -114,14 +114,14 @@ where
         let run = move |context: &Context, stem: &str| {
             let listed = listed.or_selected(&others, context);
             let start = Instant::now();
-            let ids = claims.iter().map(|claim| claim.id.as_str());
+            let ids = claims.iter().filter(|claim| !claim.is_liveness()).map(|claim| claim.id.as_str());
             let demanded = ids.filter(|id| untested.iter().all(|(waived, _)| waived != id));
             let demanded: Vec<&str> = demanded.chain([listed.id.as_str()]).collect();
             let mut result = PropertyResult::new(live.identity(), &listed.id, &listed.text, listed.expect);
             let tried = try_choices(live.model(), choices, &demanded);
             result.wall_seconds = start.elapsed().as_secs_f64();
             result.cpu_seconds = result.wall_seconds;
-            let mut lines = Vec::from_iter(stated::replaced(live.model()));
+            let mut lines = stated::unsampled(live.model());
             let result = match tried {
                 Ok(Passed { steps, faults, triggers, lines: remarks }) => {
                     lines.extend(remarks);

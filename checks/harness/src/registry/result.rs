@@ -3,7 +3,6 @@
 use super::identity::Identity;
 use crate::guard::culprit;
 use crate::plural::plural;
-use crate::stated;
 use crate::verdict::PANIC;
 use serde::Serialize;
 use serde_json::{Map, Value};
@@ -231,9 +230,6 @@ impl PropertyResult {
     /// search that was cut short still meets [`Expect::Holds`].
     pub fn judge(mut self, deep: bool) -> PropertyResult {
         self.judgement = judge(self.expect, &self.conclusion, self.trace_steps, deep);
-        if let Some(why) = stated::unsupported(&self.text) {
-            (self.conclusion, self.judgement) = (Conclusion::Vacuous, Judgement::Unmet(why.to_owned()));
-        }
         // A planted defect often violates more claims than its author listed.
         if let (true, Conclusion::Violated, Expect::Holds, Some(steps)) = (
             self.check == "planted" && self.property != NO_PANIC,

@@ -10,11 +10,12 @@ use super::omitted::Omitted;
 use super::result::{Conclusion, Expect, Judgement, NO_PANIC, PropertyResult};
 use super::search::{Remarks, Search, Terms};
 use super::untyped::{Action, State, Untyped};
-use crate::engine::{Ended, Finding, Limits, Options, Report, Stop, Store, Watch, search_as};
+use crate::engine::{Ended, Finding, Limits, Options, Report, Stop, Store, Watch, assumptions, search_as};
 use crate::guard::{caught, quietly};
+use crate::stated;
 use crate::trace::CheckInfo;
 use crate::verdict::{PANIC, Run, Verdict};
-use quorate_spec::{Claim, Claims, Kind, Spec};
+use quorate_spec::{Claim, Claims, Fairness, Kind, Spec};
 use std::fmt::Debug;
 use std::hash::Hash;
 use std::path::PathBuf;
@@ -38,7 +39,8 @@ where
             growth: Box::new(move || grown.growth()),
             search: Box::new(move |options, claims| {
                 let is_audit = options.store == Store::Audit;
-                if let Some(search) = &symmetric {
+                let needs_cycles = symmetric.is_some() && stated::has_liveness(&*model);
+                if let Some(search) = symmetric.as_ref().filter(|_| !needs_cycles) {
                     let mut report = search(&model, options, claims);
                     let unaudited = "not audited: a search with symmetry compares only canonical forms";
                     report.remarks.lines.extend(is_audit.then(|| unaudited.to_owned()));
@@ -49,6 +51,8 @@ where
                 let subject = (&*model, is_audit.then_some(watch));
                 let mut report = search_as::<M, Untyped>(subject, options, (State::of, Action::of), claims);
                 omitted.add_to(&mut report);
+                let unreduced = "the symmetry reduction is off, because liveness needs every cycle";
+                report.remarks.lines.extend(needs_cycles.then(|| unreduced.to_owned()));
                 report
             }),
         };
@@ -166,6 +170,10 @@ impl Running<'_> {
         let expect = listed.map_or(Expect::Holds, |info| self.terms.expectation(&info));
         let mut result = self.result(report, claim.id(), claim.text(), expect);
         result.triggers = finding.triggers;
+        if claim.liveness().is_some() {
+            let assumed = assumptions(self.live.model.fairness());
+            result.bounds.insert("fairness".to_owned(), assumed.iter().map(Fairness::to_string).collect());
+        }
         result.conclusion = match (&report.ended, conclusion(&finding.verdict)) {
             // The claim was not triggered before the search was cut; it may be triggered later.
             (Ended::Bounded { limit, frontier }, Conclusion::Vacuous) if !self.terms.is_deep() => {

@@ -135,7 +135,7 @@ where
 
     /// Searches one state of each symmetry class, as [`search_symmetric`](crate::engine::search_symmetric)
     /// does. For a world, pass [`Symmetry::of_roles`]. The check fails if the model or a claim distinguishes
-    /// two states of one class.
+    /// two states of one class. A model with a liveness claim is searched without the reduction.
     pub fn symmetric<C: Hash + 'static>(mut self, symmetry: Symmetry<M, C>) -> Self {
         self.symmetric = Some(Box::new(move |model, options, claims| {
             search_symmetric_as((model, &symmetry), options, (State::of, Action::of), claims)

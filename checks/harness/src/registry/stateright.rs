@@ -84,7 +84,7 @@ impl Explorable {
         model.claims(&mut claims);
         let mut claims = claims.as_slice().to_vec();
         claims.retain(|claim| matches!(claim.shape(), Shape::Always(_) | Shape::Sometimes(_)));
-        claims.retain(|claim| stated::unsupported(claim.text()).is_none());
+        claims.retain(|claim| claim.liveness().is_none());
         claims.sort_by_key(|claim| !is_sometimes(claim));
         Explorable { model, form, claims }
     }

@@ -9,7 +9,8 @@ use crate::steps::converted;
 use crate::trace::{Expected, Form, Mark};
 use crate::verdict::Run;
 use quorate_spec::{
-    Actor, Claim, Counterpart, Diagram, Kind, OfState, OfStep, Reason, Remarks, Shape, Spec, Trigger,
+    Actor, Claim, Counterpart, Diagram, Fairness, Kind, Liveness, OfState, OfStep, Reason, Remarks, Shape,
+    Spec, Trigger,
 };
 use serde_json::Value;
 use stateright::Model;
@@ -84,8 +85,9 @@ type Says = Result<(), Option<Reason>>;
 /// The source location that defines a claim.
 type SourceLocation = &'static std::panic::Location<'static>;
 
-/// A claim of the type-erased model: its id, description, predicate, trigger and source location.
-type Listed = (&'static str, &'static str, Shape<Untyped>, Trigger<Untyped>, SourceLocation);
+/// A claim of the type-erased model: its id, description, predicate, trigger, liveness form and source location.
+type Listed =
+    (&'static str, &'static str, Shape<Untyped>, Trigger<Untyped>, Option<Liveness>, SourceLocation);
 
 /// The object-safe interface of a model and its [`Form`].
 trait Object: Send + Sync {
@@ -100,6 +102,11 @@ trait Object: Send + Sync {
     fn is_fault(&self, action: &Action) -> bool;
     fn is_stutter(&self, before: &State, after: &State) -> bool;
     fn again(&self, state: &State, action: &Action) -> Counterpart<Action>;
+    fn fairness(&self) -> Vec<Fairness>;
+    fn owner(&self, action: &Action) -> Option<u64>;
+    fn withheld(&self, state: &State) -> Vec<Action>;
+    fn postponed(&self, state: &State, action: &Action) -> Vec<Action>;
+    fn waits(&self, state: &State) -> Vec<String>;
     fn listed(&self) -> Vec<Listed>;
     fn says(&self, at: usize, state: &State) -> Says;
     fn says_step(&self, at: usize, before: &State, action: &Action, after: &State) -> Says;
@@ -187,6 +194,26 @@ where
         }
     }
 
+    fn fairness(&self) -> Vec<Fairness> {
+        self.model.fairness()
+    }
+
+    fn owner(&self, action: &Action) -> Option<u64> {
+        self.model.owner(action.typed())
+    }
+
+    fn withheld(&self, state: &State) -> Vec<Action> {
+        converted(self.model.withheld(state.typed()), Action::of)
+    }
+
+    fn postponed(&self, state: &State, action: &Action) -> Vec<Action> {
+        converted(self.model.postponed(state.typed(), action.typed()), Action::of)
+    }
+
+    fn waits(&self, state: &State) -> Vec<String> {
+        self.model.waits(state.typed())
+    }
+
     fn listed(&self) -> Vec<Listed> {
         let mut listed = Vec::new();
         for claim in self.claims() {
@@ -197,7 +224,8 @@ where
                 Shape::Sometimes(_) => Shape::Sometimes(of_state),
                 Shape::AlwaysStep(_) => Shape::AlwaysStep(of_step),
             };
-            listed.push((claim.id(), claim.text(), shape, trigger(listed.len(), shape), claim.place()));
+            let trigger = trigger(listed.len(), shape);
+            listed.push((claim.id(), claim.text(), shape, trigger, claim.liveness(), claim.place()));
         }
         listed
     }
@@ -219,7 +247,7 @@ where
     }
 
     fn is_triggered(&self, at: usize, state: &State) -> bool {
-        self.claims()[at].triggered_at(&self.model, state.typed())
+        self.claims()[at].premise_at(&self.model, state.typed())
     }
 
     fn is_triggered_by(&self, at: usize, before: &State, action: &Action, after: &State) -> bool {

@@ -13,7 +13,8 @@ use std::hash::Hash;
 /// Replays the events of an exported trace, and panics if `property` fails. Exported regression tests call this. `init`
 /// is the index of the initial state; each event is the JSON of an action.
 ///
-/// If the model no longer offers one of the events, the run can no longer happen, and the test passes.
+/// If the model no longer offers one of the events, the run can no longer happen, and the test passes. A liveness
+/// claim fails only while the events still form a fair loop that misses its goal.
 ///
 /// # Panics
 /// If the property fails, the model has no such property or initial state, or an event is not the JSON of an action.

@@ -16,7 +16,7 @@ use super::write::fingerprint;
 use crate::guard::quietly;
 use crate::steps;
 use crate::verdict::Run;
-use quorate_spec::{Actor, Diagram, Shape, Spec};
+use quorate_spec::{Actor, Claim, Diagram, Liveness, Shape, Spec};
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -38,9 +38,11 @@ where
         for (action, after) in steps {
             builder.step(action, after);
         }
-        let mut trace = builder.finish(about);
+        let loop_start = builder.note_lassos((init, steps), &about.property);
+        let mut trace = Trace { loop_start, ..builder.finish(about) };
         let run = Run { init: init.clone(), steps: steps.to_vec() };
         self.look_back(&run, &mut trace);
+        self.note_ending(&run, &mut trace);
         let is_guess = self.explain(&run, &mut trace, MAX_EXPLAINED_STEPS);
         trace.description = describe(&trace, is_guess);
         trace
@@ -112,6 +114,21 @@ where
         self.now = after.clone();
     }
 
+    /// Marks each liveness claim that the whole run violates as failing in the last state. Returns the start of the
+    /// loop if `property` is one of them.
+    fn note_lassos(&mut self, run: (&M::State, &[(M::Action, M::State)]), property: &str) -> Option<usize> {
+        let mut own = None;
+        for (index, claim) in self.recorder.claims.as_slice().iter().enumerate() {
+            let Some(start) = self.recorder.loop_start(claim, run) else { continue };
+            self.written.values[index].pop();
+            self.written.values[index].push('F');
+            let why = self.recorder.why(claim, None, &self.now).map(|why| why.text);
+            self.written.whys[index].extend(why.filter(|why| !why.is_empty()).map(|why| (run.1.len(), why)));
+            own = own.or((claim.id() == property).then_some(start));
+        }
+        own
+    }
+
     /// Finishes the trace, and stores the run's results in `about`. The explanation and the description are
     /// added later.
     fn finish(mut self, mut about: CheckInfo) -> Trace {
@@ -121,7 +138,7 @@ where
         }
         let mut claims = Vec::new();
         for claim in recorder.claims.as_slice() {
-            claims.push([claim.id(), claim.text(), shape_name(claim.shape())]);
+            claims.push([claim.id(), claim.text(), shape_name(claim)]);
         }
         about.during = about.panic.as_ref().and_then(|message| recorder.panicking_action(&self.now, message));
         about.model_hash = model_hash(recorder.model, &recorder.form);
@@ -290,9 +307,9 @@ impl Written {
 }
 
 /// The name that traces use for this kind of claim, such as `always` or `sometimes`.
-pub(crate) fn shape_name<M: Spec>(shape: Shape<M>) -> &'static str {
-    match shape {
-        Shape::Always(_) => "always",
+pub(crate) fn shape_name<M: Spec>(claim: &Claim<M>) -> &'static str {
+    match claim.shape() {
+        Shape::Always(_) => claim.liveness().map_or("always", Liveness::name),
         Shape::AlwaysStep(_) => "always step",
         Shape::AtEnd(_) => "at end",
         Shape::Sometimes(_) => "sometimes",

@@ -6,6 +6,7 @@
 use super::diff::changes;
 use super::evidence::{Location, MAX_VALUES, in_specification, in_states, in_words};
 use super::format::{Evidence, Trace};
+use super::lasso;
 use super::minimise::minimise;
 use super::record::Recorder;
 use crate::guard::quietly;
@@ -37,11 +38,13 @@ where
     M::State: Clone,
 {
     /// Marks the steps that are needed to reproduce the finding of `trace`, and records the state values that
-    /// cause a violation. Does nothing if there is no finding within `max_steps` steps. Returns `true` if the
+    /// cause a violation. Does nothing if there is no finding within `max_steps` steps, or if it is a lasso. Returns `true` if the
     /// values were guessed because the claim gave no reason.
     pub(crate) fn explain(&self, run: &Run<M>, trace: &mut Trace, max_steps: usize) -> bool {
         let Some(check) = trace.harness.as_ref().map(|harness| harness.check.clone()) else { return false };
-        let Some(at) = check.at.filter(|at| *at <= max_steps) else { return false };
+        let Some(at) = check.at.filter(|at| *at <= max_steps && trace.loop_start.is_none()) else {
+            return false;
+        };
         let actions: Vec<M::Action> = run.actions().take(at).cloned().collect();
         let all: Vec<usize> = (0..at).collect();
         let mut needed = all.clone();
@@ -262,6 +265,11 @@ pub(super) fn describe(trace: &Trace, is_guess: bool) -> String {
         ("violated", Some(at)) => {
             let row = harness.properties.iter().find(|row| row.name == *property);
             let why = row.and_then(|row| row.why.get(&at)).cloned();
+            if let Some(forever) = lasso::forever(trace) {
+                let waits = lasso::waits(trace).into_iter().map(str::to_owned);
+                let parts: Vec<String> = std::iter::once(forever).chain(why).chain(waits).collect();
+                return format!("{property} ({text}) is broken: {}", parts.join("; "));
+            }
             let doubt = if is_guess && !harness.evidence.is_empty() { "perhaps because " } else { "" };
             let why = why.unwrap_or_else(|| doubt.to_owned() + &in_words(&harness.evidence));
             let why = if why.is_empty() { why } else { format!(": {why}") };

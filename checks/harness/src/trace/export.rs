@@ -14,6 +14,7 @@
 
 use super::diff::step_changes;
 use super::format::{Delivery, Harness, Step, Trace};
+use super::lasso::{ending, loop_heading};
 use super::states::WHOLE;
 use crate::escape::visible;
 use crate::plural::plural;
@@ -94,8 +95,14 @@ fn write_test(
     let _ = writeln!(out, "    let model = {};", model.expression);
     let _ = writeln!(out, "    let events = [");
     for (index, step) in harness.steps.iter().enumerate().skip(1) {
+        if let Some(heading) = loop_heading(trace, index) {
+            let _ = writeln!(out, "        // {heading}");
+        }
         let _ = writeln!(out, "        // {index}. {}", one_line(&step.label));
         let _ = writeln!(out, "        {},", event(step));
+    }
+    for line in ending(trace) {
+        let _ = writeln!(out, "        // {}", one_line(&line));
     }
     let _ = writeln!(out, "    ];");
     let _ = writeln!(out, "    quorate::test::{replay}(&model, {:?}, {init}, &events);\n}}", check.property);
@@ -137,11 +144,17 @@ pub fn to_markdown(trace: &Trace) -> String {
             harness.properties.iter().filter(|row| row.values.as_bytes().get(index) == Some(&b'F'));
         let violated: Vec<String> =
             violated.map(|row| format!("**{} fails**", one_line(&row.name))).collect();
+        if let Some(heading) = loop_heading(trace, index) {
+            let _ = writeln!(out, "\n**{heading}**\n");
+        }
         let _ = writeln!(out, "{index}. {} {}", one_line(&step.label), violated.join(" "));
         for change in before.iter().flat_map(|before| step_changes(before, &state)) {
             let _ = writeln!(out, "   - `{}`", one_line(&change.to_string()).replace('`', "'"));
         }
         before = Some(state);
+    }
+    for line in ending(trace) {
+        let _ = writeln!(out, "\n{}", one_line(&line));
     }
     if !check.replay.is_empty() {
         let _ = writeln!(out, "\nReplay: `{}`", one_line(&check.replay.join(" ")).replace('`', "'"));

@@ -84,8 +84,8 @@ pub struct Harness {
     /// The state values that cause the violation, in the order in which they were written.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub evidence: Vec<Evidence>,
-    /// Fields that are not verified: unknown fields (preserved as read), the `wording` version, and the fields
-    /// that the explorer adds on request (`risk`, `risk_method`, `rust_test` and `notices`).
+    /// Fields that are not verified: unknown fields (preserved as read), the `wording` version, a lasso's
+    /// `fairness`, a deadlock's `waits`, and the fields that the explorer adds on request (`risk`, `risk_method`, `rust_test` and `notices`).
     #[serde(flatten)]
     pub extra: Map<String, Value>,
 }
@@ -266,9 +266,10 @@ pub struct PropertyRow {
     /// The property in one sentence.
     #[serde(default)]
     pub text: String,
-    /// `always`, `always step`, `at end` or `sometimes`.
+    /// `always`, `always step`, `at end` or `sometimes`; or a liveness form, such as `leads to`.
     pub kind: String,
-    /// One character per state: `T` holds, `F` fails, `?` not evaluated, `.` does not apply here.
+    /// One character per state: `T` holds, `F` fails, `?` not evaluated, `.` does not apply here. A liveness claim
+    /// has `T` where its goal holds, and `F` in the last state of a lasso that violates it.
     pub values: String,
     /// The reason that the claim gives for failing, by state index. See also [`Harness::evidence`].
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]

@@ -29,6 +29,7 @@
 //! | `form.rs`, `captured.rs`, `tree.rs`, `debug.rs` | turn states and actions into data |
 //! | `marks.rs`, `messages.rs`, `beside.rs` | track intervals, message deliveries and the specification's states |
 //! | `explain.rs`, `evidence.rs` | find the steps that a violation needs, and the values that cause it |
+//! | `lasso.rs` | the loop of a liveness violation, and the waits of a deadlock |
 //! | `write.rs`, `read.rs`, `json.rs`, `states.rs` | write and read files |
 //! | `tlc.rs`, `plain.rs` | traces of other tools |
 //! | `verify.rs`, `tokens.rs` | replay a file, and compare all of it |
@@ -54,6 +55,7 @@ pub mod export;
 mod form;
 mod format;
 mod json;
+mod lasso;
 mod marks;
 mod messages;
 mod minimise;
@@ -81,6 +83,7 @@ pub use format::{
     ACTION_TAKEN, Alternative, Annotation, CheckInfo, Delivery, Evidence, Expected, Harness, Lane, Message,
     Minimised, Operation, PICKS, PropertyRow, SCHEMA, Span, Step, Trace,
 };
+pub(crate) use lasso::{ending, loop_heading};
 pub use marks::{Mark, MarksFn};
 pub use minimise::minimise;
 pub(crate) use plain::plain_steps;

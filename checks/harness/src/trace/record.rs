@@ -114,7 +114,8 @@ where
     }
 
     /// The value of each claim in `state`, which was reached by `step`. A value is `T` (holds), `F` (fails),
-    /// `?` (not evaluated) or `.` (does not apply, or is not reached yet).
+    /// `?` (not evaluated) or `.` (does not apply, or is not reached yet). A liveness claim has `T` where its goal
+    /// holds; only a whole run can violate it.
     pub(crate) fn values(&self, step: Option<(&M::State, &M::Action)>, state: &M::State) -> Vec<char> {
         self.claims.as_slice().iter().map(|claim| self.value(claim, step, state)).collect()
     }
@@ -126,6 +127,13 @@ where
             Truth::Silent => '.',
         };
         let value = || match (claim.shape(), step) {
+            (Shape::Always(goal), _) if claim.liveness().is_some() => {
+                if goal.holds(self.model, state) {
+                    'T'
+                } else {
+                    '.'
+                }
+            }
             (Shape::Always(_) | Shape::Sometimes(_), _) => value_of(claim.at_state(self.model, state)),
             (Shape::AlwaysStep(_), Some((before, action))) => {
                 value_of(claim.over_step(self.model, before, action, state))
@@ -202,13 +210,17 @@ where
         self.claims.as_slice().iter().any(|claim| claim.id() == property)
     }
 
-    /// The index of the first state of a run in which `property` fails or is reached.
+    /// The index of the first state of a run in which `property` fails or is reached. A lasso fails in its last state.
     pub(crate) fn found_at(
         &self,
         property: &str,
         init: &M::State,
         steps: &[(M::Action, M::State)],
     ) -> Option<usize> {
+        let mut liveness = self.claims.as_slice().iter().filter(|claim| claim.liveness().is_some());
+        if let Some(claim) = liveness.find(|claim| claim.id() == property) {
+            return self.loop_start(claim, (init, steps)).map(|_| steps.len());
+        }
         if self.shows(property, None, init) {
             return Some(0);
         }

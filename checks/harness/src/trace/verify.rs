@@ -185,6 +185,7 @@ where
     let fresh = Recorder::new(model, *form).trace(&run.init, &run.steps, about);
     let last = run.len();
     compare_truth(recorded, harness_of(&fresh)?)?;
+    same("loop", &trace.loop_start, &fresh.loop_start, last)?;
     same("#meta.status", &trace.status, &fresh.status, last)?;
     compare_harness(recorded, harness_of(&fresh)?, last).map_err(|mut divergence| {
         let hint = "; every step replays, so if the file is older than this program, rerun its check";

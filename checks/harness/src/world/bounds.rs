@@ -27,7 +27,7 @@ impl<M: Machine, G> Scope<M, G> {
     /// sets a kind of timer that has no budget. Use a budget of 0 to exclude a kind on purpose.
     pub fn timer(mut self, kind: M::TimerKind, times: u8) -> Self {
         self.timers.insert(kind, times);
-        self
+        self.paced(kind, None)
     }
 
     /// Disables every kind of timer that has no budget. By default, setting such a timer fails the check. The
@@ -150,8 +150,8 @@ impl<M: Machine, G> Scope<M, G> {
     where
         M: Connected,
     {
-        let is_fifo = self.streams.is_some_and(|streams| streams.is_fifo);
-        (self.streams, self.cuts) = (Some(Streams { is_fifo, ..Streams::of() }), cuts);
+        let Streams { is_fifo, paces, .. } = self.streams.unwrap_or_else(Streams::none);
+        (self.streams, self.cuts) = (Some(Streams { is_fifo, paces, ..Streams::of() }), cuts);
         self
     }
 

@@ -9,7 +9,7 @@
 //!            to the client: 1st, 2nd
 //! ```
 
-use super::{Checkable, Renaming, Shared, Symmetric, network::Envelope};
+use super::{Checkable, Renaming, Shared, Symmetric, network::Envelope, pace::Paces};
 use quorate_flat::Map;
 use quorate_machine::{Connected, Connection, Machine, NodeId};
 use serde::Serialize;
@@ -30,24 +30,33 @@ use std::collections::VecDeque;
 pub struct Streams<M: Machine> {
     pub(crate) connection: fn(&M::Message) -> Option<Connection>,
     pub(crate) closed: fn(Connection) -> M::Message,
-    /// Whether messages may name connections. If not, this value only selects FIFO links.
+    /// Whether messages may name connections. If not, this value only holds the two settings below, for which a scope has
+    /// no field.
     pub(super) has_connections: bool,
     /// Whether the messages that name no connection travel on FIFO links.
     pub(super) is_fifo: bool,
+    /// The timers that do not simply have a budget.
+    pub(super) paces: Paces<M>,
 }
 
 impl<M: Machine> Streams<M> {
     /// No message names a connection.
     pub(super) fn none() -> Self {
         let closed = |connection| unreachable!("{connection} is closed, but the scope has no connections");
-        Streams { connection: |_| None, closed, has_connections: false, is_fifo: false }
+        Streams {
+            connection: |_| None,
+            closed,
+            has_connections: false,
+            is_fifo: false,
+            paces: Default::default(),
+        }
     }
 }
 
 impl<M: Connected> Streams<M> {
     /// Assigns messages to connections by the [`Connected`] implementation of `M`.
     pub fn of() -> Self {
-        Streams { connection: M::connection, closed: M::closed, has_connections: true, is_fifo: false }
+        Streams { connection: M::connection, closed: M::closed, has_connections: true, ..Streams::none() }
     }
 }
 

@@ -6,7 +6,8 @@
 //!
 //! A [`Scope`] bounds the world: which requests clients send, which timers fire, and which faults occur how
 //! often. Claims read the replicas, and a history that you keep beside them ([`Ghost`]); [`Calls`] is a
-//! ready-made history.
+//! ready-made history. For liveness claims, give timers no budget ([`Scope::retry_timer`]); the assumed fairness is
+//! described at [`WorldModel::not_assuming`].
 //!
 //! A world may hold servers and their clients ([`Member`]), each with a [`Role`]. Between them run ordered connections that
 //! can be cut ([`Streams`]); all other messages are datagrams ([`NetworkKind`]), or travel on FIFO links
@@ -35,9 +36,11 @@ mod connections;
 mod diagram;
 mod event;
 mod excluded;
+mod fair;
 mod fifo;
 mod ghost;
 mod growth;
+mod initial;
 mod liveness;
 mod local;
 mod member;
@@ -50,6 +53,7 @@ mod offers;
 mod orbits;
 mod order;
 mod out_of_scope;
+mod pace;
 mod possible;
 mod reduce;
 mod reducing;

@@ -1,8 +1,8 @@
 //! The world as a model: which events are enabled, and what each does.
 
 use super::{
-    Checkable, Clocks, Connections, Event, Ghost, Links, Memo, Network, NetworkKind, Observation, Partition,
-    Persistence, RemainingBudgets, Scope, Shared, World,
+    Checkable, Connections, Event, Ghost, Links, Memo, Network, NetworkKind, Observation, Partition,
+    Persistence, Scope, Shared, World,
     acting::step_of,
     digest,
     excluded::ExcludedKinds,
@@ -11,12 +11,14 @@ use super::{
     node::{self, Cut, Node, Step, Transition, Writes},
     orbits::Orbits,
     out_of_scope::OutOfScope,
+    pace::Pace,
     reducing::{Reducer, Reducing},
     remaining::Spent,
     sent_requests::SentRequests,
 };
-use quorate_machine::{Driver, NodeId};
-use quorate_spec::{Claim, Claims, Spec};
+use crate::{guard::quietly, stated};
+use quorate_machine::NodeId;
+use quorate_spec::{Claim, Claims, Kind, Spec};
 use stateright::Model;
 use std::{
     fmt,
@@ -41,6 +43,8 @@ pub struct WorldModel<M: Checkable, G: Ghost<M> = ()> {
     /// The number of local steps after which the local graph is truncated.
     pub(super) max_local_steps: usize,
     pub(super) own_claims: OnceLock<Vec<Claim<Self>>>,
+    /// The kinds of event of which no fairness is assumed.
+    pub(super) unfair: Vec<Kind>,
 }
 
 impl<M: Checkable, G: Ghost<M>> fmt::Debug for WorldModel<M, G> {
@@ -63,6 +67,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             out_of_scope: OutOfScope::default(),
             max_local_steps: MAX_STEPS,
             own_claims: OnceLock::new(),
+            unfair: Vec::new(),
         }
     }
 
@@ -73,9 +78,13 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         self
     }
 
-    /// Adds claims about the world.
+    /// Adds claims about the world. A liveness claim turns off the reduction of dead messages.
     pub fn claim(mut self, claims: fn(&mut Claims<Self>)) -> Self {
         self.claims.push(claims);
+        // A panic is ignored here; it occurs again when a check lists the claims, and is reported there.
+        if self.scope.is_reduced() && quietly(|| stated::has_liveness(&self)) == Ok(true) {
+            self.scope.reduced = false;
+        }
         self
     }
 
@@ -258,6 +267,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             if self.scope.is_fifo() {
                 network.get_or_insert_with(|| Network::clone(&world.network)).enqueue(&self.scope, *id, step);
             }
+            if let Some(network) = network.as_mut().filter(|_| self.scope.has_pace(Pace::Retry)) {
+                network.merge_copies();
+            }
             next.ghost = self.remember(&world.ghost, *id, step);
             self.carry(&next, &mut connections, *id, step);
             if let Some(clocks) = &world.clocks {
@@ -333,54 +345,7 @@ impl<M: Checkable, G: Ghost<M>> Model for WorldModel<M, G> {
     type Action = Event<M>;
 
     fn init_states(&self) -> Vec<Self::State> {
-        let mut ghost = (self.scope.past)();
-        let mut network = Network::default();
-        let mut nodes: Vec<Shared<Node<M>>> = Vec::new();
-        let mut clocks = Clocks::default();
-        let mut connections = Connections::default();
-        for id in self.ids() {
-            let booted = node::boot(&self.scope, id);
-            self.out_of_scope.note(&self.scope, id, &booted, 0);
-            for seen in &booted.seen {
-                ghost.observe(id, seen);
-            }
-            for sent in &booted.sends {
-                match self.scope.streams {
-                    Some(streams) if self.scope.is_on_stream(&sent.message) => {
-                        connections.send(sent, true, streams);
-                    }
-                    _ => network.add(sent.clone(), self.scope.network),
-                }
-            }
-            if self.scope.is_fifo() {
-                network.enqueue(&self.scope, id, &booted);
-            }
-            // The nodes start in any order, so an initial timer can be blocked only by other timers of the same
-            // node.
-            let runs = |node: NodeId, kind| {
-                let node = if node == id { &booted.node } else { &nodes[usize::from(node.0)] };
-                node.driver().is_some_and(|driver: &Driver<M>| driver.armed().contains(&kind))
-            };
-            clocks = clocks.after((id, &booted.set), id.0..id.0 + 1, &runs, &self.scope.outlasts);
-            nodes.push(booted.node);
-        }
-        let connections = self.scope.has_connections().then(|| Shared::new(connections));
-        let clocks = (!self.scope.outlasts.is_empty()).then(|| Shared::new(clocks));
-        let world = |left| World {
-            nodes: nodes.clone(),
-            network: Shared::new(network.clone()),
-            split: Partition::NONE,
-            down: Links::NONE,
-            connections: connections.clone(),
-            clocks: clocks.clone(),
-            left,
-            ghost: Shared::new(ghost.clone()),
-        };
-        let mut worlds = Vec::new();
-        for left in RemainingBudgets::of(&self.scope) {
-            worlds.push(world(left));
-        }
-        worlds
+        self.initial_worlds()
     }
 
     fn actions(&self, world: &Self::State, events: &mut Vec<Self::Action>) {

@@ -227,6 +227,12 @@ impl<M: Machine> Network<M> {
         Some(Network { messages, order: self.order.clone(), read: ReadFlag::default() })
     }
 
+    /// Keeps one copy of each message: on a FIFO link, the oldest.
+    pub(super) fn merge_copies(&mut self) {
+        self.messages.dedup();
+        self.order.merge_copies();
+    }
+
     /// Keeps the messages for which `keep` holds.
     pub(crate) fn retain(&mut self, keep: impl FnMut(&Shared<Envelope<M::Message>>) -> bool) {
         self.messages.retain(keep);

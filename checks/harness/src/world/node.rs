@@ -134,7 +134,7 @@ pub(crate) struct Transition<M: Machine> {
     pub(crate) is_early: bool,
     /// Entry `n` is the number of unsynced writes after the step's first `n` outputs.
     pub(crate) unsynced_at: Vec<usize>,
-    /// The timers that the step set or reset. Recorded only if the scope orders timers (`outlasts`).
+    /// The timers that the step set or reset.
     pub(crate) set: Vec<M::TimerKind>,
 }
 
@@ -283,9 +283,7 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
                 // The driver tracks the armed timers; a world has no real clock.
                 Output::SetTimer(kind) => {
                     self.out_of_scope |= self.scope.timer_budget(self.id, kind).is_none();
-                    if !self.scope.outlasts.is_empty() {
-                        self.set.push(kind);
-                    }
+                    self.set.push(kind);
                 }
                 Output::CancelTimer(_) => {}
             }
@@ -382,7 +380,8 @@ impl<'s, M: Checkable, G> Stage<'s, M, G> {
         // Without digests, comparing nodes is slow, so compare only if the step had no observable effect.
         let may_be_idle = self.is_digested || self.seen.is_empty();
         let node = if may_be_idle && node == *before { before.clone() } else { node };
-        let idle = node.same(before) && self.seen.is_empty() && self.set.is_empty();
+        let idle =
+            node.same(before) && self.seen.is_empty() && (self.set.is_empty() || !self.scope.resets_matter());
         let mut sends = Vec::new();
         for seen in &self.seen {
             if let Observation::Sent { to, message } = seen {

@@ -112,7 +112,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         };
         for kind in driver.armed() {
             let budget = self.scope().timer_budget(id, *kind);
-            if budget.is_some_and(|at| world.left.timers[at] > 0) && !world.waits(id, *kind) {
+            if budget.is_some_and(|at| world.left.timers[at] > 0) && self.is_due(world, id, *kind) {
                 events.push(Event::Timer { node: id, kind: *kind });
             }
         }

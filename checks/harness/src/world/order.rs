@@ -113,6 +113,21 @@ impl<T> Order<T> {
         }
     }
 
+    /// Keeps only the oldest copy of each message.
+    pub(super) fn merge_copies(&mut self)
+    where
+        T: PartialEq,
+    {
+        for Link { queue, .. } in self.0.values_mut() {
+            for at in (1..queue.len()).rev() {
+                if queue.range(..at).any(|(older, _)| *older == queue[at].0) {
+                    queue[at - 1].1 |= queue[at].1;
+                    queue.remove(at);
+                }
+            }
+        }
+    }
+
     /// This order, with every node id and every message replaced.
     pub(super) fn mapped(&self, id: impl Fn(NodeId) -> NodeId, message: impl Fn(&T) -> T) -> Self {
         let link = |((from, to), link): (&Ends, &Link<T>)| {

@@ -29,6 +29,8 @@ pub(super) struct OutOfScope<M: Machine> {
     /// Pairs (longer, shorter) of timer kinds in which the longer timer still has budget, but is blocked by a
     /// shorter timer that has none left.
     stuck: Mutex<Set<(M::TimerKind, M::TimerKind)>>,
+    /// The kinds of timer that a liveness check found armed with their budget used up.
+    used_up: Mutex<Set<M::TimerKind>>,
     /// A bit set of the budget pairs that are already in `stuck`, so that each pair takes the lock only once.
     stuck_budgets: AtomicU64,
 }
@@ -54,6 +56,7 @@ impl<M: Machine> Default for OutOfScope<M> {
             messages: Mutex::new(Map::new()),
             timers: Mutex::new(Set::new()),
             stuck: Mutex::new(Set::new()),
+            used_up: Mutex::new(Set::new()),
             stuck_budgets: AtomicU64::new(0),
         }
     }
@@ -113,6 +116,11 @@ impl<M: Checkable> OutOfScope<M> {
         }
     }
 
+    /// Records a timer that fairness would force, but whose budget is used up.
+    pub(super) fn note_used_up(&self, kind: M::TimerKind) {
+        lock(&self.used_up).insert(kind);
+    }
+
     /// Messages to missing nodes, replies to unsent requests, and timers without a budget: one sentence each.
     pub(super) fn failures<G>(&self, scope: &Scope<M, G>) -> Vec<String> {
         let (mut failures, last) = (Vec::new(), scope.replicas.saturating_sub(1));
@@ -146,6 +154,11 @@ impl<M: Checkable> OutOfScope<M> {
         for (longer, shorter) in &*lock(&self.stuck) {
             lines.push(format!(
                 "scope limit: once the budget of {shorter:?} is used up, a {longer:?} cannot fire while it waits for a {shorter:?}"
+            ));
+        }
+        for kind in &*lock(&self.used_up) {
+            lines.push(format!(
+                "scope limit: {kind:?} stays armed after its budget is used up; liveness needs `.retry_timer`, `.idle_timer` or `.optional_timer`"
             ));
         }
         if let Some(id) = lock(&self.found).early {

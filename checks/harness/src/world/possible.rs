@@ -1,8 +1,8 @@
 //! Decides whether an event is enabled in a world, and consumes the budget and the message that it needs.
 
 use super::{
-    Checkable, Event, Ghost, NetworkKind, Shared, World, WorldModel, network::Envelope, remaining::Spent,
-    scope::CrashLoss,
+    Checkable, Event, Ghost, NetworkKind, Shared, World, WorldModel, network::Envelope, pace::Pace,
+    remaining::Spent, scope::CrashLoss,
 };
 use quorate_machine::NodeId;
 
@@ -37,6 +37,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
                 }
                 spent.network = Some(world.network.without(envelope)?);
             }
+            Event::Timer { node, kind } if self.scope().is_endless(*node, *kind) => {}
             Event::Timer { node, kind } => {
                 let at = self.scope().timer_budget(*node, *kind)?;
                 left.timers[at] = left.timers[at].checked_sub(1)?;
@@ -105,7 +106,8 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         match event {
             Event::Restart { .. } => node.driver().is_none() && scope.role_of(id).comes_back,
             Event::Timer { kind, .. } => {
-                node.driver().is_some_and(|driver| driver.armed().contains(kind)) && !world.waits(id, *kind)
+                node.driver().is_some_and(|driver| driver.armed().contains(kind))
+                    && self.is_due(world, id, *kind)
             }
             Event::Sync { .. } => node.next_sync().is_some(),
             Event::Crash { keep, .. } => {
@@ -133,6 +135,11 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             | Event::Heal
             | Event::Cut { .. } => true,
         }
+    }
+
+    /// Whether an armed timer may fire before the other timers and the messages in flight.
+    pub(super) fn is_due(&self, world: &World<M, G>, id: NodeId, kind: M::TimerKind) -> bool {
+        !world.waits(id, kind) && (self.scope().pace_at(id, kind) != Some(Pace::Idle) || self.is_idle(world))
     }
 
     /// Lists the enabled connection events: delivering the head of a queue, and notifying a node that its

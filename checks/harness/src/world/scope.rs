@@ -1,10 +1,11 @@
 //! A scope: everything that bounds a world, in one place, so that every result can print it.
 
+mod display;
+
 use super::{Codec, Dead, Role, Streams, World, network::NetworkKind};
-use crate::plural::plural;
 use quorate_flat::Map;
 use quorate_machine::{Machine, NodeId};
-use std::{fmt, sync::Arc};
+use std::sync::Arc;
 
 /// When a write reaches the disk.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -297,95 +298,6 @@ impl<M: Machine, G> Scope<M, G> {
     }
 }
 
-impl<M: Machine, G> fmt::Display for Scope<M, G> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (replicas, requests) = (self.replicas.into(), self.requests.len());
-        f.write_str(&count(replicas, "replica"))?;
-        if requests > 0 || self.clients.is_none() {
-            write!(f, ", {}", count(requests, "request"))?;
-        }
-        if let Some((words, _)) = self.bound {
-            write!(f, ", {words}")?;
-        }
-        for ((kind, role), budget) in &self.role_timers {
-            write!(f, ", {role} {kind:?} {}", fires(*budget))?;
-        }
-        for (kind, budget) in &self.timers {
-            let other = if self.role_timers.keys().any(|(of, _)| of == kind) { "any other " } else { "" };
-            write!(f, ", {other}{kind:?} {}", fires(*budget))?;
-        }
-        for (longer, shorter) in &self.outlasts {
-            write!(f, ", {longer:?} outlasts {shorter:?}")?;
-        }
-        let comeback = if self.comeback == RestartPolicy::AtOnce { "" } else { " (restart later)" };
-        let within = if self.crash_within { " (also between outputs)" } else { "" };
-        let foretold = if self.foretold { " chosen in advance (a bound)" } else { "" };
-        let takes = match self.crash_takes {
-            CrashLoss::Memory => "",
-            CrashLoss::Disk => " with disk loss",
-            CrashLoss::Either => " with possible disk loss",
-        };
-        let crashes = count(self.crashes.into(), "crash");
-        write!(f, ", {crashes}{takes}{foretold}{within}{comeback}")?;
-        match self.persistence {
-            Persistence::Atomic => write!(f, ", atomic writes")?,
-            Persistence::Asynchronous => write!(f, ", unsynced suffix lost")?,
-        }
-        match self.network {
-            NetworkKind::Monotone => write!(f, ", reorder+duplicate+delay")?,
-            NetworkKind::Lossy { drops, duplicates } if self.is_fifo() => {
-                write!(f, ", FIFO links, {}", count(drops.into(), "cut"))?;
-                list(f, &[(duplicates > 0, &format!("{duplicates} duplicated"))])?;
-            }
-            NetworkKind::Lossy { drops, duplicates } => {
-                write!(f, ", reorder, {drops} lost, {duplicates} duplicated")?;
-            }
-        }
-        if self.partitions > 0 {
-            write!(f, ", {}", count(self.partitions.into(), "partition"))?;
-        }
-        if self.links > 0 {
-            let fail = if self.links == 1 { "fails" } else { "fail" };
-            write!(f, ", {} {fail}", plural(self.links, "one-way link"))?;
-        }
-        if self.has_connections() {
-            write!(f, ", ordered connections, {} cut", self.cuts)?;
-        }
-        if let Some((asks, _)) = self.clients {
-            write!(f, ", {} based on earlier replies", plural(asks, "client request"))?;
-        }
-        let modes = [
-            (self.codec.is_some(), "with codec"),
-            (self.is_reduced(), "dead messages dropped"),
-            (self.reduced && self.has_connections(), "dead messages kept because of connections"),
-            (self.reduced && !self.outlasts.is_empty(), "dead messages kept because of ordered timers"),
-        ];
-        list(f, &modes)
-    }
-}
-
-/// Writes the name of each mode whose flag is set.
-fn list(f: &mut fmt::Formatter<'_>, modes: &[(bool, &str)]) -> fmt::Result {
-    modes.iter().filter(|(on, _)| *on).try_for_each(|(_, mode)| write!(f, ", {mode}"))
-}
-
 fn number_of(id: NodeId, role_of: &dyn Fn(NodeId) -> Role) -> usize {
     (0..id.0).filter(|before| role_of(NodeId(*before)).name == role_of(id).name).count()
-}
-
-/// Formats a count with its noun, using "no" for 0.
-fn count(number: usize, noun: &str) -> String {
-    if number == 0 { plural("no", noun) } else { plural(number, noun) }
-}
-
-fn fires(budget: u8) -> String {
-    if budget == 0 { "never fires".to_owned() } else { format!("fires {}", times(budget.into())) }
-}
-
-fn times(number: u16) -> String {
-    match number {
-        1 => "once".to_owned(),
-        2 => "twice".to_owned(),
-        _ => format!("{number} times"),
-    }
 }

@@ -2,10 +2,11 @@
 
 use super::{
     Checkable, Event, Ghost, NetworkKind, Persistence, WorldModel, diagram,
+    pace::Pace,
     scope::{CrashLoss, RestartPolicy},
 };
 use crate::plural::plural;
-use quorate_spec::{Actor, Claims, Counterpart, Diagram, Kind, Remarks, Spec, short};
+use quorate_spec::{Actor, Claims, Counterpart, Diagram, Fairness, Kind, Remarks, Spec, short};
 
 impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
     fn runs_code(&self) -> bool {
@@ -130,14 +131,38 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
             | Event::Partition(_)
             | Event::Duplicate(_)
             | Event::Drop(_) => true,
+            Event::Timer { node, kind } => self.scope().pace_at(*node, *kind) == Some(Pace::Optional),
             Event::Deliver(_)
             | Event::Heal
-            | Event::Timer { .. }
             | Event::Request { .. }
             | Event::Sync { .. }
             | Event::Restart { .. }
             | Event::Close { .. } => false,
         }
+    }
+
+    fn fairness(&self) -> Vec<Fairness> {
+        self.assumptions()
+    }
+
+    fn owner(&self, event: &Self::Action) -> Option<u64> {
+        Self::owner_of(event)
+    }
+
+    fn withheld(&self, world: &Self::State) -> Vec<Self::Action> {
+        self.withheld_events(world)
+    }
+
+    fn postponed(&self, world: &Self::State, event: &Self::Action) -> Vec<Self::Action> {
+        self.reset_timers(world, event)
+    }
+
+    fn waits(&self, world: &Self::State) -> Vec<String> {
+        let mut waits = Vec::new();
+        for id in self.ids() {
+            waits.push(self.wait_of(world, id));
+        }
+        waits
     }
 
     fn is_stutter(&self, before: &Self::State, after: &Self::State) -> bool {

@@ -32,8 +32,6 @@ pub(super) struct Exercised {
     pub(super) id: &'static str,
     /// Whether it is an `at_end` claim.
     pub(super) is_about_ends: bool,
-    /// The reason why no check evaluates the claim, if none does.
-    pub(super) unsupported: Option<&'static str>,
     /// How often the claim was triggered or reached.
     pub(super) tested: u64,
     /// The number of runs in which the claim was triggered or reached.
@@ -53,13 +51,10 @@ impl Counts<'_> {
         let tallied = self.tally.iter().filter(|(_, count)| *count == 0).map(|(name, _)| *name);
         let unexercised: Vec<&str> = untaken.chain(tallied).collect();
         let vacuous = self.claims.iter().filter(|claim| claim.tested == 0 && !self.is_waived(claim.id));
-        let unsupported =
-            vacuous.clone().filter_map(|claim| Some(format!("{}: {}", claim.id, claim.unsupported?)));
-        let untested: Vec<&str> =
-            vacuous.filter(|claim| claim.unsupported.is_none()).map(|claim| claim.id).collect();
+        let untested: Vec<&str> = vacuous.map(|claim| claim.id).collect();
         let idle = [("never exercised", unexercised), ("never triggered", untested)];
         let idle = idle.into_iter().filter(|(_, names)| !names.is_empty());
-        idle.map(|(what, names)| format!("{what}: {}", names.join(", "))).chain(unsupported).collect()
+        idle.map(|(what, names)| format!("{what}: {}", names.join(", "))).collect()
     }
 
     /// Whether the step limit cut a run, and so kept it from testing an `at_end` claim that is not exempt.

@@ -53,9 +53,14 @@ where
     pub(super) fn run(&self) -> Outcome {
         let start = Instant::now();
         let id = self.listed.id.as_str();
-        let known = self.live.claims();
+        let (liveness, known): (Vec<_>, Vec<_>) =
+            self.live.claims().into_iter().partition(ClaimInfo::is_liveness);
         let mut result = self.result(id, &self.listed.text, self.listed.expect);
-        if let Some(problem) = unknown(&known, id, self.demands.triggered, self.steering.untested) {
+        let own = liveness.iter().filter(|claim| claim.id == id).map(|_| id);
+        let problem = stated::not_evaluated(&own.collect::<Vec<_>>(), stated::NEEDS_SEARCH);
+        if let Some(problem) =
+            problem.or_else(|| unknown(&known, id, self.demands.triggered, self.steering.untested))
+        {
             (result.judgement, result.sentence) = (Judgement::Unmet(problem), None);
             return Outcome { results: vec![result], ..Outcome::default() };
         }
@@ -91,7 +96,7 @@ where
             lines.extend(counts.without_end());
             lines.extend(self.demands.unfinished.map(|why| format!("runs need not end: {why}")));
         }
-        lines.extend(stated::replaced(self.live.model()));
+        lines.extend(stated::unsampled(self.live.model()));
         let elapsed = start.elapsed().as_secs_f64();
         (result.wall_seconds, result.cpu_seconds) = (elapsed, cpu_seconds.unwrap_or(elapsed));
         lines.insert(0, counts.summary(&self.plan.seeds, elapsed));
@@ -194,12 +199,13 @@ where
 
     fn counts<'s>(&self, sample: &'s Sample<M>) -> Counts<'s> {
         let mut claims = Vec::new();
-        for Sampled { claim, triggers, runs, found, .. } in &sample.claims {
+        for Sampled { claim, triggers, runs, found, .. } in
+            sample.claims.iter().filter(|own| own.claim.liveness().is_none())
+        {
             let is_sometimes = matches!(claim.shape(), Shape::Sometimes(_));
             let tested = if is_sometimes { u64::from(found.is_some()) } else { *triggers };
             let is_about_ends = matches!(claim.shape(), Shape::AtEnd(_));
-            let unsupported = stated::unsupported(claim.text());
-            claims.push(Exercised { id: claim.id(), is_about_ends, unsupported, tested, runs: *runs });
+            claims.push(Exercised { id: claim.id(), is_about_ends, tested, runs: *runs });
         }
         let Sample { runs, steps, cornered, until_last_request, ref coverage, ref tally, .. } = *sample;
         let Steering { rare, untested, .. } = self.steering;

@@ -1,7 +1,7 @@
 //! Implements `Model` and `Spec` for the type-erased model.
 
 use super::{Action, State, Untyped};
-use quorate_spec::{Actor, Claims, Counterpart, Diagram, Kind, Remarks, Spec};
+use quorate_spec::{Actor, Claims, Counterpart, Diagram, Fairness, Kind, Remarks, Spec};
 use stateright::Model;
 
 impl Model for Untyped {
@@ -46,13 +46,33 @@ impl Spec for Untyped {
         self.0.is_stutter(before, after)
     }
 
+    fn fairness(&self) -> Vec<Fairness> {
+        self.0.fairness()
+    }
+
+    fn owner(&self, action: &Action) -> Option<u64> {
+        self.0.owner(action)
+    }
+
+    fn withheld(&self, state: &State) -> Vec<Action> {
+        self.0.withheld(state)
+    }
+
+    fn postponed(&self, state: &State, action: &Action) -> Vec<Action> {
+        self.0.postponed(state, action)
+    }
+
+    fn waits(&self, state: &State) -> Vec<String> {
+        self.0.waits(state)
+    }
+
     fn again(&self, state: &State, action: &Action) -> Counterpart<Action> {
         self.0.again(state, action)
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {
-        for (id, text, shape, trigger, place) in self.0.listed() {
-            claims.add(id, text, shape).triggered(trigger).stated_at(place);
+        for (id, text, shape, trigger, form, place) in self.0.listed() {
+            claims.add(id, text, shape).triggered(trigger).with_liveness(form).stated_at(place);
         }
     }
 

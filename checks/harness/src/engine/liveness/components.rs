@@ -1,0 +1,223 @@
+//! Finds the sets of states in which a fair run can stay forever without satisfying a claim.
+//!
+//! The best that a run can do for fairness inside a strongly connected component is to take all of its steps again
+//! and again. If a weak duty is still unfulfilled then, no run inside the component is fair. If a strong duty is, a
+//! fair run must avoid the states that enable it, so the rest of the component is searched again. A single state
+//! counts as a component, because a run may stop there if no duty is enabled.
+
+use super::duties::Role;
+use super::graph::{Edges, Graph};
+use quorate_spec::Liveness;
+
+/// A liveness claim about a graph.
+#[derive(Clone, Copy)]
+pub(super) struct Question<'g> {
+    pub(super) graph: &'g Graph,
+    /// The role of each label.
+    pub(super) roles: &'g [Role],
+    /// For each duty: whether it is strong.
+    pub(super) is_strong: &'g [bool],
+    /// The index of the claim among the liveness claims.
+    pub(super) claim: usize,
+    pub(super) form: Liveness,
+}
+
+impl Question<'_> {
+    pub(super) fn is_goal(&self, id: u32) -> bool {
+        self.graph.is_goal(id, self.claim)
+    }
+
+    /// Whether the claim begins to apply to a run that is in the expanded state `id`.
+    pub(super) fn begins_at(&self, id: u32) -> bool {
+        let is_late = self.form == Liveness::Eventually && id >= self.graph.initial;
+        !is_late && self.graph.is_premise(id, self.claim) && self.stays_open_at(id)
+    }
+
+    /// Whether a run to which the claim applies can still violate it after it has visited the state `id`.
+    pub(super) fn stays_open_at(&self, id: u32) -> bool {
+        let is_met_once = matches!(self.form, Liveness::Eventually | Liveness::LeadsTo);
+        self.graph.is_expanded(id) && !(is_met_once && self.is_goal(id))
+    }
+
+    /// For each state: whether a run can be in it while the claim applies and can still be violated.
+    pub(super) fn open_states(&self) -> Vec<bool> {
+        let mut is_open = vec![false; self.graph.ids()];
+        let mut stack = Vec::new();
+        for first in self.graph.states() {
+            if !is_open[first as usize] && self.begins_at(first) {
+                is_open[first as usize] = true;
+                stack.push(first);
+            }
+            while let Some(id) = stack.pop() {
+                for to in self.graph.edges(id).filter_map(|edge| edge.to) {
+                    if !is_open[to as usize] && self.stays_open_at(to) {
+                        is_open[to as usize] = true;
+                        stack.push(to);
+                    }
+                }
+            }
+        }
+        is_open
+    }
+}
+
+/// The mark of a state that is still to be visited. A state on the stack is marked with its number of visit.
+const UNVISITED: u32 = 0;
+/// The mark of a state that is in no fair component.
+const EXCLUDED: u32 = 1 << 31;
+/// The mark of the states of the component that is being judged.
+const CURRENT: u32 = EXCLUDED + 1;
+/// The states of a fair component are marked with this plus the id of one of them.
+const FAIR: u32 = EXCLUDED + 2;
+
+/// The fair components in which a run violates the claim.
+pub(super) struct Components(Vec<u32>);
+
+impl Components {
+    /// Finds the components among the states that are open. Returns `None` if there is none.
+    pub(super) fn find(question: Question<'_>, is_open: &[bool]) -> Option<Components> {
+        let may_see_goal = question.form == Liveness::EventuallyAlways;
+        let is_candidate = |id: usize| is_open[id] && (may_see_goal || !question.is_goal(id as u32));
+        let marks = (0..is_open.len()).map(|id| if is_candidate(id) { UNVISITED } else { EXCLUDED });
+        let mut finder = Finder {
+            question,
+            marks: marks.collect(),
+            accounts: vec![Account::default(); question.is_strong.len()],
+            touched: Vec::new(),
+            again: Vec::new(),
+            is_found: false,
+        };
+        finder.split(0..is_open.len() as u32);
+        while !finder.again.is_empty() {
+            // The remains of different components cannot form a new component together, so one pass serves them all.
+            let states = std::mem::take(&mut finder.again);
+            states.iter().for_each(|id| finder.marks[*id as usize] = UNVISITED);
+            finder.split(states.into_iter());
+        }
+        finder.is_found.then_some(Components(finder.marks))
+    }
+
+    /// A number that identifies the fair component of the state `id`, if it is in one.
+    pub(super) fn of(&self, id: u32) -> Option<u32> {
+        self.0[id as usize].checked_sub(FAIR)
+    }
+}
+
+/// What a component does for one duty.
+#[derive(Clone, Copy, Default)]
+struct Account {
+    /// The number of states that enable it, and the last of them.
+    enabled: u32,
+    last: Option<u32>,
+    is_fulfilled: bool,
+}
+
+/// A state on the path of the depth-first search.
+struct Frame<'g> {
+    id: u32,
+    /// The lowest number of visit that is known to be reachable from it.
+    lowest: u32,
+    edges: Edges<'g>,
+}
+
+struct Finder<'g> {
+    question: Question<'g>,
+    marks: Vec<u32>,
+    /// One account for each duty, and the duties whose accounts are in use.
+    accounts: Vec<Account>,
+    touched: Vec<u32>,
+    /// The states that remain of components with an unfulfilled strong duty.
+    again: Vec<u32>,
+    is_found: bool,
+}
+
+impl<'g> Finder<'g> {
+    /// Judges each strongly connected component of the unvisited states. This is Tarjan's algorithm without recursion.
+    fn split(&mut self, roots: impl Iterator<Item = u32>) {
+        let (mut path, mut stack): (Vec<Frame<'g>>, Vec<u32>) = (Vec::new(), Vec::new());
+        for root in roots {
+            if self.marks[root as usize] == UNVISITED {
+                path.push(self.enter(root, &mut stack));
+            }
+            while let Some(frame) = path.last_mut() {
+                match frame.edges.next().map(|edge| edge.to) {
+                    Some(None) => {}
+                    Some(Some(to)) if self.marks[to as usize] == UNVISITED => {
+                        path.push(self.enter(to, &mut stack));
+                    }
+                    // The marks of finished states are higher than all numbers of visit.
+                    Some(Some(to)) => frame.lowest = frame.lowest.min(self.marks[to as usize]),
+                    None => {
+                        let (id, lowest) = (frame.id, frame.lowest);
+                        path.pop();
+                        if lowest == self.marks[id as usize] {
+                            self.judge(&stack[lowest as usize - 1..]);
+                            stack.truncate(lowest as usize - 1);
+                        } else if let Some(parent) = path.last_mut() {
+                            parent.lowest = parent.lowest.min(lowest);
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    /// Visits a state. Its number of visit is its position on the stack, counted from 1.
+    fn enter(&mut self, id: u32, stack: &mut Vec<u32>) -> Frame<'g> {
+        stack.push(id);
+        self.marks[id as usize] = stack.len() as u32;
+        Frame { id, lowest: stack.len() as u32, edges: self.question.graph.edges(id) }
+    }
+
+    fn judge(&mut self, component: &[u32]) {
+        let question = self.question;
+        component.iter().for_each(|id| self.marks[*id as usize] = CURRENT);
+        component.iter().for_each(|id| self.count(*id));
+        let is_neglected = |duty: &u32, strong: bool| {
+            let Account { enabled, is_fulfilled, .. } = self.accounts[*duty as usize];
+            let is_due = if strong { enabled > 0 } else { enabled as usize == component.len() };
+            question.is_strong[*duty as usize] == strong && is_due && !is_fulfilled
+        };
+        let is_hopeless = self.touched.iter().any(|duty| is_neglected(duty, false))
+            || component.iter().all(|id| question.is_goal(*id));
+        let is_fair = !is_hopeless && !self.touched.iter().any(|duty| is_neglected(duty, true));
+        if !is_hopeless && !is_fair {
+            let must_be_avoided = |id: u32| {
+                let mut steps = question.graph.edges(id).filter(|edge| edge.to != Some(id));
+                steps.any(|edge| {
+                    question.roles[edge.label as usize].serves.iter().any(|duty| is_neglected(duty, true))
+                })
+            };
+            self.again.extend(component.iter().filter(|id| !must_be_avoided(**id)));
+        }
+        self.is_found |= is_fair;
+        let mark = if is_fair { FAIR + component[0] } else { EXCLUDED };
+        component.iter().for_each(|id| self.marks[*id as usize] = mark);
+        for duty in self.touched.drain(..) {
+            self.accounts[duty as usize] = Account::default();
+        }
+    }
+
+    /// Enters the steps from the state `id` of the current component into the accounts.
+    fn count(&mut self, id: u32) {
+        let Question { graph, roles, .. } = self.question;
+        for edge in graph.edges(id) {
+            let (role, changes_state) = (&roles[edge.label as usize], edge.to != Some(id));
+            for duty in role.serves.iter().filter(|_| changes_state) {
+                let account = self.account(*duty);
+                account.enabled += u32::from(account.last.replace(id) != Some(id));
+            }
+            if edge.to.is_some_and(|to| self.marks[to as usize] == CURRENT) {
+                role.fulfils(changes_state).for_each(|duty| self.account(duty).is_fulfilled = true);
+            }
+        }
+    }
+
+    fn account(&mut self, duty: u32) -> &mut Account {
+        let account = &mut self.accounts[duty as usize];
+        if account.last.is_none() && !account.is_fulfilled {
+            self.touched.push(duty);
+        }
+        account
+    }
+}

@@ -1,0 +1,116 @@
+//! Fairness assumptions as duties. A *duty* is one assumption for one owner: "node 2 keeps sending".
+
+use hashbrown::HashMap;
+use quorate_spec::{Fairness, Kind};
+
+/// The properties of an action on which fairness depends.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(in crate::engine) struct Class {
+    pub(in crate::engine) kind: Kind,
+    pub(in crate::engine) is_fault: bool,
+    pub(in crate::engine) owner: Option<u64>,
+}
+
+/// The properties of a step on which fairness depends.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub(in crate::engine) struct Label {
+    pub(in crate::engine) class: Class,
+    /// The actions whose wait begins anew.
+    pub(in crate::engine) postpones: Vec<Class>,
+}
+
+impl From<Class> for Label {
+    fn from(class: Class) -> Label {
+        Label { class, postpones: Vec::new() }
+    }
+}
+
+/// The duties that a step concerns, by number.
+#[derive(Clone, Default)]
+pub(super) struct Role {
+    /// The duties that include its action. They are enabled where the step is, and taking it fulfils them.
+    pub(super) serves: Vec<u32>,
+    /// The duties that it postpones. That fulfils them too, even if the step leaves the state unchanged.
+    pub(super) excuses: Vec<u32>,
+}
+
+impl Role {
+    /// The duties that are fulfilled by taking the step.
+    pub(super) fn fulfils(&self, changes_state: bool) -> impl Iterator<Item = u32> {
+        self.serves.iter().filter(move |_| changes_state).chain(&self.excuses).copied()
+    }
+}
+
+/// The assumptions that are in force for a model that states `stated`.
+pub(crate) fn assumptions(stated: Vec<Fairness>) -> Vec<Fairness> {
+    if stated.is_empty() { vec![Fairness::progress()] } else { stated }
+}
+
+/// Numbers the duties of a model as its steps reveal them.
+pub(super) struct Duties {
+    assumptions: Vec<Fairness>,
+    numbers: HashMap<(usize, Option<u64>), u32>,
+    /// For each duty: whether it is strong.
+    pub(super) is_strong: Vec<bool>,
+    /// The first mistake found in the assumptions, as a sentence.
+    pub(super) mistake: Option<String>,
+}
+
+impl Duties {
+    /// The duties of a model with the assumptions `stated` and these kinds of action.
+    pub(super) fn new(stated: Vec<Fairness>, kinds: &[Kind]) -> Duties {
+        let mut named = stated.iter().flat_map(Fairness::kinds);
+        let mistake = named.find(|kind| !kinds.is_empty() && !kinds.contains(kind)).map(|kind| {
+            let all: Vec<&str> = kinds.iter().map(|kind| kind.0).collect();
+            format!("fairness is assumed of the kind {kind}, but the model has only {}", all.join(", "))
+        });
+        Duties { assumptions: assumptions(stated), numbers: HashMap::new(), is_strong: Vec::new(), mistake }
+    }
+
+    /// The assumptions in words.
+    pub(super) fn text(&self) -> String {
+        self.assumptions.iter().map(Fairness::to_string).collect::<Vec<_>>().join(", ")
+    }
+
+    pub(super) fn role(&mut self, label: &Label) -> Role {
+        let excuses = label.postpones.iter().flat_map(|class| self.of(*class)).collect();
+        Role { serves: self.of(label.class), excuses }
+    }
+
+    /// The duties that include the actions of `class`.
+    fn of(&mut self, class: Class) -> Vec<u32> {
+        let mut duties = Vec::new();
+        for (index, fairness) in self.assumptions.iter().enumerate() {
+            if class.is_fault || !(fairness.kinds().is_empty() || fairness.kinds().contains(&class.kind)) {
+                continue;
+            }
+            if fairness.is_per_owner() && class.owner.is_none() {
+                // "Each node keeps acting" says nothing about the actions of no node.
+                if !fairness.kinds().is_empty() {
+                    self.mistake.get_or_insert_with(|| ownerless(fairness, class.kind));
+                }
+                continue;
+            }
+            let key = (index, class.owner.filter(|_| fairness.is_per_owner()));
+            duties.push(*self.numbers.entry(key).or_insert_with(|| {
+                self.is_strong.push(fairness.is_strong());
+                self.is_strong.len() as u32 - 1
+            }));
+        }
+        duties
+    }
+
+    /// Records a mistake if an assumption for each owner has found no owner in any of these steps.
+    pub(super) fn require_owners<'l>(&mut self, mut labels: impl Iterator<Item = &'l Label> + Clone) {
+        let Some(fairness) = self.assumptions.iter().find(|fairness| fairness.is_per_owner()) else { return };
+        let is_covered = |label: &&Label| fairness.kinds().is_empty() && !label.class.is_fault;
+        let kind = labels.clone().filter(is_covered).map(|label| label.class.kind).min();
+        if let Some(kind) = kind.filter(|_| labels.all(|label| label.class.owner.is_none())) {
+            self.mistake.get_or_insert_with(|| ownerless(fairness, kind));
+        }
+    }
+}
+
+fn ownerless(fairness: &Fairness, kind: Kind) -> String {
+    format!("{fairness} is assumed, but `Spec::owner` returns `None` for an action of the kind {kind}")
+}

@@ -1,0 +1,277 @@
+//! The state graph of a search, stored compactly.
+//!
+//! Each expanded state has one record of variable-length numbers: its flags (two bits per liveness claim), the number
+//! of its edges, and for each edge its label and the distance from the previous target. States that a breadth-first
+//! search finds together have nearby ids, so the distances are short.
+
+use super::duties::Label;
+use crate::engine::table::Table;
+use hashbrown::HashMap;
+
+/// A record begins within the first 2^20 bytes of a piece, so that its position fits 32 bits.
+const PIECE_BITS: u32 = 20;
+
+/// The maximum number of pieces: 4 GiB of records.
+const MAX_PIECES: usize = (1 << (32 - PIECE_BITS)) - 1;
+
+/// The maximum state id. The analysis uses the top bit of an id as a mark.
+const MAX_ID: u32 = (1 << 31) - 4;
+
+/// The position of a state that has no record, because it was not expanded.
+const OPEN: u32 = u32::MAX;
+
+/// One step from a state.
+#[derive(Clone, Copy)]
+pub(super) struct Edge {
+    /// The index of its label.
+    pub(super) label: u32,
+    /// The next state; `None` if a bound disables the step.
+    pub(super) to: Option<u32>,
+}
+
+/// Where a step leads, before the next state has an id.
+#[derive(Clone, Copy)]
+enum Target {
+    State(u128),
+    Unchanged,
+    Withheld,
+}
+
+/// The records that one thread writes during a level.
+#[derive(Default)]
+pub(in crate::engine) struct Recording {
+    /// The thread's number, and the number of threads. They keep the threads' label indices apart.
+    thread: (u32, u32),
+    indices: HashMap<Label, u32>,
+    new_labels: Vec<(u32, Label)>,
+    /// The steps and flags of the states whose successors may not have ids yet.
+    steps: Vec<(u32, Target)>,
+    flags: Vec<u8>,
+    /// Those states, each with the ends of its parts of `steps` and `flags`.
+    pending: Vec<(u32, usize, usize)>,
+    bytes: Vec<u8>,
+    /// The finished states, each with the length of its record in `bytes`.
+    finished: Vec<(u32, u32)>,
+}
+
+impl Recording {
+    pub(in crate::engine) fn new(thread: usize, threads: usize) -> Recording {
+        Recording { thread: (thread as u32, threads as u32), ..Recording::default() }
+    }
+
+    /// The index of `label`.
+    pub(in crate::engine) fn index(&mut self, label: Label) -> u32 {
+        let next = self.indices.len() as u32 * self.thread.1 + self.thread.0;
+        *self.indices.entry(label).or_insert_with_key(|label| {
+            self.new_labels.push((next, label.clone()));
+            next
+        })
+    }
+
+    /// Adds a step to the state with this fingerprint.
+    pub(in crate::engine) fn step(&mut self, label: u32, to: u128) {
+        self.steps.push((label, Target::State(to)));
+    }
+
+    /// Adds a step that leaves the state unchanged.
+    pub(in crate::engine) fn stutter(&mut self, label: u32) {
+        self.steps.push((label, Target::Unchanged));
+    }
+
+    /// Adds a step that only a bound disables.
+    pub(in crate::engine) fn withheld(&mut self, label: u32) {
+        self.steps.push((label, Target::Withheld));
+    }
+
+    /// Notes whether the goal and the premise of the liveness claim `index` hold. Claims must come in order.
+    pub(in crate::engine) fn claim(&mut self, index: usize, goal: bool, premise: bool) {
+        if index.is_multiple_of(4) {
+            self.flags.push(0);
+        }
+        let byte = self.flags.last_mut().expect("expected the claims in order");
+        *byte |= (u8::from(goal) | u8::from(premise) << 1) << (index % 4 * 2);
+    }
+
+    /// Assigns the steps and flags since the last call to the state `id`.
+    pub(in crate::engine) fn close(&mut self, id: u32) {
+        self.pending.push((id, self.steps.len(), self.flags.len()));
+    }
+
+    /// Writes the records of the pending states. A state with a successor that is not in `table`, because the table
+    /// is full, gets no record.
+    pub(in crate::engine) fn resolve(&mut self, table: &Table) {
+        let (mut first_step, mut first_flag) = (0, 0);
+        for (id, steps, flags) in self.pending.drain(..) {
+            let start = self.bytes.len();
+            self.bytes.extend_from_slice(&self.flags[first_flag..flags]);
+            match write_edges(&mut self.bytes, id, &self.steps[first_step..steps], table) {
+                Some(()) => self.finished.push((id, (self.bytes.len() - start) as u32)),
+                None => self.bytes.truncate(start),
+            }
+            (first_step, first_flag) = (steps, flags);
+        }
+        self.steps.clear();
+        self.flags.clear();
+    }
+}
+
+fn write_edges(bytes: &mut Vec<u8>, id: u32, steps: &[(u32, Target)], table: &Table) -> Option<()> {
+    write(bytes, steps.len() as u32);
+    let mut previous = id;
+    for (label, target) in steps {
+        let to = match target {
+            Target::State(print) => Some(table.find(*print)?),
+            Target::Unchanged => Some(id),
+            Target::Withheld => None,
+        };
+        write(bytes, label << 1 | u32::from(to.is_some()));
+        if let Some(to) = to {
+            let distance = to.wrapping_sub(previous).cast_signed();
+            write(bytes, (distance << 1 ^ distance >> 31).cast_unsigned());
+            previous = to;
+        }
+    }
+    Some(())
+}
+
+fn write(bytes: &mut Vec<u8>, mut number: u32) {
+    while number >= 0x80 {
+        bytes.push(number as u8 | 0x80);
+        number >>= 7;
+    }
+    bytes.push(number as u8);
+}
+
+#[inline]
+fn read(bytes: &mut &[u8]) -> u32 {
+    let (mut number, mut shift) = (0, 0);
+    while let Some((byte, rest)) = bytes.split_first() {
+        *bytes = rest;
+        number |= u32::from(byte & 0x7f) << shift;
+        if byte & 0x80 == 0 {
+            break;
+        }
+        shift += 7;
+    }
+    number
+}
+
+/// The expanded states of a search, with their steps.
+pub(super) struct Graph {
+    /// The initial states have the ids below this.
+    pub(super) initial: u32,
+    /// The labels by index. With several threads some indices are unused.
+    pub(super) labels: Vec<Option<Label>>,
+    /// Whether states are missing because the graph has reached its maximum size.
+    pub(super) is_full: bool,
+    flag_bytes: usize,
+    positions: Vec<u32>,
+    pieces: Vec<Vec<u8>>,
+}
+
+impl Graph {
+    /// An empty graph for this many initial states and liveness claims.
+    pub(super) fn new(initial: u32, claims: usize) -> Graph {
+        let (labels, positions, pieces) = (Vec::new(), Vec::new(), vec![Vec::new()]);
+        Graph { initial, labels, is_full: false, flag_bytes: claims.div_ceil(4), positions, pieces }
+    }
+
+    /// Moves the records of one thread into the graph. All ids so far are below `ids`.
+    pub(super) fn absorb(&mut self, recording: &mut Recording, ids: u32) {
+        for (index, label) in recording.new_labels.drain(..) {
+            self.labels.resize(self.labels.len().max(index as usize + 1), None);
+            self.labels[index as usize] = Some(label);
+        }
+        self.positions.resize(ids as usize, OPEN);
+        let mut bytes = recording.bytes.as_slice();
+        for (id, length) in recording.finished.drain(..) {
+            let (record, rest) = bytes.split_at(length as usize);
+            bytes = rest;
+            self.is_full |= self.pieces.len() == MAX_PIECES || id > MAX_ID;
+            if !self.is_full {
+                self.positions[id as usize] = self.append(record);
+            }
+        }
+        recording.bytes.clear();
+    }
+
+    /// Stores a record, and returns its position.
+    fn append(&mut self, record: &[u8]) -> u32 {
+        let used = self.pieces.last().map_or(0, Vec::len);
+        if used > 0 && used + record.len() >= 1 << PIECE_BITS {
+            self.pieces.push(Vec::with_capacity(1 << PIECE_BITS));
+        }
+        let number = self.pieces.len() - 1;
+        let position = (number << PIECE_BITS | self.pieces[number].len()) as u32;
+        self.pieces[number].extend_from_slice(record);
+        position
+    }
+
+    /// All ids are below this. Not every such number is an id.
+    pub(super) fn ids(&self) -> usize {
+        self.positions.len()
+    }
+
+    /// The bytes that the graph uses.
+    pub(super) fn bytes(&self) -> u64 {
+        (self.pieces.iter().map(Vec::len).sum::<usize>() + 4 * self.positions.len()) as u64
+    }
+
+    #[inline]
+    pub(super) fn is_expanded(&self, id: u32) -> bool {
+        self.positions.get(id as usize).is_some_and(|position| *position != OPEN)
+    }
+
+    /// The expanded states.
+    pub(super) fn states(&self) -> impl Iterator<Item = u32> {
+        (0..self.ids() as u32).filter(|id| self.is_expanded(*id))
+    }
+
+    /// Whether the goal of the liveness claim `claim` holds in the expanded state `id`.
+    #[inline]
+    pub(super) fn is_goal(&self, id: u32, claim: usize) -> bool {
+        self.record(id)[claim / 4] >> (claim % 4 * 2) & 1 == 1
+    }
+
+    /// Whether the premise of the liveness claim `claim` holds in the expanded state `id`.
+    #[inline]
+    pub(super) fn is_premise(&self, id: u32, claim: usize) -> bool {
+        self.record(id)[claim / 4] >> (claim % 4 * 2) & 2 == 2
+    }
+
+    /// The steps from the expanded state `id`, in the order of the model's actions.
+    #[inline]
+    pub(super) fn edges(&self, id: u32) -> Edges<'_> {
+        let mut bytes = &self.record(id)[self.flag_bytes..];
+        Edges { left: read(&mut bytes), previous: id, bytes }
+    }
+
+    #[inline]
+    fn record(&self, id: u32) -> &[u8] {
+        let position = self.positions[id as usize] as usize;
+        &self.pieces[position >> PIECE_BITS][position & ((1 << PIECE_BITS) - 1)..]
+    }
+}
+
+/// The steps from one state.
+pub(super) struct Edges<'g> {
+    bytes: &'g [u8],
+    left: u32,
+    previous: u32,
+}
+
+impl Iterator for Edges<'_> {
+    type Item = Edge;
+
+    #[inline]
+    fn next(&mut self) -> Option<Edge> {
+        self.left = self.left.checked_sub(1)?;
+        let head = read(&mut self.bytes);
+        let to = (head & 1 == 1).then(|| {
+            let distance = read(&mut self.bytes);
+            self.previous = self.previous.wrapping_add(distance >> 1 ^ (distance & 1).wrapping_neg());
+            self.previous
+        });
+        Some(Edge { label: head >> 1, to })
+    }
+}

@@ -1,0 +1,28 @@
+//! Checks liveness claims under fairness.
+//!
+//! If a model has a liveness claim, the search also records its state graph, at about four bytes per step. A
+//! counterexample is a fair run that misses the goal forever. In a finite graph such a run ends up inside one strongly
+//! connected component, so it suffices to look for a component in which a run can satisfy every fairness assumption
+//! (Emerson and Lei, *Modalities for model checking*, 1987).
+//!
+//! | file | what it does |
+//! |---|---|
+//! | `duties.rs` | splits the fairness assumptions into duties, and says which duties a step fulfils |
+//! | `graph.rs` | records and stores the graph |
+//! | `components.rs` | finds the fair components |
+//! | `lasso.rs` | builds a short run into one of them, and a fair loop inside it |
+//! | `verdict.rs` | decides each claim, and replays its lasso in the model |
+//! | `run.rs` | judges a single run without the graph; traces and exported tests use this too |
+
+mod components;
+mod duties;
+mod graph;
+mod lasso;
+mod run;
+mod verdict;
+
+pub(crate) use duties::assumptions;
+pub(super) use duties::{Class, Label};
+pub(super) use graph::Recording;
+pub(crate) use run::loop_of;
+pub(super) use verdict::{Cycles, UNRECORDED};

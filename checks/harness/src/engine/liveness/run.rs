@@ -1,0 +1,111 @@
+//! Decides whether a single run is a counterexample to a liveness claim.
+//!
+//! A run stands for an infinite one if its last state occurred before: the steps in between repeat forever. It also
+//! stands for the run that stays in its last state. So a lasso needs no data besides its steps.
+
+use super::duties::{Duties, Label};
+use crate::engine::subject::{BySpec, Subject};
+use crate::steps::{self, Attempt};
+use hashbrown::HashSet;
+use quorate_spec::{Claim, Liveness, Shape, Spec};
+use stateright::Model;
+
+/// A run: its initial state, and each action with the state after it.
+type Steps<'r, M> = (&'r <M as Model>::State, &'r [(<M as Model>::Action, <M as Model>::State)]);
+
+/// If `run` is a fair lasso that violates the liveness claim `claim`, the index of the state in which its loop begins.
+/// That is the last state if the run stops there. `print` identifies states.
+pub(crate) fn loop_of<M>(
+    model: &M,
+    claim: &Claim<M>,
+    run: Steps<'_, M>,
+    print: &dyn Fn(&M::State) -> u128,
+) -> Option<usize>
+where
+    M: Spec<Action: Clone>,
+{
+    loop_by((model, BySpec), claim, run, print)
+}
+
+/// Like [`loop_of`], for a model whose fairness comes from `subject`.
+pub(super) fn loop_by<M: Model<Action: Clone>, S: Subject<M>>(
+    (model, subject): (&M, S),
+    claim: &Claim<M>,
+    (init, steps): Steps<'_, M>,
+    print: &dyn Fn(&M::State) -> u128,
+) -> Option<usize> {
+    let (form, Shape::Always(goal)) = (claim.liveness()?, claim.shape()) else { return None };
+    let last = print(steps.last().map_or(init, |(_, state)| state));
+    let (mut visits, mut may_repeat) = (Vec::new(), false);
+    for index in 0..=steps.len() {
+        let state = index.checked_sub(1).map_or(init, |before| &steps[before].1);
+        let mut visit = Visit {
+            print: print(state),
+            is_goal: goal.holds(model, state),
+            is_premise: claim.premise_at(model, state),
+            enabled: Vec::new(),
+            taken: None,
+        };
+        may_repeat |= visit.print == last;
+        if may_repeat {
+            visit.enabled = subject.withheld(model, state);
+            for action in steps::offers(model, state) {
+                let label = subject.label(model, state, &action);
+                match steps::attempt(model, state, action) {
+                    Attempt::To(next) if print(&next) == visit.print => {}
+                    Attempt::To(_) | Attempt::Outside(_) => visit.enabled.push(label),
+                    Attempt::Ignored => {}
+                }
+            }
+            visit.taken = steps.get(index).map(|(action, _)| subject.label(model, state, action));
+        }
+        visits.push(visit);
+    }
+    last_fair_loop(form, &visits, Duties::new(subject.fairness(model), &[]))
+}
+
+/// One state of a run. Its steps are listed only if it can be part of the loop.
+struct Visit {
+    print: u128,
+    is_goal: bool,
+    is_premise: bool,
+    enabled: Vec<Label>,
+    taken: Option<Label>,
+}
+
+/// The start of the shortest loop at the end of `visits` that is fair and violates a claim of this form.
+fn last_fair_loop(form: Liveness, visits: &[Visit], mut duties: Duties) -> Option<usize> {
+    let last = visits.last()?.print;
+    let mut starts = (0..visits.len()).rev().filter(|start| visits[*start].print == last);
+    starts.find(|start| violates(form, visits, *start) && is_fair(&visits[*start..], &mut duties))
+}
+
+fn violates(form: Liveness, visits: &[Visit], start: usize) -> bool {
+    let never_from = |index: usize| visits[index..].iter().all(|visit| !visit.is_goal);
+    let last_premise = visits.iter().rposition(|visit| visit.is_premise);
+    match form {
+        Liveness::Eventually => visits[0].is_premise && never_from(0),
+        Liveness::LeadsTo => last_premise.is_some_and(|index| never_from(index.min(start))),
+        Liveness::AlwaysEventually => last_premise.is_some() && never_from(start),
+        Liveness::EventuallyAlways => {
+            last_premise.is_some() && visits[start..].iter().any(|visit| !visit.is_goal)
+        }
+        _ => unreachable!("the harness knows every form of liveness"),
+    }
+}
+
+/// Whether a run that repeats `visits` forever is fair.
+fn is_fair(visits: &[Visit], duties: &mut Duties) -> bool {
+    let mut fulfilled = HashSet::new();
+    for pair in visits.windows(2) {
+        let role = pair[0].taken.as_ref().map(|label| duties.role(label)).unwrap_or_default();
+        fulfilled.extend(role.fulfils(pair[0].print != pair[1].print));
+    }
+    let mut enabled_in = |visit: &Visit| -> HashSet<u32> {
+        visit.enabled.iter().flat_map(|label| duties.role(label).serves).collect()
+    };
+    let enabled: Vec<HashSet<u32>> = visits.iter().map(&mut enabled_in).collect();
+    let is_due =
+        |duty: &u32| duties.is_strong[*duty as usize] || enabled.iter().all(|set| set.contains(duty));
+    enabled.iter().flatten().all(|duty| fulfilled.contains(duty) || !is_due(duty))
+}

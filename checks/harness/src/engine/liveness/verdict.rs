@@ -1,0 +1,188 @@
+//! Decides the liveness claims of a search from its graph.
+
+use super::components::{Components, Question};
+use super::duties::{Duties, Role};
+use super::graph::{Graph, Recording};
+use super::lasso::{self, Lasso};
+use super::run::loop_by;
+use crate::engine::keep::Keep;
+use crate::engine::search::Search;
+use crate::engine::subject::Subject;
+use crate::engine::table::Table;
+use crate::steps;
+use crate::verdict::{Run, Verdict};
+use quorate_spec::{Claim, Fairness, Kind, Liveness};
+use stateright::Model;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+/// The limit of a liveness claim whose search has no usable graph.
+pub(in crate::engine) const UNRECORDED: &str = "a reduction or a checkpoint, which does not preserve cycles";
+
+/// A search that may stop early looks for lassos at this many states, and then whenever they have multiplied by
+/// [`GROWTH`]. So it also finds them in an endless state space.
+const FIRST_LOOK: u64 = 4_096;
+const GROWTH: u64 = 4;
+
+/// What is known of one liveness claim.
+struct Entry {
+    /// Its index among all claims.
+    number: usize,
+    form: Liveness,
+    lasso: Option<Lasso>,
+    /// The kind of a fair action that a bound disables, and the number of states in which any is disabled.
+    withheld: Option<(Kind, u64)>,
+}
+
+/// The graph of a search, and the results for its liveness claims.
+pub(in crate::engine) struct Cycles {
+    graph: Graph,
+    duties: Duties,
+    entries: Vec<Entry>,
+    next_look: u64,
+}
+
+impl Cycles {
+    /// Returns `None` if none of `forms`, which has one entry for each claim, is a liveness form.
+    pub(in crate::engine) fn new(
+        forms: &[Option<Liveness>],
+        (fairness, kinds): (Vec<Fairness>, &[Kind]),
+        initial: u64,
+    ) -> Option<Cycles> {
+        let entry = |(number, form): (usize, &Option<Liveness>)| {
+            Some(Entry { number, form: (*form)?, lasso: None, withheld: None })
+        };
+        let entries: Vec<Entry> = forms.iter().enumerate().filter_map(entry).collect();
+        (!entries.is_empty()).then(|| Cycles {
+            graph: Graph::new(initial as u32, entries.len()),
+            duties: Duties::new(fairness, kinds),
+            entries,
+            next_look: FIRST_LOOK,
+        })
+    }
+
+    /// Adds what one thread recorded in a level.
+    pub(in crate::engine) fn absorb(&mut self, recording: &mut Recording, table: &Table) {
+        self.graph.absorb(recording, table.next_id());
+    }
+
+    pub(in crate::engine) fn bytes(&self) -> u64 {
+        self.graph.bytes()
+    }
+
+    /// The line of the report that names the assumptions.
+    pub(in crate::engine) fn line(&self) -> String {
+        format!("liveness assumes {}", self.duties.text())
+    }
+
+    /// Whether the claim with this index has a counterexample.
+    pub(in crate::engine) fn is_violated(&self, number: usize) -> bool {
+        self.entries.iter().any(|entry| entry.number == number && entry.lasso.is_some())
+    }
+
+    /// Looks for lassos if the search, which has found `states` states, has grown enough since the last look.
+    pub(in crate::engine) fn look_early(&mut self, states: u64) {
+        if states >= self.next_look {
+            self.next_look = states.saturating_mul(GROWTH);
+            self.look();
+        }
+    }
+
+    /// Looks for a lasso for each claim that has none. A lasso among the expanded states is a real counterexample even
+    /// if the search is incomplete.
+    pub(in crate::engine) fn look(&mut self) {
+        let graph = &self.graph;
+        self.duties.require_owners(graph.labels.iter().flatten());
+        let role =
+            |label: &Option<_>| label.as_ref().map(|label| self.duties.role(label)).unwrap_or_default();
+        let roles: Vec<Role> = graph.labels.iter().map(role).collect();
+        let withheld = withheld(graph, &roles);
+        for (claim, entry) in self.entries.iter_mut().enumerate().filter(|(_, entry)| entry.lasso.is_none()) {
+            let (is_strong, form) = (self.duties.is_strong.as_slice(), entry.form);
+            let question = Question { graph, roles: &roles, is_strong, claim, form };
+            let is_open = question.open_states();
+            entry.lasso = Components::find(question, &is_open).map(|components| {
+                lasso::build(question, &components).expect("expected a fair component to have a lasso")
+            });
+            // Only `eventually` is settled for good. Beyond a bound, any other claim may apply anew.
+            let matters = |(id, _): &&(u32, Kind)| form != Liveness::Eventually || is_open[*id as usize];
+            let kinds = withheld.iter().filter(matters).map(|(_, kind)| *kind);
+            entry.withheld = kinds.clone().min().map(|kind| (kind, kinds.count() as u64));
+        }
+    }
+
+    /// The reason why a complete search without a lasso leaves the claim `number` bounded, and the number of states
+    /// that it concerns.
+    fn limit(&self, number: usize) -> Option<(String, u64)> {
+        if self.graph.is_full {
+            return Some(("the maximum size of the graph for liveness".to_owned(), 0));
+        }
+        let (kind, states) = self.entries.iter().find(|entry| entry.number == number)?.withheld?;
+        Some((format!("a bound that disables a fair step of kind {kind}"), states))
+    }
+}
+
+/// Each state in which a bound disables a fair action, with the kind of the first one.
+fn withheld(graph: &Graph, roles: &[Role]) -> Vec<(u32, Kind)> {
+    let first = |id: u32| {
+        let mut edges = graph.edges(id);
+        let edge = edges.find(|edge| edge.to.is_none() && !roles[edge.label as usize].serves.is_empty())?;
+        Some((id, graph.labels[edge.label as usize].as_ref()?.class.kind))
+    };
+    graph.states().filter_map(first).collect()
+}
+
+impl<M, K, S> Search<'_, M, K, S>
+where
+    M: Model<State: Clone, Action: Clone>,
+    K: Keep<M>,
+    S: Subject<M>,
+{
+    /// The verdict of the liveness claim with the index `number`. `plain` is the verdict that an invariant without a
+    /// counterexample would have.
+    pub(in crate::engine) fn liveness(
+        &self,
+        number: usize,
+        (cycles, table): (&Cycles, &Table),
+        plain: Verdict<M>,
+    ) -> Verdict<M> {
+        if let Some(why) = &cycles.duties.mistake {
+            return Verdict::Unsound { why: why.clone() };
+        }
+        let entry = cycles.entries.iter().find(|entry| entry.number == number);
+        let Some(lasso) = entry.and_then(|entry| entry.lasso.as_ref()) else {
+            return match cycles.limit(number).filter(|_| plain.is_green()) {
+                Some((limit, frontier)) => Verdict::Bounded { limit, frontier },
+                None => plain,
+            };
+        };
+        let claim = &self.claims[number];
+        let replay = || self.replay(lasso, &cycles.graph, table).filter(|run| self.is_lasso(claim, run));
+        catch_unwind(AssertUnwindSafe(replay)).ok().flatten().map(Verdict::Violated).unwrap_or_else(|| {
+            let why = format!("claim {} gave a different result when its loop was replayed", claim.id());
+            self.purity.note(why.clone());
+            Verdict::Unsound { why }
+        })
+    }
+
+    fn is_lasso(&self, claim: &Claim<M>, run: &Run<M>) -> bool {
+        let print = |state: &M::State| self.keep.fingerprint(self.model, state);
+        loop_by((self.model, self.subject), claim, (&run.init, &run.steps), &print).is_some()
+    }
+
+    /// Takes the steps of `lasso` in the model.
+    fn replay(&self, lasso: &Lasso, graph: &Graph, table: &Table) -> Option<Run<M>> {
+        let model = self.model;
+        let has_id = |state: &M::State, id: u32| table.find(self.keep.fingerprint(model, state)) == Some(id);
+        let (_, init) = steps::initial(model).into_iter().find(|(_, state)| has_id(state, lasso.init))?;
+        let mut run = Run { init, steps: Vec::new() };
+        for (label, to) in &lasso.steps {
+            let (state, label) = (run.last(), graph.labels[*label as usize].as_ref()?);
+            let step = steps::offers(model, state).into_iter().find_map(|action| {
+                let next = steps::take(model, state, action.clone()).filter(|next| has_id(next, *to))?;
+                (self.subject.label(model, state, &action) == *label).then_some((action, next))
+            })?;
+            run.steps.push(step);
+        }
+        Some(run)
+    }
+}

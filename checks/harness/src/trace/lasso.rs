@@ -1,0 +1,78 @@
+//! How a run that lacks progress ends: its loop, the fairness that it satisfies, and what its nodes wait for.
+
+use super::format::Trace;
+use super::record::Recorder;
+use crate::engine::{assumptions, loop_of};
+use crate::guard::quietly;
+use crate::verdict::Run;
+use quorate_spec::{Claim, Fairness, Spec};
+use serde_json::Value;
+use std::fmt::Debug;
+
+/// The key in [`Harness::extra`](super::Harness::extra) of a lasso's fairness assumptions, one sentence each.
+const FAIRNESS: &str = "fairness";
+
+/// The key in [`Harness::extra`](super::Harness::extra) of what each node waits for where a run stops.
+const WAITS: &str = "waits";
+
+impl<M: Spec<Action: Clone + Debug, State: Clone>> Recorder<'_, M> {
+    /// The state in which the loop begins, if the run is a fair lasso that violates the liveness claim `claim`.
+    pub(super) fn loop_start(
+        &self,
+        claim: &Claim<M>,
+        run: (&M::State, &[(M::Action, M::State)]),
+    ) -> Option<usize> {
+        claim.liveness()?;
+        quietly(|| loop_of(self.model, claim, run, &self.print)).ok().flatten()
+    }
+
+    /// Adds the fairness assumptions to the trace of a lasso, and the nodes' waits to that of a run that stops
+    /// before its goal.
+    pub(super) fn note_ending(&self, run: &Run<M>, trace: &mut Trace) {
+        let Some(harness) = &mut trace.harness else { return };
+        let own = harness.properties.iter().find(|row| row.name == harness.check.property);
+        let ends_badly = own.is_some_and(|row| row.kind == "at end" && row.values.ends_with('F'));
+        if ends_badly || trace.loop_start == Some(run.len()) {
+            let waits =
+                self.guarded("explaining a deadlock", || self.model.waits(run.last()), |_| Vec::new());
+            harness.extra.extend((!waits.is_empty()).then(|| (WAITS.to_owned(), waits.into())));
+        }
+        if trace.loop_start.is_some() {
+            let assumed = assumptions(self.model.fairness());
+            harness.extra.insert(FAIRNESS.to_owned(), assumed.iter().map(Fairness::to_string).collect());
+        }
+    }
+}
+
+fn sentences<'t>(trace: &'t Trace, key: &str) -> Vec<&'t str> {
+    let list = trace.harness.as_ref().and_then(|harness| harness.extra.get(key)?.as_array());
+    list.into_iter().flatten().filter_map(Value::as_str).collect()
+}
+
+/// What happens forever, as a phrase; `None` unless the trace is a lasso.
+pub(super) fn forever(trace: &Trace) -> Option<String> {
+    let (start, last) = (trace.loop_start?, trace.states.len().checked_sub(1)?);
+    Some(match last.checked_sub(start)? {
+        0 if last == 0 => "the run stays in its first state forever".to_owned(),
+        0 => format!("the run stops for good after step {last}"),
+        1 => format!("step {last} repeats forever"),
+        _ => format!("steps {} to {last} repeat forever", start + 1),
+    })
+}
+
+/// What each node waits for where the run stops.
+pub(super) fn waits(trace: &Trace) -> Vec<&str> {
+    sentences(trace, WAITS)
+}
+
+/// The line that a list of steps shows before the step `index`, if the loop begins with it.
+pub(crate) fn loop_heading(trace: &Trace, index: usize) -> Option<&'static str> {
+    (trace.loop_start.is_some_and(|start| start + 1 == index)).then_some("the loop:")
+}
+
+/// The lines that follow a list of steps: what repeats, what the nodes wait for, and the assumed fairness.
+pub(crate) fn ending(trace: &Trace) -> Vec<String> {
+    let fairness = sentences(trace, FAIRNESS);
+    let fairness = (!fairness.is_empty()).then(|| format!("this run satisfies {}", fairness.join(", ")));
+    forever(trace).into_iter().chain(waits(trace).into_iter().map(str::to_owned)).chain(fairness).collect()
+}

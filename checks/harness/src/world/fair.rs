@@ -1,0 +1,156 @@
+//! The fairness of a world, and what its nodes wait for when a run stops.
+
+use super::{Checkable, Event, Ghost, NetworkKind, World, WorldModel, digest, pace::Pace};
+use crate::plural::plural;
+use quorate_machine::NodeId;
+use quorate_spec::{Fairness, Kind, Spec, short};
+
+impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
+    /// Drops the assumption that events of this kind happen in the end. For example, `"restart"` lets a crashed
+    /// replica stay down, and `"heal"` lets a partition last.
+    ///
+    /// By default, liveness claims assume that everything except a fault happens in the end: a message that is sent
+    /// again and again arrives, a timer that is not reset fires, a disk syncs, a replica restarts, the network heals,
+    /// a node notices a cut connection, and clients send their requests. The default monotone network may never
+    /// deliver a message, so use [`Scope::lossy`](super::Scope::lossy) or [`Scope::fifo`](super::Scope::fifo).
+    ///
+    /// # Panics
+    /// If the world assumes nothing of this kind.
+    #[track_caller]
+    pub fn not_assuming(mut self, kind: &'static str) -> Self {
+        let assumed = self.assumptions();
+        let kinds: Vec<&str> = assumed.iter().flat_map(Fairness::kinds).map(|kind| kind.0).collect();
+        assert!(
+            kinds.contains(&kind),
+            "{}: only {} are assumed fair, not {kind}",
+            self.scope().name,
+            kinds.join(", ")
+        );
+        assert!(kinds.len() > 1, "{}: {kind} is the only kind that is assumed fair", self.scope().name);
+        self.unfair.push(Kind(kind));
+        self
+    }
+
+    pub(super) fn assumptions(&self) -> Vec<Fairness> {
+        let all = [
+            Fairness::strong("deliver").per("message"),
+            Fairness::weak("timer").per("timer"),
+            Fairness::weak("request"),
+            Fairness::weak("sync").per("node"),
+            Fairness::weak("restart").per("node"),
+            Fairness::weak("heal"),
+            Fairness::weak("close").per("connection"),
+        ];
+        let mut kinds = self.kinds();
+        let may_never_arrive = self.scope().network == NetworkKind::Monotone;
+        kinds.retain(|kind| !(self.unfair.contains(kind) || (may_never_arrive && kind.0 == "deliver")));
+        all.into_iter().filter(|fairness| kinds.contains(&fairness.kinds()[0])).collect()
+    }
+
+    /// The message, timer, node or connection for which fairness is assumed separately.
+    pub(super) fn owner_of(event: &Event<M>) -> Option<u64> {
+        match event {
+            Event::Deliver(envelope) => Some(envelope.digest() as u64),
+            Event::Timer { node, kind } => Some(digest(&(node, kind)) as u64),
+            Event::Close { node, connection } => Some(digest(&(node, connection)) as u64),
+            _ => event.node().map(|node| node.0.into()),
+        }
+    }
+
+    /// Whether no message can arrive and no disk can sync.
+    pub(super) fn is_idle(&self, world: &World<M, G>) -> bool {
+        let mut events = Vec::new();
+        self.push_deliveries(world, &mut events);
+        self.push_streams(world, &mut events);
+        !events.iter().any(|event| matches!(event, Event::Deliver(_) | Event::Close { .. }))
+            && world.nodes.iter().all(|node| node.next_sync().is_none())
+    }
+
+    /// The events that only a used-up budget of timers or the custom bound disables.
+    pub(super) fn withheld_events(&self, world: &World<M, G>) -> Vec<Event<M>> {
+        let mut events = Vec::new();
+        if let Some((_, within)) = self.scope().bound {
+            self.push_events(world, &mut events);
+            events.retain(|event| {
+                self.outcome(world, event, None).is_some_and(|outcome| !within(&outcome.next))
+            });
+        }
+        for id in self.ids() {
+            let Some(driver) = world.node(id).driver() else { continue };
+            for kind in driver.armed() {
+                if self.is_used_up(world, id, *kind) && !world.waits(id, *kind) {
+                    self.out_of_scope.note_used_up(*kind);
+                    events.push(Event::Timer { node: id, kind: *kind });
+                }
+            }
+        }
+        events
+    }
+
+    /// Whether a timer that must fire in the end has spent its budget. A budget of 0 excludes a timer on purpose.
+    fn is_used_up(&self, world: &World<M, G>, id: NodeId, kind: M::TimerKind) -> bool {
+        let scope = self.scope();
+        let is_spent = |at: usize| world.left.timers[at] == 0 && scope.timer_budgets()[at] > 0;
+        scope.pace_at(id, kind).is_none() && scope.timer_budget(id, kind).is_some_and(is_spent)
+    }
+
+    /// The timers that `event` resets.
+    pub(super) fn reset_timers(&self, world: &World<M, G>, event: &Event<M>) -> Vec<Event<M>> {
+        let mut timers = Vec::new();
+        if let Some((node, step)) = event.node().zip(self.transition(world, event)) {
+            for kind in &step.set {
+                timers.push(Event::Timer { node, kind: *kind });
+            }
+        }
+        timers
+    }
+
+    /// What the node `id` waits for in a world in which no fair event is enabled.
+    pub(super) fn wait_of(&self, world: &World<M, G>, id: NodeId) -> String {
+        let name = self.scope().name_of(id);
+        let Some(driver) = world.node(id).driver() else { return format!("{name} is down") };
+        let mut waits = Vec::new();
+        let on_connections = world.connections().map_or_else(Vec::new, |connections| connections.messages());
+        for sent in world.network.messages().iter().chain(on_connections).filter(|sent| sent.to == id) {
+            let why = if world.is_cut(sent.from, id) {
+                "the network blocks"
+            } else if self.scope().network == NetworkKind::Monotone && !self.idle_delivery(world, sent) {
+                "the default network may never deliver (use `.lossy`)"
+            } else if self.unfair.contains(&Kind("deliver")) {
+                "need not arrive"
+            } else {
+                continue;
+            };
+            waits.push(format!(
+                "{} from {}, which {why}",
+                short(&sent.message),
+                self.scope().name_of(sent.from)
+            ));
+        }
+        for kind in driver.armed() {
+            waits.push(format!("its timer {}, which {}", short(kind), self.why_not_fired(world, id, *kind)));
+        }
+        if world.node(id).next_sync().is_some() {
+            waits.push(format!("the sync of {}", plural(world.node(id).unsynced().len(), "write")));
+        }
+        match waits.is_empty() {
+            true => format!("{name} waits for a message, but none is on its way and it has set no timer"),
+            false => format!("{name} waits for {}", waits.join(", and for ")),
+        }
+    }
+
+    fn why_not_fired(&self, world: &World<M, G>, id: NodeId, kind: M::TimerKind) -> &'static str {
+        let scope = self.scope();
+        if self.is_used_up(world, id, kind) {
+            "has used up its budget (`.retry_timer` has none)"
+        } else if scope.pace_at(id, kind) == Some(Pace::Optional) || self.unfair.contains(&Kind("timer")) {
+            "need not fire"
+        } else if scope.timer_budget(id, kind).is_none_or(|at| world.left.timers[at] == 0) {
+            "never fires in this scope"
+        } else if world.waits(id, kind) {
+            "outlasts another timer"
+        } else {
+            "changes nothing"
+        }
+    }
+}

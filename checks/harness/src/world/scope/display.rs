@@ -1,0 +1,106 @@
+//! A scope in words, as results print it.
+
+use super::{CrashLoss, Persistence, RestartPolicy, Scope};
+use crate::plural::plural;
+use crate::world::{NetworkKind, pace::Pace};
+use quorate_machine::Machine;
+use std::fmt;
+
+impl<M: Machine, G> fmt::Display for Scope<M, G> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (replicas, requests) = (self.replicas.into(), self.requests.len());
+        f.write_str(&count(replicas, "replica"))?;
+        if requests > 0 || self.clients.is_none() {
+            write!(f, ", {}", count(requests, "request"))?;
+        }
+        if let Some((words, _)) = self.bound {
+            write!(f, ", {words}")?;
+        }
+        for ((kind, role), budget) in &self.role_timers {
+            write!(f, ", {role} {kind:?} {}", fires(*budget))?;
+        }
+        for (kind, budget) in &self.timers {
+            let other = if self.role_timers.keys().any(|(of, _)| of == kind) { "any other " } else { "" };
+            write!(f, ", {other}{kind:?} {}", paced(*budget, self.pace(*kind)))?;
+        }
+        for (longer, shorter) in &self.outlasts {
+            write!(f, ", {longer:?} outlasts {shorter:?}")?;
+        }
+        let comeback = if self.comeback == RestartPolicy::AtOnce { "" } else { " (restart later)" };
+        let within = if self.crash_within { " (also between outputs)" } else { "" };
+        let foretold = if self.foretold { " chosen in advance (a bound)" } else { "" };
+        let takes = match self.crash_takes {
+            CrashLoss::Memory => "",
+            CrashLoss::Disk => " with disk loss",
+            CrashLoss::Either => " with possible disk loss",
+        };
+        let crashes = count(self.crashes.into(), "crash");
+        write!(f, ", {crashes}{takes}{foretold}{within}{comeback}")?;
+        match self.persistence {
+            Persistence::Atomic => write!(f, ", atomic writes")?,
+            Persistence::Asynchronous => write!(f, ", unsynced suffix lost")?,
+        }
+        match self.network {
+            NetworkKind::Monotone => write!(f, ", reorder+duplicate+delay")?,
+            NetworkKind::Lossy { drops, duplicates } if self.is_fifo() => {
+                write!(f, ", FIFO links, {}", count(drops.into(), "cut"))?;
+                list(f, &[(duplicates > 0, &format!("{duplicates} duplicated"))])?;
+            }
+            NetworkKind::Lossy { drops, duplicates } => {
+                write!(f, ", reorder, {drops} lost, {duplicates} duplicated")?;
+            }
+        }
+        if self.partitions > 0 {
+            write!(f, ", {}", count(self.partitions.into(), "partition"))?;
+        }
+        if self.links > 0 {
+            let fail = if self.links == 1 { "fails" } else { "fail" };
+            write!(f, ", {} {fail}", plural(self.links, "one-way link"))?;
+        }
+        if self.has_connections() {
+            write!(f, ", ordered connections, {} cut", self.cuts)?;
+        }
+        if let Some((asks, _)) = self.clients {
+            write!(f, ", {} based on earlier replies", plural(asks, "client request"))?;
+        }
+        let modes = [
+            (self.has_pace(Pace::Retry), "equal messages in flight merged"),
+            (self.codec.is_some(), "with codec"),
+            (self.is_reduced(), "dead messages dropped"),
+            (self.reduced && self.has_connections(), "dead messages kept because of connections"),
+            (self.reduced && !self.outlasts.is_empty(), "dead messages kept because of ordered timers"),
+        ];
+        list(f, &modes)
+    }
+}
+
+/// Writes the name of each mode whose flag is set.
+fn list(f: &mut fmt::Formatter<'_>, modes: &[(bool, &str)]) -> fmt::Result {
+    modes.iter().filter(|(on, _)| *on).try_for_each(|(_, mode)| write!(f, ", {mode}"))
+}
+
+/// Formats a count with its noun, using "no" for 0.
+fn count(number: usize, noun: &str) -> String {
+    if number == 0 { plural("no", noun) } else { plural(number, noun) }
+}
+
+fn paced(budget: u8, pace: Option<Pace>) -> String {
+    match pace {
+        Some(Pace::Retry) => "fires without limit".to_owned(),
+        Some(Pace::Idle) => "fires without limit when idle".to_owned(),
+        Some(Pace::Optional) => format!("may fire {}", times(budget.into())),
+        None => fires(budget),
+    }
+}
+
+fn fires(budget: u8) -> String {
+    if budget == 0 { "never fires".to_owned() } else { format!("fires {}", times(budget.into())) }
+}
+
+fn times(number: u16) -> String {
+    match number {
+        1 => "once".to_owned(),
+        2 => "twice".to_owned(),
+        _ => format!("{number} times"),
+    }
+}

@@ -1,0 +1,90 @@
+//! Fairness: the assumptions about scheduling under which liveness claims are checked.
+
+use crate::Kind;
+use std::fmt;
+
+/// The assumption that some actions are not postponed forever. Liveness claims need to hold only in the runs that
+/// satisfy every assumption of [`Spec::fairness`](crate::Spec::fairness).
+///
+/// * *Weak* fairness: if the actions are enabled from some point on without a break, one of them is taken.
+/// * *Strong* fairness: if the actions are enabled again and again, one of them is taken.
+///
+/// As in TLA+, an action that leaves the state unchanged is neither enabled nor taken, and a run may stop wherever
+/// no fair action is enabled. A fault ([`Spec::is_fault`](crate::Spec::is_fault)) is never fair.
+///
+/// ```
+/// use quorate_spec::Fairness;
+///
+/// assert_eq!(Fairness::weak("send").or("retry").to_string(), "weak fairness of send or retry");
+/// assert_eq!(Fairness::strong("take").per("philosopher").to_string(), "strong fairness of take for each philosopher");
+/// assert_eq!(Fairness::progress().per("node").to_string(), "weak fairness of all actions for each node");
+/// ```
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[must_use]
+pub struct Fairness {
+    is_strong: bool,
+    /// Empty for all kinds.
+    kinds: Vec<Kind>,
+    owner: Option<&'static str>,
+}
+
+impl Fairness {
+    /// Weak fairness of the actions of one kind, taken together.
+    pub fn weak(kind: &'static str) -> Fairness {
+        Fairness { kinds: vec![Kind(kind)], ..Fairness::progress() }
+    }
+
+    /// Strong fairness of the actions of one kind, taken together.
+    pub fn strong(kind: &'static str) -> Fairness {
+        Fairness { is_strong: true, ..Fairness::weak(kind) }
+    }
+
+    /// Weak fairness of all actions together: a run does not stop while it can go on. This is assumed of a model
+    /// that states no fairness. With [`Fairness::per`], no single node stops.
+    pub fn progress() -> Fairness {
+        Fairness { is_strong: false, kinds: Vec::new(), owner: None }
+    }
+
+    /// Strong fairness of all actions together. It differs from [`Fairness::progress`] only with [`Fairness::per`].
+    pub fn strong_progress() -> Fairness {
+        Fairness { is_strong: true, ..Fairness::progress() }
+    }
+
+    /// Adds another kind. An action of any of the named kinds satisfies the assumption.
+    pub fn or(mut self, kind: &'static str) -> Fairness {
+        if !self.kinds.is_empty() {
+            self.kinds.push(Kind(kind));
+        }
+        self
+    }
+
+    /// Makes the assumption separately for each [`Spec::owner`](crate::Spec::owner) of the actions. `owner` is the
+    /// word for one in reports, such as `node`.
+    pub fn per(self, owner: &'static str) -> Fairness {
+        Fairness { owner: Some(owner), ..self }
+    }
+
+    /// Whether this is strong fairness.
+    pub fn is_strong(&self) -> bool {
+        self.is_strong
+    }
+
+    /// Whether the assumption is made separately for each owner.
+    pub fn is_per_owner(&self) -> bool {
+        self.owner.is_some()
+    }
+
+    /// The kinds of the actions; empty for all kinds.
+    pub fn kinds(&self) -> &[Kind] {
+        &self.kinds
+    }
+}
+
+impl fmt::Display for Fairness {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let kinds: Vec<&str> = self.kinds.iter().map(|kind| kind.0).collect();
+        let kinds = if kinds.is_empty() { "all actions".to_owned() } else { kinds.join(" or ") };
+        write!(f, "{} fairness of {kinds}", if self.is_strong { "strong" } else { "weak" })?;
+        self.owner.map_or(Ok(()), |owner| write!(f, " for each {owner}"))
+    }
+}
