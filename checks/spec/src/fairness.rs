@@ -23,15 +23,15 @@ use std::fmt;
 #[must_use]
 pub struct Fairness {
     is_strong: bool,
-    /// Empty for all kinds.
-    kinds: Vec<Kind>,
+    /// `None` for all kinds.
+    kinds: Option<Vec<Kind>>,
     owner: Option<&'static str>,
 }
 
 impl Fairness {
     /// Weak fairness of the actions of one kind, taken together.
     pub fn weak(kind: &'static str) -> Fairness {
-        Fairness { kinds: vec![Kind(kind)], ..Fairness::progress() }
+        Fairness { kinds: Some(vec![Kind(kind)]), ..Fairness::progress() }
     }
 
     /// Strong fairness of the actions of one kind, taken together.
@@ -42,7 +42,7 @@ impl Fairness {
     /// Weak fairness of all actions together: a run does not stop while it can go on. This is assumed of a model
     /// that states no fairness. With [`Fairness::per`], no single node stops.
     pub fn progress() -> Fairness {
-        Fairness { is_strong: false, kinds: Vec::new(), owner: None }
+        Fairness { is_strong: false, kinds: None, owner: None }
     }
 
     /// Strong fairness of all actions together. It differs from [`Fairness::progress`] only with [`Fairness::per`].
@@ -50,10 +50,15 @@ impl Fairness {
         Fairness { is_strong: true, ..Fairness::progress() }
     }
 
+    /// No assumption at all: a run may stop anywhere.
+    pub fn none() -> Fairness {
+        Fairness { kinds: Some(Vec::new()), ..Fairness::progress() }
+    }
+
     /// Adds another kind. An action of any of the named kinds satisfies the assumption.
     pub fn or(mut self, kind: &'static str) -> Fairness {
-        if !self.kinds.is_empty() {
-            self.kinds.push(Kind(kind));
+        if let Some(kinds) = &mut self.kinds {
+            kinds.push(Kind(kind));
         }
         self
     }
@@ -74,16 +79,24 @@ impl Fairness {
         self.owner.is_some()
     }
 
-    /// The kinds of the actions; empty for all kinds.
+    /// The kinds that the assumption names. It names none if it is about all actions.
     pub fn kinds(&self) -> &[Kind] {
-        &self.kinds
+        self.kinds.as_deref().unwrap_or_default()
+    }
+
+    /// Whether the assumption is about the actions of this kind.
+    pub fn covers(&self, kind: Kind) -> bool {
+        self.kinds.as_ref().is_none_or(|kinds| kinds.contains(&kind))
     }
 }
 
 impl fmt::Display for Fairness {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let kinds: Vec<&str> = self.kinds.iter().map(|kind| kind.0).collect();
-        let kinds = if kinds.is_empty() { "all actions".to_owned() } else { kinds.join(" or ") };
+        let kinds = match self.kinds.as_deref() {
+            None => "all actions".to_owned(),
+            Some([]) => return f.write_str("no fairness"),
+            Some(kinds) => kinds.iter().map(|kind| kind.0).collect::<Vec<_>>().join(" or "),
+        };
         write!(f, "{} fairness of {kinds}", if self.is_strong { "strong" } else { "weak" })?;
         self.owner.map_or(Ok(()), |owner| write!(f, " for each {owner}"))
     }

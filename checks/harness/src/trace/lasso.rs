@@ -70,9 +70,15 @@ pub(crate) fn loop_heading(trace: &Trace, index: usize) -> Option<&'static str> 
     (trace.loop_start.is_some_and(|start| start + 1 == index)).then_some("the loop:")
 }
 
-/// The lines that follow a list of steps: what repeats, what the nodes wait for, and the assumed fairness.
+/// The lines that follow a list of steps: how a lasso goes on and which fairness it satisfies, or else what the nodes
+/// wait for. The description of a lasso has that already.
 pub(crate) fn ending(trace: &Trace) -> Vec<String> {
+    let Some(start) = trace.loop_start else { return waits(trace).into_iter().map(str::to_owned).collect() };
+    let next = match start + 1 < trace.states.len() {
+        true => format!("and again from step {}, forever", start + 1),
+        false => "no fair step is left".to_owned(),
+    };
     let fairness = sentences(trace, FAIRNESS);
-    let fairness = (!fairness.is_empty()).then(|| format!("this run satisfies {}", fairness.join(", ")));
-    forever(trace).into_iter().chain(waits(trace).into_iter().map(str::to_owned)).chain(fairness).collect()
+    let fairness = (!fairness.is_empty()).then(|| format!("assumed: {}", fairness.join(", ")));
+    std::iter::once(next).chain(fairness).collect()
 }

@@ -101,7 +101,18 @@ pub(super) fn diagram<M: Checkable, G: Ghost<M>>(
         Event::Cut { .. } => Some("cut".to_owned()),
         _ => None,
     };
-    diagram.label = label(model, event);
+    diagram.label = match event {
+        Event::Deliver(sent)
+            if before.nodes.get(usize::from(sent.to.0)).is_some_and(|to| to.driver().is_none()) =>
+        {
+            format!(
+                "{} is down, and misses {}",
+                model.scope().name_of(sent.to),
+                message_label(model, &sent.message)
+            )
+        }
+        _ => label(model, event),
+    };
     diagram
 }
 

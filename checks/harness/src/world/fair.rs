@@ -26,7 +26,6 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             self.scope().name,
             kinds.join(", ")
         );
-        assert!(kinds.len() > 1, "{}: {kind} is the only kind that is assumed fair", self.scope().name);
         self.unfair.push(Kind(kind));
         self
     }
@@ -44,7 +43,9 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let mut kinds = self.kinds();
         let may_never_arrive = self.scope().network == NetworkKind::Monotone;
         kinds.retain(|kind| !(self.unfair.contains(kind) || (may_never_arrive && kind.0 == "deliver")));
-        all.into_iter().filter(|fairness| kinds.contains(&fairness.kinds()[0])).collect()
+        let assumed: Vec<_> =
+            all.into_iter().filter(|fairness| kinds.contains(&fairness.kinds()[0])).collect();
+        if assumed.is_empty() { vec![Fairness::none()] } else { assumed }
     }
 
     /// The message, timer, node or connection for which fairness is assumed separately.

@@ -227,10 +227,10 @@ impl<M: Machine> Network<M> {
         Some(Network { messages, order: self.order.clone(), read: ReadFlag::default() })
     }
 
-    /// Keeps one copy of each message: on a FIFO link, the oldest.
-    pub(super) fn merge_copies(&mut self) {
-        self.messages.dedup();
-        self.order.merge_copies();
+    /// Keeps one copy of each message between the nodes that `is_merged` selects: on a FIFO link, the oldest.
+    pub(super) fn merge_copies(&mut self, is_merged: &dyn Fn(NodeId, NodeId) -> bool) {
+        self.messages.dedup_by(|one, other| one == other && is_merged(one.from, one.to));
+        self.order.merge_copies(is_merged);
     }
 
     /// Keeps the messages for which `keep` holds.

@@ -113,12 +113,12 @@ impl<T> Order<T> {
         }
     }
 
-    /// Keeps only the oldest copy of each message.
-    pub(super) fn merge_copies(&mut self)
+    /// Keeps only the oldest copy of each message on the links that `is_merged` selects.
+    pub(super) fn merge_copies(&mut self, is_merged: &dyn Fn(NodeId, NodeId) -> bool)
     where
         T: PartialEq,
     {
-        for Link { queue, .. } in self.0.values_mut() {
+        for (_, Link { queue, .. }) in self.0.iter_mut().filter(|((from, to), _)| is_merged(*from, *to)) {
             for at in (1..queue.len()).rev() {
                 if queue.range(..at).any(|(older, _)| *older == queue[at].0) {
                     queue[at - 1].1 |= queue[at].1;

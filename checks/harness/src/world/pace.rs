@@ -32,8 +32,8 @@ impl<M: Machine, G> Scope<M, G> {
     }
 
     /// Timers of this kind fire any number of times, but only when no message can arrive and no disk can sync. This
-    /// assumes that the timeout is longer than any delay, which a leader election needs in order to finish. A
-    /// monotone network becomes [`Scope::lossy`] with no other losses.
+    /// assumes that the timeout is longer than any delay, which a leader election needs in order to finish. Equal
+    /// messages are merged only while a partition or a failed link blocks them. A monotone network becomes [`Scope::lossy`] with no other losses.
     pub fn idle_timer(self, kind: M::TimerKind) -> Self {
         self.endless(kind, Pace::Idle)
     }
@@ -89,9 +89,13 @@ impl<M: Machine, G> Scope<M, G> {
         self.paces().any(|(_, pace)| *pace == wanted)
     }
 
+    pub(super) fn has_endless_timers(&self) -> bool {
+        self.has_pace(Pace::Retry) || self.has_pace(Pace::Idle)
+    }
+
     /// Whether a step that only resets a timer has an effect: it changes the order of timers, or may postpone the
     /// timer forever.
     pub(super) fn resets_matter(&self) -> bool {
-        !self.outlasts.is_empty() || self.has_pace(Pace::Retry) || self.has_pace(Pace::Idle)
+        !self.outlasts.is_empty() || self.has_endless_timers()
     }
 }

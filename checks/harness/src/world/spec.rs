@@ -100,7 +100,12 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
     }
 
     fn growth(&self) -> Option<String> {
-        self.repeated_message()
+        let endless = || {
+            "the state space may be infinite: a timer fires without limit, so no counter in a machine, a message or \
+             the ghost may grow with each retry, and retries must not pile up on a connection"
+                .to_owned()
+        };
+        self.repeated_message().or_else(|| self.scope().has_endless_timers().then(endless))
     }
 
     fn before_runs(&self) {

@@ -81,7 +81,7 @@ impl Duties {
     fn of(&mut self, class: Class) -> Vec<u32> {
         let mut duties = Vec::new();
         for (index, fairness) in self.assumptions.iter().enumerate() {
-            if class.is_fault || !(fairness.kinds().is_empty() || fairness.kinds().contains(&class.kind)) {
+            if class.is_fault || !fairness.covers(class.kind) {
                 continue;
             }
             if fairness.is_per_owner() && class.owner.is_none() {
@@ -102,8 +102,9 @@ impl Duties {
 
     /// Records a mistake if an assumption for each owner has found no owner in any of these steps.
     pub(super) fn require_owners<'l>(&mut self, mut labels: impl Iterator<Item = &'l Label> + Clone) {
-        let Some(fairness) = self.assumptions.iter().find(|fairness| fairness.is_per_owner()) else { return };
-        let is_covered = |label: &&Label| fairness.kinds().is_empty() && !label.class.is_fault;
+        let is_for_all = |fairness: &&Fairness| fairness.is_per_owner() && fairness.kinds().is_empty();
+        let Some(fairness) = self.assumptions.iter().find(is_for_all) else { return };
+        let is_covered = |label: &&Label| fairness.covers(label.class.kind) && !label.class.is_fault;
         let kind = labels.clone().filter(is_covered).map(|label| label.class.kind).min();
         if let Some(kind) = kind.filter(|_| labels.all(|label| label.class.owner.is_none())) {
             self.mistake.get_or_insert_with(|| ownerless(fairness, kind));
