@@ -169,6 +169,8 @@ export interface Trace {
   riskMethod?: string;
   notices: string[];
   fairness: string[];
+  /** What each node waits for where the run stops, one sentence each. */
+  waits: string[];
   /** The JSON as it was read, for downloads. */
   raw: Record<string, unknown>;
 }
@@ -236,6 +238,7 @@ export function fromJson(json: unknown, id = ""): Trace {
     ...optStr("riskMethod", harness["risk_method"]),
     notices: [...known.notices, ...arr(harness["notices"]).map((n) => str(n))],
     fairness: arr(harness["fairness"]).map((n) => str(n)),
+    waits: arr(harness["waits"]).map((n) => str(n)),
     raw: top,
   };
   trace.steps = readSteps(trace, arr(harness["steps"]));

@@ -4,6 +4,7 @@
 
 import { signal } from "@preact/signals";
 import type { Trace } from "../core/itf.ts";
+import { isLiveness } from "../core/lasso.ts";
 import * as api from "./api.ts";
 import { go, step, view } from "./store.ts";
 
@@ -74,7 +75,7 @@ export function Ahead({ t, leave }: { t: Trace; leave: () => void }) {
         for{" "}
         <select aria-label="what to search for" value={goal} onChange={(e) => set({ goal: e.currentTarget.value })}>
           <option value="">any violation</option>
-          {t.properties.map((p) => (
+          {t.properties.filter((p) => !isLiveness(p.kind)).map((p) => (
             <option key={p.name} value={p.name}>
               {p.kind === "sometimes" ? "a witness of" : "a violation of"} {p.name}
             </option>

@@ -196,11 +196,11 @@ function LoopArrow({ s, t }: { s: Scene; t: Trace }) {
   const [mx, my] = point(s, (a + b) / 2, foot - 4);
   return (
     <g class="loop">
-      <path d={s.vertical ? `M${x2} ${y2}H${x1 - 8}V${y1}H${x1}` : `M${x2} ${y2}V${y1 - 13}H${x1}V${y1}`} />
-      <path class="head" d={s.vertical ? `M${x1} ${y1}l-6 -4v8z` : `M${x1} ${y1}l-4 -6h8z`} />
+      {a !== b && <path d={s.vertical ? `M${x2} ${y2}H${x1 - 8}V${y1}H${x1}` : `M${x2} ${y2}V${y1 - 13}H${x1}V${y1}`} />}
+      {a !== b && <path class="head" d={s.vertical ? `M${x1} ${y1}l-6 -4v8z` : `M${x1} ${y1}l-4 -6h8z`} />}
       {!s.vertical && (
         <text x={mx} y={my} text-anchor="middle">
-          repeats forever
+          {t.loop === t.length - 1 ? "stops here" : "repeats forever"}
         </text>
       )}
     </g>

@@ -124,6 +124,7 @@ function Sentence({ t }: { t: Trace }) {
           <b>{loop.value.sentence}</b> {t.fairness.length > 0 && <span class="muted">Assumed: {t.fairness.join(", ")}.</span>}
         </p>
       )}
+      {t.waits.length > 0 && <p class="because waits">{t.waits.map((wait) => `${wait.charAt(0).toUpperCase()}${wait.slice(1)}.`).join(" ")}</p>}
       {t.check.says !== "" && (
         <p>
           {!open && groupOf(t.check) === "planted" && <b>The defect: </b>}
@@ -133,7 +134,7 @@ function Sentence({ t }: { t: Trace }) {
       {open && t.description !== "" && <p>{t.description}</p>}
       {t.check.unmet !== undefined && <p class="tone-violated">Unexpected result: {t.check.unmet}.</p>}
       <p class="muted">
-        {[checkWords(t), count(t.length - 1, "step"), count(t.actors.length, "actor"), t.check.minimised ? `shortened from ${t.check.minimised.from}` : "", t.check.expect === "violated" && t.check.unmet === undefined ? "as expected: this variant is known to be wrong" : "", t.check.exhaustive === true ? "shortest: the search was exhaustive" : "", t.check.fidelity === "debug" ? "states read from their Debug text" : ""].filter((x) => x !== "").join(" · ")}
+        {[checkWords(t), count(t.length - 1, "step"), count(t.actors.length, "actor"), t.check.minimised ? `shortened from ${t.check.minimised.from}` : "", t.check.expect === "violated" && t.check.unmet === undefined ? "as expected: this variant is known to be wrong" : "", t.check.exhaustive === true && t.loop === undefined ? "shortest: the search was exhaustive" : "", t.check.fidelity === "debug" ? "states read from their Debug text" : ""].filter((x) => x !== "").join(" · ")}
       </p>
       {t.check.panic !== undefined && <p class="tone-violated">{t.check.panic}</p>}
       {t.check.during !== undefined && <p class="tone-violated">The panic happens in {t.check.during}.</p>}

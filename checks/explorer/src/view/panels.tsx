@@ -244,11 +244,13 @@ function Filters({ t, known, needed }: { t: Trace; known: boolean; needed: numbe
   );
   if (t.length < 2) return null;
   const inCone = verdictCone.value.size;
+  // These analyses are about the one step that fails, and a lasso has none.
+  const analysed = api.served && t.id !== "" && view.value.page === "trace" && t.loop === undefined;
   return (
     <div class="tabs" role="group" aria-label="show only">
-      {(f === "cone" || (inCone < t.length - 1 && !t.foreign)) && toggle("cone", `only what led to step ${verdictStep(t)} (${inCone} of ${t.length - 1})`, "the causal past of that step, and all necessary steps (c)")}
+      {(f === "cone" || (inCone < t.length - 1 && !t.foreign && t.loop === undefined)) && toggle("cone", `only what led to step ${verdictStep(t)} (${inCone} of ${t.length - 1})`, "the causal past of that step, and all necessary steps (c)")}
       {known && (f === "necessary" || needed < t.length - 1) && toggle("necessary", `only necessary (${needed})`, "a minimal set of steps that reproduces the result (n)")}
-      {!known && api.served && t.id !== "" && view.value.page === "trace" && (
+      {!known && analysed && (
         <button class="tab" title="replay the run once without each step" onClick={() => void necessary(t)}>
           find necessary steps
         </button>
@@ -258,12 +260,12 @@ function Filters({ t, known, needed }: { t: Trace; known: boolean; needed: numbe
           shorten
         </button>
       )}
-      {t.check.verdict === "violated" && api.served && t.id !== "" && view.value.page === "trace" && (
+      {t.check.verdict === "violated" && analysed && (
         <button class="tab" title="the most similar run in which the property is triggered and holds (x)" onClick={() => void compareNearest()}>
           nearest passing run
         </button>
       )}
-      {t.risk.length === 0 && api.served && t.id !== "" && view.value.page === "trace" && t.check.at !== undefined && (
+      {t.risk.length === 0 && analysed && t.check.at !== undefined && (
         <button class="tab" title="for each state, the fraction of random continuations that have this outcome" onClick={() => void remade(t, "risk")}>
           estimate risk per state
         </button>
