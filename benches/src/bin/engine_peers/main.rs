@@ -3,9 +3,10 @@
 //! Every measurement is a separate process, so that none benefits from memory or caches used by another. Each
 //! is repeated five times, with the engines interleaved, and the median is reported. Both engines search the
 //! same model for the same claims. `cargo run --release -p quorate-benches --bin engine_peers [PATH.json]`
-//! prints a table, and writes JSON.
+//! prints a table, and writes JSON. With the argument `liveness`, it compares liveness with safety instead.
 
 mod measure;
+mod settling;
 mod table;
 
 use measure::{Engine, Sample, Subject};
@@ -27,18 +28,19 @@ fn main() -> ExitCode {
             println!("{}", measure::measure(subject, engine, threads).to_line());
             ExitCode::SUCCESS
         }
-        [] => compare(None),
-        [path] if !path.starts_with('-') => compare(Some(path)),
+        [] => compare(table::PLAN, None),
+        ["liveness"] => compare(table::LIVENESS, None),
+        [path] if !path.starts_with('-') => compare(table::PLAN, Some(path)),
         _ => {
-            eprintln!("usage: engine_peers [PATH.json]");
+            eprintln!("usage: engine_peers [PATH.json | liveness]");
             ExitCode::FAILURE
         }
     }
 }
 
 /// Runs all measurements, prints the table, and writes the JSON file.
-fn compare(path: Option<&str>) -> ExitCode {
-    let rows: Vec<table::Row> = table::PLAN
+fn compare(plan: table::Plan, path: Option<&str>) -> ExitCode {
+    let rows: Vec<table::Row> = plan
         .iter()
         .map(|(subject, engines)| {
             eprintln!("measuring {} ...", subject.name());

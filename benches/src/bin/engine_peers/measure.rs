@@ -1,5 +1,6 @@
 //! One measurement in this process: one model, searched by one engine.
 
+use crate::settling::Settling;
 use quorate::engine::{
     Options, Store, Symmetry, search, search_encoded, search_packed, search_symmetric, search_typed,
 };
@@ -64,6 +65,8 @@ pub(crate) enum Engine {
     Audit,
     /// Quorate's search with symmetry reduction, including all soundness checks of the canonical form.
     Orbits,
+    /// Quorate's default engine, with a liveness claim in place of the invariants.
+    Liveness,
     /// stateright's `spawn_bfs`.
     Stateright,
 }
@@ -78,6 +81,7 @@ impl Engine {
             Engine::Exact => "quorate-exact",
             Engine::Audit => "quorate-audit",
             Engine::Orbits => "quorate-orbits",
+            Engine::Liveness => "quorate-liveness",
             Engine::Stateright => "stateright",
         }
     }
@@ -91,6 +95,7 @@ impl Engine {
             Engine::Exact,
             Engine::Audit,
             Engine::Orbits,
+            Engine::Liveness,
             Engine::Stateright,
         ];
         all.into_iter().find(|engine| engine.name() == name)
@@ -150,6 +155,11 @@ where
         Engine::Stateright => model.checker().threads(threads).spawn_bfs().join().unique_state_count() as u64,
         Engine::Audit => ours(threads, |options| {
             search(&model, &Options { store: Store::Audit, ..options.clone() }).unique_states
+        }),
+        Engine::Liveness => ours(threads, |options| {
+            let report = search(&Settling::new(model), options);
+            assert!(report.findings[0].verdict.is_green(), "expected the liveness claim to be decided");
+            report.unique_states
         }),
         Engine::Typed => ours(threads, |options| search_typed(&model, options).unique_states),
         _ => ours(threads, |options| search(&model, options).unique_states),

@@ -6,7 +6,19 @@ use std::fmt::Write;
 
 /// Each model to measure, with the engines and thread counts to use. The first engine of a model is the
 /// baseline for its ratios.
-pub(crate) const PLAN: &[(Subject, &[(Engine, usize)])] = &[
+pub(crate) type Plan = &'static [(Subject, &'static [(Engine, usize)])];
+
+/// The comparison of a search for liveness with a search for safety.
+pub(crate) const LIVENESS: Plan = &[
+    (Subject::Rich8, WITH_LIVENESS),
+    (Subject::Packed8, WITH_LIVENESS),
+    (Subject::Register3, WITH_LIVENESS),
+];
+
+const WITH_LIVENESS: &[(Engine, usize)] = &[(Engine::Quorate, 1), (Engine::Liveness, 1)];
+
+/// The comparison with stateright.
+pub(crate) const PLAN: Plan = &[
     (
         Subject::Rich8,
         &[
