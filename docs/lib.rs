@@ -22,6 +22,10 @@ struct Balancing;
 struct Concepts;
 
 #[cfg(doctest)]
+#[doc = include_str!("liveness.md")]
+struct Liveness;
+
+#[cfg(doctest)]
 #[doc = include_str!("locks.md")]
 struct Locks;
 
