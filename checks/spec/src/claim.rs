@@ -1,6 +1,5 @@
 //! Claims: invariants of states, invariants of steps, conditions on terminal states, and reachability goals.
 
-use crate::liveness::Liveness;
 use crate::predicate::{Answer, OfState, OfStep, StateFn, StepFn};
 use crate::reason::Reason;
 use crate::step::Step;
@@ -18,6 +17,32 @@ pub enum Shape<M: Model> {
     AtEnd(OfState<M>),
     /// Holds in at least one reachable state.
     Sometimes(OfState<M>),
+}
+
+/// The form of a liveness claim. The claim's predicate is its *goal*, and its trigger is its *premise*.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Liveness {
+    /// The goal holds in some state of the run: `<>goal` in TLA+.
+    Eventually,
+    /// Whenever the premise holds, the goal holds then or later: `premise ~> goal`.
+    LeadsTo,
+    /// Once the premise has held, the goal holds again and again: `[]<>goal`.
+    AlwaysEventually,
+    /// Once the premise has held, the goal holds from some point on: `<>[]goal`.
+    EventuallyAlways,
+}
+
+impl Liveness {
+    /// The name of the form in reports and traces, such as `leads to`.
+    pub fn name(self) -> &'static str {
+        match self {
+            Liveness::Eventually => "eventually",
+            Liveness::LeadsTo => "leads to",
+            Liveness::AlwaysEventually => "always eventually",
+            Liveness::EventuallyAlways => "eventually always",
+        }
+    }
 }
 
 /// When a claim applies. A claim whose trigger never fires is vacuous, and fails its check.

@@ -1,34 +1,8 @@
 //! Liveness claims: what every fair run must achieve, however long it is.
 
-use crate::claim::{Claims, Shape};
+use crate::claim::{Claims, Liveness, Shape};
 use crate::predicate::{Answer, StateFn};
 use stateright::Model;
-
-/// The form of a liveness claim. The claim's predicate is its *goal*, and its trigger is its *premise*.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
-pub enum Liveness {
-    /// The goal holds in some state of the run: `<>goal` in TLA+.
-    Eventually,
-    /// Whenever the premise holds, the goal holds then or later: `premise ~> goal`.
-    LeadsTo,
-    /// Once the premise has held, the goal holds again and again: `[]<>goal`.
-    AlwaysEventually,
-    /// Once the premise has held, the goal holds from some point on: `<>[]goal`.
-    EventuallyAlways,
-}
-
-impl Liveness {
-    /// The name of the form in reports and traces, such as `leads to`.
-    pub fn name(self) -> &'static str {
-        match self {
-            Liveness::Eventually => "eventually",
-            Liveness::LeadsTo => "leads to",
-            Liveness::AlwaysEventually => "always eventually",
-            Liveness::EventuallyAlways => "eventually always",
-        }
-    }
-}
 
 /// Liveness claims. They are about the runs that satisfy [`Spec::fairness`](crate::Spec::fairness), and only an
 /// exhaustive search evaluates them. A counterexample is a *lasso*: a prefix, and a loop that repeats forever.

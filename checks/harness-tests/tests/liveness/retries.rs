@@ -63,9 +63,10 @@ impl Machine for Peer {
                 }
             }
             Input::Message { message: Message::Data, .. } => {
-                if !std::mem::replace(&mut self.is_done, true) || self.defect != Defect::AcksOnce {
+                if !self.is_done || self.defect != Defect::AcksOnce {
                     effects.send(SENDER, Message::Ack);
                 }
+                self.is_done = true;
             }
             Input::Message { message: Message::Ack, .. } => {
                 self.is_done = true;

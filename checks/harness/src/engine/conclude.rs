@@ -7,7 +7,7 @@ use super::audit::Audit;
 use super::clock;
 use super::control::Control;
 use super::keep::{Flaws, Keep};
-use super::liveness::{Cycles, UNRECORDED};
+use super::liveness::{Cycles, Replayer, UNRECORDED};
 use super::options::Options;
 use super::path::{Retraced, Retracer};
 use super::purity::{Examiner, Impurity, Initial, Purity};
@@ -100,6 +100,7 @@ where
         cycles.look();
     }
     let cycles = progress.cycles.as_ref().filter(|_| !void);
+    let replayer = Replayer { model: search.model, keep: search.keep, subject: search.subject, table };
     let findings = search.claims.iter().enumerate().map(|(number, claim)| {
         let triggers = progress.total.triggers[number];
         let verdict = match progress.decisions[number].filter(|_| !void) {
@@ -107,7 +108,7 @@ where
             None => match (claim.liveness(), cycles) {
                 (None, _) => undecided(claim, triggers, &facts),
                 (_, Some(cycles)) => {
-                    search.liveness(number, (cycles, table), undecided(claim, triggers, &facts))
+                    replayer.verdict((number, claim), cycles, undecided(claim, triggers, &facts))
                 }
                 (_, None) => unrecorded(),
             },

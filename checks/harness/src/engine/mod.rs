@@ -72,7 +72,7 @@ pub use graph::{Edge, Graph, graph};
 pub use inductive::{Induction, inductive};
 pub use interrupt::on_ctrl_c;
 pub use keep::Packed;
-pub(crate) use liveness::{assumptions, loop_of};
+pub(crate) use liveness::{Steps, assumptions, loop_of};
 pub use options::{Limits, Options, Stop, Store};
 pub use purity::Impurity;
 pub use report::{Ended, Finding, Report};

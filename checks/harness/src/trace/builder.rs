@@ -13,6 +13,7 @@ use super::signature::signature;
 use super::states::States;
 use super::tokens::{init_token, token_at};
 use super::write::fingerprint;
+use crate::engine::Steps;
 use crate::guard::quietly;
 use crate::steps;
 use crate::verdict::Run;
@@ -116,7 +117,7 @@ where
 
     /// Marks each liveness claim that the whole run violates as failing in the last state. Returns the start of the
     /// loop if `property` is one of them.
-    fn note_lassos(&mut self, run: (&M::State, &[(M::Action, M::State)]), property: &str) -> Option<usize> {
+    fn note_lassos(&mut self, run: Steps<'_, M>, property: &str) -> Option<usize> {
         let mut own = None;
         for (index, claim) in self.recorder.claims.as_slice().iter().enumerate() {
             let Some(start) = self.recorder.loop_start(claim, run) else { continue };

@@ -2,7 +2,7 @@
 
 use super::format::Trace;
 use super::record::Recorder;
-use crate::engine::{assumptions, loop_of};
+use crate::engine::{Steps, assumptions, loop_of};
 use crate::guard::quietly;
 use crate::verdict::Run;
 use quorate_spec::{Claim, Fairness, Spec};
@@ -17,11 +17,7 @@ const WAITS: &str = "waits";
 
 impl<M: Spec<Action: Clone + Debug, State: Clone>> Recorder<'_, M> {
     /// The state in which the loop begins, if the run is a fair lasso that violates the liveness claim `claim`.
-    pub(super) fn loop_start(
-        &self,
-        claim: &Claim<M>,
-        run: (&M::State, &[(M::Action, M::State)]),
-    ) -> Option<usize> {
+    pub(super) fn loop_start(&self, claim: &Claim<M>, run: Steps<'_, M>) -> Option<usize> {
         claim.liveness()?;
         quietly(|| loop_of(self.model, claim, run, &self.print)).ok().flatten()
     }

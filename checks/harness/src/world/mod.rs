@@ -68,6 +68,7 @@ mod spec;
 mod state;
 mod step;
 mod symmetry;
+mod timers;
 
 pub use calls::Calls;
 pub use claims::{Linearizable, suffix_lost};

@@ -1,9 +1,9 @@
-//! Timers that fire without a budget, or that need not fire. Liveness claims need them.
+//! When timers fire, if they do not simply have a budget.
 
-use super::{MAX_TIMER_BUDGETS, NetworkKind, Scope, Streams};
-use quorate_machine::{Machine, NodeId};
+use super::MAX_TIMER_BUDGETS;
+use quorate_machine::Machine;
 
-/// When the timers of one kind fire, if they do not simply have a budget.
+/// When the timers of one kind fire.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Pace {
     /// At any time, and any number of times.
@@ -16,86 +16,3 @@ pub(super) enum Pace {
 
 /// The kinds of timer that have a [`Pace`].
 pub(super) type Paces<M> = [Option<(<M as Machine>::TimerKind, Pace)>; MAX_TIMER_BUDGETS];
-
-/// Builder methods for scopes with liveness claims. Like [`Scope::fifo`], they store their setting in
-/// [`Scope::streams`], so do not assign that field afterwards. A budget from [`Scope::timer_of`] takes precedence for
-/// the nodes of its role.
-impl<M: Machine, G> Scope<M, G> {
-    /// Timers of this kind fire at any time, and any number of times. Faults still have budgets, so a retry gets
-    /// through in the end, and a livelock is a cycle.
-    ///
-    /// To keep the number of messages in flight finite, a message is lost if an equal one is still on its way. This
-    /// does not apply to [`Scope::connections`], so use [`Scope::idle_timer`] there. A monotone network becomes
-    /// [`Scope::lossy`] with no other losses. The machines must have finitely many states, however often they retry.
-    pub fn retry_timer(self, kind: M::TimerKind) -> Self {
-        self.endless(kind, Pace::Retry)
-    }
-
-    /// Timers of this kind fire any number of times, but only when no message can arrive and no disk can sync. This
-    /// assumes that the timeout is longer than any delay, which a leader election needs in order to finish. Equal
-    /// messages are merged only while a partition or a failed link blocks them. A monotone network becomes [`Scope::lossy`] with no other losses.
-    pub fn idle_timer(self, kind: M::TimerKind) -> Self {
-        self.endless(kind, Pace::Idle)
-    }
-
-    /// Timers of this kind fire up to `times` times, but need not fire. They count as faults: use this for a false
-    /// suspicion, on which progress must not depend.
-    pub fn optional_timer(self, kind: M::TimerKind, times: u8) -> Self {
-        self.timer(kind, times).paced(kind, Some(Pace::Optional))
-    }
-
-    fn endless(mut self, kind: M::TimerKind, pace: Pace) -> Self {
-        if self.network == NetworkKind::Monotone {
-            self = self.lossy(0, 0);
-        }
-        // This budget is never spent.
-        self.timer(kind, 1).paced(kind, Some(pace))
-    }
-
-    /// Sets or clears the pace of one kind of timer.
-    pub(super) fn paced(mut self, kind: M::TimerKind, pace: Option<Pace>) -> Self {
-        if pace.is_none() && self.pace(kind).is_none() {
-            return self;
-        }
-        let paces = &mut self.streams.get_or_insert_with(Streams::none).paces;
-        let own = paces.iter().position(|slot| slot.is_some_and(|(other, _)| other == kind));
-        let at = own.or_else(|| paces.iter().position(Option::is_none));
-        let at = at.unwrap_or_else(|| panic!("{}: more than {MAX_TIMER_BUDGETS} timer budgets", self.name));
-        paces[at] = pace.map(|pace| (kind, pace));
-        self
-    }
-
-    fn paces(&self) -> impl Iterator<Item = &(M::TimerKind, Pace)> {
-        self.streams.iter().flat_map(|streams| streams.paces.iter().flatten())
-    }
-
-    /// The pace of a kind of timer.
-    pub(super) fn pace(&self, kind: M::TimerKind) -> Option<Pace> {
-        self.paces().find(|(other, _)| *other == kind).map(|(_, pace)| *pace)
-    }
-
-    /// The pace of a timer of the node `id`; `None` if the node's role has its own budget.
-    pub(super) fn pace_at(&self, id: NodeId, kind: M::TimerKind) -> Option<Pace> {
-        self.pace(kind).filter(|_| self.timer_budget(id, kind).is_some_and(|at| at < self.timers.len()))
-    }
-
-    /// Whether a timer of the node `id` fires without using a budget.
-    pub(super) fn is_endless(&self, id: NodeId, kind: M::TimerKind) -> bool {
-        matches!(self.pace_at(id, kind), Some(Pace::Retry | Pace::Idle))
-    }
-
-    /// Whether some kind of timer has this pace.
-    pub(super) fn has_pace(&self, wanted: Pace) -> bool {
-        self.paces().any(|(_, pace)| *pace == wanted)
-    }
-
-    pub(super) fn has_endless_timers(&self) -> bool {
-        self.has_pace(Pace::Retry) || self.has_pace(Pace::Idle)
-    }
-
-    /// Whether a step that only resets a timer has an effect: it changes the order of timers, or may postpone the
-    /// timer forever.
-    pub(super) fn resets_matter(&self) -> bool {
-        !self.outlasts.is_empty() || self.has_endless_timers()
-    }
-}

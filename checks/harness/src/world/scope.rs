@@ -253,7 +253,7 @@ impl<M: Machine, G: Default> Scope<M, G> {
 impl<M: Machine, G> Scope<M, G> {
     /// Whether a search drops dead messages.
     pub(super) fn is_reduced(&self) -> bool {
-        let is_simple = !self.has_connections() && self.outlasts.is_empty();
+        let is_simple = !self.has_connections() && !self.resets_matter();
         self.reduced && self.network == NetworkKind::Monotone && is_simple
     }
 

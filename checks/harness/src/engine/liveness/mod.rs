@@ -24,5 +24,5 @@ mod verdict;
 pub(crate) use duties::assumptions;
 pub(super) use duties::{Class, Label};
 pub(super) use graph::Recording;
-pub(crate) use run::loop_of;
-pub(super) use verdict::{Cycles, UNRECORDED};
+pub(crate) use run::{Steps, loop_of};
+pub(super) use verdict::{Cycles, Replayer, UNRECORDED};

@@ -11,7 +11,7 @@ use quorate_spec::{Claim, Liveness, Shape, Spec};
 use stateright::Model;
 
 /// A run: its initial state, and each action with the state after it.
-type Steps<'r, M> = (&'r <M as Model>::State, &'r [(<M as Model>::Action, <M as Model>::State)]);
+pub(crate) type Steps<'r, M> = (&'r <M as Model>::State, &'r [(<M as Model>::Action, <M as Model>::State)]);
 
 /// If `run` is a fair lasso that violates the liveness claim `claim`, the index of the state in which its loop begins.
 /// That is the last state if the run stops there. `print` identifies states.

@@ -6,7 +6,6 @@ use super::graph::{Graph, Recording};
 use super::lasso::{self, Lasso};
 use super::run::loop_by;
 use crate::engine::keep::Keep;
-use crate::engine::search::Search;
 use crate::engine::subject::Subject;
 use crate::engine::table::Table;
 use crate::steps;
@@ -131,7 +130,15 @@ fn withheld(graph: &Graph, roles: &[Role]) -> Vec<(u32, Kind)> {
     graph.states().filter_map(first).collect()
 }
 
-impl<M, K, S> Search<'_, M, K, S>
+/// A model, with the means to recognise its states in the graph.
+pub(in crate::engine) struct Replayer<'a, M, K, S> {
+    pub(in crate::engine) model: &'a M,
+    pub(in crate::engine) keep: &'a K,
+    pub(in crate::engine) subject: S,
+    pub(in crate::engine) table: &'a Table,
+}
+
+impl<M, K, S> Replayer<'_, M, K, S>
 where
     M: Model<State: Clone, Action: Clone>,
     K: Keep<M>,
@@ -139,10 +146,10 @@ where
 {
     /// The verdict of the liveness claim with the index `number`. `plain` is the verdict that an invariant without a
     /// counterexample would have.
-    pub(in crate::engine) fn liveness(
+    pub(in crate::engine) fn verdict(
         &self,
-        number: usize,
-        (cycles, table): (&Cycles, &Table),
+        (number, claim): (usize, &Claim<M>),
+        cycles: &Cycles,
         plain: Verdict<M>,
     ) -> Verdict<M> {
         if let Some(why) = &cycles.duties.mistake {
@@ -155,11 +162,9 @@ where
                 None => plain,
             };
         };
-        let claim = &self.claims[number];
-        let replay = || self.replay(lasso, &cycles.graph, table).filter(|run| self.is_lasso(claim, run));
+        let replay = || self.replay(lasso, &cycles.graph).filter(|run| self.is_lasso(claim, run));
         catch_unwind(AssertUnwindSafe(replay)).ok().flatten().map(Verdict::Violated).unwrap_or_else(|| {
             let why = format!("claim {} gave a different result when its loop was replayed", claim.id());
-            self.purity.note(why.clone());
             Verdict::Unsound { why }
         })
     }
@@ -170,8 +175,8 @@ where
     }
 
     /// Takes the steps of `lasso` in the model.
-    fn replay(&self, lasso: &Lasso, graph: &Graph, table: &Table) -> Option<Run<M>> {
-        let model = self.model;
+    fn replay(&self, lasso: &Lasso, graph: &Graph) -> Option<Run<M>> {
+        let Replayer { model, table, .. } = *self;
         let has_id = |state: &M::State, id: u32| table.find(self.keep.fingerprint(model, state)) == Some(id);
         let (_, init) = steps::initial(model).into_iter().find(|(_, state)| has_id(state, lasso.init))?;
         let mut run = Run { init, steps: Vec::new() };

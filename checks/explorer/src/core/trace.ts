@@ -1,0 +1,173 @@
+// The parts of a trace, as `itf.ts` reads them from a file.
+
+import type { StateStore } from "./states.ts";
+import type { Value } from "./value.ts";
+
+export interface Actor {
+  id: string;
+  name: string;
+  role: string;
+  /** Path of this actor's part of the state, when there is one. */
+  state?: string;
+}
+
+export type Fate = "delivered" | "in-flight" | "dropped" | "duplicated";
+
+export interface Message {
+  id: string;
+  kind: string;
+  label: string;
+  src: string;
+  dst: string;
+  sent: number;
+  /** The steps at which the message arrived: several if it was duplicated, none if it is in flight or lost. */
+  recv: number[];
+  fate: Fate;
+  /** The step at which the message was lost, if known. */
+  lost?: number;
+}
+
+export interface Step {
+  token: string;
+  kind: string;
+  /** A readable description of the step, without Rust `Debug` output. */
+  label: string;
+  actor?: string;
+  recv?: string;
+  sends: string[];
+  causes: number[];
+  time?: number;
+  src?: string;
+  fault?: string;
+  necessary?: boolean;
+  /** The serialised event, which the checker uses for replay. */
+  event?: Value;
+  /** In a refinement check: the specification actions that this step maps to, `stutter`, or why none matches. */
+  refines?: string;
+}
+
+export interface Property {
+  /** A short id such as `PX-S1`, or the property's name if it has no id. */
+  name: string;
+  /** The property in one sentence; may be empty. */
+  text: string;
+  kind: string;
+  /** One character per state: T holds, F fails, ? not evaluated, . does not apply. */
+  values: string;
+  /** The claim's explanation of each failure, by state index. Failures without an explanation have no entry. */
+  why: Record<number, string>;
+}
+
+/** A value that contributes to a violation, and the step that wrote it. */
+export interface Evidence {
+  path: string;
+  /** Absent if the path has no value. */
+  value?: string;
+  /** Whether the value is an element of the set at the path. */
+  element: boolean;
+  since: number;
+}
+
+export interface Alternative {
+  token: string;
+  label: string;
+  /** The id of the actor that would act. */
+  actor?: string;
+  taken: boolean;
+  /** False when the action would change nothing. */
+  effect: boolean;
+  /** True if the action leads out of the bounds of the search. */
+  outside: boolean;
+  /** The names of the properties that fail in the successor state. */
+  breaks: string[];
+}
+
+export interface Operation {
+  id: string;
+  actor: string;
+  label: string;
+  call: number;
+  ret?: number;
+  result?: string;
+  /** Linearisation point, when the checker found one. */
+  point?: number;
+  refused?: boolean;
+}
+
+export interface Span {
+  actor: string;
+  label: string;
+  from: number;
+  to?: number;
+}
+
+export interface Expected {
+  /** The state that the specification reaches by taking the mapped actions. */
+  state?: Value;
+  /** The abstraction of the code's state, if it differs from `state`. */
+  found?: Value;
+  mismatch: string[];
+  action?: string;
+}
+
+export interface Check {
+  kind: string;
+  engine: string;
+  protocol: string;
+  model: string;
+  scope: string;
+  /** What the check is about, in one sentence. */
+  says: string;
+  property: string;
+  /** The property in one sentence. */
+  text: string;
+  expect: string;
+  /** Why the check fails, if this run is not the expected result. */
+  unmet?: string;
+  verdict: string;
+  at?: number;
+  seed?: string;
+  replay: string[];
+  minimised?: { from: number; method: string };
+  exhaustive?: boolean;
+  planted?: string;
+  panic?: string;
+  during?: string;
+  signature?: string;
+  fidelity?: string;
+  config?: Record<string, unknown>;
+}
+
+export interface Trace {
+  id: string;
+  title: string;
+  source: string;
+  description: string;
+  vars: string[];
+  /** Number of states; step i leads to state i, step 0 is the initial state. */
+  length: number;
+  states: StateStore;
+  loop?: number;
+  foreign: boolean;
+  check: Check;
+  actors: Actor[];
+  messages: Message[];
+  steps: Step[];
+  properties: Property[];
+  /** The enabled actions of each state. The action marked `taken` led to the next state. */
+  alternatives: Alternative[][];
+  ops: Operation[];
+  spans: Span[];
+  expected: (Expected | null)[];
+  /** The values that cause the violation, in the order in which they were written. */
+  evidence: Evidence[];
+  annotations: { at: number; actor?: string; text: string }[];
+  risk: number[];
+  riskMethod?: string;
+  notices: string[];
+  fairness: string[];
+  /** What each node waits for where the run stops, one sentence each. */
+  waits: string[];
+  /** The JSON as it was read, for downloads. */
+  raw: Record<string, unknown>;
+}
