@@ -3,8 +3,8 @@
 use quorate_spec::{Claim, Claims, Kind, Spec, Truth};
 use stateright::Model;
 
-/// The model, with the claim that its invariants hold from some point on. That form is the most expensive one,
-/// because every state and step may be part of a counterexample.
+/// The model, with the claim that its invariants hold from some point on. For this form, the components of the whole
+/// graph are computed.
 pub(crate) struct Settling<M: Spec> {
     model: M,
     claims: Claims<M>,

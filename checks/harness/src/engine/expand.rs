@@ -175,10 +175,10 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
         visit.is_repeated
     }
 
-    /// The index of the label of the step that takes `action` in `state`.
+    /// The index of the label of the step that takes `action`, whose kind has the index `kind`, in `state`.
     #[inline(never)]
-    fn label(&self, state: &M::State, action: &M::Action, graph: &mut Recording) -> u32 {
-        graph.index(self.subject.label(self.model, state, action))
+    fn label(&self, state: &M::State, (action, kind): (&M::Action, usize), graph: &mut Recording) -> u32 {
+        graph.index_in_kind(kind, self.subject.label(self.model, state, action))
     }
 
     /// Completes the graph's record of an expanded state: the steps that a bound disables, and the goals and premises
@@ -220,7 +220,7 @@ impl<M: Model<Action: Clone>, S: Subject<M>> Rules<'_, M, S> {
             let kind = tally.coverage.index(subject.kind(model, &action));
             let copy = visit.has_step_claims.then(|| action.clone());
             let is_fault = is_end && subject.is_fault(model, &action);
-            let label = visit.records_graph.then(|| self.label(state, &action, &mut notes.graph));
+            let label = visit.records_graph.then(|| self.label(state, (&action, kind), &mut notes.graph));
             let Some(next) = model.next_state(state, action) else { continue };
             let is_stutter = subject.is_stutter(model, state, &next);
             is_end &= is_fault || is_stutter;

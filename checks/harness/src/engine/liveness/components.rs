@@ -42,12 +42,13 @@ impl Question<'_> {
     /// For each state: whether a run can be in it while the claim applies and can still be violated.
     pub(super) fn open_states(&self) -> Vec<bool> {
         let mut is_open = vec![false; self.graph.ids()];
+        self.graph.states().for_each(|id| is_open[id as usize] = self.begins_at(id));
+        if self.graph.states().all(|id| is_open[id as usize] || !self.stays_open_at(id)) {
+            return is_open;
+        }
         let mut stack = Vec::new();
-        for first in self.graph.states() {
-            if !is_open[first as usize] && self.begins_at(first) {
-                is_open[first as usize] = true;
-                stack.push(first);
-            }
+        for first in self.graph.states().filter(|id| self.begins_at(*id)) {
+            stack.push(first);
             while let Some(id) = stack.pop() {
                 for to in self.graph.edges(id).filter_map(|edge| edge.to) {
                     if !is_open[to as usize] && self.stays_open_at(to) {
@@ -87,7 +88,8 @@ impl Components {
             again: Vec::new(),
             is_found: false,
         };
-        finder.split(0..is_open.len() as u32);
+        // Later states first: most of their successors are finished by then, so the graph is read almost in order.
+        finder.split((0..is_open.len() as u32).rev());
         while !finder.again.is_empty() {
             // The remains of different components cannot form a new component together, so one pass serves them all.
             let states = std::mem::take(&mut finder.again);
@@ -171,15 +173,20 @@ impl<'g> Finder<'g> {
 
     fn judge(&mut self, component: &[u32]) {
         let question = self.question;
-        component.iter().for_each(|id| self.marks[*id as usize] = CURRENT);
+        let misses_goal = component.iter().any(|id| !question.is_goal(*id));
+        component
+            .iter()
+            .for_each(|id| self.marks[*id as usize] = if misses_goal { CURRENT } else { EXCLUDED });
+        if !misses_goal {
+            return;
+        }
         component.iter().for_each(|id| self.count(*id));
         let is_neglected = |duty: &u32, strong: bool| {
             let Account { enabled, is_fulfilled, .. } = self.accounts[*duty as usize];
             let is_due = if strong { enabled > 0 } else { enabled as usize == component.len() };
             question.is_strong[*duty as usize] == strong && is_due && !is_fulfilled
         };
-        let is_hopeless = self.touched.iter().any(|duty| is_neglected(duty, false))
-            || component.iter().all(|id| question.is_goal(*id));
+        let is_hopeless = self.touched.iter().any(|duty| is_neglected(duty, false));
         let is_fair = !is_hopeless && !self.touched.iter().any(|duty| is_neglected(duty, true));
         if !is_hopeless && !is_fair {
             let must_be_avoided = |id: u32| {

@@ -4,7 +4,7 @@
 //! of its edges, and for each edge its label and the distance from the previous target. States that a breadth-first
 //! search finds together have nearby ids, so the distances are short.
 
-use super::duties::Label;
+use super::duties::{Class, Label};
 use crate::engine::table::Table;
 use hashbrown::HashMap;
 
@@ -44,6 +44,10 @@ pub(in crate::engine) struct Recording {
     thread: (u32, u32),
     indices: HashMap<Label, u32>,
     new_labels: Vec<(u32, Label)>,
+    /// For each kind of action: the last label that postpones nothing, without its kind, and the label's index.
+    recent: Vec<Option<(bool, Option<u64>, u32)>>,
+    /// Whether a step was disabled by a bound.
+    has_withheld: bool,
     /// The steps and flags of the states whose successors may not have ids yet.
     steps: Vec<(u32, Target)>,
     flags: Vec<u8>,
@@ -68,7 +72,24 @@ impl Recording {
         })
     }
 
+    /// Like [`Recording::index`], but usually without hashing. `kind` is a small number for the label's kind.
+    #[inline]
+    pub(in crate::engine) fn index_in_kind(&mut self, kind: usize, label: Label) -> u32 {
+        let Class { is_fault, owner, .. } = label.class;
+        match self.recent.get(kind) {
+            _ if !label.postpones.is_empty() => self.index(label),
+            Some(Some(recent)) if (recent.0, recent.1) == (is_fault, owner) => recent.2,
+            _ => {
+                let index = self.index(label);
+                self.recent.resize(self.recent.len().max(kind + 1), None);
+                self.recent[kind] = Some((is_fault, owner, index));
+                index
+            }
+        }
+    }
+
     /// Adds a step to the state with this fingerprint.
+    #[inline]
     pub(in crate::engine) fn step(&mut self, label: u32, to: u128) {
         self.steps.push((label, Target::State(to)));
     }
@@ -80,6 +101,7 @@ impl Recording {
 
     /// Adds a step that only a bound disables.
     pub(in crate::engine) fn withheld(&mut self, label: u32) {
+        self.has_withheld = true;
         self.steps.push((label, Target::Withheld));
     }
 
@@ -100,6 +122,11 @@ impl Recording {
     /// Writes the records of the pending states. A state with a successor that is not in `table`, because the table
     /// is full, gets no record.
     pub(in crate::engine) fn resolve(&mut self, table: &Table) {
+        // Prefetch the bucket of every successor first, so that the memory accesses overlap.
+        let touch = |(_, target): &(u32, Target)| {
+            if let Target::State(print) = target { table.touch(*print) } else { 0 }
+        };
+        std::hint::black_box(self.steps.iter().fold(0, |sum, step| sum ^ touch(step)));
         let (mut first_step, mut first_flag) = (0, 0);
         for (id, steps, flags) in self.pending.drain(..) {
             let start = self.bytes.len();
@@ -164,6 +191,8 @@ pub(super) struct Graph {
     pub(super) labels: Vec<Option<Label>>,
     /// Whether states are missing because the graph has reached its maximum size.
     pub(super) is_full: bool,
+    /// Whether a bound disables any step.
+    pub(super) has_withheld: bool,
     flag_bytes: usize,
     positions: Vec<u32>,
     pieces: Vec<Vec<u8>>,
@@ -173,7 +202,15 @@ impl Graph {
     /// An empty graph for this many initial states and liveness claims.
     pub(super) fn new(initial: u32, claims: usize) -> Graph {
         let (labels, positions, pieces) = (Vec::new(), Vec::new(), vec![Vec::new()]);
-        Graph { initial, labels, is_full: false, flag_bytes: claims.div_ceil(4), positions, pieces }
+        Graph {
+            initial,
+            labels,
+            is_full: false,
+            has_withheld: false,
+            flag_bytes: claims.div_ceil(4),
+            positions,
+            pieces,
+        }
     }
 
     /// Moves the records of one thread into the graph. All ids so far are below `ids`.
@@ -182,6 +219,7 @@ impl Graph {
             self.labels.resize(self.labels.len().max(index as usize + 1), None);
             self.labels[index as usize] = Some(label);
         }
+        self.has_withheld |= recording.has_withheld;
         self.positions.resize(ids as usize, OPEN);
         let mut bytes = recording.bytes.as_slice();
         for (id, length) in recording.finished.drain(..) {

@@ -127,7 +127,7 @@ fn withheld(graph: &Graph, roles: &[Role]) -> Vec<(u32, Kind)> {
         let edge = edges.find(|edge| edge.to.is_none() && !roles[edge.label as usize].serves.is_empty())?;
         Some((id, graph.labels[edge.label as usize].as_ref()?.class.kind))
     };
-    graph.states().filter_map(first).collect()
+    if graph.has_withheld { graph.states().filter_map(first).collect() } else { Vec::new() }
 }
 
 /// A model, with the means to recognise its states in the graph.
