@@ -9,7 +9,7 @@
 //!
 //! The `examples` folder has a program for each starting point: `counter.rs` checks a model, `lock.rs` checks a
 //! machine at every level, and `foreign.rs` checks third-party code. [`prelude`] exports the common names, which come
-//! from this crate, [`machine`], [`spec`] and [`stateright`].
+//! from this crate, [`machine`], [`spec`] and [`stateright`]. [`adapter`] checks a stateright model as it is.
 //!
 //! # Terms
 //!
@@ -64,6 +64,7 @@
 
 pub use {quorate_machine as machine, quorate_spec as spec, stateright};
 
+pub mod adapter;
 pub mod cli;
 pub mod engine;
 pub mod escape;

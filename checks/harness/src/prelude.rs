@@ -40,6 +40,7 @@
 //! quorate::test::complete(Light);
 //! ```
 
+pub use crate::adapter::Adapter;
 pub use crate::linear::Sequential;
 pub use crate::refine::{OnWorld, Refinement, Refines, Walk};
 pub use crate::registry::{LockstepTest, ProptestCheck, Registry, Sampling, Search};

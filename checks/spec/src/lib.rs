@@ -186,6 +186,11 @@ pub trait Spec: Model + Sized {
         Vec::new()
     }
 
+    /// The messages that are in flight in the initial state `init`.
+    fn initial_messages(&self, _init: &Self::State) -> Vec<DiagramMessage> {
+        Vec::new()
+    }
+
     /// The diagram of the step that takes `action` from `before` to `after`.
     fn picture(&self, _before: &Self::State, action: &Self::Action, _after: &Self::State) -> Diagram
     where

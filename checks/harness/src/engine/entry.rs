@@ -125,14 +125,24 @@ where
     M::Action: Clone + Send + Sync,
     C: Hash,
 {
-    let mut report = conclude(model, &Quotient::new(model, symmetry), BySpec, options);
+    search_quotient(model, &Quotient::new(model, symmetry, false), options)
+}
+
+fn search_quotient<M, C>(model: &M, quotient: &Quotient<'_, M, C>, options: &Options) -> Report<M>
+where
+    M: Spec + Sync,
+    M::State: Clone + Eq + Send + Sync,
+    M::Action: Clone + Send + Sync,
+    C: Hash,
+{
+    let mut report = conclude(model, quotient, BySpec, options);
     report.remarks.reductions.push("one state for each symmetry class".to_owned());
     report
 }
 
 /// Like [`search_symmetric`], but returns the report in the types of model `N`; see [`search_as`].
 pub(crate) fn search_symmetric_as<M, C, N>(
-    (model, symmetry): (&M, &Symmetry<M, C>),
+    (model, symmetry, has_ties): (&M, &Symmetry<M, C>, bool),
     options: &Options,
     (state, action): Casts<M, N>,
     claims: &[Claim<N>],
@@ -147,5 +157,5 @@ where
     N::Action: 'static,
 {
     let recast = Recast { state: Box::new(state), action: Box::new(action) };
-    recast.report(search_symmetric(model, symmetry, options), claims)
+    recast.report(search_quotient(model, &Quotient::new(model, symmetry, has_ties), options), claims)
 }

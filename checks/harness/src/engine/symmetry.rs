@@ -53,6 +53,9 @@ pub(super) struct Quotient<'a, M: Model, C> {
     model: &'a M,
     claims: Vec<Claim<M>>,
     symmetry: &'a Symmetry<M, C>,
+    /// Whether permutations of one state may have different canonical forms. If so, the successors of two merged
+    /// states may have different forms too, and are compared by the values of their claims.
+    has_ties: bool,
     is_fault: fn(&M, &M::Action) -> bool,
     asymmetries: Mutex<BTreeSet<String>>,
     classes: Mutex<Store<(Facts, M::State)>>,
@@ -98,7 +101,7 @@ where
     M::State: Clone + Eq,
     M::Action: Clone,
 {
-    pub(super) fn new(model: &'a M, symmetry: &'a Symmetry<M, C>) -> Self
+    pub(super) fn new(model: &'a M, symmetry: &'a Symmetry<M, C>, has_ties: bool) -> Self
     where
         M: Spec,
     {
@@ -106,6 +109,7 @@ where
             model,
             claims: BySpec.claims(model),
             symmetry,
+            has_ties,
             is_fault: M::is_fault,
             asymmetries: Mutex::default(),
             classes: Mutex::default(),
@@ -120,6 +124,16 @@ where
         fingerprint(&(self.symmetry.canonical)(self.model, state))
     }
 
+    /// The value by which a successor is compared.
+    fn class(&self, state: &M::State) -> u128 {
+        if !self.has_ties {
+            return self.print(state);
+        }
+        fingerprint(
+            &self.claims.iter().map(|claim| claim.at_state(self.model, state) as u8).collect::<Vec<_>>(),
+        )
+    }
+
     /// The steps from a state, sorted by the class of their successor.
     fn moves(&self, state: &M::State) -> Vec<Move> {
         let (mut actions, mut moves) = (Vec::new(), Vec::new());
@@ -130,7 +144,7 @@ where
             if self.model.within_boundary(&next) {
                 let over = |claim: &Claim<M>| claim.over_step(self.model, state, &action, &next) as u8;
                 let truths = self.claims.iter().map(over).collect();
-                moves.push(Move { class: Some(self.print(&next)), truths, is_fault });
+                moves.push(Move { class: Some(self.class(&next)), truths, is_fault });
             } else {
                 moves.push(Move { class: None, truths: Vec::new(), is_fault });
             }

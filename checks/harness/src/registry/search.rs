@@ -136,9 +136,18 @@ where
     /// Searches one state of each symmetry class, as [`search_symmetric`](crate::engine::search_symmetric)
     /// does. For a world, pass [`Symmetry::of_roles`]. The check fails if the model or a claim distinguishes
     /// two states of one class.
-    pub fn symmetric<C: Hash + 'static>(mut self, symmetry: Symmetry<M, C>) -> Self {
+    pub fn symmetric<C: Hash + 'static>(self, symmetry: Symmetry<M, C>) -> Self {
+        self.symmetric_with(symmetry, false)
+    }
+
+    /// Like [`Search::symmetric`]. `has_ties` says that permutations of one state may have different canonical forms.
+    pub(crate) fn symmetric_with<C: Hash + 'static>(
+        mut self,
+        symmetry: Symmetry<M, C>,
+        has_ties: bool,
+    ) -> Self {
         self.symmetric = Some(Box::new(move |model, options, claims| {
-            search_symmetric_as((model, &symmetry), options, (State::of, Action::of), claims)
+            search_symmetric_as((model, &symmetry, has_ties), options, (State::of, Action::of), claims)
         }));
         self
     }

@@ -9,7 +9,8 @@ use crate::steps::converted;
 use crate::trace::{Expected, Form, Mark};
 use crate::verdict::Run;
 use quorate_spec::{
-    Actor, Claim, Counterpart, Diagram, Kind, OfState, OfStep, Reason, Remarks, Shape, Spec, Trigger,
+    Actor, Claim, Counterpart, Diagram, DiagramMessage, Kind, OfState, OfStep, Reason, Remarks, Shape, Spec,
+    Trigger,
 };
 use serde_json::Value;
 use stateright::Model;
@@ -110,6 +111,7 @@ trait Object: Send + Sync {
     fn forget(&self);
     fn hindsight(&self, claim: &str, states: &[&State], action: &Action) -> Option<String>;
     fn actors(&self, init: &State) -> Vec<Actor>;
+    fn initial_messages(&self, init: &State) -> Vec<DiagramMessage>;
     fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram;
     fn state_value(&self, state: &State) -> Value;
     fn action_value(&self, action: &Action) -> Value;
@@ -240,6 +242,10 @@ where
 
     fn actors(&self, init: &State) -> Vec<Actor> {
         self.model.actors(init.typed())
+    }
+
+    fn initial_messages(&self, init: &State) -> Vec<DiagramMessage> {
+        self.model.initial_messages(init.typed())
     }
 
     fn hindsight(&self, claim: &str, states: &[&State], action: &Action) -> Option<String> {

@@ -83,7 +83,10 @@ where
         builder.note_beside(None, init);
         let fp = builder.written.state(recorder.vars(init), Value::from("init"), Map::new());
         let token = init_token(builder.init_position(init, &fp));
-        builder.written.steps.push(Step { token, kind: "init".to_owned(), fp, ..Step::default() });
+        let sent = || recorder.model.initial_messages(init);
+        let sent = recorder.guarded("listing the initial messages", sent, |_| Vec::new());
+        let sends = sent.iter().map(|message| builder.written.messages.send(message, 0)).collect();
+        builder.written.steps.push(Step { token, kind: "init".to_owned(), fp, sends, ..Step::default() });
         builder.note_values(None, init);
         builder
     }

@@ -46,10 +46,12 @@ impl Messages {
         Some(message.sent)
     }
 
-    /// Records that a message is lost at `step`.
+    /// Records that a message is lost at `step`. If all copies have already arrived, a duplicate of the last is lost.
     pub(crate) fn lose(&mut self, message: &DiagramMessage, step: usize) -> String {
         let Some(index) = self.oldest(message, Delivery::InFlight) else {
-            return self.add(message, 0, Delivery::Dropped, Some(step));
+            let last = self.copies.get(&message.key).and_then(|copies| copies.last());
+            let sent = last.map_or(0, |index| self.messages[*index].sent);
+            return self.add(message, sent, Delivery::Dropped, Some(step));
         };
         let message = &mut self.messages[index];
         (message.fate, message.recv) = (Delivery::Dropped, Some(step));

@@ -1,7 +1,7 @@
 //! Implements `Model` and `Spec` for the type-erased model.
 
 use super::{Action, State, Untyped};
-use quorate_spec::{Actor, Claims, Counterpart, Diagram, Kind, Remarks, Spec};
+use quorate_spec::{Actor, Claims, Counterpart, Diagram, DiagramMessage, Kind, Remarks, Spec};
 use stateright::Model;
 
 impl Model for Untyped {
@@ -74,6 +74,10 @@ impl Spec for Untyped {
 
     fn actors(&self, init: &State) -> Vec<Actor> {
         self.0.actors(init)
+    }
+
+    fn initial_messages(&self, init: &State) -> Vec<DiagramMessage> {
+        self.0.initial_messages(init)
     }
 
     fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {

@@ -1,0 +1,9 @@
+//! stateright models in the adapter: their counts and verdicts beside stateright's, their traces, and their commands.
+
+mod bridge;
+mod commands;
+mod compare;
+mod courier;
+mod diagrams;
+mod plain;
+mod registers;
