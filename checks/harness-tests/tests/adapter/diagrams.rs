@@ -42,7 +42,7 @@ fn every_kind_of_step_has_its_lane_label_and_fault() {
         ("random", Some("a0"), "sender 0 chooses 2 for weight", None),
         ("drop", None, "the network loses Parcel(2) to depot 1", Some("loss")),
         ("timeout", Some("a0"), "sender 0: Retry timer fires", None),
-        ("deliver", Some("a1"), "depot 1 receives Parcel(2) from sender 0", None),
+        ("deliver", Some("a1"), "depot 1 receives Parcel(2)", None),
         ("crash", Some("a1"), "depot 1 crashes", Some("crash")),
         ("recover", Some("a1"), "depot 1 restarts", Some("restart")),
     ];

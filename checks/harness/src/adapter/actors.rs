@@ -235,7 +235,7 @@ where
     diagram.label = match action {
         Deliver { src, dst, msg } => {
             let received = diagram.receives.insert(message(*src, *dst, msg));
-            format!("{} receives {} from {}", name(dst), received.label, name(src))
+            format!("{} receives {}", name(dst), received.label)
         }
         Drop(lost) => {
             diagram.drops.push(message(lost.src, lost.dst, &lost.msg));
