@@ -34,6 +34,10 @@ struct Paxos;
 struct Scopes;
 
 #[cfg(doctest)]
+#[doc = include_str!("stateright.md")]
+struct Stateright;
+
+#[cfg(doctest)]
 #[doc = include_str!("third-party.md")]
 struct ThirdParty;
 
