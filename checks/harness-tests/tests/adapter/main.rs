@@ -5,5 +5,6 @@ mod commands;
 mod compare;
 mod courier;
 mod diagrams;
+mod eventually;
 mod plain;
 mod registers;

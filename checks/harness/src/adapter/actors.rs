@@ -3,7 +3,7 @@
 use super::{Adapter, text};
 use crate::engine::fingerprint;
 use crate::trace::from_debug;
-use quorate_spec::{Diagram, DiagramMessage, Kind};
+use quorate_spec::{Diagram, DiagramMessage, Fairness, Kind};
 use serde_json::{Value, json};
 use stateright::Model;
 use stateright::actor::ActorModelAction::{Crash, Deliver, Drop, Recover, SelectRandom, Timeout};
@@ -20,6 +20,7 @@ pub(super) struct Drawing<M: Model> {
     pub(super) lanes: fn(&M, &M::State) -> Vec<Lane>,
     pub(super) in_flight: fn(&M::State) -> Vec<DiagramMessage>,
     pub(super) step: fn(&M, &M::State, &M::Action) -> Diagram,
+    pub(super) waits: fn(&M, &M::State) -> Vec<String>,
     /// The text by which a trace identifies an action.
     pub(super) action: fn(&M::Action) -> String,
     /// A state as the variables of a trace.
@@ -34,7 +35,7 @@ where
     /// Adapts an actor model. Its traces have a lane for each actor and an arrow for each message.
     ///
     /// The kinds of action are `deliver`, `drop`, `timeout`, `crash`, `recover` and `random`. Drops and crashes are
-    /// faults.
+    /// faults. For [`Fairness::per`], each message, timer and choice is an owner, and so is each actor that recovers.
     #[track_caller]
     pub fn actors(model: ActorModel<A, C, H>) -> Self {
         Adapter {
@@ -42,10 +43,27 @@ where
             hash,
             kind: kind::<A>,
             is_fault: |action| matches!(action, Drop(_) | Crash(_)),
-            drawing: Some(Drawing { lanes, in_flight, step, action: action_text::<A>, variables }),
+            owner: |action| Some(owner::<A>(action)),
+            drawing: Some(Drawing { lanes, in_flight, step, waits, action: action_text::<A>, variables }),
             expression: Some("quorate::adapter::Adapter::actors(model())".to_owned()),
             ..Adapter::new(model)
         }
+    }
+
+    /// Assumes that the network and the actors are fair, for `eventually` properties:
+    ///
+    /// * A message that can be delivered again and again is delivered, even on a lossy network.
+    /// * A timer that stays set fires.
+    /// * A pending random choice is made.
+    /// * A crashed actor recovers.
+    pub fn fair(mut self) -> Self {
+        self.fairness.extend([
+            Fairness::strong("deliver").per("message"),
+            Fairness::weak("timeout").per("timer"),
+            Fairness::weak("random").per("choice"),
+            Fairness::weak("recover").per("actor"),
+        ]);
+        self.with_source(".fair()")
     }
 }
 
@@ -74,6 +92,15 @@ fn kind<A: Actor>(action: &Action<A>) -> Kind {
         Recover(_) => "recover",
         SelectRandom { .. } => "random",
     })
+}
+
+/// The message, timer, choice or actor that an action concerns. All values of one choice have the same owner.
+fn owner<A: Actor>(action: &Action<A>) -> u64 {
+    let print = match action {
+        SelectRandom { actor, key, .. } => fingerprint(&(actor, key)),
+        _ => fingerprint(action),
+    };
+    print as u64
 }
 
 /// Unlike stateright's text, this one has the key of a random choice, so that different actions have different texts.
@@ -183,6 +210,26 @@ fn in_flight<A: Actor<Msg: Ord>, H>(state: &ActorModelState<A, H>) -> Vec<Diagra
         all.into_iter().map(|(src, dst, sent)| message(src, dst, sent)).collect();
     all.sort();
     all
+}
+
+/// Why each actor does nothing in a state in which a run stops.
+fn waits<A, C, H>(model: &ActorModel<A, C, H>, state: &ActorModelState<A, H>) -> Vec<String>
+where
+    A: Actor<Msg: Ord, Timer: Ord>,
+    H: Clone + Debug + Hash,
+{
+    let messages = in_flight(state);
+    let wait = |index: usize| {
+        let Lane { id, name, .. } = lane(&model.actors, Id::from(index));
+        let mut labels: Vec<&str> =
+            messages.iter().filter(|sent| sent.to == id).map(|sent| &*sent.label).collect();
+        labels.dedup();
+        match labels.is_empty() {
+            true => format!("{name} has no message to receive"),
+            false => format!("receiving {} changes nothing for {name}", labels.join(" or ")),
+        }
+    };
+    (0..model.actors.len()).map(wait).collect()
 }
 
 /// The actor that performs an action; `None` for the loss of a message.

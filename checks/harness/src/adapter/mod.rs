@@ -45,11 +45,12 @@ use crate::engine::{Limits, fingerprint};
 use crate::stated;
 use crate::trace::export::RustModel;
 use actors::Drawing;
-use quorate_spec::{Claim, Kind};
+use quorate_spec::{Claim, Fairness, Kind};
 use stateright::{Model, Representative};
 use std::fmt::Debug;
 use std::hash::Hash;
 use std::panic::Location;
+use std::sync::atomic::AtomicBool;
 
 type StateFn<M, T> = fn(&<M as Model>::State) -> T;
 type ActionFn<M, T> = fn(&<M as Model>::Action) -> T;
@@ -73,6 +74,10 @@ pub struct Adapter<M: Model> {
     hashes_debug: bool,
     kind: ActionFn<M, Kind>,
     is_fault: ActionFn<M, bool>,
+    owner: ActionFn<M, Option<u64>>,
+    fairness: Vec<Fairness>,
+    /// The kinds that [`Adapter::assume`] names, each with whether an action had it. A misspelt kind is never seen.
+    assumed: Vec<(Kind, AtomicBool)>,
     representative: Option<StateFn<M, M::State>>,
     /// `None` unless the adapter was created by [`Adapter::actors`].
     drawing: Option<Drawing<M>>,
@@ -100,6 +105,9 @@ where
             hashes_debug: false,
             kind: |action| text::kind_of(action),
             is_fault: |_| false,
+            owner: |_| None,
+            fairness: Vec::new(),
+            assumed: Vec::new(),
             representative: None,
             drawing: None,
             limits: Limits::default(),
@@ -154,6 +162,22 @@ where
     /// Declares which actions are faults. A fault need not happen, so a run may end where only faults are enabled.
     pub fn faults(mut self, is_fault: fn(&M::Action) -> bool) -> Self {
         self.is_fault = is_fault;
+        self.expression = None;
+        self
+    }
+
+    /// Adds a fairness assumption, under which `eventually` properties are checked. [`Fairness::progress`] is always
+    /// assumed. The check fails if no action has a kind that `fairness` names.
+    pub fn assume(mut self, fairness: Fairness) -> Self {
+        self.assumed.extend(fairness.kinds().iter().map(|kind| (*kind, AtomicBool::new(false))));
+        self.fairness.push(fairness);
+        self.expression = None;
+        self
+    }
+
+    /// Sets the number by which [`Fairness::per`] tells actions apart, such as that of the node that acts.
+    pub fn owners(mut self, owner: fn(&M::Action) -> Option<u64>) -> Self {
+        self.owner = owner;
         self.expression = None;
         self
     }

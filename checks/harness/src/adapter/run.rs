@@ -55,7 +55,7 @@ where
         let (limits, is_symmetric) = (self.limits, self.representative.is_some());
         let search =
             Search::new(PROTOCOL, &name, self, form).only(&ids).stop(Stop::AllDecided).limits(limits);
-        let search = search.rust(&source.uses, &source.expression);
+        let search = search.scope("default", "").rust(&source.uses, &source.expression);
         if !is_symmetric {
             return search;
         }

@@ -1,12 +1,11 @@
 //! Implements `Model` and `Spec` for the adapter.
 
 use super::{Adapter, State, text};
-use quorate_spec::{
-    Actor, Claims, Diagram, DiagramMessage, Kind, OfState, Remarks, Shape, Spec, Trigger, Truth,
-};
+use quorate_spec::{Actor, Claims, Diagram, DiagramMessage, Fairness, Kind, OfState, Remarks, Shape, Spec};
 use stateright::Model;
 use std::fmt::Debug;
 use std::hash::Hash;
+use std::sync::atomic::Ordering::Relaxed;
 
 impl<M> Model for Adapter<M>
 where
@@ -65,31 +64,53 @@ where
     }
 
     fn kind(&self, action: &M::Action) -> Kind {
-        (self.kind)(action)
+        let kind = (self.kind)(action);
+        for (_, is_seen) in
+            self.assumed.iter().filter(|(own, is_seen)| !is_seen.load(Relaxed) && *own == kind)
+        {
+            is_seen.store(true, Relaxed);
+        }
+        kind
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {
         for (index, claim) in self.claims.iter().enumerate() {
-            let holds = OfState::at(index, |adapter: &Self, state, index| {
-                let truth = adapter.claims[index].at_state(&adapter.model, state);
-                if truth == Truth::Holds { Ok(()) } else { Err(None) }
-            });
-            let applies = OfState::at(index, |adapter: &Self, state, index| {
-                if adapter.claims[index].triggered_at(&adapter.model, state) { Ok(()) } else { Err(None) }
-            });
+            let holds =
+                OfState::at(index, |adapter: &Self, state, index| match adapter.claims[index].shape() {
+                    Shape::Always(holds) | Shape::Sometimes(holds) if holds.holds(&adapter.model, state) => {
+                        Ok(())
+                    }
+                    _ => Err(None),
+                });
+            // A stateright property has one of these two shapes, and no trigger.
             let shape = match claim.shape() {
                 Shape::Sometimes(_) => Shape::Sometimes(holds),
                 _ => Shape::Always(holds),
             };
-            claims
-                .add(claim.id(), claim.text(), shape)
-                .triggered(Trigger::State(applies))
-                .stated_at(self.place);
+            claims.add(claim.id(), claim.text(), shape).with_liveness(claim.liveness()).stated_at(self.place);
         }
     }
 
-    fn after_search(&self, _complete: bool) -> Remarks {
+    /// Progress is always assumed, so that another assumption can only remove counterexamples.
+    fn fairness(&self) -> Vec<Fairness> {
+        std::iter::once(Fairness::progress()).chain(self.fairness.iter().cloned()).collect()
+    }
+
+    fn owner(&self, action: &M::Action) -> Option<u64> {
+        (self.owner)(action)
+    }
+
+    fn waits(&self, state: &Self::State) -> Vec<String> {
+        self.drawing.as_ref().map_or_else(Vec::new, |drawing| (drawing.waits)(&self.model, state))
+    }
+
+    fn after_search(&self, complete: bool) -> Remarks {
         let mut remarks = Remarks::default();
+        for (kind, _) in self.assumed.iter().filter(|(_, is_seen)| complete && !is_seen.load(Relaxed)) {
+            remarks
+                .failures
+                .push(format!("fairness is assumed of the kind {kind}, but no action has that kind"));
+        }
         let model = std::any::type_name::<M>();
         if self.drawing.is_none() && model.starts_with("stateright::actor::") {
             let advice =
