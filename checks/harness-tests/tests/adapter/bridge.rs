@@ -127,19 +127,19 @@ fn a_canonical_representative_gives_the_counts_of_stateright() {
 
 #[test]
 fn a_representative_with_ties_gives_the_verdicts_of_stateright() {
-    let by_place = |road: &Road| {
+    let crossing_last = |road: &Road| {
         let mut road = road.clone();
-        road.cars.sort_by_key(|(place, _)| *place);
+        road.cars.sort_by_key(|(place, _)| *place == Place::Crossing);
         road
     };
     for bridge in [CAREFUL, CARELESS] {
-        let found = ours(Adapter::new(bridge.clone()).symmetry_fn(by_place));
+        let found = ours(Adapter::new(bridge.clone()).symmetry_fn(crossing_last));
         assert_eq!(
             found.failed,
-            theirs(&bridge.clone().checker().symmetry_fn(by_place).spawn_dfs().join()).failed
+            theirs(&bridge.clone().checker().symmetry_fn(crossing_last).spawn_dfs().join()).failed
         );
         let (least, most) = (ours(Adapter::new(bridge.clone()).symmetry()), ours(Adapter::new(bridge)));
-        assert!(least.states <= found.states && found.states < most.states, "{found:?}");
+        assert!(least.states < found.states && found.states < most.states, "{found:?}");
     }
 }
 
