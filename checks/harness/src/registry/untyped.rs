@@ -9,8 +9,8 @@ use crate::steps::converted;
 use crate::trace::{Expected, Form, Mark};
 use crate::verdict::Run;
 use quorate_spec::{
-    Actor, Claim, Counterpart, Diagram, Fairness, Kind, Liveness, OfState, OfStep, Reason, Remarks, Shape,
-    Spec, Trigger,
+    Actor, Claim, Counterpart, Diagram, DiagramMessage, Fairness, Kind, Liveness, OfState, OfStep, Reason,
+    Remarks, Shape, Spec, Trigger,
 };
 use serde_json::Value;
 use stateright::Model;
@@ -117,6 +117,7 @@ trait Object: Send + Sync {
     fn forget(&self);
     fn hindsight(&self, claim: &str, states: &[&State], action: &Action) -> Option<String>;
     fn actors(&self, init: &State) -> Vec<Actor>;
+    fn initial_messages(&self, init: &State) -> Vec<DiagramMessage>;
     fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram;
     fn state_value(&self, state: &State) -> Value;
     fn action_value(&self, action: &Action) -> Value;
@@ -268,6 +269,10 @@ where
 
     fn actors(&self, init: &State) -> Vec<Actor> {
         self.model.actors(init.typed())
+    }
+
+    fn initial_messages(&self, init: &State) -> Vec<DiagramMessage> {
+        self.model.initial_messages(init.typed())
     }
 
     fn hindsight(&self, claim: &str, states: &[&State], action: &Action) -> Option<String> {
