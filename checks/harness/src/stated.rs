@@ -99,3 +99,8 @@ fn add<M: Model>(claims: &mut Claims<M>, property: &Property<M>) {
         Expectation::Eventually => claims.eventually(id, property.name, property.condition),
     };
 }
+
+/// A property's id with its sentence. A stateright property has only a name, which serves as both.
+pub(crate) fn titled(id: &str, text: &str) -> String {
+    if id == text { id.to_owned() } else { format!("{id} ({text})") }
+}

@@ -19,6 +19,7 @@ use crate::guard::{hush, quietly};
 use crate::plural::plural;
 use crate::refine::{OnWorld, Refinement, Refines};
 use crate::registry::{Check, Conclusion, Context, Judgement, Outcome, PropertyResult};
+use crate::stated::titled;
 use crate::trace::{CheckInfo, Form, Recorder, Trace, ending, loop_heading, step_changes};
 use crate::verdict::{Run, Verdict};
 use crate::world::WorldModel;
@@ -210,8 +211,8 @@ pub fn check(check: impl Into<Check>) -> Outcome {
     let mut message = String::new();
     for result in &outcome.results {
         let (Judgement::Unmet(reason) | Judgement::Cut(reason)) = &result.judgement else { continue };
-        let (property, text, reason) = (visible(&result.property), visible(&result.text), visible(reason));
-        let _ = write!(message, "\n  {property} ({text}): {reason}");
+        let _ =
+            write!(message, "\n  {}: {}", visible(&titled(&result.property, &result.text)), visible(reason));
         for sentence in result.sentence.iter().flat_map(|sentence| sentence.lines()) {
             let _ = write!(message, "\n    {}", visible(sentence));
         }

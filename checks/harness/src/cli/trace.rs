@@ -5,6 +5,7 @@ use super::paint::Paint;
 use super::{Failure, fail};
 use crate::plural::plural;
 use crate::registry::{LiveModel, Registry};
+use crate::stated::titled;
 use crate::trace::{Trace, ending, export, loop_heading, plain_steps, step_changes};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -77,7 +78,7 @@ fn print_steps(trace: &Trace, out: &mut Out<'_>, paint: Paint) {
             value.get(index) == Some(&b'F') && was != Some(&b'F')
         });
         let violated: Vec<String> =
-            violated.map(|row| paint.bad(&format!("  ✗ {} ({})", row.name, row.text))).collect();
+            violated.map(|row| paint.bad(&format!("  ✗ {}", titled(&row.name, &row.text)))).collect();
         let label = if step.label.is_empty() { &step.kind } else { &step.label };
         let actor = harness.actors.iter().find(|actor| Some(&actor.id) == step.actor.as_ref());
         // Omit the actor's name if the label already begins with it.

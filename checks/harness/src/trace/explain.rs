@@ -11,6 +11,7 @@ use super::minimise::minimise;
 use super::record::Recorder;
 use crate::guard::quietly;
 use crate::plural::plural;
+use crate::stated::titled;
 use crate::steps;
 use crate::verdict::Run;
 use quorate_flat::Set;
@@ -260,7 +261,7 @@ pub(super) fn describe(trace: &Trace, is_guess: bool) -> String {
         Some(step) if at > 0 && !step.label.is_empty() => format!("step {at}, {}", step.label),
         _ => "the first state".to_owned(),
     };
-    let (property, text) = (&check.property, &check.text);
+    let (property, title) = (&check.property, titled(&check.property, &check.text));
     match (check.verdict.as_str(), check.at) {
         ("violated", Some(at)) => {
             let row = harness.properties.iter().find(|row| row.name == *property);
@@ -268,14 +269,14 @@ pub(super) fn describe(trace: &Trace, is_guess: bool) -> String {
             if let Some(forever) = lasso::forever(trace) {
                 let waits = lasso::waits(trace).into_iter().map(str::to_owned);
                 let parts: Vec<String> = std::iter::once(forever).chain(why).chain(waits).collect();
-                return format!("{property} ({text}) is broken: {}", parts.join("; "));
+                return format!("{title} is broken: {}", parts.join("; "));
             }
             let doubt = if is_guess && !harness.evidence.is_empty() { "perhaps because " } else { "" };
             let why = why.unwrap_or_else(|| doubt.to_owned() + &in_words(&harness.evidence));
             let why = if why.is_empty() { why } else { format!(": {why}") };
-            format!("{property} ({text}) is broken at {}{why}", step(at))
+            format!("{title} is broken at {}{why}", step(at))
         }
-        ("reached", Some(at)) => format!("{property} ({text}) is reached at {}", step(at)),
+        ("reached", Some(at)) => format!("{title} is reached at {}", step(at)),
         ("panicked", _) => {
             let panic = check.panic.as_deref().unwrap_or("");
             let during = check.during.as_ref().map(|action| format!(", in {action}")).unwrap_or_default();
