@@ -119,7 +119,7 @@ pub struct Limits {
     pub nodes: u32,
     /// The maximum number of open sessions.
     pub sessions: u32,
-    /// The maximum number of ephemeral nodes per session.
+    /// The maximum number of ephemeral nodes per session. With 0, no node of any kind can be created.
     pub ephemerals: u32,
     /// The maximum size of a reply in bytes. A longer list of children is refused with
     /// [`super::Error::MarshallingError`].
