@@ -326,7 +326,7 @@ impl Generator<'_, '_> {
         }
     }
 
-    fn demand(&mut self, name: &str) -> Demand {
+    pub(crate) fn demand(&mut self, name: &str) -> Demand {
         let usual = LOCKS.iter().find(|(known, _)| *known == name).map_or(2, |(_, capacity)| *capacity);
         let capacity = self.draw.weighted(&[(29, usual), (2, 2), (1, 0)]);
         let shares =

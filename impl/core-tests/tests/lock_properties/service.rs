@@ -19,7 +19,7 @@ use quorate_machine::Replicated;
 
 const SNAPSHOTS: &str = "snapshots: a restored snapshot is the state at which it was taken";
 
-const SITUATIONS: [&str; 10] = [
+const SITUATIONS: [&str; 11] = [
     "a session ends with several locks",
     "a session ends with several nodes",
     "a leader change during a lock-delay",
@@ -30,6 +30,7 @@ const SITUATIONS: [&str; 10] = [
     "a delete is rolled back",
     "a holder writes with a wrong token",
     "a node expires",
+    "a snapshot lacks the session of a lock",
 ];
 
 const PAGES: [&str; 3] = ["several pages of sessions", "several pages of nodes", "several pages of locks"];
@@ -146,11 +147,12 @@ impl<'r> Run<'r> {
             self.record.saw(error);
         }
         let is = |error| found == Answer::Refused(error) || expected == Answer::Refused(error);
-        let property = match (is(Error::NoAuth), is(Error::MarshallingError)) {
-            (true, _) => ACCESS,
-            (_, true) => LIMITS,
-            _ => "reads: an answer shows the current state, and digests only to an administrator",
-        };
+        let property =
+            match (is(Error::NoAuth) || matches!(expected, Answer::Acl(..)), is(Error::MarshallingError)) {
+                (true, _) => ACCESS,
+                (_, true) => LIMITS,
+                _ => "reads: an answer shows the current state",
+            };
         same(property, (&found, &request), (&expected, &request))?;
         let mut due: Vec<&str> = service.tree.due(at_ms).map(|path| path.as_str()).collect();
         due.sort_unstable();
@@ -173,6 +175,7 @@ impl<'r> Run<'r> {
         let (view, model) = std::mem::replace(&mut self.view, now);
         restore(&chunks(&view), model)?;
         same("snapshots: replicas produce the same chunks", &parts, &chunks(&self.twin))?;
+        damage(self.record, draw, parts.clone(), &self.pair.model)?;
         if draw.one_in(4) && parts.len() <= 4 {
             let text = serde_json::to_string(&parts).expect("chunks serialise");
             parts = serde_json::from_str(&text).map_err(|error| format!("{SNAPSHOTS}\n  {error}"))?;
@@ -215,6 +218,30 @@ fn restore(parts: &[ServiceChunk], model: Model) -> Verdict<Pair> {
     let pair = Pair { service, model };
     pair.compare("the nodes differ").map_err(|difference| format!("{SNAPSHOTS}\n  {difference}"))?;
     Ok(pair)
+}
+
+/// Repeats a chunk, swaps two, or drops a page of sessions. Only the loss of sessions that own nothing can go unnoticed.
+fn damage(record: &Record, draw: &mut Draw<'_>, mut parts: Vec<ServiceChunk>, model: &Model) -> Verdict {
+    let (at, mut is_consistent) = (1 + draw.below(parts.len() - 1), false);
+    match (draw.below(3), parts[at].clone()) {
+        (0 | 1, ServiceChunk::Tree(Chunk::Sessions(page))) => {
+            let mut sessions = page.entries().iter().map(|(session, _)| *session);
+            let has_nodes = model
+                .nodes
+                .values()
+                .filter_map(|node| node.stat.owner)
+                .any(|owner| sessions.clone().any(|lost| lost == owner));
+            let has_locks =
+                sessions.any(|lost| model.locks.keys().any(|name| model.share(lost, name).is_some()));
+            record.reach("a snapshot lacks the session of a lock", has_locks && !has_nodes);
+            is_consistent = !has_nodes && !has_locks;
+            parts.remove(at);
+        }
+        (0, part) => parts.insert(at, part),
+        _ => parts.swap(at - 1, at),
+    }
+    let property = "snapshots: one whose chunks are out of order or inconsistent is refused";
+    same(property, (at, Service::restore(&parts).is_some()), (at, is_consistent))
 }
 
 fn has_delay(model: &Model) -> bool {

@@ -2,7 +2,7 @@
 
 use crate::{
     cluster::{Delivery, History, Message},
-    judge::EXCLUSION,
+    judge::{EXCLUSION, FENCING},
     model::Model,
     runner::{Record, Verdict, ensure, same},
 };
@@ -17,6 +17,8 @@ use std::collections::{BTreeMap, BTreeSet};
 const HERD: &str = "LK-S14 no herd effect: a waiter watches only the node before its own";
 const SETTINGS: &str =
     "settings: a client asks for its configured timeout, share and delay, and tries its servers in turn";
+const CONNECTION: &str =
+    "a client reports each change of its connection, and drops one that leaves a ping unanswered";
 const RESPONSES: &str = "each request gets one response, which is the server's answer if there is one";
 
 /// The nodes of a recipe's queue with their owners and tokens, in the order of their creation.
@@ -46,15 +48,25 @@ pub(super) fn status(model: &Model, lock: &Lock, session: SessionId) -> LockRepl
 pub(super) struct Application<'r> {
     record: &'r Record,
     pub(super) config: Config,
+    /// Whether the client omits the prefix by which Curator orders its nodes.
+    pub(super) has_short_names: bool,
     pub(super) driver: Driver<Client<Delivery>>,
     /// The connection of the last handshake.
     pub(super) on: Option<Connection>,
+    /// The length of the log when the last handshake was sent.
+    greeted: usize,
+    /// Whether the last notice about the connection was `Connected`.
+    is_connected: bool,
+    /// The xid of the unanswered ping.
+    ping: Option<i32>,
     /// Whether the application has asked for the lock, and has neither released it nor been told to give up.
     pub(super) wants: bool,
     /// Whether a release is still to be confirmed.
     pub(super) is_releasing: bool,
     /// The token of the last `Holds`, until a release or a notice ends it.
     pub(super) token: Option<Zxid>,
+    /// Whether the connection has been lost since that `Holds`.
+    pub(super) is_in_doubt: bool,
     /// Whether the client has reported a failure, or a loss of its place, that the application did not ask for.
     pub(super) was_refused: bool,
     requests: u64,
@@ -70,17 +82,26 @@ pub(super) struct Application<'r> {
 }
 
 impl<'r> Application<'r> {
-    pub(super) fn new(record: &'r Record, id: NodeId, config: Config) -> Self {
+    pub(super) fn new(record: &'r Record, id: NodeId, config: Config, has_short_names: bool) -> Self {
         record.saw(&config.lock);
-        record.log(format_args!("client {id}: {config:?}"));
+        record.log(format_args!("client {id}: {config:?}, short names: {has_short_names}"));
+        let mut driver = Driver::start_checked(&config, id, &(), &mut Vec::new());
+        if has_short_names {
+            driver = driver.renamed(id, Client::with_short_names, |_| {});
+        }
         Application {
             record,
-            driver: Driver::start_checked(&config, id, &(), &mut Vec::new()),
+            has_short_names,
+            driver,
             config,
             on: None,
+            greeted: 0,
+            is_connected: false,
+            ping: None,
             wants: false,
             is_releasing: false,
             token: None,
+            is_in_doubt: false,
             was_refused: false,
             requests: 0,
             unanswered: BTreeSet::new(),
@@ -112,21 +133,45 @@ impl<'r> Application<'r> {
             _ => {}
         }
         self.unanswered.insert(id);
+        let expected = self.translate(&request);
         self.driver.request(id, request, &mut outputs);
         if let (None, Some(Output::Send { message: Message::Call(_, call), .. })) =
             (&immediate, outputs.first())
         {
+            if let Some(expected) = &expected {
+                same(
+                    if matches!(expected, ClientRequest::Guarded { .. }) { FENCING } else { RESPONSES },
+                    &call.wish,
+                    expected,
+                )?;
+            }
             self.calls.insert(call.xid, id);
         }
         self.observe(history, outputs, immediate.map(|response| (id, response)))
+    }
+
+    /// The call for a request. `None` if the log shows whether the call is right.
+    fn translate(&self, request: &Request) -> Option<ClientRequest> {
+        match (request.clone(), &self.config.lock) {
+            (Request::Read(query), _) => Some(ClientRequest::Read { query, watch: false }),
+            (Request::Write(operations), _) => Some(ClientRequest::Write(operations)),
+            (Request::Sync, _) => Some(ClientRequest::Sync),
+            (Request::Guarded(operations), Lock::Share { name, .. }) => {
+                Some(ClientRequest::Guarded { name: name.clone(), token: self.client().token()?, operations })
+            }
+            (Request::Guarded(_) | Request::Acquire | Request::Release | Request::Connect, _) => None,
+        }
     }
 
     pub(super) fn timer(&mut self, history: &History, timer: Timer) -> Verdict {
         self.record.saw(&timer);
         self.record.log(format_args!("client {}: timer {timer:?}", self.driver.id()));
         let mut outputs = Vec::new();
+        let is_alive = timer == Timer::Ping && self.ping.is_none();
+        self.record.reach("a ping is unanswered", timer == Timer::Ping && !is_alive);
         self.driver.timer(timer, &mut outputs);
-        self.observe(history, outputs, None)
+        self.observe(history, outputs, None)?;
+        same(CONNECTION, (self.is_connected, self.ping.is_some()), (is_alive, is_alive))
     }
 
     pub(super) fn receive(&mut self, history: &History, server: usize, message: Message) -> Verdict {
@@ -145,6 +190,7 @@ impl<'r> Application<'r> {
                     )?;
                 }
                 self.seen = self.seen.max(zxid);
+                self.ping.take_if(|ping| *ping == xid);
                 match self.calls.remove(&xid) {
                     Some(id) => answer = Some((id, Response::Answer(body))),
                     None if matches!(body, Body::Answer(Answer::Children(..))) => self.listed = zxid,
@@ -188,6 +234,19 @@ impl<'r> Application<'r> {
                 Output::Write(()) | Output::SetTimer(_) | Output::CancelTimer(_) => {}
             }
         }
+        let (standing, armed) = (self.client().standing(), self.driver.armed().iter().collect::<Vec<_>>());
+        let is_consistent = match standing {
+            SessionState::Connected => self.is_connected && armed == [&Timer::Ping],
+            SessionState::Connecting => {
+                !self.is_connected && matches!(armed[..], [Timer::Welcome | Timer::Connect])
+            }
+            SessionState::Lost => !self.is_connected && armed.is_empty(),
+        };
+        let details = format_args!(
+            "{standing:?} with the timers {armed:?}; reported as connected: {}",
+            self.is_connected
+        );
+        ensure(CONNECTION, is_consistent, details)?;
         same(RESPONSES, found, answer)
     }
 
@@ -195,20 +254,21 @@ impl<'r> Application<'r> {
         self.record.saw(&notice);
         self.record.log(format_args!("    client {} reports {notice:?}", self.driver.id()));
         match notice {
-            Notice::Connected | Notice::Suspended => {}
+            Notice::Connected => self.is_connected = true,
+            Notice::Suspended => (self.is_connected, self.is_in_doubt, self.ping) = (false, true, None),
             Notice::Holds(token) => {
                 let session = self.client().session().unwrap_or_default();
-                let mut since = history.states.iter().skip(token.0 as usize);
+                let mut since = history.states.iter().skip(self.greeted.max(token.0 as usize));
                 let was_granted =
                     since.any(|model| status(model, &self.config.lock, session) == LockReply::Holds(token));
                 ensure(
                     EXCLUSION,
                     was_granted,
-                    format_args!("{session:?} was never granted the lock with {token:?}"),
+                    format_args!("{session:?} has not held the lock with {token:?} since it connected"),
                 )?;
                 let details = format_args!("{token:?} is reported after a release");
                 ensure("a client reports only a lock that the application wants", self.wants, details)?;
-                self.token = Some(token);
+                (self.token, self.is_in_doubt) = (Some(token), false);
             }
             Notice::Free if self.is_releasing => self.is_releasing = false,
             Notice::Free | Notice::Failed => (self.wants, self.token, self.was_refused) = (false, None, true),
@@ -221,7 +281,7 @@ impl<'r> Application<'r> {
         let Config { servers, timeout_ms, password, lock } = &self.config;
         match message {
             Message::Hello(on, hello) => {
-                self.on = Some(*on);
+                (self.on, self.greeted) = (Some(*on), history.entries.len());
                 self.calls.clear();
                 let expected = ConnectRequest {
                     session: self.client().session(),
@@ -231,7 +291,8 @@ impl<'r> Application<'r> {
                 same(SETTINGS, (to, *hello), (servers[on.number as usize % servers.len()], expected))?;
             }
             Message::Closed(_) => self.on = None,
-            Message::Call(_, Call { wish, .. }) => match (wish, lock) {
+            Message::Call(_, Call { xid, wish }) => match (wish, lock) {
+                (ClientRequest::Ping, _) => self.ping = Some(*xid),
                 (
                     ClientRequest::Lock { ask: LockRequest::Acquire(asked), .. },
                     Lock::Share { share, capacity, delay_ms, .. },

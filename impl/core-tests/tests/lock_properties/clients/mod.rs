@@ -14,8 +14,8 @@ use crate::{
 };
 use application::{Application, queue, status};
 use quorate_core::lock::{
-    Caller, Command, Create, Entry, Error, Grant, Holder, Lifetime, Limits, LockReply, Operation, Operations,
-    Permissions, Query, ServiceOutput, SessionId, Zxid,
+    Caller, Command, Create, Data, Entry, Error, Grant, Holder, Lifetime, Limits, LockReply, Operation,
+    Operations, Permissions, Query, ServiceOutput, SessionId, Zxid,
     client::{self, Lock, Request, SessionState, Timer},
     frontend::Config,
     watches::Interest,
@@ -33,7 +33,7 @@ const RESOURCE: &str = "/resource";
 const OUTSIDER: SessionId = SessionId(1);
 const FIRST_CLIENT: u16 = 10;
 
-const SITUATIONS: [&str; 7] = [
+const SITUATIONS: [&str; 10] = [
     "a waiter reconnects",
     "a waiter has several nodes before it",
     "a write is retried after a leader change",
@@ -41,6 +41,9 @@ const SITUATIONS: [&str; 7] = [
     "the recipe's guard refuses a former holder",
     "a lock-delay blocks a client",
     "several clients hold one lock",
+    "a ping is unanswered",
+    "a client waits behind Curator",
+    "a holder reconnects without its node",
 ];
 
 #[test]
@@ -94,6 +97,11 @@ fn lock(draw: &mut Draw<'_>, family: usize) -> Lock {
     lock
 }
 
+/// The text by which Curator orders a node.
+fn rank(path: &str) -> Option<&str> {
+    path.rsplit_once("lock-").map(|(_, rank)| rank)
+}
+
 fn create(path: String, lifetime: Lifetime, sequential: bool) -> Operation {
     Operation::Create(Create { path, data: Vec::new().into(), acl: Grant::open(), lifetime, sequential })
 }
@@ -122,7 +130,12 @@ impl<'r> Run<'r> {
             let servers = (0..servers).map(|next| NodeId(((at + next) % servers) as u16)).collect();
             let timeout_ms = Generator { draw, model: &run.cluster.tip.model }.timeout_ms();
             let config = client::Config { servers, timeout_ms, password: [at as u8; 16], lock };
-            run.clients.push(Application::new(record, NodeId(FIRST_CLIENT + at as u16), config));
+            run.clients.push(Application::new(
+                record,
+                NodeId(FIRST_CLIENT + at as u16),
+                config,
+                draw.one_in(4),
+            ));
         }
         Ok(run)
     }
@@ -418,6 +431,8 @@ impl Run<'_> {
         let model = &self.cluster.tip.model;
         for client in &self.clients {
             let (Some(token), Some(session)) = (client.token, client.client().session()) else { continue };
+            let is_robbed = model.sessions.contains_key(&session) && self.robbed.contains(&session);
+            self.record.reach("a holder reconnects without its node", is_robbed && client.is_in_doubt);
             if model.sessions.contains_key(&session) && !self.robbed.contains(&session) {
                 same(
                     EXCLUSION,
@@ -438,9 +453,11 @@ impl Run<'_> {
             (id, client.standing()),
             (id, standing),
         )?;
-        let is_answered = application.unanswered.is_empty() && !application.is_releasing;
+        let is_answered = application.unanswered.is_empty()
+            && !application.is_releasing
+            && !(application.is_in_doubt && application.token.is_some());
         ensure(
-            "every request is answered, and every release confirmed",
+            "every request is answered, every release is confirmed, and a holder that reconnects learns whether it still holds",
             is_answered,
             format_args!("client {id} waits"),
         )?;
@@ -464,8 +481,11 @@ impl Run<'_> {
         }
         same(if application.wants { PROGRESS } else { ORPHANS }, (id, believed), (id, actual))?;
         match lock {
-            Lock::Queue { folder, .. } if actual == LockReply::Waits => self.check_watch(application, folder),
-            Lock::Queue { .. } => Ok(()),
+            Lock::Queue { .. } if actual == LockReply::Free => Ok(()),
+            Lock::Queue { folder, data } => {
+                self.check_node(application, folder, data)?;
+                if actual == LockReply::Waits { self.check_watch(application, folder) } else { Ok(()) }
+            }
             Lock::Share { name, .. } => {
                 let Some(lock) = model.locks.get(name) else { return Ok(()) };
                 self.record.reach("several clients hold one lock", lock.holders.len() > 1);
@@ -474,6 +494,32 @@ impl Run<'_> {
                 Ok(())
             }
         }
+    }
+
+    /// A client's node has its data and its kind of name, and Curator orders it as the client does.
+    fn check_node(&self, application: &Application<'_>, folder: &str, data: &Data) -> Verdict {
+        let (model, session) = (&self.cluster.tip.model, application.client().session());
+        let queue = queue(model, folder);
+        let (token, _, path) =
+            queue.iter().find(|(_, owner, _)| *owner == session).expect("the client has a node");
+        let found = (&self.cluster.history.states[token.0 as usize].nodes[path].data, rank(path).is_none());
+        same(
+            "settings: a client's node is created with the configured data and kind of name",
+            found,
+            (data, application.has_short_names),
+        )?;
+        for (created, _, other) in
+            queue.iter().filter(|(_, owner, _)| *owner == Some(OUTSIDER) && !application.has_short_names)
+        {
+            self.record.reach("a client waits behind Curator", created < token);
+            let property = "LK-S1, LK-L1 Curator orders its nodes and a client's node as they were created";
+            ensure(
+                property,
+                rank(other).cmp(&rank(path)) == created.cmp(token),
+                format_args!("{other} and {path}"),
+            )?;
+        }
+        Ok(())
     }
 
     /// The server of a waiter has its watch on the node before its own.

@@ -13,7 +13,7 @@ use crate::{
 };
 use model::Server;
 use quorate_core::lock::{
-    Answer, Error, Query, ServiceOutput, SessionId, Zxid,
+    Answer, Command, Demand, Entry, Error, LockReply, LockRequest, Query, ServiceOutput, SessionId, Zxid,
     frontend::{Body, Call, ClientRequest, Config, ConnectRequest, Event, FrontendRequest, Reply},
     watches::Interest,
 };
@@ -24,7 +24,7 @@ const WATCHES: &str =
 const OWNERSHIP: &str =
     "LK-S11, LK-S12 one connection owns a session, and is closed when it loses it or exceeds a limit";
 
-const SITUATIONS: [&str; 7] = [
+const SITUATIONS: [&str; 9] = [
     "a write is retried after a leader change",
     "one change is sent to several connections",
     "a restored watch has missed a change",
@@ -32,6 +32,8 @@ const SITUATIONS: [&str; 7] = [
     "a connection's queue overflows",
     "too many handshakes are pending",
     "an identity is refused",
+    "a wait ends during a refused acquire",
+    "a replaced connection hangs up",
 ];
 
 #[test]
@@ -103,7 +105,7 @@ impl<'r> Run<'r> {
     fn step(&mut self, draw: &mut Draw<'_>) -> Verdict {
         let server = draw.below(self.models.len());
         let connects = if self.models[server].links.len() < 2 { 100 } else { 4 };
-        let steps: [(usize, Step<Self>); 8] = [
+        let steps: [(usize, Step<Self>); 10] = [
             (connects, Self::connect),
             (100, Self::call),
             (16, |run, _, _| run.flush()),
@@ -114,6 +116,8 @@ impl<'r> Run<'r> {
             (12, Self::elsewhere),
             (10, Self::host),
             (5, Self::fail),
+            (self.mix.locks, Self::overtake_acquire),
+            (3, Self::overtake_request),
         ];
         draw.weighted(&steps)(self, server, draw)
     }
@@ -183,6 +187,48 @@ impl<'r> Run<'r> {
         self.compare(server)
     }
 
+    /// A session asks for a lock, and the lock changes hands before the reply. The session may be waiting already.
+    fn overtake_acquire(&mut self, server: usize, draw: &mut Draw<'_>) -> Verdict {
+        let Some((on, session)) = draw.among(self.cluster.server(server).sessions()) else { return Ok(()) };
+        let model = &self.cluster.tip.model;
+        let awaited = model.locks.iter().filter(|(name, _)| model.status(session, name) == LockReply::Waits);
+        let Some((name, lock)) = draw.among(awaited).or_else(|| draw.among(&model.locks)) else {
+            return Ok(());
+        };
+        let entry = match lock.holders.first().filter(|_| !draw.one_in(3)) {
+            Some(hold) => Entry::Tree(Command::Close { session: hold.session }),
+            None => Entry::Elapsed { name: name.clone(), at_ms: u64::MAX },
+        };
+        let demand = Generator { draw, model }.demand(name);
+        let demand = Demand { share: draw.pick(&[demand.share, 0]), ..demand };
+        self.send(server, on, ClientRequest::Lock { name: name.clone(), ask: LockRequest::Acquire(demand) })?;
+        if draw.one_in(2) {
+            self.cluster.uncommitted().into_iter().try_for_each(|id| self.cluster.commit(id))?;
+        }
+        self.cluster.append(entry)?;
+        self.flush()
+    }
+
+    /// A session moves to a new connection to the same server, while a request of its old connection is in flight.
+    fn overtake_request(&mut self, server: usize, draw: &mut Draw<'_>) -> Verdict {
+        let Some((old, session)) = draw.among(self.cluster.server(server).sessions()) else { return Ok(()) };
+        let password = Generator { draw, model: &self.cluster.tip.model }.password(session);
+        self.send(server, old, draw.pick(&[ClientRequest::Sync, ClientRequest::Close]))?;
+        let new = Connection { number: self.next(), ..old };
+        self.hello(server, new, ConnectRequest { session: Some(session), password, timeout_ms: 1 })?;
+        self.cluster.uncommitted().pop().map_or(Ok(()), |id| self.cluster.commit(id))?;
+        self.advance(server, Some(self.cluster.history.entries.len()), true)?;
+        if draw.one_in(2) { self.hang_up(server, old) } else { Ok(()) }
+    }
+
+    fn hang_up(&mut self, server: usize, on: Connection) -> Verdict {
+        let link = self.models[server].links.remove(&on);
+        self.record.reach("a replaced connection hangs up", link.is_some_and(|link| link.is_replaced));
+        self.cluster.send(server, Message::Closed(on))?;
+        // A request that arrives after its connection was closed has no effect.
+        self.send(server, on, ClientRequest::Close)
+    }
+
     /// Commits every proposal, and brings every server up to date.
     fn flush(&mut self) -> Verdict {
         self.cluster.uncommitted().into_iter().try_for_each(|id| self.cluster.commit(id))?;
@@ -221,6 +267,14 @@ impl<'r> Run<'r> {
         let is_shared =
             events.clone().any(|one| events.clone().any(|other| one.0 != other.0 && one.1 == other.1));
         self.record.reach("one change is sent to several connections", is_shared);
+        let is_owed = |pair: &[Message]| {
+            let refusal = Body::Said(ServiceOutput::Lock(LockReply::Unfit));
+            matches!(pair, [Message::Reply(on, reply), Message::Event(to, Event::Settled(_))] if on == to && reply.body == refusal)
+        };
+        self.record.reach(
+            "a wait ends during a refused acquire",
+            self.cluster.sent.messages.windows(2).any(is_owed),
+        );
         self.record.reach("a snapshot has skipped a change", to.is_none() && events.count() > 0);
         self.compare(server)
     }
@@ -245,10 +299,7 @@ impl<'r> Run<'r> {
             0..=2 => self.cluster.lose(server)?,
             3..=4 => {
                 let Some(on) = draw.among(self.models[server].links.keys().copied()) else { return Ok(()) };
-                self.models[server].links.remove(&on);
-                self.cluster.send(server, Message::Closed(on))?;
-                // A request that arrives after its connection was closed has no effect.
-                self.send(server, on, ClientRequest::Close)?;
+                self.hang_up(server, on)?;
             }
             5..=6 => {
                 let Some(id) = draw.among(self.cluster.awaited(server)) else { return Ok(()) };
