@@ -69,6 +69,8 @@ pub(super) struct Application<'r> {
     pub(super) is_in_doubt: bool,
     /// Whether the client has reported a failure, or a loss of its place, that the application did not ask for.
     pub(super) was_refused: bool,
+    /// Whether the session ended while the application wanted the lock, and the application has not asked or released since.
+    pub(super) was_evicted: bool,
     requests: u64,
     pub(super) unanswered: BTreeSet<RequestId>,
     /// The application's requests on the current connection, by xid.
@@ -103,6 +105,7 @@ impl<'r> Application<'r> {
             token: None,
             is_in_doubt: false,
             was_refused: false,
+            was_evicted: false,
             requests: 0,
             unanswered: BTreeSet::new(),
             calls: BTreeMap::new(),
@@ -132,6 +135,7 @@ impl<'r> Application<'r> {
             Request::Release => (self.wants, self.is_releasing, self.token) = (false, true, None),
             _ => {}
         }
+        self.was_evicted &= !matches!(request, Request::Acquire | Request::Release);
         self.unanswered.insert(id);
         let expected = self.translate(&request);
         self.driver.request(id, request, &mut outputs);
@@ -272,7 +276,10 @@ impl<'r> Application<'r> {
             }
             Notice::Free if self.is_releasing => self.is_releasing = false,
             Notice::Free | Notice::Failed => (self.wants, self.token, self.was_refused) = (false, None, true),
-            Notice::Lost => (self.wants, self.is_releasing, self.token) = (false, false, None),
+            Notice::Lost => {
+                self.was_evicted |= self.wants;
+                (self.wants, self.is_releasing, self.token) = (false, false, None);
+            }
         }
         Ok(())
     }

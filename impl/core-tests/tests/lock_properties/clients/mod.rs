@@ -33,7 +33,7 @@ const RESOURCE: &str = "/resource";
 const OUTSIDER: SessionId = SessionId(1);
 const FIRST_CLIENT: u16 = 10;
 
-const SITUATIONS: [&str; 10] = [
+const SITUATIONS: [&str; 11] = [
     "a waiter reconnects",
     "a waiter has several nodes before it",
     "a write is retried after a leader change",
@@ -42,6 +42,7 @@ const SITUATIONS: [&str; 10] = [
     "a lock-delay blocks a client",
     "several clients hold one lock",
     "a ping is unanswered",
+    "a client that lost its session connects without acquiring",
     "a client waits behind Curator",
     "a holder reconnects without its node",
 ];
@@ -162,8 +163,10 @@ impl<'r> Run<'r> {
         let set = Operation::Set { path: RESOURCE.to_owned(), data, expected: None };
         let check = Operation::Check { path: RESOURCE.to_owned(), expected: None };
         let (acquires, guards) = (if client.wants { 1 } else { 30 }, if token.is_some() { 10 } else { 1 });
+        let connects = if client.was_evicted { 40 } else { 1 };
         let request =
-            match draw.weighted(&[(acquires, 0), (5, 1), (guards, 2), (1, 3), (1, 4), (1, 5), (1, 6)]) {
+            match draw.weighted(&[(acquires, 0), (5, 1), (guards, 2), (connects, 3), (1, 4), (1, 5), (1, 6)])
+            {
                 0 => Request::Acquire,
                 1 => Request::Release,
                 2 => Request::Guarded(
@@ -447,6 +450,10 @@ impl Run<'_> {
     fn check_settled(&self, application: &Application<'_>) -> Verdict {
         let (model, client, id) = (&self.cluster.tip.model, application.client(), application.driver.id());
         let is_open = client.session().is_some_and(|session| model.sessions.contains_key(&session));
+        self.record.reach(
+            "a client that lost its session connects without acquiring",
+            is_open && application.was_evicted,
+        );
         let standing = if is_open { SessionState::Connected } else { SessionState::Lost };
         same(
             "LK-S12 expiry is reported: a client whose session has ended knows it",
