@@ -16,7 +16,7 @@ use quorate_machine::{Driver, NodeId, Output, Replicated, RequestId};
 use std::collections::BTreeMap;
 
 const SITUATIONS: &[&str] =
-    &["a flap is suppressed", "a late result is ignored", "a threshold of 255 is reached"];
+    &["probes back off", "a flap is suppressed", "a late result is ignored", "a threshold of 255 is reached"];
 
 kinds!(Source: Source::Probes, Source::Reports);
 kinds!(Timer: Timer::Next, Timer::Deadline, Timer::Calm, Timer::Reap);
@@ -359,10 +359,14 @@ impl Run {
         let Some(model) = self.model.as_ref().filter(|_| timer == Timer::Next) else { return };
         let interval = u64::from(self.config.interval_ms.max(1));
         let longest = if model.status == Critical { 4 * interval } else { interval };
+        let has_stayed_critical =
+            self.config.failures.checked_add(4).is_some_and(|it| model.has_streak(it, true));
+        reach_if(has_stayed_critical, "probes back off");
+        let shortest = if has_stayed_critical { longest } else { interval };
         let range = if model.results.is_empty() {
             0..=interval
         } else {
-            interval - interval / 8..=longest + longest.div_ceil(8)
+            shortest - shortest / 8..=longest + longest.div_ceil(8)
         };
         assert!(range.contains(&ms), "jitter: the next probe is due in {range:?} ms, got {ms}");
     }

@@ -67,8 +67,8 @@ pub(super) fn policy() -> BoxedStrategy<Policy> {
     prop_oneof![
         4 => one_of(&plain),
         2 => Just(Policy::LeastRequests),
-        1 => one_of(&[1, 333, 10_007, u32::MAX]).prop_map(|decay_ms| Policy::PeakEwma { decay_ms }),
-        1 => (one_of(&[1, 3, 37]), one_of(&[100, 101, 125, 300, u32::MAX]))
+        2 => one_of(&[1, 333, 10_007, u32::MAX]).prop_map(|decay_ms| Policy::PeakEwma { decay_ms }),
+        2 => (one_of(&[1, 3, 37, 64]), one_of(&[100, 101, 125, 300, u32::MAX]))
             .prop_map(|(points, bound)| Policy::Hash { points, bound }),
     ]
     .boxed()

@@ -3,7 +3,7 @@
 use super::{Run, inputs::id, model::is_up, policies};
 use crate::runner::{reach, reach_if};
 use quorate_core::balance::{
-    Decay, Draw, HostId, Latency, Outcome, Pick, PickReason, PickRequest, Policy, Refused,
+    Decay, Draw, HostId, Latency, Outcome, Pick, PickReason, PickRequest, Policy, Refused, decide_again,
 };
 use std::ops::Range;
 
@@ -140,17 +140,25 @@ impl Run {
         self.running.last().map(|request| &request.pick)
     }
 
+    /// The inputs of the picker's next decision, if the documentation determines them.
+    fn draw(&self, PickRequest { random, key, .. }: PickRequest) -> Option<Draw> {
+        let is_known = match self.model.config.policy {
+            // A round robin starts at a random turn.
+            Policy::RoundRobin | Policy::SmoothRoundRobin => false,
+            // The load bound may or may not count the requests on removed hosts.
+            Policy::Hash { .. } => self.running.iter().all(|request| request.is_counted),
+            _ => true,
+        };
+        let is_known = is_known && !self.eligible.near.is_empty() && !self.awaits_ejection();
+        is_known.then_some(Draw { random, turn: 0, key, all: self.running.len() as u64 })
+    }
+
     pub(super) fn pick(&mut self, random: u64) -> Option<HostId> {
         let (request, policy) = (self.request(random), self.model.config.policy);
         let mut wanted = None;
-        let is_in_turn = matches!(policy, Policy::RoundRobin | Policy::SmoothRoundRobin);
-        // The documentation does not say whether the ring's load bound counts requests on removed hosts.
-        let is_open = matches!(policy, Policy::Hash { .. }) && self.running.iter().any(|it| !it.is_counted);
-        if !self.eligible.near.is_empty() && !is_in_turn && !is_open && !self.awaits_ejection() {
-            let all = self.running.len() as u64;
+        if let Some(draw) = self.draw(request) {
             let mut picker = self.other.clone();
             let from = picker.snapshot();
-            let draw = Draw { random, turn: 0, key: request.key, all };
             let decision = policies::judge(policy, from, &draw, |host| self.cost(host));
             wanted = Some((from.hosts[decision.index].id, decision.why));
             let peeked = self.picker.peek(request).ok();
@@ -177,8 +185,19 @@ impl Run {
             Tried::Zone => near,
             Tried::All => [near, far].concat(),
         };
-        let result = self.picker.retry(self.request(random), &tried);
-        if self.admit(result, Some(&tried)).is_some() {
+        let request = self.request(random);
+        let wanted = self.draw(request).and_then(|draw| {
+            let mut picker = self.other.clone();
+            let near = picker.snapshot();
+            [Some(near), near.far.as_deref()].into_iter().flatten().find_map(|from| {
+                let decision = decide_again(from, &draw, &tried, |host| self.cost(host.id))?;
+                Some(from.hosts[decision.index].id)
+            })
+        });
+        let wanted = wanted.filter(|host| self.has_room(*host));
+        let result = self.picker.retry(request, &tried);
+        if let Some(host) = self.admit(result, Some(&tried)).map(Pick::host) {
+            assert_eq!(host, wanted.unwrap_or(host), "RB-S8: a retry is decided by the current loads");
             reach_if(true, "a retry succeeds");
             self.budget -= 100;
         }

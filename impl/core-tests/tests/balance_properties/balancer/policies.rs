@@ -136,6 +136,15 @@ fn judge_schedule(policy: Policy, from: &Snapshot, first: u64) {
             "RB-S7: a full cycle matches the weights exactly"
         );
     }
+    if cycle <= 200 {
+        let mut picks = vec![0; expected.len()];
+        for turn in 0..cycle {
+            let host = decide(from, &Draw { turn, ..Draw::default() }, |_| 0).expect("there are hosts").index;
+            let is_due = picks[host] * cycle < (turn + 1) * expected[host];
+            assert!(is_due, "RB-S7: no host is a whole pick ahead of its share; {host} is at turn {turn}");
+            picks[host] += 1;
+        }
+    }
     reach_if(length < cycle, "a cycle is too long to follow");
     for (picks, turns) in picks.iter().zip(expected) {
         let share = length as f64 * turns as f64 / cycle as f64;
@@ -164,10 +173,34 @@ fn judge_shares(policy: Policy, from: &Snapshot) {
     }
 }
 
-fn judge_removal(policy: Policy, from: &Snapshot, hosts: &[Host], first: u64) {
+/// Sweeps both halves of the random number, if the hosts are few and their weights small.
+fn judge_pairs(from: &Snapshot) {
+    let (count, total) = (from.hosts.len(), from.hosts.iter().map(|host| host.weight).sum::<u64>());
+    if count < 2 || total > 24 {
+        return;
+    }
+    let mut pairs = BTreeSet::new();
+    for at in 0..32 * 32 {
+        let mut pair = BTreeSet::new();
+        decide(from, &Draw { random: (at / 32) << 59 | (at % 32) << 27, ..Draw::default() }, |host| {
+            pair.insert(host.id);
+            0
+        });
+        pairs.insert(pair);
+    }
+    assert_eq!(pairs.len(), count * (count - 1) / 2, "RB-S8: two choices can compare every pair of hosts");
+}
+
+fn judge_owners(policy: Policy, from: &Snapshot, hosts: &[Host], first: u64) {
     let owner = |from: &Snapshot, key| {
         decide(from, &Draw { key, ..Draw::default() }, |_| 0).map(|it| from.hosts[it.index].id)
     };
+    let is_even = from.hosts.len() <= 8 && from.hosts.iter().all(|host| host.weight == from.hosts[0].weight);
+    if is_even && matches!(policy, Policy::Hash { points: 32.., .. }) {
+        let owners: BTreeSet<_> = (0..500).map(|key| owner(from, first.wrapping_add(key))).collect();
+        assert_eq!(owners.len(), from.hosts.len(), "RB-L2: the ring spreads keys over all hosts");
+        reach_if(owners.len() > 1, "the ring spreads keys");
+    }
     let removed = owner(from, first);
     let rest: Vec<_> = hosts.iter().rev().copied().filter(|host| Some(host.id) != removed).collect();
     let smaller = snapshot(policy, &rest);
@@ -204,7 +237,7 @@ fn judge_retry(from: &Snapshot, draw: &Draw, first: Decision, more: usize, cost:
 fn each_policy_chooses_as_documented() {
     let costs = vec(mostly(&[0, 1, 2, 3, 5, 8], &[1_000, 1 << 20, u32::MAX.into()]), 1..12);
     let inputs = (inputs::policy(), inputs::fleet(), costs, inputs::random());
-    let required = [Policy::ALL, SITUATIONS, &["a cycle is too long to follow"]];
+    let required = [Policy::ALL, SITUATIONS, &["a cycle is too long to follow", "the ring spreads keys"]];
     check(500, &required, inputs, |(policy, fleet, costs, first)| {
         reach(&policy);
         let hosts = fleet.hosts();
@@ -224,9 +257,12 @@ fn each_policy_chooses_as_documented() {
         }
         match policy {
             Policy::RoundRobin | Policy::SmoothRoundRobin => judge_schedule(policy, &from, first),
-            Policy::Hash { .. } => judge_removal(policy, &from, &hosts, first),
+            Policy::Hash { .. } => judge_owners(policy, &from, &hosts, first),
             Policy::LeastRequests if (9..=64).contains(&from.hosts.len()) => {}
             _ => judge_shares(policy, &from),
+        }
+        if matches!(policy, Policy::TwoChoices | Policy::PeakEwma { .. }) {
+            judge_pairs(&from);
         }
     });
 }

@@ -127,7 +127,8 @@ impl Run {
         for query in queries.iter().filter(|query| matches!(query, Query::Keys(_)) == is_for_keys) {
             model.compare_answer(store, query);
             if !matches!(query, Query::Keys(kv::Query::Below(_))) {
-                let (is_noted, has_changed) = (changes.contains(query), store.index(query) == *entry + 2);
+                let (is_noted, has_changed) =
+                    (changes.contains(query), model.last_change(query) == *entry + 2);
                 assert_eq!(
                     is_noted, has_changed,
                     "RB-L5: an entry announces exactly its changes; for {query:?}"
@@ -196,6 +197,13 @@ impl Run {
             let text = serde_json::to_string(&chunks).expect("chunks can be serialised");
             chunks = serde_json::from_str(&text).expect("chunks can be read back");
         }
+        let mut damaged = chunks.clone();
+        let lost = self.state.entry as usize % damaged.len();
+        damaged.remove(lost);
+        assert!(
+            Store::restore(&damaged).is_none(),
+            "RB-L3-state: a snapshot without chunk {lost} is refused"
+        );
         let store = Store::restore(&chunks).expect("RB-L3-state: a snapshot can be restored");
         assert!(
             store == self.view,

@@ -65,7 +65,7 @@ kinds!(kv::Output:
 pub(super) struct Model {
     pub(super) registry: registry::Model,
     pub(super) keys: keys::Model,
-    /// The index of each query at the start. The ballast's tombstones may have raised it.
+    /// The lowest index of each query that the tests make. The tombstones of other names may have raised it.
     pub(super) floors: BTreeMap<Query, u64>,
 }
 
@@ -89,11 +89,11 @@ fn property(command: &Command) -> &'static str {
 }
 
 impl Model {
-    pub(super) fn new() -> Model {
+    pub(super) fn new(queries: &[Query]) -> Model {
         Model {
             registry: registry::Model { capacity: MAX_COUNT, ..Default::default() },
             keys: keys::Model { capacity: MAX_COUNT, ..Default::default() },
-            floors: BTreeMap::new(),
+            floors: queries.iter().map(|query| (query.clone(), 1)).collect(),
         }
     }
 
@@ -124,11 +124,30 @@ impl Model {
             Output::Keys(output) => reach(&output),
             Output::Synced => {}
         }
+        self.allow_collisions(now, store);
         // The store may forget a lock-delay that is over, which a slower clock would notice.
         if let Command::Keys(kv::Command::End { at_ms, .. }) = command {
             self.keys
                 .delays
                 .retain(|key, until_ms| !keys::is_over(*until_ms, *at_ms) || store.keys.is_resting(key));
+        }
+    }
+
+    /// An empty list may share its tombstone with another list. The lists that the tests query share none with
+    /// each other, so their indices are exact unless an entry changes one of the other lists.
+    fn allow_collisions(&mut self, now: u64, store: &Store) {
+        let is_queried =
+            |set: &reg::Set| self.floors.contains_key(&reg::Query::Instances(set.clone()).into());
+        if self.registry.lists.iter().all(|(set, index)| *index < now || is_queried(set)) {
+            return;
+        }
+        for (query, floor) in &mut self.floors {
+            if let Query::Registry(reg::Query::Instances(set)) = query
+                && self.registry.members(set).is_empty()
+                && store.index(query) == now
+            {
+                *floor = now;
+            }
         }
     }
 
@@ -144,8 +163,8 @@ impl Model {
                 Answer::Registry(reg::Answer { index, found })
             }
             Query::Registry(reg::Query::Instances(set) | reg::Query::Filtered(set, _)) => {
-                let floor = || self.floors.get(&reg::Query::Instances(set.clone()).into());
-                let index = self.registry.lists.get(set).or_else(floor).copied().unwrap_or(1);
+                let floor = self.floors.get(&reg::Query::Instances(set.clone()).into());
+                let index = self.registry.lists.get(set).max(floor).copied().unwrap_or(1);
                 let mut members = self.registry.members(set);
                 if let Query::Registry(reg::Query::Filtered(_, filter)) = query {
                     members.retain(|record| filters::holds(filter, record));
@@ -159,6 +178,9 @@ impl Model {
     pub(super) fn last_change(&self, query: &Query) -> u64 {
         match query {
             Query::Keys(kv::Query::Below(prefix)) => self.keys.last_change(prefix, prefix).unwrap_or(1),
+            Query::Registry(reg::Query::Instances(set) | reg::Query::Filtered(set, _)) => {
+                self.registry.lists.get(set).copied().unwrap_or(1)
+            }
             _ => self.answer(query).index(),
         }
     }
@@ -216,7 +238,11 @@ impl Model {
                 let keys = session.keys.range(..from).chain(session.keys.range(to..)).cloned().collect();
                 kv::Session { keys, delay_ms: session.delay_ms, deletes: session.deletes }
             });
-            assert_eq!(actual, self.keys.session(*id), "RB-S19-free: a session lists the keys that it holds");
+            assert_eq!(
+                actual,
+                self.keys.session(*id),
+                "RB-S19-free, RB-S19-delay: a session has its keys and its lock-delay"
+            );
         }
     }
 }

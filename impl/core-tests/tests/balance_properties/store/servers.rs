@@ -1,7 +1,7 @@
 //! The store on three Paxos servers, with blocking queries, elections, restarts, snapshots and a partition.
 
 use super::{
-    drafts::{self, Draft, Near},
+    drafts::{self, Draft, Key, Near},
     filters,
     model::{Model, brief},
 };
@@ -20,8 +20,13 @@ use quorate_core::{
         server::{self, clients::CommandId},
     },
 };
-use quorate_machine::{Agreed, Connection, Driver, NodeId, RequestId, cluster::Cluster};
+use quorate_machine::{
+    Agreed, Connection, Driver, NodeId, RequestId,
+    cluster::{Cluster, Envelope},
+};
 use std::collections::{BTreeMap, BTreeSet};
+
+type Server = Queries<Forwarder<Store>>;
 
 const SERVERS: u16 = 3;
 /// The number of rounds of timers within which connected servers must finish their work.
@@ -30,6 +35,7 @@ const SITUATIONS: &[&str] = &[
     "a change wakes a query",
     "a snapshot is installed",
     "a reply is stale",
+    "a consistent read is overtaken",
     "the leader changes while a command is in flight",
 ];
 
@@ -70,9 +76,11 @@ enum Step {
     Restart {
         server: u16,
     },
-    /// Cuts one server off from the others, or none.
+    /// Cuts one server off from the others, or none. If it only `lags`, it can still send, and the messages to it
+    /// arrive at the next such step.
     Cut {
         server: Option<u16>,
+        lags: bool,
     },
 }
 
@@ -88,7 +96,7 @@ fn step() -> impl Strategy<Value = Step> {
     let query = prop_oneof![4 => one_of(&busy), 3 => one_of(&drafts::queries()), 1 => filtered];
     let after = prop_oneof![2 => drafts::near(), 1 => Just(Near::Fixed(0))];
     let wait_ms = option::of(one_of(&[0, 1, 160, 5_003, u32::MAX]));
-    let max_age_ms = option::of(one_of(&[0, 1, 159, 160, 5_000, u32::MAX]));
+    let max_age_ms = option::weighted(0.75, one_of(&[0, 0, 0, 1, 159, 160, 5_000, u32::MAX]));
     prop_oneof![
         10 => (server(), draft, option::weighted(0.15, 0..6_usize))
             .prop_map(|(server, draft, failover)| Step::Execute { server, draft, failover }),
@@ -100,7 +108,7 @@ fn step() -> impl Strategy<Value = Step> {
         1 => (server(), one_of(&[1, 7_000])).prop_map(|(server, ms)| Step::SetClockBack { server, ms }),
         1 => server().prop_map(|server| Step::Elect { server }),
         1 => server().prop_map(|server| Step::Restart { server }),
-        2 => option::weighted(0.7, server()).prop_map(|server| Step::Cut { server }),
+        3 => (option::weighted(0.8, server()), any::<bool>()).prop_map(|(server, lags)| Step::Cut { server, lags }),
     ]
 }
 
@@ -121,8 +129,10 @@ struct Asked {
 }
 
 struct Run {
-    cluster: Cluster<Queries<Forwarder<Store>>>,
+    cluster: Cluster<Server>,
     cut: Option<u16>,
+    /// The messages to the server that is cut off, if it only lags.
+    delayed: Option<Vec<Envelope<Server>>>,
     /// The true time, and what each server's clock adds to it.
     now_ms: u64,
     offsets_ms: [u64; SERVERS as usize],
@@ -146,9 +156,10 @@ impl Run {
         let mut run = Run {
             cluster: Cluster::new(config, SERVERS),
             cut: None,
+            delayed: None,
             now_ms: 0,
             offsets_ms: [1_790_000_000_123, 1_790_000_003_456, 1_789_999_911_789],
-            versions: vec![Version { model: Model::new(), applied: 0, acknowledged_ms: 0 }],
+            versions: vec![Version { model: Model::new(&drafts::queries()), applied: 0, acknowledged_ms: 0 }],
             chosen: BTreeSet::new(),
             asked: BTreeMap::new(),
             replies: Vec::new(),
@@ -188,7 +199,12 @@ impl Run {
                 self.cluster.restart(server);
                 self.tell_time(server);
             }
-            Step::Cut { server } => self.cut = server,
+            Step::Cut { server, lags } => {
+                for message in self.delayed.take().into_iter().flatten() {
+                    self.cluster.deliver(message);
+                }
+                (self.cut, self.delayed) = (server, lags.then(Vec::new));
+            }
         }
         self.settle();
         for (server, on, reply) in std::mem::take(&mut self.replies) {
@@ -231,7 +247,9 @@ impl Run {
         while let Some((from, to, message)) = self.cluster.network.pop_front() {
             if let QueryMessage::Reply(on, reply) = message {
                 self.replies.push((from.0, on, reply));
-            } else if count > 0 && self.cut != Some(from.0) && self.cut != Some(to.0) {
+            } else if self.cut == Some(to.0) {
+                self.delayed.iter_mut().for_each(|delayed| delayed.push((from, to, message.clone())));
+            } else if count > 0 && (self.cut != Some(from.0) || self.delayed.is_some()) {
                 count -= 1;
                 self.cluster.deliver((from, to, message));
             }
@@ -369,6 +387,7 @@ impl Run {
             asked.query
         );
         let missed_ms = self.now_ms - missed.acknowledged_ms;
+        reach_if(*max_age_ms == Some(0) && missed_ms > 0, "a consistent read is overtaken");
         assert!(
             age_ms.is_none_or(|age_ms| age_ms >= missed_ms),
             "RB-age: an answer has every change older than its age of {age_ms:?} ms, but lacks one of {missed_ms} ms"
@@ -398,13 +417,52 @@ impl Run {
     }
 }
 
+/// Queries to a lagging server, which catches up only after another command and some time. One client leaves.
+fn overtaking() -> impl Strategy<Value = Vec<Step>> {
+    let inputs = (0..SERVERS, 0..9_usize, one_of(&[0, 0, 1, 160]), one_of(&[1, 2, 161]), 3..6_u16);
+    inputs.prop_map(|(server, bytes, max_age_ms, ms, leaving)| {
+        let draft = Draft::Set { key: Key::Named("ab"), bytes, seen: None };
+        let (query, after) = (Query::from(keys::Query::Below(String::new())), Near::Fixed(0));
+        let max_age_ms = Some(max_age_ms);
+        let ask =
+            |client| Step::Ask { server, client, query: query.clone(), after, wait_ms: None, max_age_ms };
+        vec![
+            Step::Execute { server, draft: Draft::Sync, failover: None },
+            Step::Cut { server: Some(server), lags: true },
+            ask(3),
+            ask(4),
+            Step::Close { server, client: leaving },
+            Step::Execute { server, draft, failover: None },
+            Step::Wait { ms },
+            ask(5),
+            Step::Cut { server: None, lags: false },
+        ]
+    })
+}
+
+/// Many clients that wait at one server, and then a command.
+fn crowd() -> impl Strategy<Value = Vec<Step>> {
+    let queries: Vec<_> = drafts::queries().into_iter().filter(|it| matches!(it, Query::Keys(_))).collect();
+    (0..SERVERS, vec(one_of(&queries), 0..12), drafts::of_keys()).prop_map(|(server, queries, draft)| {
+        let after = Near::By(0);
+        let ask =
+            |(client, query)| Step::Ask { server, client, query, after, wait_ms: None, max_age_ms: None };
+        (SERVERS..)
+            .zip(queries)
+            .map(ask)
+            .chain([Step::Execute { server: 0, draft, failover: None }])
+            .collect()
+    })
+}
+
 #[test]
 fn blocking_queries_follow_the_log_through_failovers() {
     let required = [Reply::ALL, ServerRequest::ALL, Command::ALL, Output::ALL, SITUATIONS];
     let queries = drafts::queries();
-    check(150, &required, (one_of(&[0, 3, 11]), vec(step(), 0..90)), |(compact_every, steps)| {
+    let steps = vec(prop_oneof![20 => vec(step(), 1), 1 => overtaking(), 1 => crowd()], 0..50);
+    check(150, &required, (one_of(&[0, 3, 11]), steps), |(compact_every, steps)| {
         let mut run = Run::new(compact_every);
-        steps.into_iter().for_each(|step| run.perform(step));
+        steps.into_iter().flatten().for_each(|step| run.perform(step));
         for server in 0..SERVERS {
             let (model, store) = (run.model_at(server), run.log(server).state());
             queries.iter().for_each(|query| model.compare_answer(store, query));
@@ -417,8 +475,7 @@ fn blocking_queries_follow_the_log_through_failovers() {
 #[test]
 fn a_server_without_a_leader_holds_ten_thousand_commands() {
     let (config, mut out) = (server::Config::new(SERVERS), Vec::new());
-    let mut server =
-        Driver::<Queries<Forwarder<Store>>>::start(&config, NodeId(0), &Default::default(), &mut out);
+    let mut server = Driver::<Server>::start(&config, NodeId(0), &Default::default(), &mut out);
     out.clear();
     (0..=10_000)
         .for_each(|id| server.request(RequestId(id), ServerRequest::Execute(Command::Sync), &mut out));

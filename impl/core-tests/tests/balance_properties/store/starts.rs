@@ -58,7 +58,8 @@ fn name(number: usize) -> Name {
 
 impl State {
     fn empty() -> State {
-        State { store: Store::default(), model: Model::new(), entry: 0, queries: drafts::queries().into() }
+        let queries = drafts::queries();
+        State { store: Store::default(), model: Model::new(&queries), entry: 0, queries: queries.into() }
     }
 
     /// Applies a command that the model does not see.
