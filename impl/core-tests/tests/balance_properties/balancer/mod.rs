@@ -289,7 +289,7 @@ fn the_balancer_behaves_like_its_model() {
     let kinds = [Change::ALL, Outcome::ALL, Refused::ALL, SkipReason::ALL, PickReason::ALL, Invalid::ALL];
     let required = [&kinds[..], &[Policy::ALL, Panic::ALL, model::SITUATIONS, picks::SITUATIONS]].concat();
     let inputs = (inputs::config(), inputs::fleet(), one_of(&[77, u32::MAX - 200]), vec(step(), 0..60));
-    check(300, &required, inputs, |(config, fleet, now_ms, steps)| {
+    check(700, &required, inputs, |(config, fleet, now_ms, steps)| {
         let mut run = Run::new(config, now_ms);
         run.perform(Step::Publish(vec![Edit::Hosts(fleet)]));
         steps.into_iter().for_each(|step| run.perform(step));

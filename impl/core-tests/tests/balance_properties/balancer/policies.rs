@@ -238,7 +238,7 @@ fn each_policy_chooses_as_documented() {
     let costs = vec(mostly(&[0, 1, 2, 3, 5, 8], &[1_000, 1 << 20, u32::MAX.into()]), 1..12);
     let inputs = (inputs::policy(), inputs::fleet(), costs, inputs::random());
     let required = [Policy::ALL, SITUATIONS, &["a cycle is too long to follow", "the ring spreads keys"]];
-    check(500, &required, inputs, |(policy, fleet, costs, first)| {
+    check(1_200, &required, inputs, |(policy, fleet, costs, first)| {
         reach(&policy);
         let hosts = fleet.hosts();
         let from = snapshot(policy, &hosts);
