@@ -104,3 +104,14 @@ fn add<M: Model>(claims: &mut Claims<M>, property: &Property<M>) {
 pub(crate) fn titled(id: &str, text: &str) -> String {
     if id == text { id.to_owned() } else { format!("{id} ({text})") }
 }
+
+/// The reason why a complete search leaves a claim of this form vacuous, if it is not simply a trigger that never held.
+pub(crate) fn why_vacuous(form: Option<Liveness>) -> Option<&'static str> {
+    match form? {
+        Liveness::Eventually => Some(
+            "its goal already holds at the start, so nothing can violate it: use `always_eventually` or `leads_to`",
+        ),
+        Liveness::LeadsTo => Some("its premise never holds without its goal, so no run waits for the goal"),
+        _ => None,
+    }
+}

@@ -127,7 +127,7 @@ pub enum Verdict<M: Model> {
     Reached(Run<M>),
     /// Every reachable state was examined, and none satisfies the `sometimes` claim.
     Unreached,
-    /// The claim was never tested: its trigger never fired.
+    /// The claim was never tested: its trigger never fired, or no run had to wait for its goal.
     Vacuous,
     /// The result is unreliable, because the search may have missed states. Either the model is
     /// nondeterministic, or its `Hash` omits part of the state, or a canonical form merges inequivalent states.

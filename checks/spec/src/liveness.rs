@@ -7,8 +7,8 @@ use stateright::Model;
 /// Liveness claims. They are about the runs that satisfy [`Spec::fairness`](crate::Spec::fairness), and only an
 /// exhaustive search evaluates them. A counterexample is a *lasso*: a prefix, and a loop that repeats forever.
 impl<M: Model> Claims<M> {
-    /// Adds the claim that every fair run reaches `goal`. With a trigger ([`Claims::when`]) it is the same as
-    /// [`Claims::leads_to`].
+    /// Adds the claim that every fair run reaches `goal`. The claim is vacuous, and fails, if `goal` holds in every
+    /// initial state. With a trigger ([`Claims::when`]) it is the same as [`Claims::leads_to`].
     #[track_caller]
     pub fn eventually<T: Answer>(
         &mut self,
@@ -20,7 +20,7 @@ impl<M: Model> Claims<M> {
     }
 
     /// Adds the claim that in every fair run, whenever `premise` holds, `goal` holds then or later. The claim is
-    /// vacuous, and fails, if `premise` holds in no reachable state.
+    /// vacuous, and fails, if `premise` never holds without `goal`.
     #[track_caller]
     pub fn leads_to<T: Answer>(
         &mut self,

@@ -146,8 +146,8 @@ impl Oracle<'_> {
         };
         let (before_goal, after_premise) = (self.reach(initial, !goal), self.reach(premise, !0));
         vec![
-            verdict(stays_in(before_goal), true, before_goal),
-            verdict(stays_in(self.reach(premise, !goal)), premise != 0, all),
+            verdict(stays_in(before_goal), before_goal != 0, before_goal),
+            verdict(stays_in(self.reach(premise, !goal)), premise & !goal != 0, all),
             verdict(stays_in(!goal), true, all),
             verdict(stays_in(after_premise & !goal), premise != 0, all),
             verdict(misses_in(all), true, all),

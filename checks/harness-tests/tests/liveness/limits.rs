@@ -125,3 +125,13 @@ fn random_runs_do_not_pass_a_liveness_claim() {
     let why = "not evaluated: somebody (liveness needs an exhaustive search)".to_owned();
     assert_eq!((&result.conclusion, &result.judgement), (&Conclusion::Vacuous, &Judgement::Unmet(why)));
 }
+
+#[test]
+fn a_claim_whose_goal_no_run_waits_for_is_vacuous() {
+    let failures = searched(&Graph::of(&[(0, 1, 0), (1, 0, 1)], 0)).failures();
+    assert!(
+        failures[0].starts_with("eventually: vacuous (its goal already holds at the start"),
+        "{failures:?}"
+    );
+    assert!(failures[1].starts_with("leads-to: vacuous (its premise never holds without"), "{failures:?}");
+}

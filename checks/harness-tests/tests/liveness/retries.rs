@@ -144,6 +144,7 @@ fn a_deadlock_says_what_each_node_waits_for() {
     let message = panic_of(|| quorate::test::complete(world));
     let waits =
         "replica 0 waits for a message, but none is on its way and it has set no timer; replica 1 waits";
+    assert!(message.contains("Retry timer fires; Data is lost, since a copy is in flight"), "{message}");
     assert!(message.contains(&format!("stops for good after step 2; {waits}")), "{message}");
 }
 
@@ -182,7 +183,7 @@ fn a_custom_bound_that_disables_a_fair_step_gives_a_bounded_verdict() {
 
 #[test]
 fn progress_must_not_depend_on_what_is_not_assumed() {
-    let scope = || pair(Defect::None).retry_timer(Retry);
+    let scope = || pair(Defect::None).lossy(0, 0).retry_timer(Retry);
     let cases = [
         (acknowledged(pair(Defect::None).lossy(1, 0).optional_timer(Retry, 3)), "Retry, which need not fire"),
         (acknowledged(pair(Defect::None).lossy(1, 0).timer(Retry, 0)), "which never fires in this scope"),
@@ -206,7 +207,10 @@ fn progress_must_not_depend_on_what_is_not_assumed() {
 
 #[test]
 fn the_default_network_is_not_fair_and_the_failure_says_so() {
-    for scope in [pair(Defect::None).timer(Retry, 0), pair(Defect::None).timer(Retry, 0).requests([()])] {
+    let scope = || pair(Defect::None);
+    for scope in
+        [scope().timer(Retry, 0), scope().retry_timer(Retry), scope().idle_timer(Retry).requests([()])]
+    {
         let message = panic_of(|| quorate::test::complete(acknowledged(scope)));
         assert!(message.contains("which the default network may never deliver (use `.lossy`)"), "{message}");
     }
@@ -216,7 +220,10 @@ fn the_default_network_is_not_fair_and_the_failure_says_so() {
 fn the_bounds_name_how_timers_fire() {
     let bounds = |scope: Scope<Peer>| scope.to_string();
     assert!(bounds(pair(Defect::None).retry_timer(Retry)).contains("Retry fires without limit, "));
-    assert!(bounds(pair(Defect::None).retry_timer(Retry)).ends_with("equal messages in flight merged"));
+    assert!(
+        bounds(pair(Defect::None).lossy(0, 0).retry_timer(Retry))
+            .ends_with("equal messages in flight merged")
+    );
     assert!(bounds(pair(Defect::None).idle_timer(Retry)).contains("Retry fires without limit when idle"));
     assert!(bounds(pair(Defect::None).optional_timer(Retry, 2)).contains("Retry may fire twice"));
 }
@@ -232,8 +239,8 @@ fn a_history_that_grows_with_each_retry_cuts_the_search_and_gets_advice() {
         }
     }
 
-    let world = pair(Defect::None).retry_timer(Retry).ghost::<Sends>().claim(|claims| {
-        claims.eventually("sent", "a message is sent", |_, world| world.ghost().0 > 0);
+    let world = pair(Defect::None).lossy(0, 0).retry_timer(Retry).ghost::<Sends>().claim(|claims| {
+        claims.eventually("sent", "a second message is sent", |_, world| world.ghost().0 > 1);
     });
     let limits = Limits { states: Some(200), ..Limits::default() };
     let message = panic_of(|| quorate::test::complete_within(world, limits));

@@ -112,7 +112,7 @@ fn a_timer_without_a_budget_fails_unless_excluded_on_purpose() {
     };
     let both = || scope(&[Do::Set(Timer::Long), Do::Set(Timer::Short)]);
     let forgotten = "timers that are set but have no budget in this scope: Long; \
-                     add `.timer(kind, times)`, with 0 times to exclude the timer on purpose";
+                     add `.timer(kind, times)`, with 0 times to exclude the timer on purpose, or `.retry_timer(kind)` for liveness";
     assert_eq!(failures(&both().timer(Timer::Short, 1)), [forgotten]);
     let (reported, summary) = lines(both().timer(Timer::Short, 1).no_other_timers());
     assert_eq!(reported, ["timers that are set but have no budget in this scope: Long"]);

@@ -117,6 +117,10 @@ where
                 "this is an actor model: `Adapter::actors` adds its faults, its diagram and an exact hash";
             remarks.lines.push(advice.to_owned());
         }
+        if self.drawing.is_some() && self.fairness.is_empty() && crate::stated::has_liveness(self) {
+            let advice = "a message or a timer may be put off forever: `.fair()` assumes that none is";
+            remarks.lines.push(advice.to_owned());
+        }
         remarks
     }
 

@@ -148,7 +148,10 @@ pub(super) fn export(registry: &Registry, path: &Path, output: &Path) -> Result<
             return Err(fail(format!("{}: {problem}", output.display())));
         }
     };
-    std::fs::write(output, text).map_err(|error| fail(format!("{}: {error}", output.display())))?;
+    let folder = output.parent().map_or(Ok(()), std::fs::create_dir_all);
+    folder
+        .and_then(|()| std::fs::write(output, text))
+        .map_err(|error| fail(format!("{}: {error}", output.display())))?;
     Ok(0)
 }
 

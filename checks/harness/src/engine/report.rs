@@ -4,6 +4,7 @@ use super::audit::Audit;
 use super::purity::Impurity;
 use crate::guard::culprit;
 use crate::plural::plural;
+use crate::stated;
 use crate::verdict::{Run, Verdict};
 use quorate_spec::{Claim, Kind, Remarks, Shape};
 use stateright::Model;
@@ -137,7 +138,9 @@ impl<M: Model> Report<M> {
             list.push("the model has no claims".to_owned());
         }
         for finding in &self.findings {
-            if !finding.verdict.is_green() {
+            if let (Verdict::Vacuous, Some(why)) = (&finding.verdict, self.why_vacuous(finding)) {
+                list.push(format!("{}: vacuous ({why})", finding.claim.id()));
+            } else if !finding.verdict.is_green() {
                 list.push(format!("{}: {:?}", finding.claim.id(), finding.verdict));
             }
         }
@@ -215,6 +218,11 @@ impl<M: Model> Report<M> {
         for finding in self.findings.iter_mut().filter(|finding| finding.verdict.run().is_none()) {
             finding.verdict = Verdict::Unsound { why: why.clone() };
         }
+    }
+
+    /// The reason to give if the claim of `finding` is vacuous, unless that is the usual one.
+    pub(crate) fn why_vacuous(&self, finding: &Finding<M>) -> Option<&'static str> {
+        stated::why_vacuous(finding.claim.liveness()).filter(|_| self.ended.is_complete())
     }
 
     /// Whether a limit other than the depth limit stopped the search.

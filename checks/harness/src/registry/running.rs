@@ -195,6 +195,9 @@ impl Running<'_> {
                     .to_owned(),
             );
         }
+        if let (Conclusion::Vacuous, Some(why)) = (&result.conclusion, report.why_vacuous(finding)) {
+            result.sentence = Some(why.to_owned());
+        }
         if let Some(run) = finding.verdict.run() {
             result.trace_steps = Some(run.len());
             let unmet = result.unmet(self.terms.is_deep());

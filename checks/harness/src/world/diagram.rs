@@ -66,8 +66,12 @@ pub(super) fn diagram<M: Checkable, G: Ghost<M>>(
     if let Event::Deliver(envelope) | Event::Duplicate(envelope) = whole {
         diagram.receives = Some(diagram_message(model, envelope));
     }
-    if model.scope().is_fifo() {
+    let mut merged = Vec::new();
+    if model.scope().is_fifo() || model.scope().merges_messages() {
         let lost = lost_on_links(model, before, event, after);
+        if !model.is_fault(event) {
+            merged.extend(lost.iter().map(|envelope| message_label(model, &envelope.message)));
+        }
         diagram.drops.extend(lost.iter().map(|envelope| diagram_message(model, envelope)));
     } else if let Event::Drop(envelope) = event {
         diagram.drops.push(diagram_message(model, envelope));
@@ -111,14 +115,16 @@ pub(super) fn diagram<M: Checkable, G: Ghost<M>>(
                 message_label(model, &sent.message)
             )
         }
-        _ => label(model, event),
+        _ if merged.is_empty() => label(model, event),
+        _ => format!("{}; {} is lost, since a copy is in flight", label(model, event), merged.join(" and ")),
     };
     diagram
 }
 
 type Envelopes<M> = Vec<Shared<Envelope<<M as Machine>::Message>>>;
 
-/// Finds the messages that a step loses on FIFO links. A crash, or the loss of a suffix after it, may lose several.
+/// Finds the messages that a step loses on FIFO links, or by merging. A crash, or the loss of a suffix after it, may
+/// lose several.
 fn lost_on_links<M: Checkable, G: Ghost<M>>(
     model: &WorldModel<M, G>,
     before: &World<M, G>,

@@ -267,7 +267,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             if self.scope.is_fifo() {
                 network.get_or_insert_with(|| Network::clone(&world.network)).enqueue(&self.scope, *id, step);
             }
-            if let Some(network) = network.as_mut().filter(|_| self.scope.has_endless_timers()) {
+            if let Some(network) = network.as_mut().filter(|_| self.scope.merges_messages()) {
                 // An idle timer waits for all messages, except those that cannot arrive.
                 let may_pile_up = self.scope.has_pace(Pace::Retry);
                 network.merge_copies(&|from, to| may_pile_up || world.is_cut(from, to));

@@ -143,7 +143,7 @@ impl<M: Checkable> OutOfScope<M> {
             }
         }
         if let (Some(line), false) = (self.timers(), scope.omits_timers) {
-            failures.push(line + "; add `.timer(kind, times)`, with 0 times to exclude the timer on purpose");
+            failures.push(line + "; add `.timer(kind, times)`, with 0 times to exclude the timer on purpose, or `.retry_timer(kind)` for liveness");
         }
         failures
     }

@@ -5,7 +5,7 @@ use super::{
     pace::Pace,
     scope::{CrashLoss, RestartPolicy},
 };
-use crate::plural::plural;
+use crate::{plural::plural, stated};
 use quorate_spec::{Actor, Claims, Counterpart, Diagram, Fairness, Kind, Remarks, Spec, short};
 
 impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
@@ -92,6 +92,14 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
         remarks.lines.extend(self.out_of_scope.blind_spots(self.scope()));
         remarks.lines.extend(self.scope().bound.and_then(|(words, _)| self.excluded.line(words)));
         remarks.failures.extend(self.out_of_scope.failures(self.scope()));
+        if self.scope().network == NetworkKind::Monotone
+            && self.scope().replicas > 1
+            && stated::has_liveness(self)
+        {
+            let advice =
+                "the default network may never deliver a message: liveness needs `.lossy` or `.fifo`";
+            remarks.lines.push(advice.to_owned());
+        }
         // Report unsent requests only after a complete search: a longer search might still send them.
         if complete && !remarks.again {
             remarks.failures.extend(self.unsent_request());

@@ -11,15 +11,15 @@ impl<M: Machine, G> Scope<M, G> {
     /// through in the end, and a livelock is a cycle.
     ///
     /// To keep the number of messages in flight finite, a message is lost if an equal one is still on its way. This
-    /// does not apply to [`Scope::connections`], so use [`Scope::idle_timer`] there. A monotone network becomes
-    /// [`Scope::lossy`] with no other losses. The machines must have finitely many states, however often they retry.
+    /// does not apply to [`Scope::connections`], so use [`Scope::idle_timer`] there. The machines
+    /// must have finitely many states, however often they retry.
     pub fn retry_timer(self, kind: M::TimerKind) -> Self {
         self.endless(kind, Pace::Retry)
     }
 
     /// Timers of this kind fire any number of times, but only when no message can arrive and no disk can sync. This
     /// assumes that the timeout is longer than any delay, which a leader election needs in order to finish. Equal
-    /// messages are merged only while a partition or a failed link blocks them. A monotone network becomes [`Scope::lossy`] with no other losses.
+    /// messages are merged only while a partition or a failed link blocks them.
     pub fn idle_timer(self, kind: M::TimerKind) -> Self {
         self.endless(kind, Pace::Idle)
     }
@@ -30,10 +30,7 @@ impl<M: Machine, G> Scope<M, G> {
         self.timer(kind, times).paced(kind, Some(Pace::Optional))
     }
 
-    fn endless(mut self, kind: M::TimerKind, pace: Pace) -> Self {
-        if self.network == NetworkKind::Monotone {
-            self = self.lossy(0, 0);
-        }
+    fn endless(self, kind: M::TimerKind, pace: Pace) -> Self {
         // This budget is never spent.
         self.timer(kind, 1).paced(kind, Some(pace))
     }
@@ -77,6 +74,11 @@ impl<M: Machine, G> Scope<M, G> {
 
     pub(super) fn has_endless_timers(&self) -> bool {
         self.has_pace(Pace::Retry) || self.has_pace(Pace::Idle)
+    }
+
+    /// Whether a message may be lost because an equal one is in flight.
+    pub(super) fn merges_messages(&self) -> bool {
+        self.network != NetworkKind::Monotone && self.has_endless_timers()
     }
 
     /// Whether a step that only resets a timer has an effect: it changes the order of timers, or may postpone the

@@ -28,6 +28,8 @@ struct Entry {
     number: usize,
     form: Liveness,
     lasso: Option<Lasso>,
+    /// Whether some run has to wait for the goal. If none has, no behaviour could violate the claim.
+    is_awaited: bool,
     /// The kind of a fair action that a bound disables, and the number of states in which any is disabled.
     withheld: Option<(Kind, u64)>,
 }
@@ -48,7 +50,7 @@ impl Cycles {
         initial: u64,
     ) -> Option<Cycles> {
         let entry = |(number, form): (usize, &Option<Liveness>)| {
-            Some(Entry { number, form: (*form)?, lasso: None, withheld: None })
+            Some(Entry { number, form: (*form)?, lasso: None, is_awaited: false, withheld: None })
         };
         let entries: Vec<Entry> = forms.iter().enumerate().filter_map(entry).collect();
         (!entries.is_empty()).then(|| Cycles {
@@ -99,6 +101,7 @@ impl Cycles {
             let (is_strong, form) = (self.duties.is_strong.as_slice(), entry.form);
             let question = Question { graph, roles: &roles, is_strong, claim, form };
             let is_open = question.open_states();
+            entry.is_awaited = is_open.contains(&true);
             entry.lasso = Components::find(question, &is_open).map(|components| {
                 lasso::build(question, &components).expect("expected a fair component to have a lasso")
             });
@@ -158,6 +161,7 @@ where
         let entry = cycles.entries.iter().find(|entry| entry.number == number);
         let Some(lasso) = entry.and_then(|entry| entry.lasso.as_ref()) else {
             return match cycles.limit(number).filter(|_| plain.is_green()) {
+                _ if plain.is_green() && !entry.is_some_and(|entry| entry.is_awaited) => Verdict::Vacuous,
                 Some((limit, frontier)) => Verdict::Bounded { limit, frontier },
                 None => plain,
             };

@@ -64,7 +64,10 @@ impl<M: Machine, G> fmt::Display for Scope<M, G> {
             write!(f, ", {} based on earlier replies", plural(asks, "client request"))?;
         }
         let modes = [
-            (self.has_pace(Pace::Retry), "equal messages in flight merged"),
+            (
+                self.has_pace(Pace::Retry) && self.network != NetworkKind::Monotone,
+                "equal messages in flight merged",
+            ),
             (self.codec.is_some(), "with codec"),
             (self.is_reduced(), "dead messages dropped"),
             (self.reduced && self.has_connections(), "dead messages kept because of connections"),
