@@ -31,9 +31,12 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     }
 
     pub(super) fn assumptions(&self) -> Vec<Fairness> {
+        // An idle timer is disabled whenever a message is in flight, although a real timer keeps running. Under weak
+        // fairness, the messages that one such timer causes could starve another forever.
+        let timers = if self.scope().has_pace(Pace::Idle) { Fairness::strong } else { Fairness::weak };
         let all = [
             Fairness::strong("deliver").per("message"),
-            Fairness::weak("timer").per("timer"),
+            timers("timer").per("timer"),
             Fairness::weak("request"),
             Fairness::weak("sync").per("node"),
             Fairness::weak("restart").per("node"),
