@@ -1,4 +1,4 @@
-//! Consensus: five models of Paxos, from a broken tutorial version to a replicated log.
+//! Consensus: models of Paxos, from a broken tutorial version to a replicated log.
 //!
 //! Read in this order:
 //!
@@ -12,6 +12,15 @@
 //!
 //! Production code has two layers, and each must refine a model of its own: the log (`Replica` in `impl/core/src/paxos`)
 //! refines [`log`], and the server that executes it for clients (`Server`) refines [`agreed`].
+//!
+//! Four more models check liveness under fairness. Their retries and timers have no bound, so a livelock is a cycle:
+//!
+//! | model | what it shows |
+//! |---|---|
+//! | [`duel`] | proposers preempt each other forever, unless one becomes the stable leader |
+//! | [`election`] | replicas settle on a leader, whichever links fail |
+//! | [`replication`] | a stable leader fills holes, and gets commands chosen and answered |
+//! | [`catch_up`] | a follower catches up with a log that keeps growing and being compacted |
 //!
 //! Each model lists its properties, with their sources. An id (`PX-S1`, …) stands for one idea in all models and
 //! in all checks; each model states it in its own terms. `S` marks a safety property, `L` a liveness property, and `R` a
@@ -37,13 +46,26 @@
 //! | P21 | a snapshot, or an acceptor that has compacted its log, misstates what it holds |
 //! | P23 | a read misses a command that was acknowledged before the read began |
 //! | P27 | the acknowledgement of one slot counts for slots below it |
+//! | P29 | there is no stable leader, so proposers duel |
+//! | P31 | a repeated proposal is not acknowledged again |
+//! | P33 | a retry is ignored as a duplicate, so a request stays unanswered after a lost reply |
+//! | P35 | a replica that needs compacted slots is not sent a snapshot |
+//! | P37 | a snapshot transfer starts again and again |
+//! | P39 | a leader without a quorum does not step down |
+//! | P41 | a replica campaigns without pre-votes, and deposes a healthy leader |
 //!
 //! A suffix names one way to break that rule: with `P19-table`, a snapshot lacks the client table. In the
 //! name of a check, such as `p01-duel`, the suffix is the scope. `quorate defects` shows which check finds
 //! which defect.
 
 pub mod agreed;
+mod arrow;
+pub mod catch_up;
+pub mod duel;
+pub mod election;
 pub mod log;
 pub mod naive;
+mod ranks;
+pub mod replication;
 pub mod single_decree;
 pub mod voting;

@@ -2,6 +2,7 @@
 
 pub mod agreed;
 mod inductive;
+mod liveness;
 mod marks;
 
 use crate::scoped::scoped;
@@ -21,6 +22,7 @@ pub fn register(registry: &mut Registry) {
     slots(registry);
     planted(registry);
     inductive::register(registry);
+    liveness::register(registry);
 }
 
 /// Registers the protocol's name and description, and the seven variants of the naive tutorial Paxos.

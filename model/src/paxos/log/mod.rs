@@ -92,7 +92,7 @@
 //!
 //! PX-S18 is waived: it is about leases, and neither this model nor production code relies on one; every read asks a
 //! quorum. PX-S11 is arithmetic as long as the membership is fixed, so it is not a claim of a search. PX-L3 does not
-//! apply here: messages are history, so a slow replica can always catch up.
+//! apply here: messages are history, so a slow replica can always catch up. [`super::catch_up`] checks it.
 //!
 //! Agreement (PX-S1) also rests on PX-S5, PX-S6, PX-S8, PX-S12, PX-S16 and PX-S19. `quorate list --property` shows lines of
 //! production code under each of these ids.

@@ -1,0 +1,43 @@
+//! The claims.
+
+use super::Election;
+use super::state::{REPLICAS, Role, State};
+use quorate_spec::Claims;
+
+pub(super) fn claims(claims: &mut Claims<Election>) {
+    claims
+        .leads_to(
+            "PX-L5-down",
+            "a leader without a quorum steps down",
+            a_leader_is_cut_off,
+            |model, state| !a_leader_is_cut_off(model, state),
+        )
+        .always_eventually("PX-L5-fair", "a connected quorum elects a leader", is_led)
+        .eventually_always("LK-L3", "a stable quorum settles on one leader", is_settled);
+}
+
+/// Whether a connected peer follows the ballot of `leader`, so that they are a quorum.
+fn has_quorum(state: &State, leader: u8) -> bool {
+    state.connected(leader).any(|peer| state.replica(peer).promised == state.replica(leader).promised)
+}
+
+fn no_quorum_is_connected(state: &State) -> bool {
+    REPLICAS.into_iter().all(|id| state.connected(id).next().is_none())
+}
+
+/// The premise of PX-L5-down. Ongaro, section 6.2.
+fn a_leader_is_cut_off(_: &Election, state: &State) -> bool {
+    state.with_role(Role::Leader).any(|leader| !has_quorum(state, leader))
+}
+
+/// The goal of PX-L5-fair: a leader has a quorum, unless no quorum is connected.
+fn is_led(_: &Election, state: &State) -> bool {
+    no_quorum_is_connected(state) || state.with_role(Role::Leader).any(|leader| has_quorum(state, leader))
+}
+
+/// The goal of LK-L3: one leader, which has a quorum, and no candidate. Every new leader is a candidate first, so the
+/// leader stays the same while this holds.
+fn is_settled(model: &Election, state: &State) -> bool {
+    let contenders = state.with_role(Role::Leader).chain(state.with_role(Role::Candidate));
+    no_quorum_is_connected(state) || (is_led(model, state) && contenders.count() == 1)
+}

@@ -1,0 +1,96 @@
+//! Guard and effect of every step.
+
+use super::Election;
+use super::action::Action;
+use super::planted::Defect;
+use super::state::{REPLICAS, Replica, Role, State, peers};
+use crate::paxos::ranks::by_rank;
+
+impl Election {
+    /// Every enabled action, in a fixed order.
+    pub(super) fn possible(&self, state: &State, actions: &mut Vec<Action>) {
+        let mut messages = Vec::new();
+        for replica in REPLICAS {
+            self.messages(state, replica, &mut messages);
+        }
+        messages.retain(|action| self.apply(state, *action) != *state);
+        if messages.is_empty() {
+            actions.extend(REPLICAS.map(|replica| Action::Timer { replica }));
+        }
+        actions.extend(messages);
+        for from in REPLICAS {
+            actions.extend(
+                peers(from).filter(|to| state.is_up(from, *to)).map(|to| Action::LinkDown { from, to }),
+            );
+        }
+        if state.early_timeouts > 0 {
+            actions.extend(REPLICAS.map(|replica| Action::EarlyTimeout { replica }));
+        }
+    }
+
+    /// Lists the exchanges of messages that the replica `from` can begin.
+    fn messages(&self, state: &State, from: u8, actions: &mut Vec<Action>) {
+        let reached = peers(from).filter(|to| state.is_up(from, *to));
+        match state.replica(from).role {
+            Role::Leader => actions.extend(reached.map(|to| Action::Heartbeat { from, to })),
+            Role::Candidate => actions.extend(reached.map(|to| Action::Prepare { from, to })),
+            Role::PreCandidate if self.may_campaign(state, from) => {
+                let highest = state.replicas.iter().map(|replica| replica.promised).max().unwrap_or(0);
+                let ranks = state.replica(from).promised..=highest;
+                actions.extend(ranks.map(|above| Action::Campaign { replica: from, above }));
+            }
+            Role::PreCandidate | Role::Follower => {}
+        }
+    }
+
+    fn may_campaign(&self, state: &State, id: u8) -> bool {
+        let grants = |peer| state.replica(peer).role == Role::PreCandidate;
+        self.planted == Some(Defect::P41) || state.connected(id).any(grants)
+    }
+
+    /// The state after an action that `possible` lists.
+    pub(super) fn apply(&self, state: &State, action: Action) -> State {
+        let mut next = state.clone();
+        match action {
+            Action::Campaign { replica, above } => {
+                next.replicas.iter_mut().for_each(|other| other.promised += u8::from(other.promised > above));
+                next.replicas[usize::from(replica)] =
+                    Replica { role: Role::Candidate, promised: above + 1, has_contact: false };
+            }
+            Action::Prepare { from, to } | Action::Heartbeat { from, to } => exchange(&mut next, from, to),
+            Action::Timer { replica } => {
+                let replica = &mut next.replicas[usize::from(replica)];
+                if !std::mem::take(&mut replica.has_contact) {
+                    self.time_out(replica);
+                }
+            }
+            Action::EarlyTimeout { replica } => {
+                next.early_timeouts -= 1;
+                self.time_out(&mut next.replicas[usize::from(replica)]);
+            }
+            Action::LinkDown { from, to } => next.down[usize::from(from)][usize::from(to)] = true,
+        }
+        by_rank(next.replicas.iter_mut().map(|replica| &mut replica.promised).collect());
+        next
+    }
+
+    /// A replica has had no contact for a period. For a leader, this is the quorum check.
+    fn time_out(&self, replica: &mut Replica) {
+        if !(replica.role == Role::Leader && self.planted == Some(Defect::P39)) {
+            (replica.role, replica.has_contact) = (Role::PreCandidate, false);
+        }
+    }
+}
+
+/// The peer `to` receives the ballot of the candidate or leader `from`, and replies.
+fn exchange(state: &mut State, from: u8, to: u8) {
+    let follower = |promised| Replica { role: Role::Follower, promised, has_contact: true };
+    let (ballot, promised) = (state.replica(from).promised, state.replica(to).promised);
+    if ballot >= promised {
+        state.replicas[usize::from(to)] = follower(ballot);
+    }
+    if state.is_up(to, from) {
+        let leader = Replica { role: Role::Leader, promised: ballot, has_contact: true };
+        state.replicas[usize::from(from)] = if ballot >= promised { leader } else { follower(promised) };
+    }
+}

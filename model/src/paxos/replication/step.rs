@@ -1,0 +1,101 @@
+//! Guard and effect of every step.
+
+use super::Replication;
+use super::action::Action;
+use super::planted::Defect;
+use super::state::{Client, FOLLOWERS, Message, Slot, State};
+
+/// Every action worth trying in `state`, in a fixed order.
+pub(super) fn possible(state: &State, actions: &mut Vec<Action>) {
+    if state.log.contains(&Slot::Reported) {
+        actions.push(Action::Recover);
+        return;
+    }
+    actions.extend(state.network.iter().copied().map(Action::Deliver));
+    actions.extend((state.client != Client::Answered).then_some(Action::Request));
+    actions.push(Action::Resend);
+    if state.losses > 0 {
+        actions.extend(state.network.iter().copied().map(Action::Lose));
+    }
+    actions.extend((state.live_followers == FOLLOWERS).then_some(Action::Crash));
+}
+
+impl Replication {
+    /// The state after an action that `possible` lists.
+    pub(super) fn apply(&self, state: &State, action: Action) -> State {
+        let mut next = state.clone();
+        match action {
+            Action::Recover => {
+                let is_skipped = |slot: Slot| slot == Slot::Hole && self.planted == Some(Defect::P17);
+                let open = (0..).zip(&state.log).filter(|(_, slot)| !is_skipped(**slot));
+                open.for_each(|(slot, _)| propose(&mut next, slot));
+            }
+            Action::Request => {
+                next.client = Client::Waiting;
+                next.network.insert(Message::Request);
+            }
+            Action::Resend => {
+                if let Some(slot) = state.log.iter().position(|slot| *slot == Slot::Proposed) {
+                    propose(&mut next, slot as u8);
+                }
+            }
+            Action::Deliver(message) => {
+                next.network.remove(&message);
+                self.receive(&mut next, message);
+            }
+            Action::Lose(message) => {
+                next.network.remove(&message);
+                next.losses -= 1;
+            }
+            Action::Crash => {
+                let down = FOLLOWERS - 1;
+                next.live_followers = down;
+                next.votes.retain(|(follower, _)| *follower != down);
+                next.network
+                    .retain(|sent| !matches!(sent, Message::Accept { follower, .. } if *follower == down));
+            }
+        }
+        next
+    }
+
+    fn receive(&self, state: &mut State, message: Message) {
+        match message {
+            Message::Request if state.command.is_none() => {
+                let slot = state.log.len() as u8;
+                state.command = Some(slot);
+                state.log.push(Slot::Proposed);
+                propose(state, slot);
+            }
+            Message::Request => {
+                if state.is_command_executed() && self.planted != Some(Defect::P33) {
+                    state.network.insert(Message::Reply);
+                }
+            }
+            Message::Reply => state.client = Client::Answered,
+            Message::Accept { follower, slot } => {
+                let is_new = state.votes.insert((follower, slot));
+                if is_new || self.planted != Some(Defect::P31) {
+                    state.network.insert(Message::Accepted { follower, slot });
+                }
+            }
+            Message::Accepted { slot, .. } => choose(state, slot),
+        }
+    }
+}
+
+fn propose(state: &mut State, slot: u8) {
+    state.log[usize::from(slot)] = Slot::Proposed;
+    state.network.extend((0..state.live_followers).map(|follower| Message::Accept { follower, slot }));
+}
+
+/// The leader has a quorum for the slot `chosen`. It replies if that lets it execute the client's command.
+fn choose(state: &mut State, chosen: u8) {
+    state.log[usize::from(chosen)] = Slot::Chosen;
+    state.votes.retain(|(_, slot)| *slot != chosen);
+    state.network.retain(|sent| {
+        !matches!(sent, Message::Accept { slot, .. } | Message::Accepted { slot, .. } if *slot == chosen)
+    });
+    if state.is_command_executed() {
+        state.network.insert(Message::Reply);
+    }
+}
