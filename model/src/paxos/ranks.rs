@@ -20,7 +20,7 @@ pub(super) fn by_rank(numbers: Vec<&mut u8>) {
 #[cfg(test)]
 pub(super) fn assert_bisimulation<M, V>(
     model: &M,
-    apply: fn(&M, &M::State, M::Action) -> Option<M::State>,
+    apply: impl Fn(&M, &M::State, M::Action) -> Option<M::State>,
     normalised: fn(M::State) -> M::State,
     within: fn(&M::State) -> bool,
     view: fn(&M, &M::State) -> V,

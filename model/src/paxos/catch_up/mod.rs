@@ -127,4 +127,17 @@ mod tests {
             view,
         );
     }
+
+    #[test]
+    #[should_panic(expected = "the steps of")]
+    fn a_normal_form_that_loses_information_is_no_bisimulation() {
+        let without_pin = |state: State| State { pin: None, ..state }.normalised();
+        assert_bisimulation(
+            &CatchUp::default(),
+            CatchUp::apply,
+            without_pin,
+            |state| state.end < 4,
+            |_, _| (),
+        );
+    }
 }

@@ -12,7 +12,7 @@ pub(super) fn claims(claims: &mut Claims<CatchUp>) {
         )
         .leads_to(
             "PX-L6-fair",
-            "a snapshot transfer finishes, however often it is overtaken",
+            "a snapshot transfer finishes: even if newer snapshots keep overtaking it",
             is_receiving,
             |model, state| !is_receiving(model, state),
         );
