@@ -12,6 +12,7 @@
 //! | `scopes.rs` | the bounds of each search |
 //! | `planted/` | known defects, injected by a wrapper of the core |
 //! | `defects.rs` | which scope catches which planted defect, in how many steps |
+//! | `livelocks.rs` | liveness under fairness: scopes whose timers fire without limit, and their planted livelocks |
 //! | `random.rs` | random runs, and the core in lockstep with its specification |
 //! | `diagram.rs` | the intervals of a run, for the explorer |
 //! | `demonstration.rs` | a run that shows every fault at once |
@@ -22,6 +23,7 @@ pub mod defects;
 pub mod demonstration;
 pub mod diagram;
 pub mod history;
+pub mod livelocks;
 pub mod machine;
 pub mod planted;
 pub mod property;
@@ -41,10 +43,11 @@ use quorate::{
 use quorate_core::paxos::TimerKind;
 use scopes::Named;
 
-/// Adds the checks of the core: every scope, the planted defects, and the random runs.
+/// Adds the checks of the core: every scope, the planted defects, the searches for livelocks, and the random runs.
 #[inline]
 pub fn register(registry: &mut Registry) {
     register_searches(registry);
+    livelocks::register(registry);
     random::register(registry);
 }
 

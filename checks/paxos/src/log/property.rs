@@ -10,6 +10,7 @@
 
 mod admission;
 mod answers;
+pub(super) mod fair;
 pub mod faults;
 mod hand_over;
 mod learned;

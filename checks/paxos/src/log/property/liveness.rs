@@ -1,5 +1,5 @@
 //! Liveness, PX-L5 to PX-L7: once faults stop, a leader is elected, snapshot transfers finish and requests
-//! are answered.
+//! are answered. These claims are bounded; `fair.rs` has those under fairness, for smaller scopes.
 //!
 //! Step claims say what one input does to one replica, but not that the cluster makes progress. The claims
 //! here let a world run on without new faults ([`LivenessTimers`]): timers keep firing, and failed links stay

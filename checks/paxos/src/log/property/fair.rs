@@ -1,0 +1,92 @@
+//! Liveness under fairness, for the scopes of `livelocks.rs`. Their timers fire without limit, so each claim covers
+//! endless runs.
+
+use super::{AddClaims, Claims, Core, Model, QUORUM, World, execution, replica};
+use quorate_core::paxos::{ReplicaRole, Request};
+
+/// Adds the claims that apply to the model's scope.
+pub(in crate::log) fn claims(mut model: Model) -> Model {
+    let scope = model.scope();
+    let submits = scope.requests.iter().any(|request| matches!(request, Request::Submit(_)));
+    let wanted: [(bool, AddClaims); 5] = [
+        (submits && scope.config.core.resend, commands_are_chosen),
+        (submits && scope.config.core.heartbeats, replicas_catch_up),
+        (scope.config.chunks > 0, transfers_finish),
+        (scope.requests.contains(&Request::Confirm), reads_are_answered),
+        (scope.config.core.pre_vote, a_leader_is_elected),
+    ];
+    for (_, claims) in wanted.into_iter().filter(|(is_wanted, _)| *is_wanted) {
+        model = model.claim(claims);
+    }
+    model
+}
+
+/// The replicas that are up.
+fn cores<'w>(model: &Model, world: &'w World) -> impl Iterator<Item = &'w Core> + use<'w> {
+    model.ids().filter_map(move |id| replica(world, id))
+}
+
+fn commands_are_chosen(claims: &mut Claims<Model>) {
+    let text = "with a stable leader, a submitted command is chosen";
+    claims.leads_to("PX-L1-fair", text, a_slot_is_open, |model, world| !a_slot_is_open(model, world));
+}
+
+fn a_slot_is_open(model: &Model, world: &World) -> bool {
+    cores(model, world).any(|core| core.proposed().is_some_and(|(_, next)| core.chosen() < next))
+}
+
+fn replicas_catch_up(claims: &mut Claims<Model>) {
+    let text = "a lagging replica catches up, from the log or a snapshot";
+    claims.leads_to("PX-L3", text, a_replica_lags, |model, world| !a_replica_lags(model, world));
+}
+
+fn a_replica_lags(model: &Model, world: &World) -> bool {
+    let chosen = || cores(model, world).map(Core::chosen);
+    chosen().min() < chosen().max()
+}
+
+fn transfers_finish(claims: &mut Claims<Model>) {
+    let text = "a snapshot transfer finishes";
+    claims.leads_to("PX-L6-fair", text, is_receiving, |model, world| !is_receiving(model, world));
+}
+
+fn is_receiving(model: &Model, world: &World) -> bool {
+    cores(model, world)
+        .any(|core| core.durable().partial.as_ref().is_some_and(|part| part.upto > core.chosen()))
+}
+
+fn reads_are_answered(claims: &mut Claims<Model>) {
+    let text = "every request is answered";
+    claims.leads_to("PX-L7-fair", text, a_request_waits, |model, world| !a_request_waits(model, world));
+}
+
+fn a_request_waits(_: &Model, world: &World) -> bool {
+    execution(world).is_some_and(|execution| !execution.waiting.is_empty())
+}
+
+fn a_leader_is_elected(claims: &mut Claims<Model>) {
+    claims.always_eventually("PX-L5-fair", "a connected quorum elects a leader", is_led).eventually_always(
+        "LK-L3",
+        "a stable quorum settles on one leader",
+        is_settled,
+    );
+}
+
+fn leaders<'w>(model: &Model, world: &'w World) -> impl Iterator<Item = &'w Core> + use<'w> {
+    cores(model, world).filter(|core| core.standing() == ReplicaRole::Leader)
+}
+
+/// Whether a quorum follows some leader, over links that work in both directions.
+fn is_led(model: &Model, world: &World) -> bool {
+    leaders(model, world).any(|leader| {
+        let is_connected = |id| !world.is_cut(id, leader.id()) && !world.is_cut(leader.id(), id);
+        let follows = |core: &&Core| core.follows() == leader.promised() && is_connected(core.id());
+        cores(model, world).filter(follows).count() >= QUORUM
+    })
+}
+
+/// Whether there is one leader, and a quorum follows it. Ballots grow with each new leader, so the leader is the same
+/// throughout a cycle.
+fn is_settled(model: &Model, world: &World) -> bool {
+    leaders(model, world).count() == 1 && is_led(model, world)
+}
