@@ -5,6 +5,7 @@
 
 pub mod balance;
 pub mod calibration;
+mod livelocks;
 pub mod lock;
 pub mod paxos;
 mod renamed;

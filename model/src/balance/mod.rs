@@ -9,6 +9,7 @@
 //! | [`registry`] | the instances of one service, with requests that arrive late | a removed instance stays removed, and an index reflects every change |
 //! | [`queries`] | replicas of the registry, and watchers with blocking queries | no watcher sees an older result, and none misses the last change |
 //! | [`requests`] | the attempts of requests that share a retry budget | retries hide failures from clients without overloading the service |
+//! | [`liveness`] | runs that need not end | no host starves, instances are readmitted or removed, and watchers get the last change |
 //!
 //! They are separate models because they interact only through narrow interfaces. Round robin uses the
 //! weights of one snapshot and reads no loads. From the registry and the health checks, a balancer only sees
@@ -49,6 +50,7 @@
 pub mod choose;
 pub mod health;
 pub mod keys;
+pub mod liveness;
 pub mod queries;
 pub mod registry;
 pub mod requests;

@@ -6,6 +6,7 @@
 //! | [`clock`] | when the leader may expire a session | a new leader must restart every session's timeout |
 //! | [`native`] | a lock queue inside the state machine | one rule covers mutexes, semaphores and read-write locks |
 //! | [`tree`] | the effect of each write on nodes and sessions | a lock ends with its session, even with late writes and stale expiries |
+//! | [`liveness`] | runs that need not end | waiters get the lock, dead sessions expire, and lagging servers catch up |
 //!
 //! There are two ways to grant a lock. In [`recipe`] a client lists the nodes and sees that its own is first;
 //! in [`native`] the servers grant the lock. Both claim LK-S1: at most one open session holds a lock.
@@ -29,7 +30,7 @@
 //! | L09 | the code that grants the lock does not notice that a session has ended |
 //! | L11 | a later holder has a smaller token |
 //! | L13 | a node or a lock outlives its session |
-//! | L15 | a session ends although its client is alive |
+//! | L15 | a session ends although its client is alive, or never ends although it is dead |
 //! | L17 | a session is replaced without telling the application |
 //! | L19 | a watching client is not notified in time |
 //! | C03 | a waiter is cancelled, and the next waiter is never woken |
@@ -39,6 +40,7 @@
 //! which check finds which defect.
 
 pub mod clock;
+pub mod liveness;
 pub mod native;
 pub mod recipe;
 pub mod tree;

@@ -1,5 +1,7 @@
 //! The models of load balancing, with the expected result of each claim in each scope.
 
+mod liveness;
+
 use crate::scoped::scoped;
 use quorate::registry::{Registry, Search};
 use quorate_model::{
@@ -60,6 +62,9 @@ pub fn register(registry: &mut Registry) {
     for planted in queries::planted::all() {
         registry.add(watchers(planted.scope).planted(planted.id));
     }
+    liveness::RECOVERY.register(registry, PROTOCOL);
+    liveness::ROTATION.register(registry, PROTOCOL);
+    liveness::CONVERGENCE.register(registry, PROTOCOL);
 }
 
 /// Adds the model of the service registry, with its planted defects.

@@ -1,5 +1,6 @@
 //! The models of the lock service, with the expected result of each claim in each scope.
 
+mod liveness;
 mod marks;
 
 use crate::scoped::scoped;
@@ -42,6 +43,9 @@ pub fn register(registry: &mut Registry) {
     for planted in tree::planted::all() {
         registry.add(data_tree(planted.scope).planted(planted.id));
     }
+    liveness::GRANTS.register(registry, PROTOCOL);
+    liveness::DEAD_SESSION.register(registry, PROTOCOL);
+    liveness::CATCH_UP.register(registry, PROTOCOL);
 }
 
 /// Adds the model of the native locks, with its planted defects.

@@ -1,0 +1,186 @@
+//! RB-L1 and RB-L4: an instance that stays up is readmitted, and one that stays down is removed.
+//!
+//! The steps are those of a probing [`Check`], without its limit on probes. The state keeps only the results that a
+//! threshold can still see, and every probe has the number 1, so that states repeat. The instance gives any answers until it
+//! settles, which it need not do. The server of the check may restart once.
+//!
+//! The claims assume that probes are sent and get a result, and that a timer fires unless it is restarted again and
+//! again. Each failure restarts the timer `Calm`, which ends flap damping. The timer `Reap` starts when the instance
+//! becomes critical, and outlasts any temporary failure. The bound of S good probes is the step claim RB-L1 of
+//! [`Check`].
+
+use crate::balance::health::{self, Check, planted, state::Status};
+use health::action::Action::{Calm, Count, Probe, Reap, Register, Restart};
+use quorate_spec::{Actor, Claims, Diagram, Fairness, Kind, Spec};
+use serde::{Deserialize, Serialize};
+use stateright::Model;
+
+/// A planted livelock.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+#[non_exhaustive]
+pub enum Defect {
+    /// B19: a critical instance never recovers.
+    NeverRecovers,
+    /// Successes restart the timer `Calm` too, so flap damping never ends.
+    CalmRestarted,
+    /// Each failure restarts the timer `Reap`, so it never fires.
+    ReapRestarted,
+}
+
+/// The health check of one instance, which is probed forever.
+#[derive(Clone, Debug)]
+pub struct Recovery {
+    check: Check,
+    planted: Option<Defect>,
+}
+
+/// The whole state.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub struct State {
+    check: health::state::State,
+    /// The result of every probe from now on, once the instance has settled.
+    settled: Option<Status>,
+    has_restarted: bool,
+}
+
+/// One step.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Action {
+    /// A step of [`Check`]. After a restart, the check gets its last status back from the registry.
+    Check(health::action::Action),
+    /// The instance gives this result from now on.
+    Settle(Status),
+}
+
+impl Recovery {
+    /// The model with this planted defect, if any.
+    pub fn new(planted: Option<Defect>) -> Self {
+        let never = (planted == Some(Defect::NeverRecovers)).then_some(planted::Defect::B19);
+        Recovery { check: Check { falls: 2, planted: never, ..Check::probing() }, planted }
+    }
+
+    /// The state of a check that has just been told of the instance.
+    fn registered(&self, status: Status) -> Option<health::state::State> {
+        self.check.next_state(&health::state::State::default(), Register { incarnation: 1, status })
+    }
+
+    /// Drops the part of the history that no step reads.
+    fn trimmed(&self, mut check: health::state::State) -> health::state::State {
+        let kept = self.check.failures.max(self.check.successes);
+        check.results.drain(..check.results.len().saturating_sub(kept.into()));
+        check.sent = check.is_awaited.into();
+        check.falls = check.falls.min(self.check.falls);
+        check.critical_since = check.critical_since.map(|_| 0);
+        check
+    }
+}
+
+impl Model for Recovery {
+    type State = State;
+    type Action = Action;
+
+    fn init_states(&self) -> Vec<State> {
+        let checks =
+            [Status::Passing, Status::Critical].into_iter().filter_map(|status| self.registered(status));
+        checks.map(|check| State { check, settled: None, has_restarted: false }).collect()
+    }
+
+    fn actions(&self, state: &State, actions: &mut Vec<Action>) {
+        actions.extend([Probe, Calm].map(Action::Check));
+        if state.settled == Some(Status::Critical) {
+            actions.push(Action::Check(Reap));
+        }
+        for result in [Status::Passing, Status::Warning, Status::Critical] {
+            if state.settled.is_none_or(|settled| settled == result) {
+                actions.push(Action::Check(Count { probe: Some(1), result }));
+            }
+        }
+        if state.settled.is_none() {
+            actions.extend([Status::Passing, Status::Critical].map(Action::Settle));
+        }
+        if !state.has_restarted {
+            actions.push(Action::Check(Restart));
+        }
+    }
+
+    fn next_state(&self, state: &State, action: Action) -> Option<State> {
+        let mut next = state.clone();
+        match action {
+            Action::Check(Restart) => {
+                (next.check, next.has_restarted) = (self.registered(state.check.status?)?, true)
+            }
+            Action::Check(action) => next.check = self.trimmed(self.check.next_state(&state.check, action)?),
+            Action::Settle(result) => next.settled = Some(result),
+        }
+        Some(next)
+    }
+}
+
+impl Spec for Recovery {
+    fn kinds(&self) -> Vec<Kind> {
+        ["Probe", "Count", "Calm", "Reap", "Restart", "Settle"].map(Kind).to_vec()
+    }
+
+    fn kind(&self, action: &Action) -> Kind {
+        match action {
+            Action::Check(action) => self.check.kind(action),
+            Action::Settle(_) => Kind("Settle"),
+        }
+    }
+
+    fn is_fault(&self, action: &Action) -> bool {
+        *action == Action::Check(Restart)
+    }
+
+    fn fairness(&self) -> Vec<Fairness> {
+        ["Probe", "Count", "Calm", "Reap"].map(Fairness::weak).to_vec()
+    }
+
+    fn postponed(&self, _: &State, action: &Action) -> Vec<Action> {
+        let timers: &[_] = match (action, self.planted) {
+            (Action::Check(Count { result: Status::Critical, .. }), Some(Defect::ReapRestarted)) => {
+                &[Calm, Reap]
+            }
+            (Action::Check(Count { result: Status::Critical, .. }), _)
+            | (Action::Check(Count { .. }), Some(Defect::CalmRestarted)) => &[Calm],
+            _ => &[],
+        };
+        timers.iter().copied().map(Action::Check).collect()
+    }
+
+    fn claims(&self, claims: &mut Claims<Self>) {
+        claims
+            .eventually_always(
+                "RB-L1-fair",
+                "readmission: an instance that stays up eventually stays passing",
+                |_, state| state.check.status == Some(Status::Passing),
+            )
+            .when(|_, state| state.settled == Some(Status::Passing))
+            .leads_to(
+                "RB-L4-fair",
+                "reaping: removal is eventually requested for an instance that stays down",
+                |_, state| state.settled == Some(Status::Critical),
+                |_, state| state.check.is_reaped,
+            );
+    }
+
+    fn actors(&self, init: &State) -> Vec<Actor> {
+        self.check.actors(&init.check)
+    }
+
+    fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {
+        match action {
+            Action::Check(step) => self.check.picture(&before.check, step, &after.check),
+            Action::Settle(result) => Diagram {
+                actor: Some("instance".to_owned()),
+                kind: self.kind(action).to_string(),
+                label: format!(
+                    "stays {} from now on",
+                    if *result == Status::Critical { "down" } else { "up" }
+                ),
+                ..Diagram::default()
+            },
+        }
+    }
+}

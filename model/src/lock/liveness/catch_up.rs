@@ -1,0 +1,281 @@
+//! LK-L4: followers and observers catch up with the leader.
+//!
+//! # The algorithm
+//!
+//! The leader sends each committed entry to every *learner*, which is ZooKeeper's term for a follower or an observer.
+//! A learner applies only its next entry, so a lost message leaves it behind. The leader therefore pings each learner,
+//! which replies with the number of entries that it has. The leader then sends the next entry, or a snapshot if it has
+//! compacted that entry away. These are the `DIFF` and `SNAP` of ZooKeeper's `LearnerHandler`.
+//!
+//! # What it abstracts
+//!
+//! The leader is stable, and a quorum of other followers commits its entries. An entry is only its position. Links are
+//! FIFO, and the leader pings only on an empty link. Pings have no budget; there are three entries and two faults.
+//!
+//! The claim assumes that the leader keeps pinging each learner, and that a message arrives unless a fault loses it.
+
+use quorate_spec::{Actor, Claims, Diagram, DiagramMessage, Fairness, Kind, Spec};
+use serde::{Deserialize, Serialize};
+use stateright::Model;
+
+const ENTRIES: u8 = 3;
+const FAULTS: u8 = 2;
+const LEARNERS: [&str; 2] = ["follower", "observer"];
+const OBSERVER: usize = 1;
+
+/// A planted livelock.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+#[non_exhaustive]
+pub enum Defect {
+    /// The leader sends its oldest remaining entry where a snapshot is needed, and the learner rejects it every time.
+    NoSnapshot,
+    /// The leader tracks the progress of voters only, so it never resends an entry to an observer.
+    VotersOnly,
+}
+
+/// A leader, a follower and an observer.
+#[derive(Clone, Debug)]
+pub struct CatchUp {
+    planted: Option<Defect>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+enum Message {
+    Ping,
+    /// The entry at this position, counted from 1.
+    Entry(u8),
+    /// The state after this many entries.
+    Snapshot(u8),
+}
+
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
+struct Learner {
+    applied: u8,
+    /// The messages in flight from the leader, oldest first.
+    inbox: Vec<Message>,
+    /// The reply in flight to the leader: the value of `applied` at the last ping.
+    reply: Option<u8>,
+}
+
+/// The whole state.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
+pub struct State {
+    committed: u8,
+    /// The number of entries that the leader has only as a snapshot.
+    compacted: u8,
+    learners: [Learner; 2],
+    faults: u8,
+}
+
+/// One step. Learner 0 is the follower, and learner 1 the observer.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Action {
+    /// The leader commits an entry, and sends it to every learner.
+    Commit,
+    /// The leader replaces its oldest entry with a snapshot.
+    Compact,
+    /// The leader pings a learner.
+    Ping(usize),
+    /// A learner receives its next message.
+    Receive(usize),
+    /// The leader receives a learner's reply, and sends what the learner needs next.
+    Repair(usize),
+    /// The next message to a learner is lost.
+    Lose(usize),
+    /// A learner's reply is lost.
+    LoseReply(usize),
+    /// A learner restarts without any entries.
+    Wipe(usize),
+}
+
+impl CatchUp {
+    /// The model with this planted defect, if any.
+    pub fn new(planted: Option<Defect>) -> Self {
+        CatchUp { planted }
+    }
+
+    /// The message for a learner that has `applied` entries; `None` if it has them all.
+    fn repair(&self, state: &State, learner: usize, applied: u8) -> Option<Message> {
+        match self.planted {
+            _ if applied == state.committed => None,
+            Some(Defect::VotersOnly) if learner == OBSERVER => None,
+            _ if applied >= state.compacted => Some(Message::Entry(applied + 1)),
+            Some(Defect::NoSnapshot) => Some(Message::Entry(state.compacted + 1)),
+            _ => Some(Message::Snapshot(state.compacted)),
+        }
+    }
+}
+
+impl Learner {
+    fn next_message(&mut self) -> Option<Message> {
+        (!self.inbox.is_empty()).then(|| self.inbox.remove(0))
+    }
+
+    fn receive(&mut self) -> Option<()> {
+        match self.next_message()? {
+            Message::Ping => self.reply = Some(self.applied),
+            Message::Entry(position) if position == self.applied + 1 => self.applied = position,
+            Message::Entry(_) => {}
+            Message::Snapshot(length) => self.applied = self.applied.max(length),
+        }
+        Some(())
+    }
+}
+
+impl Model for CatchUp {
+    type State = State;
+    type Action = Action;
+
+    fn init_states(&self) -> Vec<State> {
+        vec![State::default()]
+    }
+
+    fn actions(&self, state: &State, actions: &mut Vec<Action>) {
+        if state.committed < ENTRIES {
+            actions.push(Action::Commit);
+        }
+        // The leader keeps its last entry.
+        if state.compacted + 1 < state.committed {
+            actions.push(Action::Compact);
+        }
+        for (at, learner) in state.learners.iter().enumerate() {
+            if learner.inbox.is_empty() && learner.reply.is_none() {
+                actions.push(Action::Ping(at));
+            }
+            actions.extend([Action::Receive(at), Action::Repair(at)]);
+            if state.faults < FAULTS {
+                actions.extend([Action::Lose(at), Action::LoseReply(at), Action::Wipe(at)]);
+            }
+        }
+    }
+
+    fn next_state(&self, state: &State, action: Action) -> Option<State> {
+        let mut next = state.clone();
+        next.faults += u8::from(self.is_fault(&action));
+        match action {
+            Action::Commit => {
+                next.committed += 1;
+                next.learners
+                    .iter_mut()
+                    .for_each(|learner| learner.inbox.push(Message::Entry(next.committed)));
+            }
+            Action::Compact => next.compacted += 1,
+            Action::Ping(at) => next.learners[at].inbox.push(Message::Ping),
+            Action::Receive(at) => next.learners[at].receive()?,
+            Action::Repair(at) => {
+                let applied = next.learners[at].reply.take()?;
+                next.learners[at].inbox.extend(self.repair(state, at, applied));
+            }
+            Action::Lose(at) => _ = next.learners[at].next_message()?,
+            Action::LoseReply(at) => _ = next.learners[at].reply.take()?,
+            Action::Wipe(at) => next.learners[at].applied = 0,
+        }
+        Some(next)
+    }
+}
+
+impl Spec for CatchUp {
+    fn kinds(&self) -> Vec<Kind> {
+        ["Commit", "Compact", "Ping", "Receive", "Repair", "Lose", "Wipe"].map(Kind).to_vec()
+    }
+
+    fn kind(&self, action: &Action) -> Kind {
+        Kind(match action {
+            Action::Commit => "Commit",
+            Action::Compact => "Compact",
+            Action::Ping(_) => "Ping",
+            Action::Receive(_) => "Receive",
+            Action::Repair(_) => "Repair",
+            Action::Lose(_) | Action::LoseReply(_) => "Lose",
+            Action::Wipe(_) => "Wipe",
+        })
+    }
+
+    fn is_fault(&self, action: &Action) -> bool {
+        matches!(action, Action::Lose(_) | Action::LoseReply(_) | Action::Wipe(_))
+    }
+
+    fn fairness(&self) -> Vec<Fairness> {
+        ["Ping", "Receive", "Repair"].map(|kind| Fairness::weak(kind).per("learner")).to_vec()
+    }
+
+    fn owner(&self, action: &Action) -> Option<u64> {
+        let (Action::Ping(at) | Action::Receive(at) | Action::Repair(at)) = action else { return None };
+        Some(*at as u64)
+    }
+
+    fn claims(&self, claims: &mut Claims<Self>) {
+        claims.eventually_always(
+            "LK-L4-fair",
+            "catch-up: once writes stop, every follower and observer applies the whole log",
+            |_, state| state.learners.iter().all(|learner| learner.applied == state.committed),
+        );
+    }
+
+    fn actors(&self, _: &State) -> Vec<Actor> {
+        let lane = |name: &str| Actor { id: name.to_owned(), name: name.to_owned(), role: name.to_owned() };
+        ["leader"].into_iter().chain(LEARNERS).map(lane).collect()
+    }
+
+    fn picture(&self, before: &State, action: &Action, after: &State) -> Diagram {
+        let mut diagram = Diagram { kind: self.kind(action).to_string(), ..Diagram::default() };
+        let next = |at: usize| before.learners[at].inbox.first().map(|message| to_learner(at, *message));
+        let reply = |state: &State, at: usize| state.learners[at].reply.map(|applied| to_leader(at, applied));
+        for (at, (old, new)) in before.learners.iter().zip(&after.learners).enumerate() {
+            diagram
+                .sends
+                .extend(new.inbox.iter().skip(old.inbox.len()).map(|message| to_learner(at, *message)));
+            diagram.sends.extend(reply(after, at).filter(|_| old.reply.is_none()));
+        }
+        let name =
+            |message: &Option<DiagramMessage>| message.as_ref().map_or(String::new(), |it| it.label.clone());
+        let (actor, label) = match *action {
+            Action::Commit => ("leader", format!("commits entry {}", after.committed)),
+            Action::Compact => ("leader", format!("compacts entry {}", after.compacted)),
+            Action::Ping(at) => ("leader", format!("pings the {}", LEARNERS[at])),
+            Action::Receive(at) => {
+                diagram.receives = next(at);
+                (
+                    LEARNERS[at],
+                    format!("receives {}; has applied {}", name(&next(at)), after.learners[at].applied),
+                )
+            }
+            Action::Repair(at) => {
+                diagram.receives = reply(before, at);
+                ("leader", format!("receives {} from the {}", name(&diagram.receives), LEARNERS[at]))
+            }
+            Action::Lose(at) => {
+                (diagram.drops, diagram.fault) = (Vec::from_iter(next(at)), Some("loss".to_owned()));
+                (LEARNERS[at], format!("misses {}", name(&next(at))))
+            }
+            Action::LoseReply(at) => {
+                (diagram.drops, diagram.fault) = (Vec::from_iter(reply(before, at)), Some("loss".to_owned()));
+                ("leader", format!("misses the reply of the {}", LEARNERS[at]))
+            }
+            Action::Wipe(at) => {
+                diagram.fault = Some("restart".to_owned());
+                (LEARNERS[at], "restarts without any entries".to_owned())
+            }
+        };
+        Diagram { actor: Some(actor.to_owned()), label, ..diagram }
+    }
+}
+
+fn to_learner(at: usize, message: Message) -> DiagramMessage {
+    let (kind, label) = match message {
+        Message::Ping => ("Ping", "Ping".to_owned()),
+        Message::Entry(position) => ("Entry", format!("Entry {position}")),
+        Message::Snapshot(length) => ("Snapshot", format!("Snapshot {length}")),
+    };
+    arrow(kind, label, "leader", LEARNERS[at])
+}
+
+fn to_leader(at: usize, applied: u8) -> DiagramMessage {
+    arrow("Applied", format!("Applied {applied}"), LEARNERS[at], "leader")
+}
+
+fn arrow(kind: &str, label: String, from: &str, to: &str) -> DiagramMessage {
+    let key = format!("{from} {to} {label}");
+    DiagramMessage { key, kind: kind.to_owned(), label, from: from.to_owned(), to: to.to_owned() }
+}
