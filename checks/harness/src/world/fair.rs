@@ -31,9 +31,11 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
     }
 
     pub(super) fn assumptions(&self) -> Vec<Fairness> {
+        // The messages of one timer disable every idle timer for a while, so weak fairness would let it starve them.
+        let timer = if self.scope().has_pace(Pace::Idle) { Fairness::strong } else { Fairness::weak };
         let all = [
             Fairness::strong("deliver").per("message"),
-            Fairness::weak("timer").per("timer"),
+            timer("timer").per("timer"),
             Fairness::weak("request"),
             Fairness::weak("sync").per("node"),
             Fairness::weak("restart").per("node"),
