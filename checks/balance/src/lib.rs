@@ -5,6 +5,7 @@
 //! | `choose` | shared value | `picks`, `handles` and `schedule` in results: the published snapshot, the policies, and the counters of requests; loom checks what threads share, in `checks/tests/balance/threads.rs` |
 //! | `health` | machine | the health check of one instance (`health-check` in results, and `registered` together with the registry); refines the model `health` |
 //! | `keys` | replicated | keys that sessions can lock (`held keys` in results); refines the model `keys` |
+//! | `liveness` | machine | endless runs of the health check and the registry (`probing` in results), under fairness |
 //! | `queries` | machine | a server of the registry and the keys, with the blocking queries of the production client `watch`; refines the model `queries` (`watchers` in results) |
 //! | `registry` | replicated | the instances of all services (`instances` in results), with their health; refines the model `registry` |
 //! | `requests` | machine | the attempts of one request; refines the model `requests` |
@@ -28,6 +29,7 @@
 
 pub mod health;
 pub mod keys;
+mod liveness;
 pub mod queries;
 pub mod refine;
 pub mod registry;
@@ -50,6 +52,7 @@ pub fn register(registry: &mut Registry) {
     registry::register(registry);
     keys::register(registry);
     queries::register(registry);
+    liveness::register(registry);
 }
 
 #[doc(hidden)]

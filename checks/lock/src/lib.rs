@@ -6,6 +6,7 @@
 //! | `expiry` | machine | session expiry on the leader's clock; refines the model `clock` |
 //! | `frontend` | machine | a server's session front end, with the production client; refines the model `recipe` |
 //! | `native` | replicated | `locks` in results: locks, read/write locks and semaphores that take one round trip; refines the model `native` |
+//! | `liveness` | machine | endless runs of the front end, and of session expiry (`expiring` in results), under fairness |
 //!
 //! `refine/` holds the mappings from the production code to the models, and is the only folder that uses both. The package in
 //! `checks/models` checks the models alone.
@@ -26,6 +27,7 @@
 
 pub mod expiry;
 pub mod frontend;
+mod liveness;
 pub mod lock_on_paxos;
 pub mod native;
 pub mod refine;
@@ -44,6 +46,7 @@ pub fn register(registry: &mut Registry) {
     native::register(registry);
     expiry::register(registry);
     frontend::register(registry);
+    liveness::register(registry);
 }
 
 #[doc(hidden)]

@@ -1,0 +1,192 @@
+//! The three nodes of the world: the production health check with its reporter, the instance, and the production
+//! registry.
+//!
+//! The registry answers every message with the instance's record. The check also reads that record periodically,
+//! because the reporter must be told of it after a command was lost.
+
+use super::counters;
+use quorate_core::balance::{
+    Reporter,
+    health::{self, Config, Health, INSTANCE, Notice, ProbeMessage, Status},
+    registry::{Command, Instance, Name, Record, Registry},
+};
+use quorate_machine::{Effect, Effects, Input, Machine, NodeId, Replicated, RequestId};
+use serde::{Deserialize, Serialize};
+
+pub(super) const CHECK: NodeId = NodeId(0);
+pub(super) const REGISTRY: NodeId = NodeId(2);
+const CHECK_NAME: &str = "http";
+
+/// A planted livelock.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize)]
+pub(super) enum Defect {
+    /// Successes restart the timer `Calm` too, so flap damping never ends.
+    CalmRestarted,
+    /// The check does not repeat a status that the registry has missed.
+    ReportedOnce,
+    /// Each failure restarts the timer `Reap`, so it never fires.
+    ReapRestarted,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Setup {
+    pub(super) health: Config,
+    pub(super) defect: Option<Defect>,
+}
+
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub(super) enum Message {
+    Probe(ProbeMessage),
+    /// To the registry: a request for the record.
+    Read,
+    /// To the registry.
+    Command(Command),
+    /// From the registry.
+    Record(Option<Record>),
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub(super) enum Timer {
+    Check(health::Timer),
+    /// The check reads the record.
+    Read,
+    /// The instance fails if it is up, and recovers if it is down.
+    FailOrRecover,
+}
+
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
+pub(super) enum Party {
+    Check(Check),
+    Instance { is_up: bool },
+    Registry { registry: Registry, applied: u64 },
+}
+
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize)]
+pub(super) struct Check {
+    health: Health,
+    reporter: Reporter,
+    defect: Option<Defect>,
+}
+
+/// The name of the instance.
+pub(super) fn name() -> Name {
+    Name::new("web", "1")
+}
+
+impl Machine for Party {
+    type Config = Setup;
+    type Message = Message;
+    type Write = ();
+    type Durable = ();
+    type Request = ();
+    type Response = ();
+    type Notice = ();
+    type TimerKind = Timer;
+
+    fn recover(setup: &Setup, id: NodeId, (): &()) -> Self {
+        match id {
+            CHECK => Party::Check(Check {
+                health: Health::recover(&setup.health, id, &()),
+                reporter: Reporter::new(name(), CHECK_NAME),
+                defect: setup.defect,
+            }),
+            INSTANCE => Party::Instance { is_up: true },
+            _ => {
+                let mut registry = Registry::default();
+                let instance = Instance::new(name(), "host", 80).check(CHECK_NAME).into();
+                registry.apply(0, &Command::Register { instance, seen: 0 });
+                Party::Registry { registry, applied: 1 }
+            }
+        }
+    }
+
+    fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
+        match (self, input) {
+            (Party::Check(check), input) => check.handle(input, effects),
+            (Party::Instance { .. }, Input::Start) => effects.set_timer(Timer::FailOrRecover),
+            (Party::Instance { is_up }, Input::Timer(timer)) => {
+                *is_up = !*is_up;
+                effects.set_timer(timer);
+            }
+            (
+                Party::Instance { is_up },
+                Input::Message { message: Message::Probe(ProbeMessage::Probe(probe)), .. },
+            ) => {
+                let status = if *is_up { Status::Passing } else { Status::Critical };
+                effects.send(CHECK, Message::Probe(ProbeMessage::Answer(probe, status)));
+            }
+            (Party::Registry { registry, applied }, Input::Message { message, .. }) => {
+                if let Message::Command(command) = message {
+                    registry.apply(*applied, &command);
+                    *applied += 1;
+                }
+                effects.send(CHECK, Message::Record(registry.instance(&name()).cloned()));
+            }
+            (Party::Instance { .. } | Party::Registry { .. }, _) => {}
+        }
+    }
+
+    fn persist((): &mut (), (): &()) {}
+
+    fn check_invariants(&self) {
+        if let Party::Check(check) = self {
+            check.health.check_invariants();
+        }
+    }
+}
+
+impl Check {
+    fn handle(&mut self, input: Input<Party>, effects: &mut Effects<Party>) {
+        let input = match input {
+            Input::Start | Input::Timer(Timer::Read) => {
+                effects.set_timer(Timer::Read);
+                return effects.send(REGISTRY, Message::Read);
+            }
+            Input::Timer(Timer::Check(timer)) => Input::Timer(timer),
+            Input::Message { from, message: Message::Probe(message) } => Input::Message { from, message },
+            Input::Message { message: Message::Record(record), .. } => {
+                Input::Request { id: RequestId(0), request: self.reporter.order(record.as_ref(), 0) }
+            }
+            _ => return,
+        };
+        let is_muted = self.defect == Some(Defect::ReportedOnce) && matches!(input, Input::Request { .. });
+        for effect in counters::step(&mut self.health, &input) {
+            match effect {
+                Effect::Send { to, message } => effects.send(to, Message::Probe(message)),
+                Effect::SetTimer(timer) => effects.set_timer(Timer::Check(timer)),
+                Effect::CancelTimer(timer) => effects.cancel_timer(Timer::Check(timer)),
+                Effect::Publish(notice) if !is_muted => self.report(notice, effects),
+                Effect::Publish(_) | Effect::Reply { .. } | Effect::Persist(()) | Effect::Barrier => {}
+            }
+        }
+    }
+
+    fn report(&mut self, notice: Notice, effects: &mut Effects<Party>) {
+        if let Some(command) = self.reporter.command(&notice) {
+            effects.send(REGISTRY, Message::Command(command));
+        }
+        let is_critical = self.health.status() == Some(Status::Critical);
+        match (self.defect, notice) {
+            (Some(Defect::CalmRestarted), Notice::Counted(_)) if self.health.is_held() => {
+                effects.set_timer(Timer::Check(health::Timer::Calm));
+            }
+            (Some(Defect::ReapRestarted), Notice::Counted(None | Some(Status::Critical))) if is_critical => {
+                effects.set_timer(Timer::Check(health::Timer::Reap));
+            }
+            _ => {}
+        }
+    }
+}
+
+/// The label of a message in diagrams.
+pub(super) fn label(message: &Message) -> String {
+    match message {
+        Message::Probe(ProbeMessage::Probe(_)) => "Probe".to_owned(),
+        Message::Probe(ProbeMessage::Answer(_, status)) => format!("Answer: {status:?}"),
+        Message::Read => "Read".to_owned(),
+        Message::Command(Command::Report { status, number, .. }) => format!("Report {number}: {status:?}"),
+        Message::Command(_) => "Deregister".to_owned(),
+        Message::Record(Some(record)) => format!("Record: {:?}", record.status()),
+        Message::Record(None) => "Record: none".to_owned(),
+    }
+}
