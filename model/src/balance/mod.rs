@@ -36,7 +36,7 @@
 //! | B13 | a request is not counted until its host has answered |
 //! | B15 | a retry goes to the host that has failed, or retries have no bound |
 //! | B17 | the first result of a health check decides, whatever its thresholds |
-//! | B19 | an ejected host never returns |
+//! | B19 | an ejected host, or a critical instance, never returns |
 //! | B21 | a late registration brings back an instance that was removed |
 //! | B23 | a health check takes the result of an earlier probe, or an earlier deadline |
 //! | B25 | a recovered host gets its full weight at once, without slow start |

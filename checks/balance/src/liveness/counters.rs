@@ -15,9 +15,9 @@ pub(super) const STREAK: u8 = 2;
 
 /// Passes `input` to the check, and returns its effects.
 pub(super) fn step(health: &mut Health, input: &Input<Health>) -> Vec<Effect<Health>> {
-    let (next, effects) = step_from(health, input, 0, STREAK);
+    let (next, effects) = drive(health, input, 0, STREAK);
     for (probes, streak) in [(1, STREAK + 1), (1_000, u8::MAX)] {
-        let (other, others) = step_from(health, input, probes, streak);
+        let (other, others) = drive(health, input, probes, streak);
         assert!(
             other == next && others == effects,
             "after {probes} more probes and {streak} equal results, expected {next:?} with {effects:?}, got {other:?} with {others:?}"
@@ -29,12 +29,7 @@ pub(super) fn step(health: &mut Health, input: &Input<Health>) -> Vec<Effect<Hea
 
 /// Takes a step as if `probes` more probes had been sent, and as if a capped count were `streak`. Neither shows in the
 /// results.
-fn step_from(
-    health: &Health,
-    input: &Input<Health>,
-    probes: u64,
-    streak: u8,
-) -> (Health, Vec<Effect<Health>>) {
+fn drive(health: &Health, input: &Input<Health>, probes: u64, streak: u8) -> (Health, Vec<Effect<Health>>) {
     let mut health = with_counters(health, probes, streak);
     let mut input = input.clone();
     if let Input::Message { message: ProbeMessage::Answer(Probe(number), _), .. } = &mut input {

@@ -37,8 +37,8 @@
 //! | RB-L4 reaping | [`property::is_reaped`] | Consul's documentation |
 //! | RB-R2, RB-R3, RB-R5 | [`property`] | |
 //!
-//! `checks/balance/src/health/registered.rs` checks RB-L1 and RB-L4 at the end of every fair run of the
-//! production check and registry.
+//! [`super::liveness::recovery`] checks RB-L1 and RB-L4 in endless runs. For the production check and registry,
+//! `checks/balance/src/liveness` does the same, and `checks/balance/src/health/registered.rs` checks finite runs.
 
 pub mod action;
 mod diagram;

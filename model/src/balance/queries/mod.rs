@@ -34,6 +34,8 @@
 //! | RB-S17 no index decreases | [`property::indices_grow`], [`property::answers_are_newer`] | consul#5358 |
 //! | RB-L3 convergence | [`property::indices_follow_the_log`], [`property::replicas_converge`] | consul#3890 |
 //! | RB-L5 no lost wake-up | [`property::watchers_have_the_last_answer`] | Consul's documentation; shuttle#167 |
+//!
+//! [`super::liveness::convergence`] checks RB-L3 and RB-L5 in endless runs.
 
 pub mod action;
 mod diagram;

@@ -28,6 +28,8 @@
 //! | RB-S6 weight zero is never picked | [`property::weight_zero_gets_nothing`] | traefik#8157, caddy#6357 |
 //! | RB-S7 smooth round robin | [`property::smooth`] | the message of nginx's commit |
 //! | RB-L2 no starvation | [`property::everybody_has_a_turn`] | |
+//!
+//! [`super::liveness::rotation`] checks RB-L2 while snapshots keep changing.
 
 pub mod action;
 pub mod planted;

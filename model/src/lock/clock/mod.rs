@@ -35,6 +35,8 @@
 //! | LK-S10 no premature expiry | [`property::no_premature_expiry`] | ZooKeeper's programmer's guide |
 //! | LK-L2 timely expiry | [`property::in_time`] | consul#1172 |
 //! | LK-R7, LK-R8 | [`property`] | |
+//!
+//! [`super::liveness::dead_session`] checks LK-L2 in endless runs.
 
 pub mod action;
 mod diagram;

@@ -39,6 +39,8 @@
 //! | LK-S18 the lock-delay is honoured | [`property::delay_honoured`] | *Chubby* §2.4 |
 //! | LK-L1 a free lock is granted | [`property::nobody_waits_in_vain`] | |
 //! | LK-R1, LK-R2 | [`property`] | |
+//!
+//! [`super::liveness::grants`] checks LK-L1 in endless runs.
 
 pub mod action;
 mod diagram;
