@@ -15,13 +15,13 @@ pub(super) const RECOVERY: Endless<recovery::Recovery, recovery::Defect> = Endle
             recovery::Defect::NeverRecovers,
             "B19-probed",
             "a critical instance passes its probes forever, and stays critical",
-            ("RB-L1-fair", 8),
+            ("RB-L1-fair", 7),
         ),
         (
             recovery::Defect::CalmRestarted,
             "calm-restarted",
             "every result restarts the timer that ends flap damping",
-            ("RB-L1-fair", 20),
+            ("RB-L1-fair", 19),
         ),
         (
             recovery::Defect::ReapRestarted,
