@@ -15,7 +15,8 @@ pub(super) fn queue() -> InScope {
     endless(InScope { name: "queue-pings", cuts: 1, clients: None, ..scopes::refined() })
 }
 
-/// Two clients use a native lock at a server that lags, and one session may expire.
+/// Two clients use a native lock at a server that lags, and one session may expire. The sequencer never resends, so
+/// its entries arrive in order, one at a time. [`scopes::share`] covers batches, in finite runs.
 pub(super) fn native() -> InScope {
     endless(InScope { name: "share-pings", ..scopes::share(1, 0) }).fifo(0)
 }
