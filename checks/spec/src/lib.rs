@@ -44,10 +44,9 @@ mod renamed;
 pub mod set;
 mod step;
 mod tier;
-pub use claim::{Claim, Claims, Shape, Trigger, Truth};
+pub use claim::{Claim, Claims, Liveness, Shape, Trigger, Truth};
 pub use diagram::{Actor, Diagram, DiagramMessage, short};
 pub use fairness::Fairness;
-pub use liveness::Liveness;
 pub use predicate::{Answer, OfState, OfStep, StateAtFn, StateFn, StepAtFn, StepFn};
 pub use reason::Reason;
 pub use step::{Observable, Step};
@@ -216,6 +215,11 @@ pub trait Spec: Model + Sized {
 
     /// The actors of a run that starts in `init`: the lanes of its diagram, in order.
     fn actors(&self, _init: &Self::State) -> Vec<Actor> {
+        Vec::new()
+    }
+
+    /// The messages that are in flight in the initial state `init`.
+    fn initial_messages(&self, _init: &Self::State) -> Vec<DiagramMessage> {
         Vec::new()
     }
 

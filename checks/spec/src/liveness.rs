@@ -1,40 +1,14 @@
 //! Liveness claims: what every fair run must achieve, however long it is.
 
-use crate::claim::{Claims, Shape};
+use crate::claim::{Claims, Liveness, Shape};
 use crate::predicate::{Answer, StateFn};
 use stateright::Model;
-
-/// The form of a liveness claim. The claim's predicate is its *goal*, and its trigger is its *premise*.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[non_exhaustive]
-pub enum Liveness {
-    /// The goal holds in some state of the run: `<>goal` in TLA+.
-    Eventually,
-    /// Whenever the premise holds, the goal holds then or later: `premise ~> goal`.
-    LeadsTo,
-    /// Once the premise has held, the goal holds again and again: `[]<>goal`.
-    AlwaysEventually,
-    /// Once the premise has held, the goal holds from some point on: `<>[]goal`.
-    EventuallyAlways,
-}
-
-impl Liveness {
-    /// The name of the form in reports and traces, such as `leads to`.
-    pub fn name(self) -> &'static str {
-        match self {
-            Liveness::Eventually => "eventually",
-            Liveness::LeadsTo => "leads to",
-            Liveness::AlwaysEventually => "always eventually",
-            Liveness::EventuallyAlways => "eventually always",
-        }
-    }
-}
 
 /// Liveness claims. They are about the runs that satisfy [`Spec::fairness`](crate::Spec::fairness), and only an
 /// exhaustive search evaluates them. A counterexample is a *lasso*: a prefix, and a loop that repeats forever.
 impl<M: Model> Claims<M> {
-    /// Adds the claim that every fair run reaches `goal`. With a trigger ([`Claims::when`]) it is the same as
-    /// [`Claims::leads_to`].
+    /// Adds the claim that every fair run reaches `goal`. The claim is vacuous, and fails, if `goal` holds in every
+    /// initial state. With a trigger ([`Claims::when`]) it is the same as [`Claims::leads_to`].
     #[track_caller]
     pub fn eventually<T: Answer>(
         &mut self,
@@ -46,7 +20,7 @@ impl<M: Model> Claims<M> {
     }
 
     /// Adds the claim that in every fair run, whenever `premise` holds, `goal` holds then or later. The claim is
-    /// vacuous, and fails, if `premise` holds in no reachable state.
+    /// vacuous, and fails, if `premise` never holds without `goal`.
     #[track_caller]
     pub fn leads_to<T: Answer>(
         &mut self,

@@ -13,6 +13,7 @@ use super::signature::signature;
 use super::states::States;
 use super::tokens::{init_token, token_at};
 use super::write::fingerprint;
+use crate::engine::Steps;
 use crate::guard::quietly;
 use crate::steps;
 use crate::verdict::Run;
@@ -85,7 +86,10 @@ where
         builder.note_beside(None, init);
         let fp = builder.written.state(recorder.vars(init), Value::from("init"), Map::new());
         let token = init_token(builder.init_position(init, &fp));
-        builder.written.steps.push(Step { token, kind: "init".to_owned(), fp, ..Step::default() });
+        let sent = || recorder.model.initial_messages(init);
+        let sent = recorder.guarded("listing the initial messages", sent, |_| Vec::new());
+        let sends = sent.iter().map(|message| builder.written.messages.send(message, 0)).collect();
+        builder.written.steps.push(Step { token, kind: "init".to_owned(), fp, sends, ..Step::default() });
         builder.note_values(None, init);
         builder
     }
@@ -116,7 +120,7 @@ where
 
     /// Marks each liveness claim that the whole run violates as failing in the last state. Returns the start of the
     /// loop if `property` is one of them.
-    fn note_lassos(&mut self, run: (&M::State, &[(M::Action, M::State)]), property: &str) -> Option<usize> {
+    fn note_lassos(&mut self, run: Steps<'_, M>, property: &str) -> Option<usize> {
         let mut own = None;
         for (index, claim) in self.recorder.claims.as_slice().iter().enumerate() {
             let Some(start) = self.recorder.loop_start(claim, run) else { continue };

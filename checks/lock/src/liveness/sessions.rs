@@ -228,7 +228,7 @@ pub(super) fn last_requests() -> Scope<Server> {
 
 /// No faults, and the defect [`Defect::RenewsAll`].
 pub(super) fn renewing_all() -> Scope<Server> {
-    scope("L15-renewed", Some(Defect::RenewsAll))
+    scope("L15-renewed", Some(Defect::RenewsAll)).lossy(0, 0)
 }
 
 /// The world with its claim.

@@ -12,7 +12,7 @@ pub(super) const CLAIM: &str = "LK-L1-fair";
 
 /// Two clients use ZooKeeper's recipe at one server, and one connection is cut.
 pub(super) fn queue() -> InScope {
-    endless(InScope { name: "queue-pings", cuts: 1, clients: None, ..scopes::refined() })
+    endless(InScope { name: "queue-pings", cuts: 1, clients: None, ..scopes::refined() }).lossy(0, 0)
 }
 
 /// Two clients use a native lock at a server that lags, and one session may expire. The sequencer never resends, so

@@ -6,7 +6,6 @@ use super::graph::{Graph, Recording};
 use super::lasso::{self, Lasso};
 use super::run::loop_by;
 use crate::engine::keep::Keep;
-use crate::engine::search::Search;
 use crate::engine::subject::Subject;
 use crate::engine::table::Table;
 use crate::steps;
@@ -29,6 +28,8 @@ struct Entry {
     number: usize,
     form: Liveness,
     lasso: Option<Lasso>,
+    /// Whether some run has to wait for the goal. If none has, no behaviour could violate the claim.
+    is_awaited: bool,
     /// The kind of a fair action that a bound disables, and the number of states in which any is disabled.
     withheld: Option<(Kind, u64)>,
 }
@@ -49,7 +50,7 @@ impl Cycles {
         initial: u64,
     ) -> Option<Cycles> {
         let entry = |(number, form): (usize, &Option<Liveness>)| {
-            Some(Entry { number, form: (*form)?, lasso: None, withheld: None })
+            Some(Entry { number, form: (*form)?, lasso: None, is_awaited: false, withheld: None })
         };
         let entries: Vec<Entry> = forms.iter().enumerate().filter_map(entry).collect();
         (!entries.is_empty()).then(|| Cycles {
@@ -100,6 +101,7 @@ impl Cycles {
             let (is_strong, form) = (self.duties.is_strong.as_slice(), entry.form);
             let question = Question { graph, roles: &roles, is_strong, claim, form };
             let is_open = question.open_states();
+            entry.is_awaited = is_open.contains(&true);
             entry.lasso = Components::find(question, &is_open).map(|components| {
                 lasso::build(question, &components).expect("expected a fair component to have a lasso")
             });
@@ -128,10 +130,18 @@ fn withheld(graph: &Graph, roles: &[Role]) -> Vec<(u32, Kind)> {
         let edge = edges.find(|edge| edge.to.is_none() && !roles[edge.label as usize].serves.is_empty())?;
         Some((id, graph.labels[edge.label as usize].as_ref()?.class.kind))
     };
-    graph.states().filter_map(first).collect()
+    if graph.has_withheld { graph.states().filter_map(first).collect() } else { Vec::new() }
 }
 
-impl<M, K, S> Search<'_, M, K, S>
+/// A model, with the means to recognise its states in the graph.
+pub(in crate::engine) struct Replayer<'a, M, K, S> {
+    pub(in crate::engine) model: &'a M,
+    pub(in crate::engine) keep: &'a K,
+    pub(in crate::engine) subject: S,
+    pub(in crate::engine) table: &'a Table,
+}
+
+impl<M, K, S> Replayer<'_, M, K, S>
 where
     M: Model<State: Clone, Action: Clone>,
     K: Keep<M>,
@@ -139,10 +149,10 @@ where
 {
     /// The verdict of the liveness claim with the index `number`. `plain` is the verdict that an invariant without a
     /// counterexample would have.
-    pub(in crate::engine) fn liveness(
+    pub(in crate::engine) fn verdict(
         &self,
-        number: usize,
-        (cycles, table): (&Cycles, &Table),
+        (number, claim): (usize, &Claim<M>),
+        cycles: &Cycles,
         plain: Verdict<M>,
     ) -> Verdict<M> {
         if let Some(why) = &cycles.duties.mistake {
@@ -151,15 +161,14 @@ where
         let entry = cycles.entries.iter().find(|entry| entry.number == number);
         let Some(lasso) = entry.and_then(|entry| entry.lasso.as_ref()) else {
             return match cycles.limit(number).filter(|_| plain.is_green()) {
+                _ if plain.is_green() && !entry.is_some_and(|entry| entry.is_awaited) => Verdict::Vacuous,
                 Some((limit, frontier)) => Verdict::Bounded { limit, frontier },
                 None => plain,
             };
         };
-        let claim = &self.claims[number];
-        let replay = || self.replay(lasso, &cycles.graph, table).filter(|run| self.is_lasso(claim, run));
+        let replay = || self.replay(lasso, &cycles.graph).filter(|run| self.is_lasso(claim, run));
         catch_unwind(AssertUnwindSafe(replay)).ok().flatten().map(Verdict::Violated).unwrap_or_else(|| {
             let why = format!("claim {} gave a different result when its loop was replayed", claim.id());
-            self.purity.note(why.clone());
             Verdict::Unsound { why }
         })
     }
@@ -170,8 +179,8 @@ where
     }
 
     /// Takes the steps of `lasso` in the model.
-    fn replay(&self, lasso: &Lasso, graph: &Graph, table: &Table) -> Option<Run<M>> {
-        let model = self.model;
+    fn replay(&self, lasso: &Lasso, graph: &Graph) -> Option<Run<M>> {
+        let Replayer { model, table, .. } = *self;
         let has_id = |state: &M::State, id: u32| table.find(self.keep.fingerprint(model, state)) == Some(id);
         let (_, init) = steps::initial(model).into_iter().find(|(_, state)| has_id(state, lasso.init))?;
         let mut run = Run { init, steps: Vec::new() };
