@@ -9,6 +9,7 @@
 //! | [`registry`] | the instances of one service, with requests that arrive late | a removed instance stays removed, and an index reflects every change |
 //! | [`queries`] | replicas of the registry, and watchers with blocking queries | no watcher sees an older result, and none misses the last change |
 //! | [`requests`] | the attempts of requests that share a retry budget | retries hide failures from clients without overloading the service |
+//! | [`liveness`] | runs that need not end | no host starves, instances are readmitted or removed, and watchers get the last change |
 //!
 //! They are separate models because they interact only through narrow interfaces. Round robin uses the
 //! weights of one snapshot and reads no loads. From the registry and the health checks, a balancer only sees
@@ -35,7 +36,7 @@
 //! | B13 | a request is not counted until its host has answered |
 //! | B15 | a retry goes to the host that has failed, or retries have no bound |
 //! | B17 | the first result of a health check decides, whatever its thresholds |
-//! | B19 | an ejected host never returns |
+//! | B19 | an ejected host, or a critical instance, never returns |
 //! | B21 | a late registration brings back an instance that was removed |
 //! | B23 | a health check takes the result of an earlier probe, or an earlier deadline |
 //! | B25 | a recovered host gets its full weight at once, without slow start |
@@ -49,6 +50,7 @@
 pub mod choose;
 pub mod health;
 pub mod keys;
+pub mod liveness;
 pub mod queries;
 pub mod registry;
 pub mod requests;
