@@ -22,6 +22,7 @@ mod step_cache;
 mod streams;
 mod symmetry;
 mod unsent_requests;
+mod variants;
 
 use ledger::{Ledger, Receipts};
 use quorate::{

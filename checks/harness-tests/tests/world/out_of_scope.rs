@@ -115,7 +115,8 @@ fn a_timer_without_a_budget_fails_unless_excluded_on_purpose() {
                      add `.timer(kind, times)`, with 0 times to exclude the timer on purpose";
     assert_eq!(failures(&both().timer(Timer::Short, 1)), [forgotten]);
     let (reported, summary) = lines(both().timer(Timer::Short, 1).no_other_timers());
-    assert_eq!(reported, ["timers that are set but have no budget in this scope: Long"]);
+    let unsent = "request variants that no run sends: Reply, Write";
+    assert_eq!(reported, ["timers that are set but have no budget in this scope: Long", unsent]);
     assert!(summary.contains(&reported[0]), "{summary}");
     // A budget of 0 is deliberate, so it gets no remark.
     assert_eq!(lines(both().timer(Timer::Short, 1).timer(Timer::Long, 0)).0, Vec::<String>::new());

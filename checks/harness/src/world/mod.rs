@@ -69,6 +69,7 @@ mod state;
 mod step;
 mod symmetry;
 mod timers;
+mod variants;
 
 pub use calls::Calls;
 pub use claims::{Linearizable, suffix_lost};

@@ -15,6 +15,7 @@ use super::{
     reducing::{Reducer, Reducing},
     remaining::Spent,
     sent_requests::SentRequests,
+    variants::SentVariants,
 };
 use crate::{guard::quietly, stated};
 use quorate_machine::NodeId;
@@ -38,6 +39,7 @@ pub struct WorldModel<M: Checkable, G: Ghost<M> = ()> {
     pub(super) reducing: Reducing<M>,
     pub(super) orbits: Orbits,
     pub(super) sent_requests: SentRequests,
+    pub(super) sent_variants: SentVariants,
     pub(super) excluded: ExcludedKinds,
     pub(super) out_of_scope: OutOfScope<M>,
     /// The number of local steps after which the local graph is truncated.
@@ -63,6 +65,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
             reducing: Reducing::default(),
             orbits: Orbits::default(),
             sent_requests: SentRequests::default(),
+            sent_variants: SentVariants::default(),
             excluded: ExcludedKinds::default(),
             out_of_scope: OutOfScope::default(),
             max_local_steps: MAX_STEPS,
@@ -189,6 +192,10 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         }
         if next.left.next_request != world.left.next_request {
             self.sent_requests.note(next.left.next_request);
+            let whole = if let Event::CrashDuring { event, .. } = event { event } else { event };
+            if let Event::Request { request, .. } = whole {
+                self.sent_variants.note(request);
+            }
         }
         if let Some((id, step)) = &transition {
             self.out_of_scope.note(&self.scope, *id, step, next.left.next_request);

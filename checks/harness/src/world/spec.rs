@@ -83,6 +83,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
 
     fn before_search(&self) {
         self.sent_requests.reset();
+        self.sent_variants.reset();
         self.excluded.reset();
         self.begin_reduction();
     }
@@ -94,6 +95,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
         remarks.failures.extend(self.out_of_scope.failures(self.scope()));
         // Report unsent requests only after a complete search: a longer search might still send them.
         if complete && !remarks.again {
+            remarks.lines.extend(self.sent_variants.line::<M::Request>());
             remarks.failures.extend(self.unsent_request());
         }
         remarks
@@ -110,6 +112,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
 
     fn before_runs(&self) {
         self.sent_requests.reset();
+        self.sent_variants.reset();
         self.excluded.reset();
     }
 
@@ -118,6 +121,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
             Remarks { failures: self.out_of_scope.failures(self.scope()), ..Remarks::default() };
         remarks.lines.extend(self.out_of_scope.blind_spots(self.scope()));
         remarks.lines.extend(self.scope().bound.and_then(|(words, _)| self.excluded.line(words)));
+        remarks.lines.extend(self.sent_variants.line::<M::Request>());
         remarks.failures.extend(self.unsent_request());
         remarks
     }
