@@ -14,7 +14,7 @@ pub(crate) enum Command {
         #[arg(value_parser = gate::step_names(gate::FAST))]
         only: Vec<String>,
     },
-    /// Run what takes hours: the deep tier, the tests at the full tier, all mutants, benches, packaging, installation, and the documented commands.
+    /// Run what takes hours: the deep tier, the tests at the full tier, all mutants, coverage, benches, packaging, installation, and the documented commands.
     Deep {
         /// Run only these steps.
         #[arg(value_parser = gate::step_names(gate::DEEP))]
@@ -42,6 +42,15 @@ pub(crate) enum Command {
     },
     /// Write the table of trusted code into docs/assurance.md.
     Trusted,
+    /// Measure which lines and branches of the core the checks and tests execute, and write the summary into docs/assurance.md.
+    Coverage {
+        /// Run only the checks of the quick tier.
+        #[arg(long)]
+        quick: bool,
+        /// Build nothing, and keep the finished runs of the last measurement.
+        #[arg(long)]
+        resume: bool,
+    },
 }
 
 #[derive(Args)]

@@ -6,9 +6,11 @@
 //! | [`tidy`] | the design rules that clippy cannot express |
 //! | [`results`] | the pinned verdicts and state counts of the full tier |
 //! | [`mutants`] | defects patched into a copy of the core, each of which a search must detect |
+//! | [`coverage`] | the lines and branches of the core that checks and tests execute |
 //! | [`docs`] | the generated parts of the manual |
 
 mod cli;
+mod coverage;
 mod docs;
 #[cfg(test)]
 mod fixture;
@@ -54,6 +56,7 @@ fn run(root: &Path, command: Command) -> Result<()> {
         Command::Mutants(options) => mutants::run(root, &options.ids, options.trace, options.write),
         Command::Pin { results } => results::pin(root, &results),
         Command::Performance { measure } => docs::performance::write(root, measure),
+        Command::Coverage { quick, resume } => coverage::write(root, quick, resume),
         Command::Trusted => docs::trusted::write(root),
     }
 }

@@ -8,7 +8,11 @@ use std::fs;
 use std::path::Path;
 
 /// Replaces the named parts of a page. The page is left unchanged if a marker is missing.
-fn replace<'a>(root: &Path, page: &str, parts: impl IntoIterator<Item = (&'a str, &'a str)>) -> Result<()> {
+pub(crate) fn replace<'a>(
+    root: &Path,
+    page: &str,
+    parts: impl IntoIterator<Item = (&'a str, &'a str)>,
+) -> Result<()> {
     let mut text = fs::read_to_string(root.join(page)).with_context(|| format!("cannot read {page}"))?;
     for (name, part) in parts {
         let (begin, end) = (format!("<!-- {name}:begin -->"), format!("<!-- {name}:end -->"));

@@ -12,7 +12,7 @@ mod server;
 pub(crate) use plan::{run, step_names};
 
 use crate::job::{Job, quote};
-use crate::{mutants, results, tidy, tree};
+use crate::{coverage, mutants, results, tidy, tree};
 use anyhow::Result;
 use plan::{Plan, Step};
 
@@ -67,6 +67,7 @@ pub(crate) const DEEP: Plan = &[&[&[
     Step::new("patroni", server::patroni),
     Step::new("fuzz", server::fuzz),
     Step::new("mutants", |job| mutants::run(job.root, &[], false, false)).alias("kills"),
+    Step::new("coverage", coverage::step),
     BENCH_SMOKE,
     PACKAGE,
     Step::new("install", install::install),

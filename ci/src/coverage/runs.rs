@@ -1,0 +1,191 @@
+//! Runs each scope and each test program in a process of its own, and keeps its profile and its output.
+
+use super::Evidence;
+use super::programs::{Program, Programs};
+use super::tools::Tools;
+use crate::job::{Job, fail_on, print, quote};
+use anyhow::{Result, ensure};
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::Mutex;
+use std::time::Instant;
+use std::{fs, thread};
+
+pub(super) const DIRECTORY: &str = "target/coverage/runs";
+
+/// The protocols whose checks run no code of the core.
+const WITHOUT_CORE: [&str; 2] = ["calibration", "foreign"];
+
+/// The kinds of check that visit every state of their scope. Any other kind counts as sampled.
+pub(super) const EXHAUSTIVE: [&str; 3] = ["exhaustive", "refinement", "inductive"];
+
+/// One process.
+pub(super) struct Run {
+    name: String,
+    pub evidence: Evidence,
+    pub program: String,
+    directory: String,
+    arguments: String,
+}
+
+/// The runs of a measurement.
+pub(super) struct Plan {
+    /// `quorate list`. It builds every scope, as each run of `quorate` does, and checks none.
+    pub baseline: Run,
+    pub runs: Vec<Run>,
+    /// The scopes that count for less than some of their checks deserve, one sentence each.
+    pub notes: Vec<String>,
+}
+
+/// The checks of one protocol that have the same scope name. `quorate check` can only run them together.
+#[derive(PartialEq, Debug)]
+pub(super) struct Scope {
+    pub protocol: String,
+    pub name: String,
+    pub evidence: Evidence,
+    /// Whether the scope also has checks of the full tier that must not run.
+    pub needs_quick: bool,
+}
+
+impl Plan {
+    pub(super) fn new(root: &Path, tools: &Tools, programs: &Programs, is_quick: bool) -> Result<Plan> {
+        let quorate = |name: String, evidence, arguments| {
+            let (program, directory) = (programs.quorate.path.clone(), ".".to_owned());
+            Run { name, evidence, program, directory, arguments }
+        };
+        let baseline = quorate("list".to_owned(), Evidence::Nothing, "list".to_owned());
+        baseline.run(root, tools)?;
+        let (scopes, notes) = scopes(&fs::read_to_string(root.join(baseline.output()))?, is_quick);
+        ensure!(!scopes.is_empty(), "found no check in {}", baseline.output());
+        let mut runs: Vec<Run> = programs.tests.iter().map(Run::of_test).collect();
+        for Scope { protocol, name, evidence, needs_quick } in scopes {
+            let tier = if needs_quick { "--quick" } else { "" };
+            // The counters are atomic, so the threads of one process would contend for them.
+            let arguments = format!(
+                "check {protocol} --scope {} {tier} --verbose --threads 1 --traces {DIRECTORY}/traces",
+                quote(&name)?
+            );
+            runs.push(quorate(format!("{protocol}-{name}{tier}"), evidence, arguments));
+        }
+        Ok(Plan { baseline, runs, notes })
+    }
+
+    /// Performs the runs that have no profile yet, one on each core. A failed test or check is an error.
+    pub(super) fn run(&self, root: &Path, tools: &Tools) -> Result<()> {
+        let (queue, problems) = (Mutex::new(self.runs.iter()), Mutex::new(Vec::new()));
+        let next = || queue.lock().ok()?.next();
+        let work = || {
+            for run in std::iter::from_fn(next) {
+                if let (Err(error), Ok(mut problems)) = (run.run(root, tools), problems.lock()) {
+                    problems.push(format!("{}: {error:#}", run.name));
+                }
+            }
+        };
+        let workers = thread::available_parallelism()?.get();
+        thread::scope(|scope| (0..workers).for_each(|_| drop(scope.spawn(work))));
+        fail_on(&problems.into_inner()?)
+    }
+
+    /// The output of each run of `quorate check`.
+    pub(super) fn outputs(&self, root: &Path) -> Result<Vec<String>> {
+        let checks = self.runs.iter().filter(|run| run.evidence <= Evidence::Sampled);
+        checks.map(|run| Ok(fs::read_to_string(root.join(run.output()))?)).collect()
+    }
+}
+
+impl Run {
+    fn of_test(test: &Program) -> Run {
+        let is_property_test = test.package == "impl/core-tests" && test.name.ends_with("_properties");
+        Run {
+            name: format!("test-{}-{}", test.package, test.name),
+            evidence: if is_property_test { Evidence::PropertyTest } else { Evidence::OtherTest },
+            program: test.path.clone(),
+            directory: test.package.clone(),
+            arguments: "--test-threads 1".to_owned(),
+        }
+    }
+
+    /// The name as a file name that needs no quotes.
+    fn stem(&self) -> String {
+        let escape = |c: char| match c.is_ascii_alphanumeric() || "-_".contains(c) {
+            true => c.to_string(),
+            false => format!("+{:x}", u32::from(c)),
+        };
+        self.name.chars().map(escape).collect()
+    }
+
+    pub(super) fn profile(&self) -> String {
+        format!("{DIRECTORY}/{}.profdata", self.stem())
+    }
+
+    /// This file is written last, so it marks the run as finished.
+    fn output(&self) -> String {
+        format!("{DIRECTORY}/{}.txt", self.stem())
+    }
+
+    fn run(&self, root: &Path, tools: &Tools) -> Result<()> {
+        if root.join(self.output()).exists() {
+            return Ok(());
+        }
+        let (start, raw) = (Instant::now(), format!("{DIRECTORY}/{}.profraw", self.stem()));
+        let mut job = Job::new(root, &format!("coverage/{}", self.stem()));
+        let output = job.run(&format!(
+            "root=$PWD && cd {} && LLVM_PROFILE_FILE=\"$root\"/{raw} \"$root\"/{} {}",
+            quote(&self.directory)?,
+            quote(&self.program)?,
+            self.arguments
+        ))?;
+        job.run(&format!("{} merge -sparse {raw} -o {} && rm {raw}", tools.profdata, self.profile()))?;
+        fs::write(root.join(self.output()), output)?;
+        print(&format!("{:>15.1} s  {}", start.elapsed().as_secs_f64(), self.name));
+        Ok(())
+    }
+}
+
+/// The scopes to run, from the output of `quorate list`, and notes on them. A scope counts as the weakest of its
+/// checks, and not at all if one has a planted defect.
+pub(super) fn scopes(list: &str, is_quick: bool) -> (Vec<Scope>, Vec<String>) {
+    let mut checks: BTreeMap<(&str, String), Vec<(Evidence, bool)>> = BTreeMap::new();
+    let mut protocol = "";
+    for line in list.lines() {
+        if !line.starts_with(' ') {
+            protocol = line.split(' ').next().unwrap_or_default();
+        }
+        let Some((kind, scope, tier)) = check(line) else { continue };
+        let evidence = match kind {
+            "planted" => Evidence::Nothing,
+            kind if EXHAUSTIVE.contains(&kind) => Evidence::Exhaustive,
+            _ => Evidence::Sampled,
+        };
+        if tier != "deep" && !WITHOUT_CORE.contains(&protocol) {
+            // `--scope` ignores case.
+            let is_wanted = tier == "quick" || !is_quick;
+            checks.entry((protocol, scope.to_ascii_lowercase())).or_default().push((evidence, is_wanted));
+        }
+    }
+    let (mut scopes, mut notes) = (Vec::new(), Vec::new());
+    for ((protocol, name), checks) in checks {
+        let wanted = || checks.iter().filter(|(_, is_wanted)| *is_wanted).map(|(evidence, _)| *evidence);
+        let Some(evidence) = wanted().max() else { continue };
+        if wanted().min() != Some(evidence) {
+            let (how, kind) = if evidence == Evidence::Nothing {
+                ("is left out", "planted")
+            } else {
+                ("counts as sampled", "sampled")
+            };
+            notes.push(format!("The scope `{name}` of {protocol} {how}: a {kind} check has the same name."));
+        }
+        if evidence != Evidence::Nothing {
+            let needs_quick = wanted().count() < checks.len();
+            scopes.push(Scope { protocol: protocol.to_owned(), name, evidence, needs_quick });
+        }
+    }
+    (scopes, notes)
+}
+
+/// The kind, scope and tier in a line such as `  core · refinement · duel (quick): two leaders`.
+fn check(line: &str) -> Option<(&str, &str, &str)> {
+    let mut parts = line.strip_prefix("  ").filter(|rest| !rest.starts_with(' '))?.splitn(3, " · ").skip(1);
+    let (kind, (scope, tier)) = (parts.next()?, parts.next()?.split_once("):")?.0.rsplit_once(" (")?);
+    Some((kind, scope, tier))
+}
