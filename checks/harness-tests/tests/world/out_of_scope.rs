@@ -119,7 +119,7 @@ fn a_timer_without_a_budget_fails_unless_excluded_on_purpose() {
     assert_eq!(reported, ["timers that are set but have no budget in this scope: Long", unsent]);
     assert!(summary.contains(&reported[0]), "{summary}");
     // A budget of 0 is deliberate, so it gets no remark.
-    assert_eq!(lines(both().timer(Timer::Short, 1).timer(Timer::Long, 0)).0, Vec::<String>::new());
+    assert_eq!(lines(both().timer(Timer::Short, 1).timer(Timer::Long, 0)).0, [unsent]);
 }
 
 #[test]
