@@ -32,8 +32,11 @@ use tools::Tools;
 /// The measured source.
 const CORE: &str = "impl/core/src/";
 
-/// The directory of the instrumented build and of the profiles.
+/// The directory of the instrumented build.
 const DIRECTORY: &str = "target/coverage";
+
+/// The directory of the profiles and outputs of the runs.
+const RUNS: &str = "target/coverage/runs";
 
 const PAGE: &str = "docs/assurance.md";
 const REPORT: &str = "target/quorate/coverage.md";
@@ -56,6 +59,16 @@ impl Evidence {
     fn is_gap(self) -> bool {
         self > Self::PropertyTest
     }
+}
+
+/// An executable line of the core.
+struct SourceLine<'a> {
+    file: &'a str,
+    number: usize,
+    function: String,
+    text: &'a str,
+    evidence: Evidence,
+    reason: Option<&'a str>,
 }
 
 /// The command `coverage`: measures, and writes the summary into the manual.

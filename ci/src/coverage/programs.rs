@@ -1,6 +1,6 @@
 //! Builds the instrumented programs, in a target directory of their own.
 
-use super::{CORE, DIRECTORY, runs};
+use super::{CORE, DIRECTORY, RUNS};
 use crate::job::{Job, print};
 use crate::tree::{self, Files};
 use anyhow::{Context, Result, ensure};
@@ -47,7 +47,7 @@ impl Programs {
     pub(super) fn build(root: &Path, sources: &Files) -> Result<Programs> {
         print(&format!("building in {DIRECTORY}"));
         let mut job = Job::new(root, "coverage-build");
-        job.run(&format!("rm -rf {0} {DIRECTORY}/programs.json && mkdir -p {0}", runs::DIRECTORY))?;
+        job.run(&format!("rm -rf {RUNS} {DIRECTORY}/programs.json && mkdir -p {RUNS}"))?;
         fs::write(root.join(DIRECTORY).join("rustc-wrapper"), WRAPPER)?;
         job.run(&format!("chmod +x {DIRECTORY}/rustc-wrapper"))?;
         let mut cargo = |command: &str, is_test: bool| -> Result<Vec<Program>> {

@@ -1,6 +1,6 @@
 //! The committed reasons for lines that no check or property test executes.
 
-use super::report::SourceLine;
+use super::SourceLine;
 use anyhow::{Result, bail};
 
 pub(super) const FILE: &str = "ci/coverage-reasons.tsv";

@@ -3,7 +3,7 @@
 use super::counts::{Coverage, Line};
 use super::functions::Functions;
 use super::reasons::Reason;
-use super::{CORE, Evidence, PAGE};
+use super::{CORE, Evidence, PAGE, SourceLine};
 use crate::tree::Files;
 use anyhow::{Context, Result};
 use std::collections::BTreeMap;
@@ -17,16 +17,6 @@ const HEADER: &str = "\
 
 /// The percentage points by which a share may fall below the manual's. Property tests draw new cases in each run.
 const TOLERANCE: f64 = 1.0;
-
-/// An executable line of the core.
-pub(super) struct SourceLine<'a> {
-    pub file: &'a str,
-    pub number: usize,
-    pub function: String,
-    pub text: &'a str,
-    pub evidence: Evidence,
-    pub reason: Option<&'a str>,
-}
 
 pub(super) fn lines<'a>(
     coverage: &'a Coverage,

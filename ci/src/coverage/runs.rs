@@ -1,8 +1,8 @@
 //! Runs each scope and each test program in a process of its own, and keeps its profile and its output.
 
-use super::Evidence;
 use super::programs::{Program, Programs};
 use super::tools::Tools;
+use super::{Evidence, RUNS};
 use crate::job::{Job, fail_on, print, quote};
 use anyhow::{Result, ensure};
 use std::collections::BTreeMap;
@@ -10,8 +10,6 @@ use std::path::Path;
 use std::sync::Mutex;
 use std::time::Instant;
 use std::{fs, thread};
-
-pub(super) const DIRECTORY: &str = "target/coverage/runs";
 
 /// The protocols whose checks run no code of the core.
 const WITHOUT_CORE: [&str; 2] = ["calibration", "foreign"];
@@ -62,7 +60,7 @@ impl Plan {
             let tier = if needs_quick { "--quick" } else { "" };
             // The counters are atomic, so the threads of one process would contend for them.
             let arguments = format!(
-                "check {protocol} --scope {} {tier} --verbose --threads 1 --traces {DIRECTORY}/traces",
+                "check {protocol} --scope {} {tier} --verbose --threads 1 --traces {RUNS}/traces",
                 quote(&name)?
             );
             runs.push(quorate(format!("{protocol}-{name}{tier}"), evidence, arguments));
@@ -115,19 +113,19 @@ impl Run {
     }
 
     pub(super) fn profile(&self) -> String {
-        format!("{DIRECTORY}/{}.profdata", self.stem())
+        format!("{RUNS}/{}.profdata", self.stem())
     }
 
     /// This file is written last, so it marks the run as finished.
     fn output(&self) -> String {
-        format!("{DIRECTORY}/{}.txt", self.stem())
+        format!("{RUNS}/{}.txt", self.stem())
     }
 
     fn run(&self, root: &Path, tools: &Tools) -> Result<()> {
         if root.join(self.output()).exists() {
             return Ok(());
         }
-        let (start, raw) = (Instant::now(), format!("{DIRECTORY}/{}.profraw", self.stem()));
+        let (start, raw) = (Instant::now(), format!("{RUNS}/{}.profraw", self.stem()));
         let mut job = Job::new(root, &format!("coverage/{}", self.stem()));
         let output = job.run(&format!(
             "root=$PWD && cd {} && LLVM_PROFILE_FILE=\"$root\"/{raw} \"$root\"/{} {}",
