@@ -10,8 +10,8 @@ const REST: &str = "all other claims";
 /// The maximum number of `Result`-returning claims that each get their own stateright property.
 const LOOKUPS: usize = 24;
 
-/// The claims of `model` that stateright can check: those about single states, not those about steps or final
-/// states.
+/// The claims of `model` that stateright can check: those about single states, not those about steps, final
+/// states or whole runs.
 ///
 /// # Panics
 /// If more than [`LOOKUPS`] `sometimes` claims return a `Result`, because `sometimes` claims cannot be
@@ -38,7 +38,7 @@ fn state_claims<M: Spec>(model: &M) -> (Vec<Property<M>>, Vec<Claim<M>>) {
     let mut claims = Claims::default();
     model.claims(&mut claims);
     let (mut plain, mut reasoned) = (Vec::new(), Vec::new());
-    for claim in claims.as_slice() {
+    for claim in claims.as_slice().iter().filter(|claim| claim.liveness().is_none()) {
         let (Shape::Always(holds) | Shape::Sometimes(holds)) = claim.shape() else { continue };
         match holds.as_fn() {
             Some(holds) => plain.push(property(claim, holds)),

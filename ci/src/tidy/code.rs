@@ -136,8 +136,11 @@ pub(super) fn wordings(workspace: &Workspace, findings: &mut Findings) -> Result
             continue;
         }
         for call in source.calls.iter().filter(|call| !call.at.is_test(path)) {
-            let ("always" | "always_step" | "at_end" | "sometimes" | "property", [id, wording, ..]) =
-                (call.name.as_str(), &call.strings[..])
+            let (
+                "always" | "always_step" | "at_end" | "sometimes" | "property" | "eventually" | "leads_to"
+                | "always_eventually" | "eventually_always",
+                [id, wording, ..],
+            ) = (call.name.as_str(), &call.strings[..])
             else {
                 continue;
             };
