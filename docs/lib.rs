@@ -22,6 +22,10 @@ struct Balancing;
 struct Concepts;
 
 #[cfg(doctest)]
+#[doc = include_str!("liveness.md")]
+struct Liveness;
+
+#[cfg(doctest)]
 #[doc = include_str!("locks.md")]
 struct Locks;
 
@@ -32,6 +36,10 @@ struct Paxos;
 #[cfg(doctest)]
 #[doc = include_str!("scopes.md")]
 struct Scopes;
+
+#[cfg(doctest)]
+#[doc = include_str!("stateright.md")]
+struct Stateright;
 
 #[cfg(doctest)]
 #[doc = include_str!("third-party.md")]

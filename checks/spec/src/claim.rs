@@ -8,7 +8,7 @@ use std::panic::Location;
 
 /// The form of a claim, with its predicate.
 pub enum Shape<M: Model> {
-    /// Holds in every reachable state.
+    /// Holds in every reachable state. The goal of a liveness claim has this shape too: see [`Claim::liveness`].
     Always(OfState<M>),
     /// Holds for every step from a reachable state, including steps that lead to an already visited state.
     AlwaysStep(OfStep<M>),
@@ -17,6 +17,32 @@ pub enum Shape<M: Model> {
     AtEnd(OfState<M>),
     /// Holds in at least one reachable state.
     Sometimes(OfState<M>),
+}
+
+/// The form of a liveness claim. The claim's predicate is its *goal*, and its trigger is its *premise*.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Liveness {
+    /// The goal holds in some state of the run: `<>goal` in TLA+.
+    Eventually,
+    /// Whenever the premise holds, the goal holds then or later: `premise ~> goal`.
+    LeadsTo,
+    /// Once the premise has held, the goal holds again and again: `[]<>goal`.
+    AlwaysEventually,
+    /// Once the premise has held, the goal holds from some point on: `<>[]goal`.
+    EventuallyAlways,
+}
+
+impl Liveness {
+    /// The name of the form in reports and traces, such as `leads to`.
+    pub fn name(self) -> &'static str {
+        match self {
+            Liveness::Eventually => "eventually",
+            Liveness::LeadsTo => "leads to",
+            Liveness::AlwaysEventually => "always eventually",
+            Liveness::EventuallyAlways => "eventually always",
+        }
+    }
 }
 
 /// When a claim applies. A claim whose trigger never fires is vacuous, and fails its check.
@@ -39,6 +65,7 @@ pub struct Claim<M: Model> {
     text: &'static str,
     shape: Shape<M>,
     trigger: Trigger<M>,
+    liveness: Option<Liveness>,
     place: &'static Location<'static>,
 }
 
@@ -63,8 +90,22 @@ impl<M: Model> Claim<M> {
         self.shape
     }
 
+    /// The form of a liveness claim; `None` for any other claim.
+    ///
+    /// A liveness claim is about whole runs, so it is never triggered by a single state or step. Code that does not
+    /// know about liveness therefore reports it as vacuous, and never as true.
+    pub fn liveness(&self) -> Option<Liveness> {
+        self.liveness
+    }
+
     /// Whether the claim applies to this state.
     pub fn triggered_at(&self, model: &M, state: &M::State) -> bool {
+        self.liveness.is_none() && self.premise_at(model, state)
+    }
+
+    /// Whether the claim's trigger holds in this state. Unlike [`Claim::triggered_at`], this can be true of a liveness
+    /// claim.
+    pub fn premise_at(&self, model: &M, state: &M::State) -> bool {
         match self.trigger {
             Trigger::Everywhere => true,
             Trigger::State(when) => when.holds(model, state),
@@ -75,6 +116,7 @@ impl<M: Model> Claim<M> {
     /// Whether the claim applies to this step.
     pub fn triggered_by(&self, model: &M, before: &M::State, action: &M::Action, after: &M::State) -> bool {
         match self.trigger {
+            _ if self.liveness.is_some() => false,
             Trigger::Everywhere => true,
             Trigger::State(when) => when.holds(model, after),
             Trigger::Step(when) => when.holds(model, before, action, after),
@@ -269,6 +311,22 @@ impl<M: Model> Claims<M> {
             claim.id
         );
         claim.trigger = trigger;
+        if claim.liveness == Some(Liveness::Eventually) && !matches!(trigger, Trigger::Everywhere) {
+            claim.liveness = Some(Liveness::LeadsTo);
+        }
+        self
+    }
+
+    /// Sets the [`Claim::liveness`] of the last added claim. Use it when forwarding another model's claim, after
+    /// forwarding its [`Claim::premise_at`] as the trigger.
+    ///
+    /// # Panics
+    /// If no claim was added yet, or if a form is given and the claim is not [`Shape::Always`].
+    pub fn with_liveness(&mut self, form: Option<Liveness>) -> &mut Self {
+        let claim = self.list.last_mut().expect("expected a claim for this form; add the claim first");
+        let fits = form.is_none() || matches!(claim.shape, Shape::Always(_));
+        assert!(fits, "{}: the goal of a liveness claim must have the shape `Always`", claim.id);
+        claim.liveness = form;
         self
     }
 
@@ -298,7 +356,7 @@ impl<M: Model> Claims<M> {
             panic!("{model}: two claims have the id {id:?}: {:?} and {text:?}", other.text);
         }
         let place = Location::caller();
-        self.list.push(Claim { id, text, shape, trigger: Trigger::Everywhere, place });
+        self.list.push(Claim { id, text, shape, trigger: Trigger::Everywhere, liveness: None, place });
         self
     }
 }

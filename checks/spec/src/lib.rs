@@ -36,14 +36,17 @@ use stateright::Model;
 
 mod claim;
 mod diagram;
+mod fairness;
+mod liveness;
 mod predicate;
 mod reason;
 mod renamed;
 pub mod set;
 mod step;
 mod tier;
-pub use claim::{Claim, Claims, Shape, Trigger, Truth};
+pub use claim::{Claim, Claims, Liveness, Shape, Trigger, Truth};
 pub use diagram::{Actor, Diagram, DiagramMessage, short};
+pub use fairness::Fairness;
 pub use predicate::{Answer, OfState, OfStep, StateAtFn, StateFn, StepAtFn, StepFn};
 pub use reason::Reason;
 pub use step::{Observable, Step};
@@ -158,6 +161,35 @@ pub trait Spec: Model + Sized {
         false
     }
 
+    /// The assumptions under which liveness claims are checked. If there are none, [`Fairness::progress`] is assumed.
+    fn fairness(&self) -> Vec<Fairness> {
+        Vec::new()
+    }
+
+    /// The number of the node that takes the action, or of anything else by which [`Fairness::per`] should tell
+    /// actions apart.
+    fn owner(&self, _action: &Self::Action) -> Option<u64> {
+        None
+    }
+
+    /// The actions that only a bound of the search disables in `state`, such as a used-up budget of retries. If one of
+    /// them is fair, liveness claims are bounded, not complete. Steps that leave [`Model::within_boundary`] need not
+    /// be listed.
+    fn withheld(&self, _state: &Self::State) -> Vec<Self::Action> {
+        Vec::new()
+    }
+
+    /// The actions whose wait begins anew when `action` is taken in `state`, such as the timers that it resets.
+    /// Fairness does not force an action that is postponed again and again.
+    fn postponed(&self, _state: &Self::State, _action: &Self::Action) -> Vec<Self::Action> {
+        Vec::new()
+    }
+
+    /// What each node waits for in a state in which a run stops, one sentence each. Traces of deadlocks show this.
+    fn waits(&self, _state: &Self::State) -> Vec<String> {
+        Vec::new()
+    }
+
     /// Whether `next_state` rejects every action that is not allowed.
     ///
     /// Many models leave that to `actions`, so by default a refinement check also requires each action of the code to be
@@ -183,6 +215,11 @@ pub trait Spec: Model + Sized {
 
     /// The actors of a run that starts in `init`: the lanes of its diagram, in order.
     fn actors(&self, _init: &Self::State) -> Vec<Actor> {
+        Vec::new()
+    }
+
+    /// The messages that are in flight in the initial state `init`.
+    fn initial_messages(&self, _init: &Self::State) -> Vec<DiagramMessage> {
         Vec::new()
     }
 

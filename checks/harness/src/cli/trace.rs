@@ -5,7 +5,8 @@ use super::paint::Paint;
 use super::{Failure, fail};
 use crate::plural::plural;
 use crate::registry::{LiveModel, Registry};
-use crate::trace::{Trace, export, plain_steps, step_changes};
+use crate::stated::titled;
+use crate::trace::{Trace, ending, export, loop_heading, plain_steps, step_changes};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -77,18 +78,20 @@ fn print_steps(trace: &Trace, out: &mut Out<'_>, paint: Paint) {
             value.get(index) == Some(&b'F') && was != Some(&b'F')
         });
         let violated: Vec<String> =
-            violated.map(|row| paint.bad(&format!("  ✗ {} ({})", row.name, row.text))).collect();
+            violated.map(|row| paint.bad(&format!("  ✗ {}", titled(&row.name, &row.text)))).collect();
         let label = if step.label.is_empty() { &step.kind } else { &step.label };
         let actor = harness.actors.iter().find(|actor| Some(&actor.id) == step.actor.as_ref());
         // Omit the actor's name if the label already begins with it.
         let actor = actor.filter(|actor| !label.starts_with(&actor.name));
         let actor = actor.map_or_else(String::new, |actor| format!("{}: ", actor.name));
+        loop_heading(trace, index).into_iter().for_each(|heading| out.line(paint.strong(heading)));
         out.line(format!("{index:>4}  {actor}{label}{}", violated.concat()));
         for change in before.iter().flat_map(|before| step_changes(before, &state)) {
             out.line(paint.faint(&format!("        {change}")));
         }
         before = Some(state);
     }
+    ending(trace).into_iter().for_each(|line| out.line(line));
 }
 
 /// Verifies each trace file against its model. Returns the highest exit code among the files.
@@ -145,7 +148,10 @@ pub(super) fn export(registry: &Registry, path: &Path, output: &Path) -> Result<
             return Err(fail(format!("{}: {problem}", output.display())));
         }
     };
-    std::fs::write(output, text).map_err(|error| fail(format!("{}: {error}", output.display())))?;
+    let folder = output.parent().map_or(Ok(()), std::fs::create_dir_all);
+    folder
+        .and_then(|()| std::fs::write(output, text))
+        .map_err(|error| fail(format!("{}: {error}", output.display())))?;
     Ok(0)
 }
 

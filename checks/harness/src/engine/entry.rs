@@ -71,8 +71,7 @@ where
 
 /// Searches a plain stateright model, and checks its `properties()`.
 ///
-/// An `eventually` property is about whole runs, so a state search does not evaluate it. Its verdict is
-/// [`Vacuous`](crate::verdict::Verdict::Vacuous), and the report fails with that reason.
+/// An `eventually` property must hold in every run that goes on as long as it can, including runs that cycle.
 #[must_use = "the report may hold a violation"]
 pub fn search_model<M>(model: &M, options: &Options) -> Report<M>
 where
@@ -117,6 +116,8 @@ where
 
 /// Searches a symmetric model with symmetry reduction: it visits one state of each class of symmetric states
 /// (orbit), so `unique_states` counts orbits. The reported runs are still valid in the unreduced model.
+///
+/// The reduction does not preserve cycles, so the verdict of a liveness claim is bounded.
 #[must_use = "the report may hold a violation"]
 pub fn search_symmetric<M, C>(model: &M, symmetry: &Symmetry<M, C>, options: &Options) -> Report<M>
 where
@@ -125,14 +126,24 @@ where
     M::Action: Clone + Send + Sync,
     C: Hash,
 {
-    let mut report = conclude(model, &Quotient::new(model, symmetry), BySpec, options);
+    search_quotient(model, &Quotient::new(model, symmetry, false), options)
+}
+
+fn search_quotient<M, C>(model: &M, quotient: &Quotient<'_, M, C>, options: &Options) -> Report<M>
+where
+    M: Spec + Sync,
+    M::State: Clone + Eq + Send + Sync,
+    M::Action: Clone + Send + Sync,
+    C: Hash,
+{
+    let mut report = conclude(model, quotient, BySpec, options);
     report.remarks.reductions.push("one state for each symmetry class".to_owned());
     report
 }
 
 /// Like [`search_symmetric`], but returns the report in the types of model `N`; see [`search_as`].
 pub(crate) fn search_symmetric_as<M, C, N>(
-    (model, symmetry): (&M, &Symmetry<M, C>),
+    (model, symmetry, has_ties): (&M, &Symmetry<M, C>, bool),
     options: &Options,
     (state, action): Casts<M, N>,
     claims: &[Claim<N>],
@@ -147,5 +158,5 @@ where
     N::Action: 'static,
 {
     let recast = Recast { state: Box::new(state), action: Box::new(action) };
-    recast.report(search_symmetric(model, symmetry, options), claims)
+    recast.report(search_quotient(model, &Quotient::new(model, symmetry, has_ties), options), claims)
 }

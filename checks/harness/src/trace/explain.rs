@@ -6,10 +6,12 @@
 use super::diff::changes;
 use super::evidence::{Location, MAX_VALUES, in_specification, in_states, in_words};
 use super::format::{Evidence, Trace};
+use super::lasso;
 use super::minimise::minimise;
 use super::record::Recorder;
 use crate::guard::quietly;
 use crate::plural::plural;
+use crate::stated::titled;
 use crate::steps;
 use crate::verdict::Run;
 use quorate_flat::Set;
@@ -37,11 +39,13 @@ where
     M::State: Clone,
 {
     /// Marks the steps that are needed to reproduce the finding of `trace`, and records the state values that
-    /// cause a violation. Does nothing if there is no finding within `max_steps` steps. Returns `true` if the
+    /// cause a violation. Does nothing if there is no finding within `max_steps` steps, or if it is a lasso. Returns `true` if the
     /// values were guessed because the claim gave no reason.
     pub(crate) fn explain(&self, run: &Run<M>, trace: &mut Trace, max_steps: usize) -> bool {
         let Some(check) = trace.harness.as_ref().map(|harness| harness.check.clone()) else { return false };
-        let Some(at) = check.at.filter(|at| *at <= max_steps) else { return false };
+        let Some(at) = check.at.filter(|at| *at <= max_steps && trace.loop_start.is_none()) else {
+            return false;
+        };
         let actions: Vec<M::Action> = run.actions().take(at).cloned().collect();
         let all: Vec<usize> = (0..at).collect();
         let mut needed = all.clone();
@@ -257,17 +261,22 @@ pub(super) fn describe(trace: &Trace, is_guess: bool) -> String {
         Some(step) if at > 0 && !step.label.is_empty() => format!("step {at}, {}", step.label),
         _ => "the first state".to_owned(),
     };
-    let (property, text) = (&check.property, &check.text);
+    let (property, title) = (&check.property, titled(&check.property, &check.text));
     match (check.verdict.as_str(), check.at) {
         ("violated", Some(at)) => {
             let row = harness.properties.iter().find(|row| row.name == *property);
             let why = row.and_then(|row| row.why.get(&at)).cloned();
+            if let Some(forever) = lasso::forever(trace) {
+                let waits = lasso::waits(trace).into_iter().map(str::to_owned);
+                let parts: Vec<String> = std::iter::once(forever).chain(why).chain(waits).collect();
+                return format!("{title} is broken: {}", parts.join("; "));
+            }
             let doubt = if is_guess && !harness.evidence.is_empty() { "perhaps because " } else { "" };
             let why = why.unwrap_or_else(|| doubt.to_owned() + &in_words(&harness.evidence));
             let why = if why.is_empty() { why } else { format!(": {why}") };
-            format!("{property} ({text}) is broken at {}{why}", step(at))
+            format!("{title} is broken at {}{why}", step(at))
         }
-        ("reached", Some(at)) => format!("{property} ({text}) is reached at {}", step(at)),
+        ("reached", Some(at)) => format!("{title} is reached at {}", step(at)),
         ("panicked", _) => {
             let panic = check.panic.as_deref().unwrap_or("");
             let during = check.during.as_ref().map(|action| format!(", in {action}")).unwrap_or_default();

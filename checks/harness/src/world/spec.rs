@@ -2,10 +2,11 @@
 
 use super::{
     Checkable, Event, Ghost, NetworkKind, Persistence, WorldModel, diagram,
+    pace::Pace,
     scope::{CrashLoss, RestartPolicy},
 };
-use crate::plural::plural;
-use quorate_spec::{Actor, Claims, Counterpart, Diagram, Kind, Remarks, Spec, short};
+use crate::{plural::plural, stated};
+use quorate_spec::{Actor, Claims, Counterpart, Diagram, Fairness, Kind, Remarks, Spec, short};
 
 impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
     fn runs_code(&self) -> bool {
@@ -82,6 +83,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
 
     fn before_search(&self) {
         self.sent_requests.reset();
+        self.sent_variants.reset();
         self.excluded.reset();
         self.begin_reduction();
     }
@@ -91,19 +93,34 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
         remarks.lines.extend(self.out_of_scope.blind_spots(self.scope()));
         remarks.lines.extend(self.scope().bound.and_then(|(words, _)| self.excluded.line(words)));
         remarks.failures.extend(self.out_of_scope.failures(self.scope()));
+        if self.scope().network == NetworkKind::Monotone
+            && self.scope().replicas > 1
+            && stated::has_liveness(self)
+        {
+            let advice =
+                "the default network may never deliver a message: liveness needs `.lossy` or `.fifo`";
+            remarks.lines.push(advice.to_owned());
+        }
         // Report unsent requests only after a complete search: a longer search might still send them.
         if complete && !remarks.again {
+            remarks.lines.extend(self.sent_variants.line::<M::Request>());
             remarks.failures.extend(self.unsent_request());
         }
         remarks
     }
 
     fn growth(&self) -> Option<String> {
-        self.repeated_message()
+        let endless = || {
+            "the state space may be infinite: a timer fires without limit, so no counter in a machine, a message or \
+             the ghost may grow with each retry, and retries must not pile up on a connection"
+                .to_owned()
+        };
+        self.repeated_message().or_else(|| self.scope().has_endless_timers().then(endless))
     }
 
     fn before_runs(&self) {
         self.sent_requests.reset();
+        self.sent_variants.reset();
         self.excluded.reset();
     }
 
@@ -112,6 +129,7 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
             Remarks { failures: self.out_of_scope.failures(self.scope()), ..Remarks::default() };
         remarks.lines.extend(self.out_of_scope.blind_spots(self.scope()));
         remarks.lines.extend(self.scope().bound.and_then(|(words, _)| self.excluded.line(words)));
+        remarks.lines.extend(self.sent_variants.line::<M::Request>());
         remarks.failures.extend(self.unsent_request());
         remarks
     }
@@ -130,14 +148,38 @@ impl<M: Checkable, G: Ghost<M>> Spec for WorldModel<M, G> {
             | Event::Partition(_)
             | Event::Duplicate(_)
             | Event::Drop(_) => true,
+            Event::Timer { node, kind } => self.scope().pace_at(*node, *kind) == Some(Pace::Optional),
             Event::Deliver(_)
             | Event::Heal
-            | Event::Timer { .. }
             | Event::Request { .. }
             | Event::Sync { .. }
             | Event::Restart { .. }
             | Event::Close { .. } => false,
         }
+    }
+
+    fn fairness(&self) -> Vec<Fairness> {
+        self.assumptions()
+    }
+
+    fn owner(&self, event: &Self::Action) -> Option<u64> {
+        Self::owner_of(event)
+    }
+
+    fn withheld(&self, world: &Self::State) -> Vec<Self::Action> {
+        self.withheld_events(world)
+    }
+
+    fn postponed(&self, world: &Self::State, event: &Self::Action) -> Vec<Self::Action> {
+        self.reset_timers(world, event)
+    }
+
+    fn waits(&self, world: &Self::State) -> Vec<String> {
+        let mut waits = Vec::new();
+        for id in self.ids() {
+            waits.push(self.wait_of(world, id));
+        }
+        waits
     }
 
     fn is_stutter(&self, before: &Self::State, after: &Self::State) -> bool {
