@@ -6,6 +6,7 @@
 //! | `expiry` | machine | session expiry on the leader's clock; refines the model `clock` |
 //! | `frontend` | machine | a server's session front end, with the production client; refines the model `recipe` |
 //! | `native` | replicated | `locks` in results: locks, read/write locks and semaphores that take one round trip; refines the model `native` |
+//! | `service` | replicated | the tree and the locks together: guarded writes, several locks, lock-delays, access lists, limits and rollbacks |
 //! | `liveness` | machine | endless runs of the front end, and of session expiry (`expiring` in results), under fairness |
 //!
 //! `refine/` holds the mappings from the production code to the models, and is the only folder that uses both. The package in
@@ -32,6 +33,7 @@ pub mod lock_on_paxos;
 pub mod native;
 pub mod refine;
 mod renamed;
+pub mod service;
 pub mod tree;
 
 pub use quorate_model_checks::lock::PROTOCOL;
@@ -44,6 +46,7 @@ pub fn register(registry: &mut Registry) {
     quorate_model_checks::lock::register(registry);
     tree::register(registry);
     native::register(registry);
+    service::register(registry);
     expiry::register(registry);
     frontend::register(registry);
     liveness::register(registry);

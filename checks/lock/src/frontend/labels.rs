@@ -61,7 +61,7 @@ pub fn ask(request: &Member<FrontendRequest, ()>) -> String {
         }
         Member::Server(FrontendRequest::Propose(Entry::Tree(Command::Write { .. }))) => "write".to_owned(),
         Member::Server(other) => first_word(other).to_lowercase(),
-        Member::Client(()) => "act".to_owned(),
+        Member::Client(()) => "write under its lock".to_owned(),
     }
 }
 

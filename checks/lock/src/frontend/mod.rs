@@ -9,11 +9,14 @@
 //! | `story.rs` | the history of one lock, in the terms of the recipe's model |
 //! | `property.rs` | the claims in addition to those of the specification |
 //! | `scopes.rs` | the bounds |
+//! | `fencing.rs` | the scopes and claims about guarded writes |
+//! | `waiters.rs` | the scopes and claims about herds, and about waiters that reconnect |
 //! | `planted.rs` | known defects |
 //! | `diagram.rs`, `labels.rs` | intervals and labels, for the explorer |
 
 pub mod clients;
 pub mod diagram;
+pub mod fencing;
 pub mod history;
 pub mod labels;
 pub mod machine;
@@ -21,6 +24,7 @@ pub mod planted;
 pub mod property;
 pub mod scopes;
 pub mod story;
+pub mod waiters;
 
 use super::{PROTOCOL, refine::frontend::refining};
 use planted::Defect;
@@ -47,6 +51,19 @@ pub fn register(registry: &mut Registry) {
     registry.add(refined.bound("expiries", expiries).bound("scope", bounds));
     for (tier, (scope, says)) in tiered() {
         registry.add(search(scope, says).in_tier(tier));
+    }
+    for (scope, says) in [
+        (waiters::herd(), "three clients queue for the lock, and each release wakes one of them"),
+        (waiters::cut(), "two clients queue for the lock, and a connection is cut at any moment"),
+        (waiters::share_cut(), "two clients take a native lock, and a connection is cut at any moment"),
+    ] {
+        registry.add(search_of(scope, says, waiters::model).bound("expiries", 0));
+    }
+    for (scope, says) in [
+        (fencing::recipe(), "two clients write under the recipe's lock, which an operator may break"),
+        (fencing::native(), "two clients write under a native lock, which an operator may break"),
+    ] {
+        registry.add(search_of(scope, says, fencing::model).bound("requests", fencing::REQUESTS));
     }
     for (defect, scope, name, says, property, steps) in known() {
         let mut scope = InScope { name, ..scope };
@@ -161,6 +178,16 @@ fn search(scope: InScope, says: &str) -> Search<Model> {
         .scope(name, says)
         .bound("clients", clients)
         .bound("expiries", expiries)
+        .bound("scope", bounds)
+}
+
+/// The search of a scope whose claims `model` adds.
+#[inline]
+fn search_of(scope: InScope, says: &str, model: fn(InScope) -> Model) -> Search<Model> {
+    let (name, bounds, clients) = (scope.name, scope.to_string(), scope.replicas - scope.config.servers);
+    Search::new(PROTOCOL, "frontend", model(scope), Form::serde().marked(diagram::marks))
+        .scope(name, says)
+        .bound("clients", clients)
         .bound("scope", bounds)
 }
 

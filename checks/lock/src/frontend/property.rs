@@ -189,11 +189,16 @@ fn applications<S: Serving>(world: &Here<S>) -> impl Iterator<Item = &Applicatio
     })
 }
 
-fn users<S: Serving>(world: &Here<S>) -> impl Iterator<Item = &User<S::Word>> {
+pub(super) fn users<S: Serving>(world: &Here<S>) -> impl Iterator<Item = &User<S::Word>> {
     applications(world).filter_map(|application| match application {
         Application::User(user) => Some(user),
         Application::Reader(_) => None,
     })
+}
+
+/// The tokens of the clients that believe that they hold a lock.
+pub(super) fn tokens<S: Serving>(world: &Here<S>) -> impl Iterator<Item = Zxid> {
+    users(world).filter_map(User::token)
 }
 
 /// The clients that hold or want this kind of lock.
@@ -209,7 +214,7 @@ fn readers<S: Serving>(world: &Here<S>) -> impl Iterator<Item = &Reader> {
 }
 
 /// Whether the client's session is open in the state after the whole log.
-fn is_open<S: Serving>(world: &Here<S>, user: &User<S::Word>) -> bool {
+pub(super) fn is_open<S: Serving>(world: &Here<S>, user: &User<S::Word>) -> bool {
     let session = user.session();
     session.is_some_and(|session| world.ghost().service.tree.session(session).is_some())
 }

@@ -40,7 +40,7 @@ fn begin() -> Vec<Command> {
     vec![open.clone(), open, Command::Lead { reign: 1, leader: NodeId(0) }]
 }
 
-fn kind(command: &Command) -> Kind {
+pub(crate) fn kind(command: &Command) -> Kind {
     Kind(match command {
         Command::Open { .. } => "Open",
         Command::Attach { .. } => "Attach",

@@ -1,7 +1,6 @@
 //! Searches the scopes of the lock service's session front end with its clients.
 
-use quorate::world::WorldModel;
-use quorate_checks_lock::frontend::{history::History, machine::Party, scopes};
+use quorate_checks_lock::frontend::{Model, fencing, scopes, waiters};
 use quorate_mutants as search;
 use std::process::ExitCode;
 
@@ -17,9 +16,12 @@ fn main() -> ExitCode {
         ("share", || checked(scopes::share(1, 0))),
         ("log-crash", || checked(scopes::crash("log-crash", 0))),
         ("frontend-crash", || checked(scopes::crash("frontend-crash", 1))),
+        ("herd", || (waiters::herd().to_string(), waiters::model(waiters::herd()))),
+        ("waiter-cut", || (waiters::cut().to_string(), waiters::model(waiters::cut()))),
+        ("fenced-recipe", || (fencing::recipe().to_string(), fencing::model(fencing::recipe()))),
     ])
 }
 
-fn checked(scope: scopes::InScope) -> (String, WorldModel<Party, History>) {
+fn checked(scope: scopes::InScope) -> (String, Model) {
     (scope.to_string(), scopes::model(scope))
 }

@@ -1,6 +1,7 @@
 //! An application that takes a lock once, with the production client.
 
 use super::{Application, Behaviour, ClientEvent, LOCK, Task, Timer};
+use crate::frontend::fencing::stamp;
 use quorate_core::lock::{
     SessionId, Zxid,
     client::{
@@ -83,7 +84,13 @@ impl<M: Plain + Ord> User<M> {
             Input::Timer(Timer::Release) => ask(Request::Release),
             Input::Timer(Timer::Client(kind)) => Input::Timer(kind),
             Input::Message { from, message } => Input::Message { from, message },
-            Input::Timer(Timer::Look) | Input::Request { .. } => return,
+            // The only request to a user is to write under the guard of its lock.
+            Input::Request { id, request: () } => {
+                effects.reply(id, ());
+                let Some(token) = self.token() else { return };
+                ask(Request::Guarded(stamp(token)))
+            }
+            Input::Timer(Timer::Look) => return,
         };
         let User::Busy { client, has_queued, .. } = self else { return };
         let mut wanted = Effects::default();
