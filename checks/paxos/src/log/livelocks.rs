@@ -81,7 +81,8 @@ pub fn fair_snapshot() -> Scope {
 fn elections(name: &'static str) -> Scope {
     let config =
         Config { heartbeats: true, pre_vote: true, quorum_check: true, rejects: true, ..Config::bare(3, 1) };
-    let scope = scope(name, config).idle_timer(TimerKind::Election).idle_timer(TimerKind::Heartbeat);
+    let scope =
+        scope(name, config).lossy(0, 0).idle_timer(TimerKind::Election).idle_timer(TimerKind::Heartbeat);
     scope.outlasts(TimerKind::Election, TimerKind::Heartbeat)
 }
 

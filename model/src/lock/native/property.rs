@@ -20,7 +20,11 @@ pub(super) fn claims(claims: &mut Claims<Native>) {
             told_right,
         )
         .when_step(an_acquire_is_accepted)
-        .always_step("LK-S3", "monotonic tokens: a later grant has a greater fencing token", tokens_grow)
+        .always_step(
+            "LK-S3",
+            "monotonic tokens: a grant's fencing token is greater than the index of every earlier entry",
+            tokens_grow,
+        )
         .when_step(a_client_is_granted)
         .always_step(
             "LK-S5",
@@ -70,7 +74,8 @@ pub fn told_right(_: &Native, _: &State, action: &Action, after: &State) -> bool
     after.share(*client) == Some(*share)
 }
 
-/// LK-S3: a later grant has a greater fencing token. Source: sequencers in Burrows §2.4.
+/// LK-S3: a grant's fencing token is greater than the index of every earlier log entry, and so than every
+/// token that an earlier entry granted. Source: sequencers in Burrows §2.4.
 pub fn tokens_grow(_: &Native, before: &State, _: &Action, after: &State) -> bool {
     granted(before, after).all(|(_, token)| token > before.now)
 }

@@ -43,7 +43,7 @@ pub fn all() -> Vec<Planted> {
             "sequence numbers wrap around, so a new node overtakes older ones",
             ("LK-S9", 5),
         ),
-        plant("L11", Defect::L11, "a token is smaller than an earlier one", ("LK-S3", 1)),
+        plant("L11", Defect::L11, "a token is a count of children, not a log index", ("LK-S3", 1)),
         plant("L13", Defect::L13, "a node is created for a session that has ended", ("LK-S11", 2)),
         plant("L13-close", Defect::L13Close, "a node outlives its session", ("LK-S6", 3)),
         plant("L15-term", Defect::L15Reign, "a deposed leader expires a session", ("LK-S10", 1)),

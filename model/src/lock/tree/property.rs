@@ -10,7 +10,7 @@ pub(super) fn claims(claims: &mut Claims<Tree>) {
     claims
         .always_step(
             "LK-S3",
-            "monotonic tokens: a node that is created later has a greater creation index",
+            "monotonic tokens: a new node's creation index is greater than the index of every earlier entry",
             tokens_grow,
         )
         .when_step(something_was_created)
@@ -38,7 +38,8 @@ pub(super) fn claims(claims: &mut Claims<Tree>) {
         .when_step(a_write_is_refused_or_reaps);
 }
 
-/// LK-S3: a node that is created later has a greater creation index, which serves as the fencing token.
+/// LK-S3: a new node's creation index, which serves as the fencing token, is greater than the index of every
+/// earlier log entry. So it is greater than every earlier token, including those of deleted nodes.
 /// Source: sequencers in Burrows, *The Chubby lock service* (OSDI'06) §2.4.
 pub fn tokens_grow(_: &Tree, before: &State, _: &Action, after: &State) -> bool {
     created_nodes(before, after).all(|node| node.created > before.now)
