@@ -36,7 +36,7 @@ pub struct Streams<M: Machine> {
     /// Whether the messages that name no connection travel on FIFO links.
     pub(super) is_fifo: bool,
     /// The timers that do not simply have a budget.
-    pub(super) paces: Paces<M>,
+    pub(super) paces: Paces,
 }
 
 impl<M: Machine> Streams<M> {

@@ -1,7 +1,6 @@
 //! When timers fire, if they do not simply have a budget.
 
 use super::MAX_TIMER_BUDGETS;
-use quorate_machine::Machine;
 
 /// When the timers of one kind fire.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -14,5 +13,6 @@ pub(super) enum Pace {
     Optional,
 }
 
-/// The kinds of timer that have a [`Pace`].
-pub(super) type Paces<M> = [Option<(<M as Machine>::TimerKind, Pace)>; MAX_TIMER_BUDGETS];
+/// The kinds of timer that have a [`Pace`], each by its digest. The kinds themselves would change the auto traits of
+/// the public type that holds this list.
+pub(super) type Paces = [Option<(u128, Pace)>; MAX_TIMER_BUDGETS];

@@ -1,6 +1,6 @@
 //! Timers that fire without a budget, or that need not fire. Liveness claims need them.
 
-use super::{MAX_TIMER_BUDGETS, NetworkKind, Scope, Streams, pace::Pace};
+use super::{MAX_TIMER_BUDGETS, NetworkKind, Scope, Streams, digest, pace::Pace};
 use quorate_machine::{Machine, NodeId};
 
 /// Builder methods for scopes with liveness claims. Like [`Scope::fifo`], they store their setting in
@@ -40,6 +40,7 @@ impl<M: Machine, G> Scope<M, G> {
         if pace.is_none() && self.pace(kind).is_none() {
             return self;
         }
+        let kind = digest(&kind);
         let paces = &mut self.streams.get_or_insert_with(Streams::none).paces;
         let own = paces.iter().position(|slot| slot.is_some_and(|(other, _)| other == kind));
         let at = own.or_else(|| paces.iter().position(Option::is_none));
@@ -48,13 +49,13 @@ impl<M: Machine, G> Scope<M, G> {
         self
     }
 
-    fn paces(&self) -> impl Iterator<Item = &(M::TimerKind, Pace)> {
+    fn paces(&self) -> impl Iterator<Item = &(u128, Pace)> {
         self.streams.iter().flat_map(|streams| streams.paces.iter().flatten())
     }
 
     /// The pace of a kind of timer.
     pub(super) fn pace(&self, kind: M::TimerKind) -> Option<Pace> {
-        self.paces().find(|(other, _)| *other == kind).map(|(_, pace)| *pace)
+        self.paces().find(|(other, _)| *other == digest(&kind)).map(|(_, pace)| *pace)
     }
 
     /// The pace of a timer of the node `id`; `None` if the node's role has its own budget.
