@@ -92,8 +92,9 @@ impl<M: Model> Claim<M> {
 
     /// The form of a liveness claim; `None` for any other claim.
     ///
-    /// A liveness claim is about whole runs, so it is never triggered by a single state or step. Code that does not
-    /// know about liveness therefore reports it as vacuous, and never as true.
+    /// A liveness claim is about whole runs, so it is never triggered by a single state or step. Code that evaluates
+    /// it through [`Claim::at_state`] therefore finds it vacuous. Code that takes the predicate from [`Claim::shape`]
+    /// must call this method, or it would mistake the goal for an invariant.
     pub fn liveness(&self) -> Option<Liveness> {
         self.liveness
     }

@@ -58,7 +58,7 @@ fn set_of(states: &[u8]) -> u8 {
 }
 
 /// One fairness assumption for one owner.
-struct Duty {
+struct Constraint {
     is_strong: bool,
     /// The states that enable it, and the edges that fulfil it.
     enabled: u8,
@@ -69,37 +69,41 @@ struct Duty {
 
 struct Oracle<'g> {
     graph: &'g Graph,
-    duties: Vec<Duty>,
+    constraints: Vec<Constraint>,
 }
 
 impl Oracle<'_> {
     fn new(graph: &Graph) -> Oracle<'_> {
         let all = if graph.fairness.is_empty() { vec![Fairness::progress()] } else { graph.fairness.clone() };
-        let mut duties = Vec::new();
+        let mut constraints = Vec::new();
         for (fairness, owner) in all.iter().flat_map(|fairness| [(fairness, 0), (fairness, 1)]) {
             let includes = |edge: &Edge| {
                 let is_of_kind = fairness.covers(Kind(KINDS[edge.kind]));
                 is_of_kind && !edge.is_fault && (!fairness.is_per_owner() || edge.owner == owner)
             };
-            let mut duty = Duty { is_strong: fairness.is_strong(), enabled: 0, fulfilled_by: 0, withheld: 0 };
+            let mut constraint =
+                Constraint { is_strong: fairness.is_strong(), enabled: 0, fulfilled_by: 0, withheld: 0 };
             for (at, edge) in graph.edges.iter().enumerate() {
                 let counts = includes(edge) && edge.from != edge.to;
-                duty.enabled |= u8::from(counts) << edge.from;
-                duty.withheld |= u8::from(counts && edge.to == OUTSIDE) << edge.from;
+                constraint.enabled |= u8::from(counts) << edge.from;
+                constraint.withheld |= u8::from(counts && edge.to == OUTSIDE) << edge.from;
                 let postpones = edge.postpones.is_some_and(|other| includes(&graph.edges[other]));
-                duty.fulfilled_by |= u32::from(counts || postpones) << at;
+                constraint.fulfilled_by |= u32::from(counts || postpones) << at;
             }
-            duties.push(duty);
+            constraints.push(constraint);
         }
-        Oracle { graph, duties }
+        Oracle { graph, constraints }
     }
 
     /// Whether a run is fair if it visits exactly these states and takes exactly these edges again and again.
     fn is_fair(&self, states: u8, edges: u32) -> bool {
-        self.duties.iter().all(|duty| {
-            let is_due =
-                if duty.is_strong { duty.enabled & states != 0 } else { states & !duty.enabled == 0 };
-            !is_due || duty.fulfilled_by & edges != 0
+        self.constraints.iter().all(|constraint| {
+            let is_due = if constraint.is_strong {
+                constraint.enabled & states != 0
+            } else {
+                states & !constraint.enabled == 0
+            };
+            !is_due || constraint.fulfilled_by & edges != 0
         })
     }
 
@@ -135,7 +139,7 @@ impl Oracle<'_> {
         let initial = set_of(&self.graph.initial);
         let all = self.reach(initial, !0);
         let (sets, premise) = (self.fair_sets(all), premise & all);
-        let withheld = self.duties.iter().fold(0, |states, duty| states | duty.withheld);
+        let withheld = self.constraints.iter().fold(0, |states, constraint| states | constraint.withheld);
         let stays_in = |states: u8| sets.iter().any(|set| set & !states == 0);
         let misses_in = |states: u8| sets.iter().any(|set| set & !states == 0 && set & !goal != 0);
         let verdict = |is_violated, is_triggered: bool, searched: u8| match (is_violated, is_triggered) {

@@ -202,7 +202,7 @@ fn progress_must_not_depend_on_what_is_not_assumed() {
         assert!(message.contains("acked: violated") && message.contains(why), "{message}");
     }
     let message = panic_of(|| acknowledged(scope()).not_assuming("crash"));
-    assert_eq!(message, "pair: only deliver, timer are assumed fair, not crash");
+    assert_eq!(message, "pair: crash is not among the kinds that are assumed fair: deliver, timer");
 }
 
 #[test]

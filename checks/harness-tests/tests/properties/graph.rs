@@ -4,6 +4,7 @@ use quorate::foreign::{Foreign, Replayed};
 use quorate::prelude::*;
 use quorate::refine::Mapping;
 use quorate::registry::{Check, Context, Judgement, Outcome};
+use quorate::spec::DiagramMessage;
 use quorate::stateright::Property;
 
 /// The forms of a property: the four of `Spec::claims`, and the three of stateright's `properties()`.
@@ -78,6 +79,11 @@ impl Spec for Graph {
 
     fn kind(&self, _: &u8) -> Kind {
         Kind("go")
+    }
+
+    fn initial_messages(&self, _: &u8) -> Vec<DiagramMessage> {
+        let [key, kind, label, from, to] = ["m", "Hello", "Hello", "a", "b"].map(str::to_owned);
+        vec![DiagramMessage { key, kind, label, from, to }]
     }
 
     fn claims(&self, claims: &mut Claims<Self>) {

@@ -284,3 +284,17 @@ fn a_failed_assertion_of_production_code_names_the_code() {
         assert!(message.contains("the code panic") && !message.contains("the model"), "{message}");
     }
 }
+
+#[test]
+fn refinement_and_induction_draw_the_initial_messages_of_their_model() {
+    let checks: [Check; 2] = [
+        Search::new("p", "m", refinement(LINE, LINE), Form::debug()).into(),
+        quorate::registry::Inductive::new("p", "m", LINE, |_, x| *x < 3, || Box::new(0..9)).into(),
+    ];
+    for check in checks {
+        let trace = check.live().expect("expected a model").walk(&[]).trace;
+        let labels: Vec<String> =
+            trace.harness.unwrap().messages.into_iter().map(|sent| sent.label).collect();
+        assert_eq!(labels, ["Hello"], "{}", check.identity().kind);
+    }
+}

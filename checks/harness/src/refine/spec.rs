@@ -5,7 +5,7 @@ use super::model::Refinement;
 use super::{Mapping, explain::disabling_changes, lifted};
 use crate::trace::from_debug;
 use quorate_spec::{
-    Actor, Claims, Counterpart, Diagram, Fairness, Kind, OfStep, Reason, Remarks, Shape, Spec,
+    Actor, Claims, Counterpart, Diagram, DiagramMessage, Fairness, Kind, OfStep, Reason, Remarks, Shape, Spec,
 };
 use stateright::Model;
 use std::fmt;
@@ -153,6 +153,10 @@ impl<R: Mapping> Spec for Refinement<R> {
 
     fn actors(&self, init: &Self::State) -> Vec<Actor> {
         self.concrete.actors(init)
+    }
+
+    fn initial_messages(&self, init: &Self::State) -> Vec<DiagramMessage> {
+        self.concrete.initial_messages(init)
     }
 
     fn picture(&self, before: &Self::State, action: &Self::Action, after: &Self::State) -> Diagram

@@ -11,7 +11,7 @@ use super::result::{Conclusion, Expect, PropertyResult};
 use crate::engine::{Induction, ThreadBudget, inductive};
 use crate::trace::{CheckInfo, Form};
 use crate::verdict::Run;
-use quorate_spec::{Actor, Claims, Diagram, Kind, Spec, StateFn, Tier};
+use quorate_spec::{Actor, Claims, Diagram, DiagramMessage, Kind, Spec, StateFn, Tier};
 use serde::Serialize;
 use stateright::Model;
 use std::fmt::Debug;
@@ -115,6 +115,10 @@ impl<M: Spec> Spec for FromAnywhere<M> {
 
     fn actors(&self, init: &M::State) -> Vec<Actor> {
         self.0.model.actors(init)
+    }
+
+    fn initial_messages(&self, init: &M::State) -> Vec<DiagramMessage> {
+        self.0.model.initial_messages(init)
     }
 
     fn picture(&self, before: &M::State, action: &M::Action, after: &M::State) -> Diagram

@@ -22,7 +22,7 @@ impl<M: Checkable, G: Ghost<M>> WorldModel<M, G> {
         let kinds: Vec<&str> = assumed.iter().flat_map(Fairness::kinds).map(|kind| kind.0).collect();
         assert!(
             kinds.contains(&kind),
-            "{}: only {} are assumed fair, not {kind}",
+            "{}: {kind} is not among the kinds that are assumed fair: {}",
             self.scope().name,
             kinds.join(", ")
         );

@@ -10,9 +10,9 @@ impl<M: Machine, G> Scope<M, G> {
     /// Timers of this kind fire at any time, and any number of times. Faults still have budgets, so a retry gets
     /// through in the end, and a livelock is a cycle.
     ///
-    /// To keep the number of messages in flight finite, a message is lost if an equal one is still on its way. This
-    /// does not apply to [`Scope::connections`], so use [`Scope::idle_timer`] there. The machines
-    /// must have finitely many states, however often they retry.
+    /// To keep the number of messages in flight finite, a lossy or FIFO network loses a message if an equal one is
+    /// still on its way. This does not apply to [`Scope::connections`], so use [`Scope::idle_timer`] there. The
+    /// machines must have finitely many states, however often they retry.
     pub fn retry_timer(self, kind: M::TimerKind) -> Self {
         self.endless(kind, Pace::Retry)
     }

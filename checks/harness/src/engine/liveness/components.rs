@@ -1,11 +1,11 @@
 //! Finds the sets of states in which a fair run can stay forever without satisfying a claim.
 //!
 //! The best that a run can do for fairness inside a strongly connected component is to take all of its steps again
-//! and again. If a weak duty is still unfulfilled then, no run inside the component is fair. If a strong duty is, a
+//! and again. If a weak constraint is still unfulfilled then, no run inside the component is fair. If a strong constraint is, a
 //! fair run must avoid the states that enable it, so the rest of the component is searched again. A single state
-//! counts as a component, because a run may stop there if no duty is enabled.
+//! counts as a component, because a run may stop there if no constraint is enabled.
 
-use super::duties::Role;
+use super::constraints::Effect;
 use super::graph::{Edges, Graph};
 use quorate_spec::Liveness;
 
@@ -13,9 +13,9 @@ use quorate_spec::Liveness;
 #[derive(Clone, Copy)]
 pub(super) struct Question<'g> {
     pub(super) graph: &'g Graph,
-    /// The role of each label.
-    pub(super) roles: &'g [Role],
-    /// For each duty: whether it is strong.
+    /// The effect of each label.
+    pub(super) effects: &'g [Effect],
+    /// For each constraint: whether it is strong.
     pub(super) is_strong: &'g [bool],
     /// The index of the claim among the liveness claims.
     pub(super) claim: usize,
@@ -30,35 +30,35 @@ impl Question<'_> {
     /// Whether the claim begins to apply to a run that is in the expanded state `id`.
     pub(super) fn begins_at(&self, id: u32) -> bool {
         let is_late = self.form == Liveness::Eventually && id >= self.graph.initial;
-        !is_late && self.graph.is_premise(id, self.claim) && self.stays_open_at(id)
+        !is_late && self.graph.is_premise(id, self.claim) && self.stays_pending_at(id)
     }
 
     /// Whether a run to which the claim applies can still violate it after it has visited the state `id`.
-    pub(super) fn stays_open_at(&self, id: u32) -> bool {
+    pub(super) fn stays_pending_at(&self, id: u32) -> bool {
         let is_met_once = matches!(self.form, Liveness::Eventually | Liveness::LeadsTo);
         self.graph.is_expanded(id) && !(is_met_once && self.is_goal(id))
     }
 
-    /// For each state: whether a run can be in it while the claim applies and can still be violated.
-    pub(super) fn open_states(&self) -> Vec<bool> {
-        let mut is_open = vec![false; self.graph.ids()];
-        self.graph.states().for_each(|id| is_open[id as usize] = self.begins_at(id));
-        if self.graph.states().all(|id| is_open[id as usize] || !self.stays_open_at(id)) {
-            return is_open;
+    /// For each state: whether it is *pending*, that is, a run can be in it while the claim applies and can still be violated.
+    pub(super) fn pending_states(&self) -> Vec<bool> {
+        let mut is_pending = vec![false; self.graph.ids()];
+        self.graph.states().for_each(|id| is_pending[id as usize] = self.begins_at(id));
+        if self.graph.states().all(|id| is_pending[id as usize] || !self.stays_pending_at(id)) {
+            return is_pending;
         }
         let mut stack = Vec::new();
         for first in self.graph.states().filter(|id| self.begins_at(*id)) {
             stack.push(first);
             while let Some(id) = stack.pop() {
                 for to in self.graph.edges(id).filter_map(|edge| edge.to) {
-                    if !is_open[to as usize] && self.stays_open_at(to) {
-                        is_open[to as usize] = true;
+                    if !is_pending[to as usize] && self.stays_pending_at(to) {
+                        is_pending[to as usize] = true;
                         stack.push(to);
                     }
                 }
             }
         }
-        is_open
+        is_pending
     }
 }
 
@@ -75,21 +75,21 @@ const FAIR: u32 = EXCLUDED + 2;
 pub(super) struct Components(Vec<u32>);
 
 impl Components {
-    /// Finds the components among the states that are open. Returns `None` if there is none.
-    pub(super) fn find(question: Question<'_>, is_open: &[bool]) -> Option<Components> {
+    /// Finds the components among the pending states. Returns `None` if there is none.
+    pub(super) fn find(question: Question<'_>, is_pending: &[bool]) -> Option<Components> {
         let may_see_goal = question.form == Liveness::EventuallyAlways;
-        let is_candidate = |id: usize| is_open[id] && (may_see_goal || !question.is_goal(id as u32));
-        let marks = (0..is_open.len()).map(|id| if is_candidate(id) { UNVISITED } else { EXCLUDED });
+        let is_candidate = |id: usize| is_pending[id] && (may_see_goal || !question.is_goal(id as u32));
+        let marks = (0..is_pending.len()).map(|id| if is_candidate(id) { UNVISITED } else { EXCLUDED });
         let mut finder = Finder {
             question,
             marks: marks.collect(),
-            accounts: vec![Account::default(); question.is_strong.len()],
+            tallies: vec![Tally::default(); question.is_strong.len()],
             touched: Vec::new(),
             again: Vec::new(),
             is_found: false,
         };
         // Later states first: most of their successors are finished by then, so the graph is read almost in order.
-        finder.split((0..is_open.len() as u32).rev());
+        finder.split((0..is_pending.len() as u32).rev());
         while !finder.again.is_empty() {
             // The remains of different components cannot form a new component together, so one pass serves them all.
             let states = std::mem::take(&mut finder.again);
@@ -105,9 +105,9 @@ impl Components {
     }
 }
 
-/// What a component does for one duty.
+/// What a component does for one constraint.
 #[derive(Clone, Copy, Default)]
-struct Account {
+struct Tally {
     /// The number of states that enable it, and the last of them.
     enabled: u32,
     last: Option<u32>,
@@ -125,10 +125,10 @@ struct Frame<'g> {
 struct Finder<'g> {
     question: Question<'g>,
     marks: Vec<u32>,
-    /// One account for each duty, and the duties whose accounts are in use.
-    accounts: Vec<Account>,
+    /// One tally for each constraint, and the constraints whose tallies are in use.
+    tallies: Vec<Tally>,
     touched: Vec<u32>,
-    /// The states that remain of components with an unfulfilled strong duty.
+    /// The states that remain of components with an unfulfilled strong constraint.
     again: Vec<u32>,
     is_found: bool,
 }
@@ -181,18 +181,21 @@ impl<'g> Finder<'g> {
             return;
         }
         component.iter().for_each(|id| self.count(*id));
-        let is_neglected = |duty: &u32, strong: bool| {
-            let Account { enabled, is_fulfilled, .. } = self.accounts[*duty as usize];
+        let is_neglected = |constraint: &u32, strong: bool| {
+            let Tally { enabled, is_fulfilled, .. } = self.tallies[*constraint as usize];
             let is_due = if strong { enabled > 0 } else { enabled as usize == component.len() };
-            question.is_strong[*duty as usize] == strong && is_due && !is_fulfilled
+            question.is_strong[*constraint as usize] == strong && is_due && !is_fulfilled
         };
-        let is_hopeless = self.touched.iter().any(|duty| is_neglected(duty, false));
-        let is_fair = !is_hopeless && !self.touched.iter().any(|duty| is_neglected(duty, true));
+        let is_hopeless = self.touched.iter().any(|constraint| is_neglected(constraint, false));
+        let is_fair = !is_hopeless && !self.touched.iter().any(|constraint| is_neglected(constraint, true));
         if !is_hopeless && !is_fair {
             let must_be_avoided = |id: u32| {
                 let mut steps = question.graph.edges(id).filter(|edge| edge.to != Some(id));
                 steps.any(|edge| {
-                    question.roles[edge.label as usize].serves.iter().any(|duty| is_neglected(duty, true))
+                    question.effects[edge.label as usize]
+                        .serves
+                        .iter()
+                        .any(|constraint| is_neglected(constraint, true))
                 })
             };
             self.again.extend(component.iter().filter(|id| !must_be_avoided(**id)));
@@ -200,31 +203,33 @@ impl<'g> Finder<'g> {
         self.is_found |= is_fair;
         let mark = if is_fair { FAIR + component[0] } else { EXCLUDED };
         component.iter().for_each(|id| self.marks[*id as usize] = mark);
-        for duty in self.touched.drain(..) {
-            self.accounts[duty as usize] = Account::default();
+        for constraint in self.touched.drain(..) {
+            self.tallies[constraint as usize] = Tally::default();
         }
     }
 
-    /// Enters the steps from the state `id` of the current component into the accounts.
+    /// Enters the steps from the state `id` of the current component into the tallies.
     fn count(&mut self, id: u32) {
-        let Question { graph, roles, .. } = self.question;
+        let Question { graph, effects, .. } = self.question;
         for edge in graph.edges(id) {
-            let (role, changes_state) = (&roles[edge.label as usize], edge.to != Some(id));
-            for duty in role.serves.iter().filter(|_| changes_state) {
-                let account = self.account(*duty);
-                account.enabled += u32::from(account.last.replace(id) != Some(id));
+            let (effect, changes_state) = (&effects[edge.label as usize], edge.to != Some(id));
+            for constraint in effect.serves.iter().filter(|_| changes_state) {
+                let tally = self.tally(*constraint);
+                tally.enabled += u32::from(tally.last.replace(id) != Some(id));
             }
             if edge.to.is_some_and(|to| self.marks[to as usize] == CURRENT) {
-                role.fulfils(changes_state).for_each(|duty| self.account(duty).is_fulfilled = true);
+                effect
+                    .fulfils(changes_state)
+                    .for_each(|constraint| self.tally(constraint).is_fulfilled = true);
             }
         }
     }
 
-    fn account(&mut self, duty: u32) -> &mut Account {
-        let account = &mut self.accounts[duty as usize];
-        if account.last.is_none() && !account.is_fulfilled {
-            self.touched.push(duty);
+    fn tally(&mut self, constraint: u32) -> &mut Tally {
+        let tally = &mut self.tallies[constraint as usize];
+        if tally.last.is_none() && !tally.is_fulfilled {
+            self.touched.push(constraint);
         }
-        account
+        tally
     }
 }

@@ -4,7 +4,7 @@
 //! of its edges, and for each edge its label and the distance from the previous target. States that a breadth-first
 //! search finds together have nearby ids, so the distances are short.
 
-use super::duties::{Class, Label};
+use super::constraints::{Class, Label};
 use crate::engine::table::Table;
 use hashbrown::HashMap;
 
@@ -18,7 +18,7 @@ const MAX_PIECES: usize = (1 << (32 - PIECE_BITS)) - 1;
 const MAX_ID: u32 = (1 << 31) - 4;
 
 /// The position of a state that has no record, because it was not expanded.
-const OPEN: u32 = u32::MAX;
+const UNEXPANDED: u32 = u32::MAX;
 
 /// One step from a state.
 #[derive(Clone, Copy)]
@@ -220,7 +220,7 @@ impl Graph {
             self.labels[index as usize] = Some(label);
         }
         self.has_withheld |= recording.has_withheld;
-        self.positions.resize(ids as usize, OPEN);
+        self.positions.resize(ids as usize, UNEXPANDED);
         let mut bytes = recording.bytes.as_slice();
         for (id, length) in recording.finished.drain(..) {
             let (record, rest) = bytes.split_at(length as usize);
@@ -257,7 +257,7 @@ impl Graph {
 
     #[inline]
     pub(super) fn is_expanded(&self, id: u32) -> bool {
-        self.positions.get(id as usize).is_some_and(|position| *position != OPEN)
+        self.positions.get(id as usize).is_some_and(|position| *position != UNEXPANDED)
     }
 
     /// The expanded states.

@@ -1,6 +1,6 @@
 //! Builds a counterexample: a shortest run into a fair component, and a short fair loop inside it.
 //!
-//! A shortest fair loop is NP-hard to find. This one grows greedily: as long as it neglects a duty, it goes to the
+//! A shortest fair loop is NP-hard to find. This one grows greedily: as long as it neglects a constraint, it goes to the
 //! nearest step or state that fulfils one. All choices follow the order of the model's actions, never the ids, so the
 //! result is the same with any number of threads.
 
@@ -25,7 +25,7 @@ pub(super) fn build(question: Question<'_>, components: &Components) -> Option<L
     let graph = question.graph;
     let arrive = |(_, applies): Place, to: u32| {
         let applies =
-            graph.is_expanded(to) && ((applies && question.stays_open_at(to)) || question.begins_at(to));
+            graph.is_expanded(to) && ((applies && question.stays_pending_at(to)) || question.begins_at(to));
         graph.is_expanded(to).then_some((to, applies))
     };
     let starts: Vec<Place> = (0..graph.initial).filter_map(|id| arrive((id, false), id)).collect();
@@ -104,10 +104,12 @@ impl Loop<'_> {
                 return Some(closed);
             }
             let helps = |from: u32, label: u32, to: u32| {
-                let is_fulfilled = |duty: u32| neglected.contains(&duty);
+                let is_fulfilled = |constraint: u32| neglected.contains(&constraint);
                 let enabled = self.enabled(to);
-                let lapses = |duty: &u32| !question.is_strong[*duty as usize] && !enabled.contains(duty);
-                question.roles[label as usize].fulfils(from != to).any(is_fulfilled)
+                let lapses = |constraint: &u32| {
+                    !question.is_strong[*constraint as usize] && !enabled.contains(constraint)
+                };
+                question.effects[label as usize].fulfils(from != to).any(is_fulfilled)
                     || neglected.iter().any(lapses)
                     || (needs_miss && !question.is_goal(to))
             };
@@ -128,23 +130,23 @@ impl Loop<'_> {
         std::iter::once(self.entry).chain(steps.iter().map(|(_, to)| *to))
     }
 
-    /// The duties that the state `id` enables.
+    /// The constraints that the state `id` enables.
     fn enabled(&self, id: u32) -> HashSet<u32> {
         let steps = self.question.graph.edges(id).filter(|edge| edge.to != Some(id));
-        steps.flat_map(|edge| &self.question.roles[edge.label as usize].serves).copied().collect()
+        steps.flat_map(|edge| &self.question.effects[edge.label as usize].serves).copied().collect()
     }
 
-    /// The duties that a run neglects if it repeats `steps` forever.
+    /// The constraints that a run neglects if it repeats `steps` forever.
     fn neglected(&self, steps: &[Step]) -> HashSet<u32> {
-        let Question { roles, is_strong, .. } = self.question;
+        let Question { effects, is_strong, .. } = self.question;
         let mut due = self.enabled(self.entry);
         for (_, to) in steps {
             let enabled = self.enabled(*to);
-            due.retain(|duty| is_strong[*duty as usize] || enabled.contains(duty));
-            due.extend(enabled.into_iter().filter(|duty| is_strong[*duty as usize]));
+            due.retain(|constraint| is_strong[*constraint as usize] || enabled.contains(constraint));
+            due.extend(enabled.into_iter().filter(|constraint| is_strong[*constraint as usize]));
         }
         for (from, (label, to)) in self.states(steps).zip(steps) {
-            roles[*label as usize].fulfils(from != *to).for_each(|duty| _ = due.remove(&duty));
+            effects[*label as usize].fulfils(from != *to).for_each(|constraint| _ = due.remove(&constraint));
         }
         due
     }

@@ -7,7 +7,7 @@
 //!
 //! | file | what it does |
 //! |---|---|
-//! | `duties.rs` | splits the fairness assumptions into duties, and says which duties a step fulfils |
+//! | `constraints.rs` | splits the fairness assumptions into constraints, and says which constraints a step fulfils |
 //! | `graph.rs` | records and stores the graph |
 //! | `components.rs` | finds the fair components |
 //! | `lasso.rs` | builds a short run into one of them, and a fair loop inside it |
@@ -15,14 +15,14 @@
 //! | `run.rs` | judges a single run without the graph; traces and exported tests use this too |
 
 mod components;
-mod duties;
+mod constraints;
 mod graph;
 mod lasso;
 mod run;
 mod verdict;
 
-pub(crate) use duties::assumptions;
-pub(super) use duties::{Class, Label};
+pub(crate) use constraints::assumptions;
+pub(super) use constraints::{Class, Label};
 pub(super) use graph::Recording;
 pub(crate) use run::{Steps, loop_of};
 pub(super) use verdict::{Cycles, Replayer, UNRECORDED};

@@ -3,7 +3,7 @@
 //! A run stands for an infinite one if its last state occurred before: the steps in between repeat forever. It also
 //! stands for the run that stays in its last state. So a lasso needs no data besides its steps.
 
-use super::duties::{Duties, Label};
+use super::constraints::{Constraints, Label};
 use crate::engine::subject::{BySpec, Subject};
 use crate::steps::{self, Attempt};
 use hashbrown::HashSet;
@@ -61,7 +61,7 @@ pub(super) fn loop_by<M: Model<Action: Clone>, S: Subject<M>>(
         }
         visits.push(visit);
     }
-    last_fair_loop(form, &visits, Duties::new(subject.fairness(model), &[]))
+    last_fair_loop(form, &visits, Constraints::new(subject.fairness(model), &[]))
 }
 
 /// One state of a run. Its steps are listed only if it can be part of the loop.
@@ -74,10 +74,10 @@ struct Visit {
 }
 
 /// The start of the shortest loop at the end of `visits` that is fair and violates a claim of this form.
-fn last_fair_loop(form: Liveness, visits: &[Visit], mut duties: Duties) -> Option<usize> {
+fn last_fair_loop(form: Liveness, visits: &[Visit], mut constraints: Constraints) -> Option<usize> {
     let last = visits.last()?.print;
     let mut starts = (0..visits.len()).rev().filter(|start| visits[*start].print == last);
-    starts.find(|start| violates(form, visits, *start) && is_fair(&visits[*start..], &mut duties))
+    starts.find(|start| violates(form, visits, *start) && is_fair(&visits[*start..], &mut constraints))
 }
 
 fn violates(form: Liveness, visits: &[Visit], start: usize) -> bool {
@@ -95,17 +95,18 @@ fn violates(form: Liveness, visits: &[Visit], start: usize) -> bool {
 }
 
 /// Whether a run that repeats `visits` forever is fair.
-fn is_fair(visits: &[Visit], duties: &mut Duties) -> bool {
+fn is_fair(visits: &[Visit], constraints: &mut Constraints) -> bool {
     let mut fulfilled = HashSet::new();
     for pair in visits.windows(2) {
-        let role = pair[0].taken.as_ref().map(|label| duties.role(label)).unwrap_or_default();
-        fulfilled.extend(role.fulfils(pair[0].print != pair[1].print));
+        let effect = pair[0].taken.as_ref().map(|label| constraints.effect(label)).unwrap_or_default();
+        fulfilled.extend(effect.fulfils(pair[0].print != pair[1].print));
     }
     let mut enabled_in = |visit: &Visit| -> HashSet<u32> {
-        visit.enabled.iter().flat_map(|label| duties.role(label).serves).collect()
+        visit.enabled.iter().flat_map(|label| constraints.effect(label).serves).collect()
     };
     let enabled: Vec<HashSet<u32>> = visits.iter().map(&mut enabled_in).collect();
-    let is_due =
-        |duty: &u32| duties.is_strong[*duty as usize] || enabled.iter().all(|set| set.contains(duty));
-    enabled.iter().flatten().all(|duty| fulfilled.contains(duty) || !is_due(duty))
+    let is_due = |constraint: &u32| {
+        constraints.is_strong[*constraint as usize] || enabled.iter().all(|set| set.contains(constraint))
+    };
+    enabled.iter().flatten().all(|constraint| fulfilled.contains(constraint) || !is_due(constraint))
 }

@@ -1,7 +1,7 @@
 //! Decides the liveness claims of a search from its graph.
 
 use super::components::{Components, Question};
-use super::duties::{Duties, Role};
+use super::constraints::{Constraints, Effect};
 use super::graph::{Graph, Recording};
 use super::lasso::{self, Lasso};
 use super::run::loop_by;
@@ -37,7 +37,7 @@ struct Entry {
 /// The graph of a search, and the results for its liveness claims.
 pub(in crate::engine) struct Cycles {
     graph: Graph,
-    duties: Duties,
+    constraints: Constraints,
     entries: Vec<Entry>,
     next_look: u64,
 }
@@ -55,7 +55,7 @@ impl Cycles {
         let entries: Vec<Entry> = forms.iter().enumerate().filter_map(entry).collect();
         (!entries.is_empty()).then(|| Cycles {
             graph: Graph::new(initial as u32, entries.len()),
-            duties: Duties::new(fairness, kinds),
+            constraints: Constraints::new(fairness, kinds),
             entries,
             next_look: FIRST_LOOK,
         })
@@ -72,7 +72,7 @@ impl Cycles {
 
     /// The line of the report that names the assumptions.
     pub(in crate::engine) fn line(&self) -> String {
-        format!("liveness assumes {}", self.duties.text())
+        format!("liveness assumes {}", self.constraints.text())
     }
 
     /// Whether the claim with this index has a counterexample.
@@ -92,21 +92,22 @@ impl Cycles {
     /// if the search is incomplete.
     pub(in crate::engine) fn look(&mut self) {
         let graph = &self.graph;
-        self.duties.require_owners(graph.labels.iter().flatten());
-        let role =
-            |label: &Option<_>| label.as_ref().map(|label| self.duties.role(label)).unwrap_or_default();
-        let roles: Vec<Role> = graph.labels.iter().map(role).collect();
-        let withheld = withheld(graph, &roles);
+        self.constraints.require_owners(graph.labels.iter().flatten());
+        let effect = |label: &Option<_>| {
+            label.as_ref().map(|label| self.constraints.effect(label)).unwrap_or_default()
+        };
+        let effects: Vec<Effect> = graph.labels.iter().map(effect).collect();
+        let withheld = withheld(graph, &effects);
         for (claim, entry) in self.entries.iter_mut().enumerate().filter(|(_, entry)| entry.lasso.is_none()) {
-            let (is_strong, form) = (self.duties.is_strong.as_slice(), entry.form);
-            let question = Question { graph, roles: &roles, is_strong, claim, form };
-            let is_open = question.open_states();
-            entry.is_awaited = is_open.contains(&true);
-            entry.lasso = Components::find(question, &is_open).map(|components| {
+            let (is_strong, form) = (self.constraints.is_strong.as_slice(), entry.form);
+            let question = Question { graph, effects: &effects, is_strong, claim, form };
+            let is_pending = question.pending_states();
+            entry.is_awaited = is_pending.contains(&true);
+            entry.lasso = Components::find(question, &is_pending).map(|components| {
                 lasso::build(question, &components).expect("expected a fair component to have a lasso")
             });
             // Only `eventually` is settled for good. Beyond a bound, any other claim may apply anew.
-            let matters = |(id, _): &&(u32, Kind)| form != Liveness::Eventually || is_open[*id as usize];
+            let matters = |(id, _): &&(u32, Kind)| form != Liveness::Eventually || is_pending[*id as usize];
             let kinds = withheld.iter().filter(matters).map(|(_, kind)| *kind);
             entry.withheld = kinds.clone().min().map(|kind| (kind, kinds.count() as u64));
         }
@@ -124,10 +125,10 @@ impl Cycles {
 }
 
 /// Each state in which a bound disables a fair action, with the kind of the first one.
-fn withheld(graph: &Graph, roles: &[Role]) -> Vec<(u32, Kind)> {
+fn withheld(graph: &Graph, effects: &[Effect]) -> Vec<(u32, Kind)> {
     let first = |id: u32| {
         let mut edges = graph.edges(id);
-        let edge = edges.find(|edge| edge.to.is_none() && !roles[edge.label as usize].serves.is_empty())?;
+        let edge = edges.find(|edge| edge.to.is_none() && !effects[edge.label as usize].serves.is_empty())?;
         Some((id, graph.labels[edge.label as usize].as_ref()?.class.kind))
     };
     if graph.has_withheld { graph.states().filter_map(first).collect() } else { Vec::new() }
@@ -155,7 +156,7 @@ where
         cycles: &Cycles,
         plain: Verdict<M>,
     ) -> Verdict<M> {
-        if let Some(why) = &cycles.duties.mistake {
+        if let Some(why) = &cycles.constraints.mistake {
             return Verdict::Unsound { why: why.clone() };
         }
         let entry = cycles.entries.iter().find(|entry| entry.number == number);

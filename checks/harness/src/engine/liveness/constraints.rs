@@ -1,4 +1,4 @@
-//! Fairness assumptions as duties. A *duty* is one assumption for one owner: "node 2 keeps sending".
+//! Splits fairness assumptions into constraints. A *fairness constraint* is one assumption for one owner: "node 2 keeps sending".
 
 use hashbrown::HashMap;
 use quorate_spec::{Fairness, Kind};
@@ -25,17 +25,17 @@ impl From<Class> for Label {
     }
 }
 
-/// The duties that a step concerns, by number.
+/// The constraints that a step concerns, by number.
 #[derive(Clone, Default)]
-pub(super) struct Role {
-    /// The duties that include its action. They are enabled where the step is, and taking it fulfils them.
+pub(super) struct Effect {
+    /// The constraints that include its action. They are enabled where the step is, and taking it fulfils them.
     pub(super) serves: Vec<u32>,
-    /// The duties that it postpones. That fulfils them too, even if the step leaves the state unchanged.
+    /// The constraints that it postpones. That fulfils them too, even if the step leaves the state unchanged.
     pub(super) excuses: Vec<u32>,
 }
 
-impl Role {
-    /// The duties that are fulfilled by taking the step.
+impl Effect {
+    /// The constraints that are fulfilled by taking the step.
     pub(super) fn fulfils(&self, changes_state: bool) -> impl Iterator<Item = u32> {
         self.serves.iter().filter(move |_| changes_state).chain(&self.excuses).copied()
     }
@@ -46,25 +46,30 @@ pub(crate) fn assumptions(stated: Vec<Fairness>) -> Vec<Fairness> {
     if stated.is_empty() { vec![Fairness::progress()] } else { stated }
 }
 
-/// Numbers the duties of a model as its steps reveal them.
-pub(super) struct Duties {
+/// Numbers the constraints of a model as its steps reveal them.
+pub(super) struct Constraints {
     assumptions: Vec<Fairness>,
     numbers: HashMap<(usize, Option<u64>), u32>,
-    /// For each duty: whether it is strong.
+    /// For each constraint: whether it is strong.
     pub(super) is_strong: Vec<bool>,
     /// The first mistake found in the assumptions, as a sentence.
     pub(super) mistake: Option<String>,
 }
 
-impl Duties {
-    /// The duties of a model with the assumptions `stated` and these kinds of action.
-    pub(super) fn new(stated: Vec<Fairness>, kinds: &[Kind]) -> Duties {
+impl Constraints {
+    /// The constraints of a model with the assumptions `stated` and these kinds of action.
+    pub(super) fn new(stated: Vec<Fairness>, kinds: &[Kind]) -> Constraints {
         let mut named = stated.iter().flat_map(Fairness::kinds);
         let mistake = named.find(|kind| !kinds.is_empty() && !kinds.contains(kind)).map(|kind| {
             let all: Vec<&str> = kinds.iter().map(|kind| kind.0).collect();
             format!("fairness is assumed of the kind {kind}, but the model has only {}", all.join(", "))
         });
-        Duties { assumptions: assumptions(stated), numbers: HashMap::new(), is_strong: Vec::new(), mistake }
+        Constraints {
+            assumptions: assumptions(stated),
+            numbers: HashMap::new(),
+            is_strong: Vec::new(),
+            mistake,
+        }
     }
 
     /// The assumptions in words.
@@ -72,14 +77,14 @@ impl Duties {
         self.assumptions.iter().map(Fairness::to_string).collect::<Vec<_>>().join(", ")
     }
 
-    pub(super) fn role(&mut self, label: &Label) -> Role {
+    pub(super) fn effect(&mut self, label: &Label) -> Effect {
         let excuses = label.postpones.iter().flat_map(|class| self.of(*class)).collect();
-        Role { serves: self.of(label.class), excuses }
+        Effect { serves: self.of(label.class), excuses }
     }
 
-    /// The duties that include the actions of `class`.
+    /// The constraints that include the actions of `class`.
     fn of(&mut self, class: Class) -> Vec<u32> {
-        let mut duties = Vec::new();
+        let mut constraints = Vec::new();
         for (index, fairness) in self.assumptions.iter().enumerate() {
             if class.is_fault || !fairness.covers(class.kind) {
                 continue;
@@ -92,12 +97,12 @@ impl Duties {
                 continue;
             }
             let key = (index, class.owner.filter(|_| fairness.is_per_owner()));
-            duties.push(*self.numbers.entry(key).or_insert_with(|| {
+            constraints.push(*self.numbers.entry(key).or_insert_with(|| {
                 self.is_strong.push(fairness.is_strong());
                 self.is_strong.len() as u32 - 1
             }));
         }
-        duties
+        constraints
     }
 
     /// Records a mistake if an assumption for each owner has found no owner in any of these steps.
