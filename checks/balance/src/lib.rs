@@ -17,8 +17,8 @@
 //! Registrations are `#[inline]`, so that only a program that calls them compiles their searches (see
 //! `checks/registry/src/lib.rs`).
 //!
-//! No model has request limits or zone preference. `impl/core-tests/tests/balance/choose.rs` enumerates small
-//! configurations of both, and loom races two threads for a host's last permit. No model has reloads either:
+//! No model has request limits, zones or the dispatcher. `fleets` and `outages` state their claims directly on
+//! the code, and loom races two threads for a host's last permit. No model has reloads either:
 //! `handles` searches reloads of the policy and the limit, loom races a reload with a request, and
 //! `impl/core-tests/tests/balance/reload.rs` tests the other settings.
 //!
@@ -27,9 +27,11 @@
 //! Known defects of balancers are planted in the models, in wrappers of the production code, and in the state
 //! that threads share (`checks/tests/balance/threads.rs`). The source patches are in `checks/mutants`.
 
+pub mod fleets;
 pub mod health;
 pub mod keys;
 mod liveness;
+pub mod outages;
 pub mod queries;
 pub mod refine;
 pub mod registry;
@@ -47,6 +49,8 @@ pub fn register(registry: &mut Registry) {
     quorate_model_checks::balance::register(registry);
     refine::choose::register(registry);
     refine::schedule::register(registry);
+    fleets::register(registry);
+    outages::register(registry);
     health::register(registry);
     requests::register(registry);
     registry::register(registry);

@@ -4,6 +4,7 @@
 //! | file | what it holds |
 //! |---|---|
 //! | `choose/system.rs` | the production snapshots, policies and counters, with concurrent requests |
+//! | `choose/decision.rs` | one decision of that system, a load at a time |
 //! | `choose/planted.rs` | known defects, injected by a wrapper of that system |
 //! | `choose/claim.rs` | that system refines the model `choose` |
 //! | `choose/handles.rs` | the publisher and a picker in every short sequence of calls, with claims of their own |

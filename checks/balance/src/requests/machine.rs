@@ -100,6 +100,8 @@ struct Balancer {
 impl Proxy {
     /// Gives an input to one request, and carries out all effects that follow.
     fn drive(&mut self, request: Number, input: Input<Core>, effects: &mut Effects<Party>) {
+        let is_free =
+            matches!(input, Input::Message { message: AttemptMessage::Failed(_, Failure::Unreached), .. });
         let mut inputs = VecDeque::from([input]);
         while let Some(input) = inputs.pop_front() {
             let mut inside = Effects::default();
@@ -107,7 +109,7 @@ impl Proxy {
             for effect in inside.drain() {
                 match effect {
                     Effect::Send { message: AttemptMessage::Try { number, tried }, .. } => {
-                        let message = self.balancer.send(request, number, &tried, effects);
+                        let message = self.balancer.send(request, number, &tried, is_free, effects);
                         inputs.push_back(Input::Message { from: BALANCER, message });
                     }
                     Effect::Send { message: AttemptMessage::Over { number, outcome }, .. } => {
@@ -130,6 +132,7 @@ impl Balancer {
         request: Number,
         number: u8,
         tried: &[HostId],
+        is_free: bool,
         effects: &mut Effects<Party>,
     ) -> AttemptMessage {
         let mut members = Members::new(Config { policy: Policy::RoundRobin, ..Config::default() });
@@ -138,9 +141,12 @@ impl Balancer {
         let decision = if number == 1 {
             self.sent += 1;
             decide(&snapshot, &draw, |_| 0).ok_or(Refused::NoHosts)
+        } else if number > self.hosts {
+            // This bounds the search if a defect returns to a host that refuses connections.
+            Err(Refused::Tried)
         } else {
             let other = decide_again(&snapshot, &draw, tried, |_| 0).ok_or(Refused::Tried);
-            other.and_then(|decision| self.take().then_some(decision).ok_or(Refused::Spent))
+            other.and_then(|decision| (is_free || self.take()).then_some(decision).ok_or(Refused::Spent))
         };
         match decision {
             Ok(decision) => {

@@ -193,9 +193,9 @@ fn idle_hosts_get_requests_in_proportion_to_their_weights() {
 
 /// Starts the comparison at every host, with costs from 0 to 2^37, which is more than any real host has.
 #[test]
-fn least_requests_picks_the_lowest_cost_per_weight() {
+fn least_requests_picks_the_lowest_cost_among_equal_weights() {
     let mut members = Members::new(Config { policy: Policy::LeastRequests, ..Config::default() });
-    members.apply(&Change::Hosts((0..4).map(|id| Host::new(id, 1 + id as u32 % 3)).collect()));
+    members.apply(&Change::Hosts((0..4).map(|id| Host::new(id, 3)).collect()));
     let snapshot = Snapshot::of(&members, |_| ());
     let choices = [0, 1, 2, 1 << 37];
     for costs in (0..256_usize).map(|number| [0, 2, 4, 6].map(|shift| choices[number >> shift & 3])) {
@@ -215,16 +215,15 @@ fn least_requests_picks_the_lowest_cost_per_weight() {
 }
 
 /// Covers each code path for comparing hosts: few and many hosts, and weights with and without a small common multiple.
+/// The property tests cover different weights, between which chance may decide.
 #[test]
 fn a_pick_compares_distinct_hosts_and_takes_the_least_loaded() {
     let sizes = [2, 3, 5, 6, 64, 65, 300];
-    for (count, base) in sizes.into_iter().flat_map(|count| [(count, 1), (count, 1_000_003)]) {
+    for (count, base) in sizes.into_iter().flat_map(|count| [(count, 1), (count, 2_000_003)]) {
         let all = if count <= Policy::EXACT { count } else { Policy::SAMPLE };
         for (policy, compared) in [(Policy::LeastRequests, all), (Policy::TwoChoices, 2)] {
             let mut members = Members::new(Config { policy, ..Config::default() });
-            members.apply(&Change::Hosts(
-                (0..count as u32).map(|id| Host::new(id.into(), base + id % 3)).collect(),
-            ));
+            members.apply(&Change::Hosts((0..count as u32).map(|id| Host::new(id.into(), base)).collect()));
             let snapshot = Snapshot::of(&members, |_| ());
             for random in (0..200_u64).map(|number| number.wrapping_mul(0x9E37_79B9_7F4A_7C15)) {
                 let mut read = BTreeMap::new();
@@ -397,4 +396,17 @@ fn a_retry_does_not_advance_the_round_robin_schedule() {
         }
         assert_eq!(first_attempts, shares, "{policy:?}");
     }
+}
+
+#[test]
+fn ejections_grow_to_ten_times_the_first_and_are_forgotten_after_as_long() {
+    let (mut publisher, _) = balancer(Config::default(), 2);
+    let mut eject_after = |ticks_up: u32| {
+        (0..ticks_up).for_each(|_| _ = publisher.tick());
+        publisher.publish(&[Change::Tick { failing: vec![HostId(0)] }]);
+        publisher.reload(Config::default()).expect("expected a valid configuration");
+        std::iter::repeat_with(|| publisher.tick()).take_while(|is_ejected| *is_ejected).count()
+    };
+    assert_eq!([0; 11].map(&mut eject_after), [30, 60, 90, 120, 150, 180, 210, 240, 270, 300, 300]);
+    assert_eq!([290, 300].map(&mut eject_after), [300, 30]);
 }

@@ -40,6 +40,8 @@ struct Run {
     request: Driver<Attempts>,
     out: Vec<Output<Attempts>>,
     tried: Vec<HostId>,
+    /// The number of attempts that may have reached their host.
+    reached: u8,
     last: Option<(Attempt, Failure)>,
 }
 
@@ -126,10 +128,11 @@ impl Run {
             End::Timeout(_) => Failure::Late,
         };
         self.last = Some((attempt, failure));
+        self.reached += u8::from(failure != Failure::Unreached);
         let stops = [
             (matches!(end, End::Timeout(Timer::Total)), Stop::Time),
             (self.repeat == Repeat::Unsafe && failure != Failure::Unreached, Stop::Unsafe),
-            (attempt.number >= self.config.tries, Stop::Tries),
+            (self.reached >= self.config.tries.max(1) || attempt.number == u8::MAX, Stop::Tries),
         ];
         let replies = stops
             .into_iter()
@@ -195,7 +198,8 @@ fn a_request_behaves_like_its_model() {
         (config, one_of(&[Repeat::Safe, Repeat::Unsafe]), ends),
         |(config, repeat, ends)| {
             let request = Driver::start_checked(&config, NodeId(1), &(), &mut Vec::new());
-            let mut run = Run { config, repeat, request, out: Vec::new(), tried: Vec::new(), last: None };
+            let mut run =
+                Run { config, repeat, request, out: Vec::new(), tried: Vec::new(), reached: 0, last: None };
             run.input(0, ClientInput::Begin(repeat));
             assert_eq!(run.take(), (vec![AttemptMessage::Try { number: 1, tried: vec![] }], vec![]));
             let mut attempts = (1..=u8::MAX).zip(ends.into_iter().cycle());

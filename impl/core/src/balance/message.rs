@@ -73,7 +73,8 @@ pub enum Outcome {
 pub enum Policy {
     /// Random choice in proportion to the weights. Ignores load.
     Random,
-    /// Round robin. Weights are ignored, except that a host of weight 0 is never picked.
+    /// Round robin. Weights are ignored, except that a host of weight 0 is never picked. A host in slow start
+    /// skips turns.
     RoundRobin,
     /// Weighted round robin that spreads each host's picks evenly over the cycle. Each complete cycle matches
     /// the weights exactly. Partway through a very long cycle, a host may be a few requests ahead of its
@@ -82,18 +83,20 @@ pub enum Policy {
     /// Picks the host with the fewest requests in flight relative to its weight. With up to [`Policy::EXACT`]
     /// hosts, all are compared. With more hosts, a random sample of [`Policy::SAMPLE`] is compared, and the
     /// pick reports [`PickReason::Sampled`](super::PickReason::Sampled).
+    ///
+    /// If the weights differ, a small difference in load only makes a host more likely to be picked. That keeps
+    /// the shares near the weights when few requests are in flight. The next two policies do the same.
     LeastRequests,
     /// Power of two choices: of two random hosts, the one with fewer requests in flight relative to its weight.
     TwoChoices,
     /// Like [`Policy::TwoChoices`], but compares the number of requests in flight multiplied by the estimated
-    /// latency. A slow response raises the estimate at once, and the estimate decays slowly. A low-weight
-    /// host gets less than its share while the other hosts are mostly idle.
+    /// latency. A slow response raises the estimate at once, and the estimate decays slowly.
     PeakEwma {
         /// The half-life of the latency estimate, in milliseconds.
         decay_ms: u32,
     },
     /// Consistent hashing with bounded loads: a key always maps to the same host. If that host is overloaded,
-    /// the request goes to the next host on the ring.
+    /// the request goes to the next host on the ring. Hosts own keys in proportion to their weights.
     Hash {
         /// The number of ring points (virtual nodes) per host. More points spread keys more evenly, at 16 bytes each.
         points: u32,
@@ -128,7 +131,8 @@ pub enum Panic {
 pub struct Ejection {
     /// The number of consecutive failures that ejects a host. Errors, timeouts and abandoned requests count.
     pub failures: u32,
-    /// The number of ticks for which a host stays ejected.
+    /// The number of ticks for which a host stays ejected. A [`Publisher`](super::Publisher) multiplies it by the
+    /// number of the host's ejections, up to 10, and forgets those once the host has been up for 10 times `ticks`.
     pub ticks: u32,
     /// The maximum share of hosts that may be ejected at a time, in percent, rounded down.
     pub percent: u32,
@@ -138,7 +142,8 @@ pub struct Ejection {
 /// failing.
 ///
 /// Each request earns a fraction of a retry, and each retry spends a whole one. So the number of retries
-/// never exceeds `burst` plus `percent` percent of the requests.
+/// never exceeds `burst` plus `percent` percent of the requests. Retries that only move a request away from
+/// a dead host are exempt: see [`Dispatcher`](super::Dispatcher).
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Retries {
     /// The initial budget and its maximum, in retries. With 0 the budget starts empty and holds at most one

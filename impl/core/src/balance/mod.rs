@@ -34,6 +34,8 @@
 //!
 //! # Handling failing hosts
 //!
+//! A [`Dispatcher`] joins a publisher and a picker, so that ejection, retries and their budget work together.
+//!
 //! * **Ejection.** A host that fails [`Ejection::failures`] consecutive requests gets none for some ticks.
 //!   Timeouts and abandoned requests count too, because nothing else reveals a host that accepts connections
 //!   and never answers. Only a bounded share of the hosts is ejected, and never the last one that is up.
@@ -101,7 +103,9 @@ pub mod store;
 mod tombstones;
 pub mod watch;
 
-pub use choose::{InFlight, Load, Pick, PickRequest, Picker, Publisher, open};
+pub use choose::{
+    Assignment, Dispatcher, Ending, InFlight, Load, Pick, PickRequest, Picker, Publisher, open,
+};
 pub use error::{Invalid, Refused, SkipReason};
 pub use latency::{Decay, Latency};
 pub use message::{Change, Config, Ejection, Host, HostId, Outcome, Panic, Policy, Retries, ZonePreference};

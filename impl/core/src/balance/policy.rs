@@ -1,4 +1,9 @@
 //! Choosing a host: a pure function of a snapshot, the hosts' loads and a random number.
+//!
+//! The policies that compare loads draw a first host in proportion to the weights, and move the request to a
+//! less loaded rival. Between hosts of different weights, the move has a probability that makes both directions
+//! equally frequent at equal latencies, as in the Metropolis algorithm. An unconditional move would give an idle
+//! host of weight 1 every request that finds a host of weight 99 busy.
 
 use super::latency::Decay;
 use super::message::{HostId, Policy};
@@ -8,6 +13,9 @@ use super::schedule::below;
 use super::snapshot::{Candidate, Comparison, Method, Snapshot};
 use serde::{Deserialize, Serialize};
 use std::hint::select_unpredictable;
+
+/// Higher costs count as equal.
+const MAX_COST: u64 = i64::MAX as u64;
 
 /// The inputs for picking a host, other than the snapshot and the hosts' loads.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
@@ -33,6 +41,9 @@ pub struct Decision {
 
 /// Picks a host. `cost` returns a host's current cost, and is called once for each host that is compared.
 ///
+/// Costs are compared as numbers of requests. For [`Policy::PeakEwma`] with different weights, a
+/// [`Picker`](super::Picker) may decide otherwise, because it knows requests and latency separately.
+///
 /// ```
 /// use quorate_core::balance::{Change, Config, Draw, Host, Members, Policy, Snapshot, decide};
 ///
@@ -56,8 +67,8 @@ pub fn decide<L>(
     cost: impl FnMut(&Candidate<L>) -> u64,
 ) -> Option<Decision> {
     let (index, number) = choose(snapshot, draw.random, DrawInputs(draw, cost));
-    let host = snapshot.hosts.get(index)?;
-    Some(Decision { index, why: LazyReason::new(snapshot.why, number, host.factor).why() })
+    snapshot.hosts.get(index)?;
+    Some(Decision { index, why: LazyReason::new(snapshot.why, number).why() })
 }
 
 /// The inputs for picking a host, other than the snapshot and the random number. Each policy reads only the
@@ -69,8 +80,17 @@ pub(super) trait Inputs<L> {
     fn key(&self) -> (u64, u64);
     /// A function that reads a host's number of requests in flight.
     fn requests(self) -> impl FnMut(&Candidate<L>) -> u64;
-    /// A function that reads a host's expected latency.
-    fn latencies(self, decay: Decay) -> impl FnMut(&Candidate<L>) -> u64;
+    /// A function that reads a host's requests and latency.
+    fn latencies(self, decay: Decay) -> impl FnMut(&Candidate<L>) -> Timing;
+}
+
+/// The load of a host under [`Policy::PeakEwma`].
+#[derive(Clone, Copy)]
+pub(super) struct Timing {
+    pub(super) requests: u64,
+    pub(super) latency: u64,
+    /// See [`Load::cost`](super::Load::cost).
+    pub(super) cost: u64,
 }
 
 /// The inputs of [`decide`].
@@ -89,8 +109,11 @@ impl<L, C: FnMut(&Candidate<L>) -> u64> Inputs<L> for DrawInputs<'_, C> {
         self.1
     }
 
-    fn latencies(self, _: Decay) -> impl FnMut(&Candidate<L>) -> u64 {
-        self.1
+    fn latencies(mut self, _: Decay) -> impl FnMut(&Candidate<L>) -> Timing {
+        move |host| {
+            let cost = self.1(host);
+            Timing { requests: cost, latency: 1, cost }
+        }
     }
 }
 
@@ -110,10 +133,9 @@ pub(super) fn choose<L>(snapshot: &Snapshot<L>, random: u64, inputs: impl Inputs
         Method::Two(rule) => least::<2, L>(hosts, rule, random, inputs.requests()),
         Method::Sample(rule) => least::<{ Policy::SAMPLE }, L>(hosts, rule, random, inputs.requests()),
         Method::All(rule) => least_of_all(hosts, rule, random, inputs.requests()),
-        Method::Timed(rule, decay) => least::<2, L>(hosts, rule, random, inputs.latencies(*decay)),
         Method::ByWeights(rule, None) => least_by_weights(hosts, rule, random, inputs.requests()),
-        Method::ByWeights(rule, Some(decay)) => {
-            least_by_weights(hosts, rule, random, inputs.latencies(*decay))
+        Method::Timed(rule, decay) | Method::ByWeights(rule, Some(decay)) => {
+            faster(hosts, rule, random, inputs.latencies(*decay))
         }
         Method::Ring(ring) => on_ring(hosts, ring, inputs.key(), inputs.requests()),
     }
@@ -186,7 +208,32 @@ impl Comparison {
     }
 }
 
-/// The host with the lowest cost relative to its weight, among `OF` distinct hosts. Ties go to the first.
+/// Converts through `i64`, which takes one instruction. `number` is at most [`MAX_COST`].
+#[inline(always)]
+fn real(number: u64) -> f64 {
+    number as i64 as f64
+}
+
+/// A random number in `0.0..1.0`, from bits that hardly affect which hosts are compared.
+#[inline(always)]
+fn fraction(random: u64) -> f64 {
+    f64::from((random >> 32) as u16) / 65_536.0
+}
+
+/// Chooses between the first host and its rival, each given as an index and a number of requests.
+///
+/// The rival wins with the probability `difference × lighter² / weight of the first`, where `difference` is that
+/// of their requests per weight, and `lighter` is the lower weight. With equal weights, that is 0 or at least 1.
+#[inline(always)]
+fn contest<L>(hosts: &[Candidate<L>], first: (usize, u64), rival: (usize, u64), random: u64) -> (usize, u64) {
+    let (own, other) = (hosts[first.0].weight, hosts[rival.0].weight);
+    let (lighter, own, other) = (real(own.min(other)), real(own), real(other));
+    let excess = real(first.1.min(MAX_COST)) * other - real(rival.1.min(MAX_COST)) * own;
+    select_unpredictable(excess * (lighter * lighter) > fraction(random) * own * (own * other), rival, first)
+}
+
+/// Compares `OF` distinct hosts. The first one's rival is the other host that would have the fewest requests per
+/// weight, including the new request.
 ///
 /// No branch depends on the loads or the random number, because half of them would be mispredicted.
 #[inline(never)]
@@ -196,10 +243,37 @@ fn least<const OF: usize, L>(
     random: u64,
     mut cost: impl FnMut(&Candidate<L>) -> u64,
 ) -> (usize, u64) {
-    let indices = comparison.indices(random, OF, hosts.len());
-    let loads = indices.map(|index| (index, cost(&hosts[index]).saturating_mul(hosts[index].factor.into())));
-    let least = loads.reduce(|best, next| select_unpredictable(next.1 < best.1, next, best));
-    least.unwrap_or_default()
+    let mut costs = comparison.indices(random, OF, hosts.len()).map(|index| (index, cost(&hosts[index])));
+    let first = costs.next().unwrap_or_default();
+    let loads = costs.map(|(index, cost)| (index, cost, hosts[index].rank(cost)));
+    let least = loads.reduce(|best, next| select_unpredictable(next.2 < best.2, next, best));
+    let (index, cost, _) = least.unwrap_or_default();
+    contest(hosts, first, (index, cost), random)
+}
+
+/// Compares the expected latencies of two hosts. With equal latencies it decides like [`contest`].
+#[inline(never)]
+fn faster<L>(
+    hosts: &[Candidate<L>],
+    comparison: &Comparison,
+    random: u64,
+    mut timing: impl FnMut(&Candidate<L>) -> Timing,
+) -> (usize, u64) {
+    let mut indices = comparison.indices(random, 2, hosts.len());
+    let (first, rival) = (indices.next().unwrap_or(0), indices.next().unwrap_or(0));
+    let (here, there) = (timing(&hosts[first]), timing(&hosts[rival]));
+    let (own, other) = (hosts[first].weight, hosts[rival].weight);
+    let margin = fraction(select_unpredictable(own == other, 0, random)) * real(there.latency);
+    let (lighter, own, other) = (real(own.min(other)), real(own), real(other));
+    // A host of twice the weight counts as two hosts that share its requests.
+    let wait =
+        |host: Timing, weight| (real(host.requests.min(MAX_COST)) * lighter + weight) * real(host.latency);
+    let excess = wait(here, own) * other - wait(there, other) * own;
+    select_unpredictable(
+        excess * lighter > margin * own * (own * other),
+        (rival, there.cost),
+        (first, here.cost),
+    )
 }
 
 /// Like [`least`], for weights whose least common multiple is too large to precompute a factor for each host.
@@ -210,16 +284,26 @@ fn least_by_weights<L>(
     random: u64,
     mut cost: impl FnMut(&Candidate<L>) -> u64,
 ) -> (usize, u64) {
-    let costs =
+    let mut costs =
         comparison.indices(random, comparison.of, hosts.len()).map(|index| (index, cost(&hosts[index])));
-    cheapest(hosts, costs).unwrap_or_default()
+    let first = costs.next().unwrap_or_default();
+    contest(hosts, first, cheapest(hosts, costs).unwrap_or(first), random)
 }
 
-/// The first of these hosts with the lowest cost relative to its weight.
+/// The first of these hosts with the lowest cost relative to its weight, including the new request.
 fn cheapest<L>(hosts: &[Candidate<L>], costs: impl Iterator<Item = (usize, u64)>) -> Option<(usize, u64)> {
     // Compare cost / weight by cross-multiplying.
-    let times = |cost: u64, other: usize| u128::from(cost) * u128::from(hosts[other].weight);
+    let times = |cost: u64, other: usize| (u128::from(cost) + 1) * u128::from(hosts[other].weight);
     costs.min_by(|a, b| times(a.1, b.0).cmp(&times(b.1, a.0)))
+}
+
+impl<L> Candidate<L> {
+    /// A multiple of the host's requests per weight, including the new request. `factor` is at most 2^26, and no
+    /// host has 2^37 requests in flight.
+    #[inline(always)]
+    fn rank(&self, cost: u64) -> u64 {
+        (cost.min(1 << 37) + 1) * u64::from(self.factor)
+    }
 }
 
 /// Like [`least`], but compares all hosts.
@@ -236,11 +320,14 @@ fn least_of_all<L>(
 ) -> (usize, u64) {
     const { assert!(Policy::EXACT.is_power_of_two(), "wrapping subtraction needs a power-of-two modulus") };
     let first = comparison.start(random, hosts.len());
-    let rank = |(index, host): (usize, &Candidate<L>)| {
-        // `factor` is at most 2^26 and a multiple of `EXACT`, so the low bits of the product can hold the
-        // host's distance from `first`. No host has 2^37 requests in flight.
-        cost(host).min(1 << 37) * u64::from(host.factor) + (index.wrapping_sub(first) % Policy::EXACT) as u64
-    };
-    let least = hosts.iter().enumerate().map(rank).fold(u64::MAX, u64::min);
-    (first.wrapping_add(least as usize) % Policy::EXACT, least)
+    let (mut own, mut least) = (0, (u64::MAX, 0));
+    for (index, host) in hosts.iter().enumerate() {
+        // `factor` is a multiple of `EXACT`, so the low bits of a rank can hold the host's distance from `first`.
+        let (cost, distance) = (cost(host), index.wrapping_sub(first) % Policy::EXACT);
+        let rank = select_unpredictable(distance == 0, u64::MAX, host.rank(cost) + distance as u64);
+        own = select_unpredictable(distance == 0, cost, own);
+        least = select_unpredictable(rank < least.0, (rank, cost), least);
+    }
+    let rival = first.wrapping_add(least.0 as usize) % Policy::EXACT;
+    contest(hosts, (first, own), (rival, least.1), random)
 }

@@ -11,12 +11,12 @@ pub enum PickReason {
     Chance,
     /// The host was next in the round-robin schedule.
     Turn,
-    /// The host had the lowest cost of all, relative to its weight.
+    /// The host won a comparison of all hosts, by cost and weight.
     Least {
         /// The host's cost (see [`Load::cost`](super::Load::cost)), capped at `u32::MAX`.
         cost: u32,
     },
-    /// The host had the lowest cost relative to its weight in a random sample.
+    /// The host won a comparison of a random sample, by cost and weight.
     Sampled {
         /// The size of the sample.
         of: u8,
@@ -32,26 +32,25 @@ pub enum PickReason {
     },
 }
 
-/// A [`PickReason`] whose cost is computed on demand, because that takes a division and few callers need the cost.
+/// A [`PickReason`] that is assembled on demand, because few callers need it.
 #[derive(Clone, Copy)]
 pub(super) struct LazyReason {
     /// The reason, with 0 in place of its `cost` or `passed` field.
     blank: PickReason,
-    /// The host's cost or the number of skipped ring points, multiplied by `factor` unless that is 0.
+    /// The host's cost or the number of skipped ring points.
     number: u64,
-    factor: u32,
 }
 
 impl LazyReason {
-    /// A reason like `blank`, whose `cost` or `passed` field is `number / factor`. A factor of 0 counts as 1.
+    /// A reason like `blank`, whose `cost` or `passed` field is `number`.
     #[inline]
-    pub(super) fn new(blank: PickReason, number: u64, factor: u32) -> LazyReason {
-        LazyReason { blank, number, factor }
+    pub(super) fn new(blank: PickReason, number: u64) -> LazyReason {
+        LazyReason { blank, number }
     }
 
     /// The complete reason, with its `cost` or `passed` field computed.
     pub(super) fn why(self) -> PickReason {
-        let number = clamp_cost(self.number / u64::from(self.factor.max(1)));
+        let number = clamp_cost(self.number);
         match self.blank {
             PickReason::Least { .. } => PickReason::Least { cost: number },
             PickReason::Sampled { of, .. } => PickReason::Sampled { of, cost: number },
@@ -68,7 +67,7 @@ impl From<PickReason> for LazyReason {
             PickReason::Ring { passed } => passed,
             PickReason::Only | PickReason::Chance | PickReason::Turn | PickReason::Room => 0,
         };
-        LazyReason { blank: why, number: number.into(), factor: 0 }
+        LazyReason { blank: why, number: number.into() }
     }
 }
 

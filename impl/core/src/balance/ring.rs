@@ -4,6 +4,10 @@
 //! leaves, only the keys next to its points move. A host that has more than its share of all requests passes
 //! new ones on to the next point. Source: Mirrokni, Thorup and Zadimoghaddam, *Consistent Hashing with
 //! Bounded Loads* (SODA'18).
+//!
+//! With different weights, a key belongs to the point whose distance from the key, divided by its host's weight,
+//! is least. So shares follow the weights, large weights need no more points, and a change of one weight moves
+//! keys only to or from that host.
 
 use super::message::HostId;
 use serde::{Deserialize, Serialize};
@@ -37,13 +41,18 @@ pub struct Ring {
 impl Ring {
     /// A ring with `each` points per host. Points of one host that collide are merged.
     pub fn new(hosts: impl Iterator<Item = (HostId, u64)>, each: u32, bound: u32) -> Ring {
-        let (mut points, mut total) = (Vec::new(), 0);
+        let (mut points, mut weights, mut total) = (Vec::new(), Vec::new(), 0);
         for (index, (host, weight)) in (0..).zip(hosts) {
             total = weight.saturating_mul(100).saturating_add(total);
+            weights.push(weight);
             points.extend((0..u64::from(each)).map(|nth| (position(scatter(host.0) ^ nth), index)));
         }
         points.sort_unstable();
         points.dedup();
+        if weights.iter().any(|weight| *weight != weights[0]) {
+            points.extend(takeovers(&points, &weights));
+            points.sort_unstable();
+        }
         let parts = BUCKETS_PER_POINT * points.len();
         let mut slots = Vec::with_capacity(parts + 2 * WINDOW);
         for point in &points {
@@ -106,6 +115,49 @@ impl Ring {
     fn pass_on(&self, first: usize, mut has_room: impl FnMut(usize) -> bool) -> Option<(usize, u32)> {
         self.walk(first).zip(0..).skip(1).find(|(host, _)| has_room(*host))
     }
+}
+
+/// A ring point during the sweep of [`takeovers`], which runs towards lower positions.
+#[derive(Clone, Copy)]
+struct Swept {
+    /// The distance from the start of the sweep.
+    at: u64,
+    weight: u64,
+    host: u32,
+}
+
+impl Swept {
+    /// Where this point's weighted distance falls below that of a lighter point, which was swept later.
+    fn overtakes(self, lighter: Swept) -> u128 {
+        let lead = u128::from(lighter.at - self.at) * u128::from(lighter.weight);
+        u128::from(lighter.at) + lead / u128::from(self.weight - lighter.weight) + 1
+    }
+}
+
+/// Additional points, with which the next point is always the one of least weighted distance. Each marks where a
+/// heavier host takes over the keys before a lighter one's point. There is at most one for each of `points`.
+fn takeovers(points: &[(u32, u32)], weights: &[u64]) -> Vec<(u32, u32)> {
+    // The stack holds the points that may still own keys, heaviest first. The first lap only fills it.
+    let (mut stack, mut found) = (Vec::<Swept>::new(), Vec::new());
+    let laps = (0..3_u64).flat_map(|lap| points.iter().rev().map(move |point| (lap, *point)));
+    for (lap, (position, host)) in laps.take(2 * points.len() + 1) {
+        let new = Swept { at: lap << u32::BITS | u64::from(!position), weight: weights[host as usize], host };
+        while let [.., heavier, owner] = stack[..]
+            && let at = heavier.overtakes(owner)
+            && at < new.at.into()
+        {
+            stack.pop();
+            found.extend((at >> u32::BITS == 1).then_some((!(at as u32), heavier.host)));
+        }
+        while stack.pop_if(|last| last.weight <= new.weight).is_some() {}
+        while let [.., heavier, last] = stack[..]
+            && heavier.overtakes(last) <= last.overtakes(new)
+        {
+            stack.pop();
+        }
+        stack.push(new);
+    }
+    found
 }
 
 /// The bucket of a position, if the ring has `parts` equal buckets.

@@ -9,9 +9,7 @@ use super::schedule::{Schedule, Shares, divisor};
 use super::state::{Member, Members};
 use serde::{Deserialize, Serialize};
 
-/// The upper limit on the common multiple of the weights from which `Candidate::factor` is computed. Any cost
-/// below 2^44, multiplied by this limit, fits into 64 bits. For [`Policy::PeakEwma`], a cost of 2^44 is a
-/// million requests of 17 seconds each.
+/// The upper limit on the common multiple of the weights from which `Candidate::factor` is computed.
 const MAX_COMMON_MULTIPLE: u64 = 1 << 20;
 
 /// An eligible host. `L` is the type of its load counter.
@@ -106,7 +104,12 @@ pub struct Snapshot<L = ()> {
 
 impl<L> Snapshot<L> {
     /// A snapshot of `members`. `load` returns the load counter of each host.
-    pub fn of(members: &Members, mut load: impl FnMut(HostId) -> L) -> Snapshot<L> {
+    pub fn of(members: &Members, load: impl FnMut(HostId) -> L) -> Snapshot<L> {
+        Snapshot::sampling_above(Policy::EXACT, members, load)
+    }
+
+    /// Like [`Snapshot::of`], with `exact` in place of [`Policy::EXACT`].
+    pub(super) fn sampling_above(exact: usize, members: &Members, mut load: impl FnMut(HostId) -> L) -> Self {
         let (config, is_panic, near) = (members.config(), members.is_panic(), members.near());
         let (mut hosts, mut distant, mut passed) = (Vec::new(), Vec::new(), Vec::new());
         for (id, member) in members.iter() {
@@ -124,11 +127,11 @@ impl<L> Snapshot<L> {
             }
         }
         let far = (!distant.is_empty()).then(|| {
-            let method = prepare(config.policy, &mut distant);
+            let method = prepare(members, exact, &mut distant);
             let why = method.why(distant.len());
             Box::new(Snapshot { hosts: distant, passed: Vec::new(), is_panic, far: None, method, why })
         });
-        let method = prepare(config.policy, &mut hosts);
+        let method = prepare(members, exact, &mut hosts);
         Snapshot { why: method.why(hosts.len()), hosts, passed, is_panic, far, method }
     }
 
@@ -192,15 +195,26 @@ fn reason(member: &Member, panic: Option<Panic>) -> Option<SkipReason> {
     }
 }
 
-fn prepare<L>(policy: Policy, hosts: &mut [Candidate<L>]) -> Method {
-    let count = hosts.len();
+/// Plain round robin. It ignores the configured weights, but a host in slow start skips turns.
+fn rotation<L>(members: &Members, hosts: &[Candidate<L>]) -> Method {
+    let step = |host: &Candidate<L>| host.weight / u64::from(members.hosts[&host.id].weight);
+    let steps: Vec<u64> = hosts.iter().map(step).collect();
+    if steps.iter().all(|step| *step == steps[0]) {
+        Method::Round
+    } else {
+        Method::Turns(Schedule::new(&steps))
+    }
+}
+
+fn prepare<L>(members: &Members, exact: usize, hosts: &mut [Candidate<L>]) -> Method {
+    let (policy, count) = (members.config().policy, hosts.len());
     let weights = || hosts.iter().map(|host| host.weight).collect::<Vec<u64>>();
     match policy {
         _ if count < 2 => Method::Only,
         Policy::Random => Method::Chance(Shares::new(&weights())),
-        Policy::RoundRobin => Method::Round,
+        Policy::RoundRobin => rotation(members, hosts),
         Policy::SmoothRoundRobin => Method::Turns(Schedule::new(&weights())),
-        Policy::LeastRequests if count <= Policy::EXACT => compare(count, policy, hosts),
+        Policy::LeastRequests if count <= exact => compare(count, policy, hosts),
         Policy::LeastRequests => compare(Policy::SAMPLE, policy, hosts),
         Policy::TwoChoices | Policy::PeakEwma { .. } => compare(2, policy, hosts),
         Policy::Hash { points, bound } => {

@@ -54,13 +54,15 @@ impl Members {
                     .checked_div(before.slow_start.into())
                     .map_or(config.slow_start, |steps| steps as u32);
             }
-            member.ejected = member.ejected.min(longest);
+            if before.ejection.is_some_and(|ejection| longest < ejection.ticks) {
+                member.ejected = member.ejected.min(longest);
+            }
         }
         self.settle();
         Ok(config != before)
     }
 
-    fn alter(&mut self, host: HostId, change: impl FnOnce(&mut Member)) -> bool {
+    pub(super) fn alter(&mut self, host: HostId, change: impl FnOnce(&mut Member)) -> bool {
         let Some(member) = self.hosts.get_mut(&host) else { return false };
         let before = *member;
         change(member);
@@ -95,7 +97,7 @@ impl Members {
     }
 
     /// Ejects failing hosts, up to the maximum number of ejected hosts. Never ejects the last host that is up.
-    fn eject(&mut self, failing: &[HostId]) -> bool {
+    pub(super) fn eject(&mut self, failing: &[HostId]) -> bool {
         let Some(ejection) = self.config.ejection else { return false };
         let (mut room, (_, mut up)) = (self.most_ejected().saturating_sub(self.ejected()), self.available());
         let mut is_new = false;

@@ -202,9 +202,15 @@ impl<M: Plain + Ord> Watch<M> {
 /// service.
 ///
 /// Each incarnation is a separate host, so no state carries over from an earlier one. An instance that is
-/// critical or in maintenance is down.
+/// critical or in maintenance is down. One that is in maintenance or awaits its first check also has weight 0,
+/// so it neither causes panic mode nor gets requests in it.
 pub fn changes(members: &Members, instances: &[Record]) -> Vec<Change> {
-    let host = |record: &Record| Host::new(record.incarnation.0, record.instance.weight);
+    let host = |record: &Record| {
+        let is_unchecked =
+            record.checks.iter().any(|check| check.number == 0 && check.status == Status::Critical);
+        let is_withheld = record.is_maintained || is_unchecked;
+        Host::new(record.incarnation.0, if is_withheld { 0 } else { record.instance.weight })
+    };
     let hosts: Vec<Host> = instances.iter().map(host).collect();
     let health = hosts.iter().zip(instances).filter_map(|(host, record)| {
         let is_healthy = record.status() != Status::Critical;

@@ -16,7 +16,8 @@ pub enum Action {
         /// The hosts, in the order in which the request reads their loads. Empty if the request is refused.
         hosts: Vec<Host>,
     },
-    /// A request reads the load of its next candidate.
+    /// A request reads the load of its next candidate. After the last one, if the weights differ and the loads
+    /// are close, it may read a random number that makes it keep only the first candidate.
     Read {
         /// The request.
         request: u8,

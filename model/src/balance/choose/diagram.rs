@@ -49,6 +49,9 @@ pub(super) fn picture(action: &Action, after: &State) -> Diagram {
 /// The label of a `Read` step: the load that was read last.
 fn read(request: &Request) -> String {
     let Request::Comparing(candidates) = request else { return "reads a load".to_owned() };
+    if let [first] = &candidates[..] {
+        return format!("keeps {} by chance, because the loads are close", name(&first.host));
+    }
     let last = candidates.iter().rev().find_map(|candidate| Some((candidate.host, candidate.load?)));
     last.map_or_else(String::new, |(host, load)| format!("reads that {} has {load} in flight", name(&host)))
 }

@@ -7,7 +7,8 @@
 //! publishes its version. A request takes the newest snapshot, or the previous one as long as the new version
 //! is not published. It considers some of the eligible hosts, reads their loads one by one, chooses one, and
 //! increments that host's in-flight counter. Other requests do the same concurrently, so each load may be
-//! stale when it is used.
+//! stale when it is used. If the weights differ, a request may ignore a small difference in load, so that the
+//! hosts' shares follow their weights.
 //!
 //! | what happens | action |
 //! |---|---|

@@ -146,7 +146,8 @@ pub fn weight_zero_gets_nothing(model: &Choose, _: &State, action: &Action, _: &
 }
 
 /// RB-S8: a pick compares *distinct* hosts (Mitzenmacher (2001) §1) and takes the least loaded. Loads are
-/// relative to weights, as in nginx's `least_conn`.
+/// relative to weights, as in nginx's `least_conn`. Of the hosts after the first, only one that would be least
+/// loaded with the new request competes.
 pub fn least_loaded(_: &Choose, before: &State, action: &Action, after: &State) -> bool {
     let Some((candidates, host)) = decision(before, action, after) else { return true };
     let load = |candidate: &Candidate| i32::from(candidate.load.unwrap_or(0));
@@ -154,7 +155,12 @@ pub fn least_loaded(_: &Choose, before: &State, action: &Action, after: &State) 
         load(one) * i32::from(other.weight) < load(other) * i32::from(one.weight)
     };
     let chosen = candidates.iter().filter(|candidate| candidate.host == host).collect::<Vec<_>>();
-    matches!(chosen[..], [chosen] if !candidates.iter().any(|other| is_less(other, chosen)))
+    let ([chosen], [first, others @ ..]) = (&chosen[..], candidates) else { return false };
+    let with_new = |one: &Candidate| Candidate { load: one.load.map(|load| load + 1), ..*one };
+    let mut rivals =
+        others.iter().filter(|one| !others.iter().any(|other| is_less(&with_new(other), &with_new(one))));
+    let wins = |rival| [first, rival].contains(chosen) && !is_less(first, chosen) && !is_less(rival, chosen);
+    others.is_empty() || rivals.any(wins)
 }
 
 /// RB-S9: each host's counter equals its requests in flight. In linkerd2-proxy#4537 a cancelled request

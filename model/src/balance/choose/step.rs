@@ -14,7 +14,10 @@ impl Choose {
                 Request::Comparing(candidates) if unread(candidates).is_some() => {
                     actions.push(Action::Read { request });
                 }
-                Request::Comparing(_) => actions.push(Action::Decide { request }),
+                Request::Comparing(candidates) => {
+                    actions.push(Action::Decide { request });
+                    actions.extend(is_close(candidates).then_some(Action::Read { request }));
+                }
                 Request::Chosen(_) => actions.push(Action::Count { request }),
                 Request::Running(_) => actions.extend([
                     Action::Finish { request },
@@ -68,8 +71,11 @@ impl Choose {
                 let Request::Comparing(candidates) = &mut next.requests[usize::from(*request)] else {
                     return None;
                 };
-                let next = unread(candidates)?;
-                candidates[next].load = Some(state.in_flight[at(candidates[next].host)]);
+                match unread(candidates) {
+                    Some(next) => candidates[next].load = Some(state.in_flight[at(candidates[next].host)]),
+                    None if is_close(candidates) => candidates.truncate(1),
+                    None => return None,
+                }
             }
             Action::Decide { request } => {
                 let request = &mut next.requests[usize::from(*request)];
@@ -170,24 +176,16 @@ impl Choose {
         self.weights[at(host)] * (steps + 1)
     }
 
-    /// The candidate with the lowest load relative to its weight; the first one on a tie.
+    /// The first candidate, or its rival if that has a lower load relative to its weight.
     fn least(&self, candidates: &[Candidate]) -> Option<Host> {
-        let [first, rest @ ..] = candidates else { return None };
-        if rest.is_empty() {
-            return Some(first.host);
-        }
-        let mut best = (first.host, i16::from(first.load?), i16::from(first.weight));
-        for candidate in rest {
-            let (load, weight) = (i16::from(candidate.load?), i16::from(candidate.weight));
-            let is_less = match self.planted {
-                Some(Defect::Unweighted) => load < best.1,
-                _ => load * best.2 < best.1 * weight,
-            };
-            if is_less {
-                best = (candidate.host, load, weight);
-            }
-        }
-        Some(best.0)
+        let first = candidates.first().filter(|_| unread(candidates).is_none())?;
+        let rival = rival(candidates).unwrap_or(first);
+        let ((load, weight), (other_load, other)) = (measures(first), measures(rival));
+        let is_less = match self.planted {
+            Some(Defect::Unweighted) => other_load < load,
+            _ => other_load * weight < load * other,
+        };
+        Some(if is_less { rival.host } else { first.host })
     }
 
     fn end(&self, next: &mut State, request: u8, action: &Action) -> Option<()> {
@@ -299,6 +297,25 @@ impl Choose {
             }
         }
     }
+}
+
+/// The load and the weight of a candidate whose load has been read.
+fn measures(candidate: &Candidate) -> (i64, i64) {
+    (candidate.load.unwrap_or(0).into(), candidate.weight.into())
+}
+
+/// The first candidate's rival: the other one with the lowest load per weight, including the new request.
+fn rival(candidates: &[Candidate]) -> Option<&Candidate> {
+    let times = |one: &Candidate, other: &Candidate| (measures(one).0 + 1) * measures(other).1;
+    candidates.iter().skip(1).min_by(|one, other| times(one, other).cmp(&times(other, one)))
+}
+
+/// Whether the rival's lead is so small that chance decides. That cannot happen with equal weights.
+fn is_close(candidates: &[Candidate]) -> bool {
+    let Some(rival) = rival(candidates) else { return false };
+    let ((load, weight), (other_load, other)) = (measures(&candidates[0]), measures(rival));
+    let lead = load * other - other_load * weight;
+    lead > 0 && lead * weight.min(other).pow(2) < weight * weight * other
 }
 
 /// The index of a host in every per-host vector.

@@ -5,7 +5,8 @@
 //! A balancer sends a client's request to a host. If that fails, it may retry on another host. This has two
 //! risks. The first host may have executed the request, and some requests must not be executed twice. And
 //! when a whole service fails, the extra load of retries can keep it down. So all requests share a retry
-//! budget: each request adds a fraction of a retry, and each retry costs a whole one.
+//! budget: each request adds a fraction of a retry, and each retry costs a whole one. An attempt that did
+//! not reach its host added no load, so it counts towards neither the budget nor the limit on attempts.
 //!
 //! | what happens | action |
 //! |---|---|
@@ -58,7 +59,7 @@ pub struct Requests {
     pub requests: u8,
     /// The number of hosts.
     pub hosts: u8,
-    /// The maximum number of attempts per request, including the first.
+    /// The maximum number of attempts per request that reach a host, including the first.
     pub tries: u8,
     /// The initial retry budget, in whole retries, which is also the budget's cap. If this is 0, the budget
     /// starts empty and is capped at one retry.

@@ -48,7 +48,8 @@ pub fn retries_are_bounded(model: &Requests, state: &State) -> bool {
             .all(|(at, one)| request.tries[..at].iter().all(|earlier| earlier.host != one.host))
     });
     let earned = usize::from(model.burst) * 100 + usize::from(model.percent) * state.sent();
-    elsewhere && state.retries() * 100 <= earned
+    let retries = state.requests.iter().flat_map(|request| request.tries.windows(2));
+    elsewhere && retries.filter(|pair| pair[0].fate != Fate::Unreached).count() * 100 <= earned
 }
 
 /// A non-idempotent request reaches at most one host. RFC 9110, section 9.2.2 allows an automatic retry only
@@ -76,7 +77,8 @@ pub fn not_given_up(model: &Requests, before: &State, action: &Action, after: &S
     let has_failed = after.requests[request].client == Client::Failed;
     let may_repeat = before.requests[request].is_safe || last.fate == Fate::Unreached;
     let tries = before.requests[request].tries.len() as u8;
-    !has_failed || !may_repeat || tries >= model.tries.min(model.hosts) || before.left < 100
+    let is_spent = before.requests[request].reached() >= model.tries.into() || before.left < 100;
+    !has_failed || !may_repeat || tries >= model.hosts || (is_spent && last.fate != Fate::Unreached)
 }
 
 /// RB-L1 for a single request: a waiting request can always make progress. Its client therefore gets a reply,

@@ -65,6 +65,16 @@ impl Request {
         self.tries.last().filter(|last| last.fate == Fate::Running).map(|last| last.host)
     }
 
+    /// The number of attempts that may have reached their host.
+    pub(super) fn reached(&self) -> usize {
+        self.tries.iter().filter(|one| one.fate != Fate::Unreached).count()
+    }
+
+    /// Whether the last attempt did not reach its host.
+    pub(super) fn is_unreached(&self) -> bool {
+        self.tries.last().is_some_and(|last| last.fate == Fate::Unreached)
+    }
+
     /// Whether the request has been sent to `host`.
     pub fn has_tried(&self, host: Host) -> bool {
         self.tries.iter().any(|one| one.host == host)

@@ -24,7 +24,7 @@ impl Requests {
                 }
                 if state.requests[request].tries.is_empty() {
                     next.left = (state.left + u16::from(self.percent)).min(self.max_budget());
-                } else if self.planted != Some(Defect::Unbounded) {
+                } else if self.planted != Some(Defect::Unbounded) && !state.requests[request].is_unreached() {
                     next.left = state.left.saturating_sub(100);
                 }
                 next.requests[request].tries.push(Attempt { host, fate: Fate::Running });
@@ -61,8 +61,9 @@ impl Requests {
             Fate::Running | Fate::Answered | Fate::Abandoned => false,
         };
         let is_untried = !request.has_tried(host) || self.planted == Some(Defect::B15);
-        let has_budget = state.left >= 100 || self.planted == Some(Defect::Unbounded);
-        may_repeat && is_untried && has_budget && request.tries.len() < usize::from(self.tries)
+        let has_budget =
+            state.left >= 100 || request.is_unreached() || self.planted == Some(Defect::Unbounded);
+        may_repeat && is_untried && has_budget && request.reached() < usize::from(self.tries)
     }
 
     /// Whether there is some host to which the request may be sent now.

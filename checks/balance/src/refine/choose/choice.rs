@@ -53,7 +53,7 @@ impl Choice {
             return false;
         };
         let mut others = self.rivals.iter().filter(|rival| rival.id != picked.id);
-        let is_no_better = |other: &Rival| self.cost(picked) <= self.cost(other);
+        let is_no_better = |other: &Rival| self.cost(picked, other) <= self.cost(other, picked);
         match self.policy {
             Policy::LeastRequests => others.all(is_no_better),
             Policy::TwoChoices | Policy::PeakEwma { .. } => others.any(is_no_better),
@@ -65,15 +65,15 @@ impl Choice {
         }
     }
 
-    /// The cost of a host divided by its weight. Under peak EWMA, a host that has never answered gets one
-    /// request at a time.
-    fn cost(&self, rival: &Rival) -> f64 {
-        let cost = match (self.policy, rival.latency_us, rival.requests) {
-            (Policy::PeakEwma { .. }, Some(us), requests) => (requests + 1) as f64 * f64::from(us),
+    /// The cost of a host in a comparison with `other`. Requests count relative to the weights. Under peak EWMA, a
+    /// host that has never answered gets one request at a time.
+    fn cost(&self, rival: &Rival, other: &Rival) -> f64 {
+        let requests = (rival.requests * rival.weight.min(other.weight)) as f64 / rival.weight as f64;
+        match (self.policy, rival.latency_us, rival.requests) {
+            (Policy::PeakEwma { .. }, Some(us), _) => (requests + 1.0) * f64::from(us),
             (Policy::PeakEwma { .. }, None, 0) => 1.0,
             (Policy::PeakEwma { .. }, None, _) => f64::INFINITY,
-            (_, _, requests) => requests as f64,
-        };
-        cost / rival.weight as f64
+            _ => requests,
+        }
     }
 }

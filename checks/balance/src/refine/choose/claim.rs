@@ -1,6 +1,7 @@
 //! The refinement mapping from the production balancer to the model `choose`.
 
 use super::{
+    decision::CHANCE,
     planted,
     system::{self, Event, Request, System, considered},
 };
@@ -134,7 +135,10 @@ fn request(request: &Request) -> choose::state::Request {
             let weight = |id| snapshot.explain(id).map_or(0, |candidate| candidate.weight as u8);
             let mut loads = costs.iter().map(|cost| *cost as i8);
             let candidate = |id| Candidate { host: host(id), weight: weight(id), load: loads.next() };
-            let candidates = considered(snapshot, *random, candidate);
+            let mut candidates = considered(snapshot, *random, candidate);
+            if random & CHANCE == CHANCE {
+                candidates.truncate(1);
+            }
             choose::state::Request::Comparing(candidates)
         }
         Request::Refused => choose::state::Request::Refused,

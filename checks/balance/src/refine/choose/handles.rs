@@ -5,7 +5,7 @@
 //! far, and each step replays them.
 //!
 //! A run ends with a quiet phase, [`Call::Rest`]: all requests end, the ejections expire, and more requests
-//! follow, whose random numbers and keys cover the whole range. That is the fairness assumption under which
+//! follow, whose random numbers and keys cover all hosts. That is the fairness assumption under which
 //! RB-L2 is evaluated at the end of a run.
 
 use super::choice::{Choice, Rival};
@@ -188,7 +188,7 @@ impl Balancer {
             let half = (request << 32).div_ceil(REQUESTS);
             // A minute has passed, so the recorded latencies have decayed.
             let (random, now_ms) = (half << 32 | half, 60_000);
-            if let Ok(pick) = self.picker.pick(PickRequest { random, key: random, now_ms }) {
+            if let Ok(pick) = self.picker.pick(PickRequest { random, key: request, now_ms }) {
                 pick.took(latency_us(pick.host()), now_ms);
                 self.served.insert(pick.host().0);
                 pick.end(Outcome::Answered);

@@ -2,6 +2,7 @@
 
 mod choice;
 pub mod claim;
+mod decision;
 pub mod handles;
 pub mod planted;
 pub mod system;

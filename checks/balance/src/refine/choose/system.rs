@@ -5,9 +5,11 @@
 //! those reads, the system stops the decision at the first load that it has not read yet, and later repeats
 //! it with that load known.
 
+pub use super::decision::considered;
+use super::decision::{CHANCE, Progress, progress, randoms};
 use super::planted::Defect;
 use quorate_core::balance::{
-    Change, Config, Decision, Draw, Host, HostId, InFlight, Load, Members, Outcome, Policy, Snapshot, decide,
+    Change, Config, Host, HostId, InFlight, Load, Members, Outcome, Policy, Snapshot,
 };
 use quorate_spec::{Claims, Kind, Spec};
 use serde::{Deserialize, Serialize};
@@ -108,62 +110,6 @@ pub enum Event {
 const OUTCOMES: [Outcome; 5] =
     [Outcome::Answered, Outcome::Failed, Outcome::Late, Outcome::Abandoned, Outcome::Cancelled];
 
-/// The result of running a decision with only the host costs that have been read so far.
-enum Progress {
-    /// The decision needs the cost of this host.
-    Asks(HostId),
-    /// The decision is made.
-    Made(Decision),
-}
-
-fn progress(snapshot: &Snapshot, random: u64, costs: &[u64]) -> Option<Progress> {
-    let (mut known, mut asked) = (costs.iter(), None);
-    let decision = decide(snapshot, &Draw { random, ..Draw::default() }, |host| match known.next() {
-        Some(cost) => *cost,
-        None => {
-            asked.get_or_insert(host.id);
-            1
-        }
-    })?;
-    Some(asked.map_or(Progress::Made(decision), Progress::Asks))
-}
-
-/// The hosts that a request considers, mapped by `each`. The host that wins a tie comes first in the result,
-/// but `each` is called in the order in which the costs are read.
-pub fn considered<T>(snapshot: &Snapshot, random: u64, each: impl FnMut(HostId) -> T) -> Vec<T> {
-    let mut hosts = Vec::new();
-    let idle = |host: &quorate_core::balance::Candidate| {
-        hosts.push(host.id);
-        0
-    };
-    let decision = decide(snapshot, &Draw { random, ..Draw::default() }, idle);
-    let preferred = decision.map(|decision| snapshot.hosts[decision.index].id);
-    hosts.extend(preferred.filter(|_| hosts.is_empty()));
-    let first = hosts.iter().position(|host| hosts.len() > 2 && Some(*host) == preferred);
-    let mut hosts: Vec<T> = hosts.into_iter().map(each).collect();
-    hosts.rotate_left(first.unwrap_or(0));
-    hosts
-}
-
-/// One random number for each distinct list of hosts that a request can consider. Each 32-bit half is sampled
-/// at 12 evenly spaced values, which assumes that no host has a probability below 1/12.
-fn randoms(snapshot: &Snapshot) -> Vec<u64> {
-    let half = |part: u64| (part << 32).div_ceil(12);
-    let mut found: Vec<(Vec<HostId>, u64)> = Vec::new();
-    for random in (0..12).flat_map(|high| (0..12).map(move |low| half(high) << 32 | half(low))) {
-        let hosts = considered(snapshot, random, |host| host);
-        if !found.iter().any(|(known, _)| *known == hosts) {
-            found.push((hosts, random));
-        }
-    }
-    let is_first = |id: HostId| found.iter().any(|(hosts, _)| hosts.first() == Some(&id));
-    // A random policy must be able to put each host first. A round-robin policy yields a single list.
-    let mut weighty = snapshot.hosts.iter().filter(|host| host.weight > 0);
-    let are_all = found.len() == 1 || weighty.all(|host| is_first(host.id));
-    assert!(are_all, "a host's weight is too small: none of the sampled random numbers selects it");
-    found.into_iter().map(|(_, random)| random).collect()
-}
-
 /// Builds a production `Load` with these counters, by running requests through it. Also returns the requests
 /// in flight.
 fn counted((in_flight, failures): (u64, u64)) -> (std::sync::Arc<Load>, Vec<InFlight>) {
@@ -208,6 +154,9 @@ impl System {
                 let at = state.requests[usize::from(request)].clone();
                 let Request::Comparing { snapshot, random, mut costs } = at else { return None };
                 match progress(&snapshot, random, &costs)? {
+                    Progress::Made(_) if event == Event::Read(request) => {
+                        Request::Comparing { snapshot, random: random | CHANCE, costs }
+                    }
                     Progress::Made(decision) => Request::Chosen(snapshot.hosts[decision.index].id),
                     Progress::Asks(host) => {
                         let (load, _running) = counted(state.counters[host.0 as usize]);
@@ -291,9 +240,10 @@ impl Model for System {
             match at {
                 Request::Waiting => self.offer_looks(state, request, events),
                 Request::Comparing { snapshot, random, costs } => {
-                    let progress = progress(snapshot, *random, costs);
+                    let [progress, other] = [0, CHANCE].map(|bits| progress(snapshot, random | bits, costs));
                     let is_made = matches!(progress, Some(Progress::Made(_)));
                     events.push(if is_made { Event::Decide(request) } else { Event::Read(request) });
+                    events.extend((progress != other).then_some(Event::Read(request)));
                 }
                 Request::Chosen(_) => events.push(Event::Count(request)),
                 Request::Running(_) => {

@@ -6,11 +6,15 @@
 //! | `model.rs` | the reference model of the hosts |
 //! | `picks.rs` | the reference model of loads, limits and retries |
 //! | `policies.rs` | what each policy must choose |
+//! | `dispatcher.rs` | the host and the budget for each attempt, and prompt ejection |
+//! | `shares.rs` | the hosts' shares at any concurrency |
 
+mod dispatcher;
 mod inputs;
 mod model;
 mod picks;
 mod policies;
+mod shares;
 
 use crate::runner::{Kinds, check, mostly, one_of, reach};
 use inputs::{Fleet, id};
@@ -136,7 +140,7 @@ struct Run {
 impl Run {
     fn new(config: Config, now_ms: u32) -> Run {
         let (publisher, picker) = balance::open(config).expect("a valid configuration is accepted");
-        let model = Model { config, hosts: BTreeMap::new() };
+        let model = Model { config, hosts: BTreeMap::new(), ejections: BTreeMap::new() };
         let (other, eligible, budget) =
             (publisher.picker(), model.eligible(), 100 * u64::from(config.retries.burst));
         Run {

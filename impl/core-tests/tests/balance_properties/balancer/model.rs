@@ -8,6 +8,7 @@ pub(super) const SITUATIONS: &[&str] = &[
     "a host is ejected",
     "the cap prevents an ejection",
     "the last host is not ejected",
+    "a host is ejected again",
     "an ejection ends",
     "an ejection ends early",
     "exactly the panic threshold is up",
@@ -20,6 +21,8 @@ pub(super) const SITUATIONS: &[&str] = &[
 pub(super) struct Model {
     pub(super) config: Config,
     pub(super) hosts: BTreeMap<HostId, Member>,
+    /// Each host's number of recent ejections, and the ticks for which it has been up since the last.
+    pub(super) ejections: BTreeMap<HostId, (u32, u64)>,
 }
 
 /// The hosts that get requests, each with its effective weight.
@@ -34,6 +37,10 @@ pub(super) struct Eligible {
 
 pub(super) fn is_up(host: &Member) -> bool {
     host.is_healthy && host.ejected == 0
+}
+
+fn ticks(config: Config) -> u32 {
+    config.ejection.map_or(0, |ejection| ejection.ticks)
 }
 
 fn is_in_service(host: &Member) -> bool {
@@ -58,6 +65,7 @@ impl Model {
                     .iter()
                     .map(|it| (it.id, Member { weight: it.weight, zone: it.zone, ..old(&it.id) }));
                 self.hosts = hosts.collect();
+                self.ejections.retain(|id, _| self.hosts.contains_key(id));
             }
             Change::Health { host, is_healthy } => self.alter(*host, |host| host.is_healthy = *is_healthy),
             Change::Drain { host, is_draining } => self.alter(*host, |host| host.is_draining = *is_draining),
@@ -71,7 +79,9 @@ impl Model {
             if is_up(host) {
                 host.warmth = (host.warmth * new).checked_div(old).unwrap_or(new);
             }
-            host.ejected = host.ejected.min(config.ejection.map_or(0, |ejection| ejection.ticks));
+            if ticks(config) < ticks(self.config) {
+                host.ejected = host.ejected.min(ticks(config));
+            }
         }
         self.config = config;
         self.readmit_early();
@@ -99,6 +109,8 @@ impl Model {
 
     fn tick(&mut self, failing: &[HostId]) {
         let failing: Vec<_> = failing.iter().filter(|id| self.hosts.get(id).is_some_and(is_up)).collect();
+        self.ejections.iter_mut().for_each(|(id, (_, up))| *up += u64::from(is_up(&self.hosts[id])));
+        self.ejections.retain(|_, (_, up)| *up < 10 * u64::from(ticks(self.config)));
         for host in self.hosts.values_mut() {
             reach_if(host.ejected == 1, "an ejection ends");
             if is_up(host) {
@@ -114,7 +126,10 @@ impl Model {
             reach_if(has_room && is_last, "the last host is not ejected");
             if has_room && !is_last {
                 reach_if(true, "a host is ejected");
-                self.alter(*id, |host| host.ejected = ejection.ticks);
+                let count = self.ejections.get(id).map_or(1, |(count, _)| count + 1);
+                reach_if(count > 1, "a host is ejected again");
+                self.ejections.insert(*id, (count, 0));
+                self.alter(*id, |host| host.ejected = ejection.ticks.saturating_mul(count.min(10)));
             }
         }
     }

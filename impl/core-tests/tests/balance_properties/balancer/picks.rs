@@ -52,8 +52,8 @@ impl Run {
         self.model.config.limit == 0 || self.counters[&host].in_flight < self.model.config.limit.into()
     }
 
-    /// Whether a host has failed often enough to be ejected, but is still eligible. The manual lists it as a limit
-    /// that such a host gets requests until the next tick, so no test demands that.
+    /// Whether a host has failed often enough to be ejected, but is still eligible. Without a dispatcher, such a
+    /// host may get requests until the next tick.
     fn awaits_ejection(&self) -> bool {
         self.counters.iter().any(|(host, counters)| counters.failures > 0 && self.is_failing(*host))
     }
@@ -76,8 +76,6 @@ impl Run {
             assert_eq!(load.failures(), failures, "ejection: {host:?} counts its consecutive failures");
         }
         match self.decay() {
-            // An idle host's cost is left open: see `policies.rs`.
-            None if in_flight == 0 => {}
             None => assert_eq!(self.cost(host), in_flight, "RB-S8: a host's cost is its number of requests"),
             Some(_) if latency.us == 0 => {}
             Some(decay) => {
@@ -147,6 +145,8 @@ impl Run {
             Policy::RoundRobin | Policy::SmoothRoundRobin => false,
             // The load bound may or may not count the requests on removed hosts.
             Policy::Hash { .. } => self.running.iter().all(|request| request.is_counted),
+            // `decide` cannot tell requests from latency, which matters if the weights differ. See `shares.rs`.
+            Policy::PeakEwma { .. } => self.eligible.near.windows(2).all(|pair| pair[0].1 == pair[1].1),
             _ => true,
         };
         let is_known = is_known && !self.eligible.near.is_empty() && !self.awaits_ejection();

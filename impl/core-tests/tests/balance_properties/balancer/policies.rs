@@ -1,8 +1,4 @@
 //! What each policy must choose, for any weights and loads.
-//!
-//! Three behaviours are left open, because they are listed as limits in the manual: whether the ring follows the
-//! weights, whether slow start affects the ring and plain round robin, and whether an idle host of low weight
-//! beats a busy one of high weight.
 
 use super::inputs::{self, randoms};
 use crate::runner::{Kinds, check, mostly, one_of, reach, reach_if};
@@ -15,9 +11,6 @@ use std::collections::BTreeSet;
 
 pub(super) const SITUATIONS: &[&str] =
     &["least requests compares 64 hosts", "least requests samples 65 hosts", "the ring skips a host"];
-
-/// Higher costs need not be compared exactly. Only a busy host whose latency is unknown has one.
-const MAX_EXACT_COST: u64 = 1 << 44;
 
 kinds!(PickReason:
     PickReason::Only, PickReason::Chance, PickReason::Turn, PickReason::Least { .. }, PickReason::Sampled { .. },
@@ -66,14 +59,26 @@ pub(super) fn judge<L>(
             "RB-S8: {policy:?} compares distinct hosts of {count}"
         );
         assert!(distinct.contains(&chosen.id), "RB-S8: a pick takes one of the hosts that it compared");
-        let better = compared.iter().find(|(_, other)| other.0 < MAX_EXACT_COST && is_lower(*other, own));
-        assert_eq!(
-            better, None,
-            "RB-S8: a pick takes the lowest load for its weight, but took {own:?} of {count} hosts"
-        );
+        let first = from.hosts[decide(from, draw, |_| 0).expect("there are hosts").index].id;
+        judge_comparison(&compared, first, chosen.id);
     }
     assert_eq!(decision.why, reason, "a pick reports how it was made");
     decision
+}
+
+/// The first host keeps the request, unless a best one of the others has a lower load for its weight. A lead of
+/// `weight of the first / lighter weight²` always wins; with equal weights that is one request.
+fn judge_comparison(compared: &[(HostId, (u64, u64))], first: HostId, chosen: HostId) {
+    let load = |(cost, weight): (u64, u64), new: f64| (cost as f64 + new) / weight as f64;
+    let (own, others): (Vec<_>, Vec<_>) = compared.iter().copied().partition(|(id, _)| *id == first);
+    let best = others.iter().map(|(_, other)| load(*other, 1.0)).fold(f64::INFINITY, f64::min);
+    let is_right = others.iter().filter(|(_, other)| load(*other, 1.0) == best).any(|&(rival, other)| {
+        let ((cost, weight), wide) = (own[0].1, i128::from);
+        let lead = (wide(cost) * wide(other.1) - wide(other.0) * wide(weight)) as f64 / other.1 as f64;
+        let probability = lead * (weight.min(other.1) as f64 / weight as f64).powi(2);
+        (chosen == rival && probability > 0.0) || (chosen == first && probability < 0.999_99)
+    });
+    assert!(is_right, "RB-S8: a pick follows the loads, but took {chosen:?} of {compared:?}, from {first:?}");
 }
 
 fn judge_ring<L>(

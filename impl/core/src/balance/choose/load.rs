@@ -3,6 +3,7 @@
 use super::{Discipline, Sound};
 use crate::balance::latency::{Decay, Latency};
 use crate::balance::message::{Config, Outcome, Policy};
+use crate::balance::policy::Timing;
 use crate::balance::snapshot::Snapshot;
 use crate::sync::{Arc, AtomicU64, Ordering};
 use std::hint::cold_path;
@@ -29,11 +30,13 @@ pub struct Load<D = Sound> {
     limit: AtomicU64,
     /// The total number of requests in flight over all hosts.
     all: Arc<AtomicU64>,
+    /// The number of responses that a dispatcher has seen.
+    pub(super) responses: AtomicU64,
     of: PhantomData<D>,
 }
 
-/// The cost of a busy host whose latency is unknown. It exceeds every measured cost.
-const UNKNOWN: u64 = u64::MAX >> 1;
+/// The latency that is assumed for a busy host which has never answered. No measured latency is higher.
+const UNKNOWN: u64 = 1 << u32::BITS;
 
 /// Flag: this host's requests count towards the total of all hosts.
 ///
@@ -51,6 +54,7 @@ impl<D: Discipline> Load<D> {
             limit: AtomicU64::new(config.limit.into()),
             in_flight: AtomicU64::new(if needs_total(config) { IN_TOTAL } else { 0 }),
             all,
+            responses: AtomicU64::new(0),
             of: PhantomData,
         }
     }
@@ -94,27 +98,28 @@ impl<D: Discipline> Load<D> {
         self.failures.load(Ordering::Relaxed)
     }
 
-    /// The cost by which policies compare hosts: the number of requests in flight. An idle host costs 0
-    /// regardless of its weight, so that every host gets traffic.
+    /// The cost by which policies compare hosts: the number of requests in flight.
     ///
     /// For [`Policy::PeakEwma`] the cost is the expected latency of the next request: the requests in flight
     /// plus one, times the estimated latency.
     #[inline(always)]
     pub fn cost(&self, now_ms: u32) -> u64 {
-        self.decay().map_or_else(|| self.in_flight(), |decay| self.expected(now_ms, decay))
+        self.decay().map_or_else(|| self.in_flight(), |decay| self.timing(now_ms, decay).cost)
     }
 
-    /// The expected latency of the next request.
+    /// The requests and the latency estimate, with the expected latency of the next request.
     #[inline(always)]
-    pub(super) fn expected(&self, now_ms: u32, decay: Decay) -> u64 {
-        let in_flight = self.in_flight();
-        let latency = Latency::from_word(self.latency.load(Ordering::Relaxed));
+    pub(super) fn timing(&self, now_ms: u32, decay: Decay) -> Timing {
+        let requests = self.in_flight();
+        let estimate = Latency::from_word(self.latency.load(Ordering::Relaxed));
         // A host that has never answered may be hanging, so it should get one request at a time.
-        if latency.us == 0 {
+        let latency = if estimate.us == 0 {
             cold_path();
-            return if in_flight == 0 { 1 } else { UNKNOWN + in_flight };
-        }
-        (in_flight + 1) * (u64::from(latency.at(now_ms, decay)) + 1)
+            if requests == 0 { 1 } else { UNKNOWN }
+        } else {
+            u64::from(estimate.at(now_ms, decay)) + 1
+        };
+        Timing { requests, latency, cost: (requests + 1) * latency }
     }
 
     /// Counts a new request for the host. Returns `None` if the host is at its limit.
@@ -129,6 +134,11 @@ impl<D: Discipline> Load<D> {
             all.fetch_add(1, Ordering::Relaxed);
         }
         Some(InFlight(Arc::clone(self)))
+    }
+
+    /// Adds to the count of consecutive failures.
+    pub(super) fn add_failures(&self, count: u64) {
+        self.failures.fetch_add(count, Ordering::Relaxed);
     }
 
     /// Resets the count of consecutive failures.
@@ -165,7 +175,7 @@ fn try_increment<D: Discipline>(counter: &AtomicU64, limit: u64) -> Option<u64> 
 
 /// A guard for a request in flight. The request counts towards its host's load until the guard is dropped.
 #[derive(Debug)]
-pub struct InFlight<D: Discipline = Sound>(Arc<Load<D>>);
+pub struct InFlight<D: Discipline = Sound>(pub(super) Arc<Load<D>>);
 
 impl<D: Discipline> InFlight<D> {
     /// Ends the request and records its outcome.

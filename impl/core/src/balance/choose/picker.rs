@@ -7,7 +7,7 @@ use super::{Discipline, InFlight, Load, Sound};
 use crate::balance::error::Refused;
 use crate::balance::latency::Decay;
 use crate::balance::message::{HostId, Outcome};
-use crate::balance::policy::{Decision, Draw, Inputs, choose, decide_again, rotated};
+use crate::balance::policy::{Decision, Draw, Inputs, Timing, choose, decide_again, rotated};
 use crate::balance::reason::{LazyReason, PickReason};
 use crate::balance::schedule::below;
 use crate::balance::snapshot::Candidate;
@@ -24,7 +24,7 @@ pub struct Picker<D: Discipline = Sound> {
     /// The total number of requests in flight, if the policy needs it.
     all: Arc<AtomicU64>,
     /// The retry budget that all pickers share.
-    budget: Arc<RetryBudget<D>>,
+    pub(super) budget: Arc<RetryBudget<D>>,
 }
 
 /// The inputs of a pick. Most policies need only the random number, so a plain `u64` converts into this type.
@@ -67,8 +67,7 @@ impl<D: Discipline> Picker<D> {
         let Some(host) = from.hosts.get(index) else { return Err(self.refusal()) };
         // Do all reads before counting the request: on some processors a read waits for an earlier atomic
         // write.
-        let (id, reason, can_earn) =
-            (host.id, LazyReason::new(from.why, number, host.factor), self.budget.can_earn());
+        let (id, reason, can_earn) = (host.id, LazyReason::new(from.why, number), self.budget.can_earn());
         let earn = || {
             if can_earn {
                 self.budget.earn();
@@ -88,6 +87,24 @@ impl<D: Discipline> Picker<D> {
     /// # Errors
     /// If the request has failed on every host that takes new requests, or if the budget is spent.
     pub fn retry(&mut self, request: impl Into<PickRequest>, tried: &[HostId]) -> Result<Pick<D>, Refused> {
+        let pick = self.redirect(request, tried)?;
+        if !self.budget.take() {
+            pick.end(Outcome::Cancelled);
+            return Err(Refused::Spent);
+        }
+        Ok(pick)
+    }
+
+    /// Like [`Picker::retry`], but uses no budget. It is for a request that did not reach its last host, and
+    /// therefore adds no load.
+    ///
+    /// # Errors
+    /// If no host outside `tried` takes the request.
+    pub fn redirect(
+        &mut self,
+        request: impl Into<PickRequest>,
+        tried: &[HostId],
+    ) -> Result<Pick<D>, Refused> {
         let request = request.into();
         self.refresh();
         let snapshot = &*self.held.value;
@@ -102,12 +119,7 @@ impl<D: Discipline> Picker<D> {
             found = decide_again(far, &draw, tried, cost).map(|decision| (far, decision));
         }
         let (from, decision) = found.ok_or_else(|| snapshot.refusal().unwrap_or(Refused::Tried))?;
-        let pick = self.begin(from, decision, request.random, tried)?;
-        if !self.budget.take() {
-            pick.end(Outcome::Cancelled);
-            return Err(Refused::Spent);
-        }
-        Ok(pick)
+        self.begin(from, decision, request.random, tried)
     }
 
     /// Adds the request to the load of the chosen host, or of another host if the chosen one is at its request limit.
@@ -206,10 +218,10 @@ impl<D: Discipline> Inputs<Arc<Load<D>>> for Live<'_> {
     }
 
     #[inline(always)]
-    fn latencies(self, decay: Decay) -> impl FnMut(&Candidate<Arc<Load<D>>>) -> u64 {
+    fn latencies(self, decay: Decay) -> impl FnMut(&Candidate<Arc<Load<D>>>) -> Timing {
         let now_ms = self.request.now_ms;
         #[inline(always)]
-        move |host| host.load.expected(now_ms, decay)
+        move |host| host.load.timing(now_ms, decay)
     }
 }
 
@@ -242,6 +254,11 @@ impl<D: Discipline> Pick<D> {
     /// The host.
     pub fn host(&self) -> HostId {
         self.host
+    }
+
+    /// The request's guard, which records no outcome when it is dropped.
+    pub(super) fn into_guard(mut self) -> InFlight<D> {
+        self.running.take().expect("a pick has its guard until it ends")
     }
 
     /// Why this host was picked.

@@ -1,11 +1,12 @@
 //! The writer side of the balancer, which owns the state of the hosts.
 
+use super::backoff::Backoff;
 use super::budget::RetryBudget;
 use super::cell::SnapshotCell;
 use super::load::{LiveSnapshot, needs_total};
 use super::{Discipline, Load, Picker, Sound};
 use crate::balance::error::Invalid;
-use crate::balance::message::{Change, Config, HostId};
+use crate::balance::message::{Change, Config, HostId, Policy};
 use crate::balance::snapshot::Snapshot;
 use crate::balance::state::Members;
 use crate::sync::{Arc, AtomicU64};
@@ -20,6 +21,9 @@ pub struct Publisher<D = Sound> {
     all: Arc<AtomicU64>,
     cell: Arc<SnapshotCell<LiveSnapshot<D>, D>>,
     budget: Arc<RetryBudget<D>>,
+    backoff: Backoff,
+    /// The number of hosts above which least requests compares a sample.
+    exact: usize,
 }
 
 impl<D: Discipline> Publisher<D> {
@@ -27,7 +31,8 @@ impl<D: Discipline> Publisher<D> {
         let members = Members::new(config);
         let empty = Snapshot::of(&members, |_| Arc::default());
         let (cell, budget) = (Arc::new(SnapshotCell::new(empty)), Arc::new(RetryBudget::new(config.retries)));
-        Publisher { members, loads: BTreeMap::new(), all: Arc::default(), cell, budget }
+        let (backoff, exact) = (Backoff::default(), Policy::EXACT);
+        Publisher { members, loads: BTreeMap::new(), all: Arc::default(), cell, budget, backoff, exact }
     }
 
     /// Applies the changes and publishes them in one snapshot. Returns whether anything changed.
@@ -37,7 +42,13 @@ impl<D: Discipline> Publisher<D> {
         let mut is_new = false;
         self.reset_failures_of_down_hosts();
         for change in changes {
-            is_new |= self.members.note(change);
+            is_new |= match change {
+                Change::Tick { failing } => {
+                    self.backoff.tick(&self.members);
+                    self.backoff.lengthen(&mut self.members, failing, |members| members.note(change))
+                }
+                _ => self.members.note(change),
+            };
             match change {
                 Change::Hosts(_) => self.count_hosts(),
                 Change::Tick { .. } => self.reset_failures_of_down_hosts(),
@@ -95,10 +106,42 @@ impl<D: Discipline> Publisher<D> {
     /// Advances the clock by one tick: ejects hosts that have failed too often, and readmits hosts whose
     /// ejection has ended. Call it at regular intervals, such as once a second.
     pub fn tick(&mut self) -> bool {
-        let failures = self.members.config().ejection.map_or(u64::MAX, |ejection| ejection.failures.into());
-        let failing = self.loads.iter().filter(|(_, load)| load.failures() >= failures);
-        let failing = failing.map(|(host, _)| *host).collect();
-        self.publish(&[Change::Tick { failing }])
+        self.publish(&[Change::Tick { failing: self.failing() }])
+    }
+
+    /// Ejects the hosts that have failed too often, without waiting for the next tick. Returns whether any was
+    /// ejected. A [`Dispatcher`](super::Dispatcher) calls this at the failure that crosses the threshold.
+    pub fn eject_failing(&mut self) -> bool {
+        let failing = self.failing();
+        let is_new = self.backoff.lengthen(&mut self.members, &failing, |members| members.eject(&failing));
+        if is_new {
+            self.reset_failures_of_down_hosts();
+            self.publish_snapshot();
+        }
+        is_new
+    }
+
+    /// Ends a host's ejection early.
+    pub(super) fn readmit(&mut self, host: HostId) {
+        if self.members.alter(host, |member| member.ejected = 0) {
+            self.publish_snapshot();
+        }
+    }
+
+    /// Sets the number of hosts above which [`Policy::LeastRequests`] compares only a sample. It is clamped to
+    /// the range from [`Policy::SAMPLE`] to the default, [`Policy::EXACT`].
+    pub fn sample_above(&mut self, hosts: usize) {
+        self.exact = hosts.clamp(Policy::SAMPLE, Policy::EXACT);
+        self.publish_snapshot();
+    }
+
+    /// Whether a host has reached the threshold of consecutive failures.
+    pub(super) fn is_failing(&self, load: &Load<D>) -> bool {
+        self.members.config().ejection.is_some_and(|ejection| load.failures() >= ejection.failures.into())
+    }
+
+    fn failing(&self) -> Vec<HostId> {
+        self.loads.iter().filter(|(_, load)| self.is_failing(load)).map(|(host, _)| *host).collect()
     }
 
     /// The hosts, with their health, ejection state and slow-start progress.
@@ -124,7 +167,7 @@ impl<D: Discipline> Publisher<D> {
             let (_, load) = loads.find(|(host, _)| **host == id).expect("every host has its counters");
             Arc::clone(load)
         };
-        self.cell.publish(Snapshot::of(&self.members, load));
+        self.cell.publish(Snapshot::sampling_above(self.exact, &self.members, load));
     }
 
     /// Resets the failure counts of hosts that are down, so that old failures do not eject a host once it recovers.
@@ -136,6 +179,7 @@ impl<D: Discipline> Publisher<D> {
     /// Creates counters for new hosts. The counters of a removed host are freed when its last request ends.
     fn count_hosts(&mut self) {
         let members = &self.members;
+        self.backoff.retain(members);
         self.loads.retain(|host, _| members.get(*host).is_some());
         for (host, _) in members.iter() {
             self.loads

@@ -11,7 +11,8 @@ pub const BALANCER: NodeId = NodeId(0);
 /// The attempt limit and timeouts of a request.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Config {
-    /// The maximum number of attempts, including the first. 0 counts as 1.
+    /// The maximum number of attempts that reach a host, including the first. 0 counts as 1. Together with
+    /// those that do not, a request has at most 255.
     pub tries: u8,
     /// The timeout of one attempt.
     pub try_ms: u32,

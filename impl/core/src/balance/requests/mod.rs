@@ -3,6 +3,7 @@
 //!
 //! * **Another host.** A retry goes to a host that this request has not tried.
 //! * **At most once.** A non-idempotent request is retried only if it did not reach its host.
+//! * **Refused connections.** An attempt that did not reach its host does not count towards the limit.
 //! * **Timeouts.** A host that does not answer costs one attempt timeout. The client gets the last failure.
 //! * **Retry budget.** The balancer refuses retries when too many requests fail, see
 //!   [`Retries`](super::Retries).
@@ -49,6 +50,7 @@ use serde::{Deserialize, Serialize};
 /// The retry state of one request. Nothing is persisted, because a request does not outlive its process.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Attempts {
+    /// The settings. `tries` grows with each attempt that did not reach its host.
     config: Config,
     /// The client that waits, and whether its request may be executed twice.
     client: Option<(RequestId, Repeat)>,
@@ -124,6 +126,9 @@ impl Attempts {
         self.last = Some((running, failure));
         let outcome = if failure == Failure::Late { Outcome::Late } else { Outcome::Failed };
         self.end(outcome, effects);
+        if failure == Failure::Unreached {
+            self.config.tries = self.config.tries.max(1).saturating_add(1);
+        }
         let is_unsafe = self.client.is_some_and(|(_, repeat)| repeat == Repeat::Unsafe);
         if is_unsafe && failure != Failure::Unreached {
             self.give_up(Stop::Unsafe, effects);

@@ -1,0 +1,55 @@
+//! The duration of repeated ejections, which grows so that a dead host is tried less and less often.
+
+use crate::balance::message::HostId;
+use crate::balance::state::{Member, Members};
+use std::collections::BTreeMap;
+
+/// The longest ejection, as a multiple of the first. A host that stays up for as long starts afresh.
+const MAX_MULTIPLE: u32 = 10;
+
+/// The hosts that were ejected recently.
+#[derive(Debug, Default)]
+pub(super) struct Backoff(BTreeMap<HostId, History>);
+
+#[derive(Debug, Default)]
+struct History {
+    ejections: u32,
+    /// The ticks for which the host has been up since its last ejection.
+    ticks_up: u32,
+}
+
+impl Backoff {
+    /// Runs `eject`, and multiplies the duration for each host of `failing` that it ejects.
+    pub(super) fn lengthen(
+        &mut self,
+        members: &mut Members,
+        failing: &[HostId],
+        eject: impl FnOnce(&mut Members) -> bool,
+    ) -> bool {
+        let up: Vec<_> =
+            failing.iter().filter(|host| members.get(**host).is_some_and(Member::is_up)).collect();
+        let is_new = eject(members);
+        for host in up {
+            if let Some(member) = members.hosts.get_mut(host).filter(|member| member.ejected > 0) {
+                let history = self.0.entry(*host).or_default();
+                *history = History { ejections: MAX_MULTIPLE.min(history.ejections + 1), ticks_up: 0 };
+                member.ejected = member.ejected.saturating_mul(history.ejections);
+            }
+        }
+        is_new
+    }
+
+    /// Forgets the hosts that have been up for long enough.
+    pub(super) fn tick(&mut self, members: &Members) {
+        let ticks = members.config().ejection.map_or(0, |ejection| ejection.ticks);
+        self.0.retain(|host, history| {
+            history.ticks_up += u32::from(members.get(*host).is_some_and(Member::is_up));
+            history.ticks_up < ticks.saturating_mul(MAX_MULTIPLE)
+        });
+    }
+
+    /// Forgets the hosts that were removed.
+    pub(super) fn retain(&mut self, members: &Members) {
+        self.0.retain(|host, _| members.get(*host).is_some());
+    }
+}

@@ -1,0 +1,232 @@
+//! Assigns a host to each attempt of a request, and acts on the attempt's result at once.
+
+use super::load::LiveSnapshot;
+use super::{InFlight, PickRequest, Picker, Publisher, Sound};
+use crate::balance::error::{Invalid, Refused};
+use crate::balance::message::{Config, HostId, Policy};
+use crate::balance::state::Member;
+use crate::sync::Ordering;
+
+/// The number of failures for which a timeout counts if the host sent no response at all during the attempt. A
+/// policy that compares loads gives a hanging host one request at a time, so five timeouts would take five deadlines.
+const SILENCE: u64 = 5;
+
+/// A [`Publisher`] and a [`Picker`] with one owner. Threads share it behind a mutex.
+///
+/// ```
+/// use quorate_core::balance::{Change, Config, Dispatcher, Ending, Host};
+///
+/// let mut dispatcher = Dispatcher::new(Config::default())?;
+/// dispatcher.publisher().publish(&[Change::Hosts(vec![Host::new(1, 1), Host::new(2, 1)])]);
+///
+/// let first = dispatcher.assign(7.into(), &[], |_| true)?;
+/// dispatcher.report(&first, Ending::Unreached);
+/// let second = dispatcher.assign(8.into(), &[(first.host(), Ending::Unreached)], |_| true)?;
+/// assert_ne!(first.host(), second.host());
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+///
+/// A host is *suspect* if it is down or removed, or has reached the ejection threshold.
+///
+/// * The failure that crosses the threshold ejects its host.
+/// * A retry prefers an untried host that is not suspect. If no untried host is eligible, it returns to one that
+///   only dropped the connection, or goes to an ejected one. An answer from the latter ends its ejection.
+/// * A retry uses no budget if the last attempt did not reach its host, or if it moves from a suspect host to one
+///   that is not. The requests in flight on a host that dies would otherwise exceed any fixed budget.
+#[derive(Debug)]
+pub struct Dispatcher {
+    publisher: Publisher,
+    picker: Picker,
+}
+
+/// How an attempt ended. All but [`Ending::Answered`] count as failures of the host.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+#[non_exhaustive]
+pub enum Ending {
+    /// The host answered.
+    Answered,
+    /// The host answered with a server error.
+    ServerError,
+    /// The request did not reach the host, for example because the connection was refused.
+    Unreached,
+    /// The connection broke before a response arrived.
+    Disconnected,
+    /// The attempt's timeout expired. It counts as five failures if the host sent no other response meanwhile.
+    TimedOut,
+    /// The client stopped waiting before the attempt's timeout.
+    Abandoned,
+}
+
+/// The host of an attempt. The attempt counts towards that host's load and limit until this value is dropped,
+/// so keep it until the response has been read.
+#[derive(Debug)]
+#[must_use]
+pub struct Assignment {
+    host: HostId,
+    guard: InFlight,
+    /// The host's number of responses when the attempt began.
+    responses: u64,
+    is_last_resort: bool,
+}
+
+impl Assignment {
+    fn new(host: HostId, guard: InFlight) -> Assignment {
+        Assignment {
+            host,
+            responses: guard.0.responses.load(Ordering::Relaxed),
+            guard,
+            is_last_resort: false,
+        }
+    }
+
+    /// The host.
+    pub fn host(&self) -> HostId {
+        self.host
+    }
+
+    /// Records a response time, like [`Pick::took`](super::Pick::took).
+    pub fn took(&self, us: u32, now_ms: u32) {
+        self.guard.took(us, now_ms);
+    }
+}
+
+type IsReady<'a> = &'a mut dyn FnMut(HostId) -> bool;
+
+impl Dispatcher {
+    /// A dispatcher without hosts.
+    ///
+    /// # Errors
+    /// If the configuration is invalid.
+    pub fn new(config: Config) -> Result<Dispatcher, Invalid> {
+        config.validate()?;
+        let publisher = Publisher::new(config);
+        Ok(Dispatcher { picker: publisher.picker(), publisher })
+    }
+
+    /// The publisher, which takes hosts, health, ticks and reloads.
+    pub fn publisher(&mut self) -> &mut Publisher {
+        &mut self.publisher
+    }
+
+    /// Picks the host for a request's next attempt. `failed` lists its earlier attempts in order, and `is_ready`
+    /// says whether a host can take a request now.
+    ///
+    /// # Errors
+    /// [`Refused::Full`] if the request should wait until a host is ready and below its limit. Any other error
+    /// says why there is no host for it.
+    pub fn assign(
+        &mut self,
+        request: PickRequest,
+        failed: &[(HostId, Ending)],
+        mut is_ready: impl FnMut(HostId) -> bool,
+    ) -> Result<Assignment, Refused> {
+        let Some(&(last, ending)) = failed.last() else { return self.first(request, &mut is_ready) };
+        let is_outage = ending != Ending::ServerError || self.is_suspect(last);
+        let next = match self.untried(request, failed, &mut is_ready) {
+            Err(Refused::Tried) if is_outage => self.last_resort(failed, &mut is_ready),
+            found => found,
+        }?;
+        let is_rescue = self.is_suspect(last) && !self.is_suspect(next.host);
+        let is_free = ending == Ending::Unreached || is_rescue;
+        if is_free || self.picker.budget.take() { Ok(next) } else { Err(Refused::Spent) }
+    }
+
+    /// Records how an attempt ended. Skip this call if the attempt says nothing about its host.
+    pub fn report(&mut self, attempt: &Assignment, ending: Ending) {
+        let load = &attempt.guard.0;
+        let responses = load.responses.load(Ordering::Relaxed);
+        if matches!(ending, Ending::Answered | Ending::ServerError) {
+            load.responses.store(responses + 1, Ordering::Relaxed);
+        }
+        match ending {
+            Ending::Answered => load.forgive(),
+            Ending::TimedOut if responses == attempt.responses => load.add_failures(SILENCE),
+            _ => load.add_failures(1),
+        }
+        if ending == Ending::Answered && attempt.is_last_resort {
+            self.publisher.readmit(attempt.host);
+        }
+        if self.publisher.is_failing(load) {
+            self.publisher.eject_failing();
+        }
+    }
+
+    /// Whether a new request would have to wait: hosts are eligible, but each is unready or at its limit.
+    pub fn is_full(&mut self, mut is_ready: impl FnMut(HostId) -> bool) -> bool {
+        let (limit, snapshot) = (self.publisher.members().config().limit, self.picker.snapshot());
+        let has_room = |(host, requests)| (limit == 0 || requests < u64::from(limit)) && is_ready(host);
+        !snapshot.hosts.is_empty() && !eligible(snapshot).any(has_room)
+    }
+
+    fn is_suspect(&self, host: HostId) -> bool {
+        !self.publisher.members().get(host).is_some_and(Member::is_up)
+            || self.publisher.load(host).is_some_and(|load| self.publisher.is_failing(load))
+    }
+
+    fn begin(&self, host: HostId, is_ready: IsReady<'_>) -> Option<Assignment> {
+        let guard = self.publisher.load(host)?.begin()?;
+        is_ready(host).then(|| Assignment::new(host, guard))
+    }
+
+    fn first(&mut self, request: PickRequest, is_ready: IsReady<'_>) -> Result<Assignment, Refused> {
+        let host = self.picker.peek(request)?;
+        let found = self.begin(host, is_ready).map_or_else(|| self.untried(request, &[], is_ready), Ok)?;
+        if self.picker.budget.can_earn() {
+            self.picker.budget.earn();
+        }
+        Ok(found)
+    }
+
+    /// A ready host that the request has not tried. Skips up to [`Policy::OTHERS`] suspect ones.
+    fn untried(
+        &mut self,
+        request: PickRequest,
+        failed: &[(HostId, Ending)],
+        is_ready: IsReady<'_>,
+    ) -> Result<Assignment, Refused> {
+        let mut excluded: Vec<HostId> = failed.iter().map(|(host, _)| *host).collect();
+        let (mut suspects, mut may_wait) = (Vec::new(), false);
+        loop {
+            let found = match self.picker.redirect(request, &excluded) {
+                Ok(pick) => Assignment::new(pick.host(), pick.into_guard()),
+                Err(why) => {
+                    return suspects.into_iter().next().ok_or(if may_wait { Refused::Full } else { why });
+                }
+            };
+            excluded.push(found.host);
+            if !is_ready(found.host) {
+                // Exclude all unready hosts at once, because each pick scans the list.
+                let hosts = eligible(self.picker.snapshot()).map(|(host, _)| host);
+                excluded.extend(hosts.filter(|host| !is_ready(*host)));
+                may_wait = true;
+            } else if self.is_suspect(found.host) && suspects.len() < Policy::OTHERS {
+                suspects.push(found);
+            } else {
+                return Ok(found);
+            }
+        }
+    }
+
+    /// A host for a request that has tried every eligible one. A host that dropped the connection may only have
+    /// closed an idle one, and an ejected host may have recovered.
+    fn last_resort(&self, failed: &[(HostId, Ending)], is_ready: IsReady<'_>) -> Result<Assignment, Refused> {
+        let usable =
+            self.publisher.members().iter().filter(|(_, host)| host.is_healthy && host.takes_requests());
+        let ranked = |(host, _)| match failed.iter().rfind(|(tried, _)| *tried == host) {
+            Some((_, Ending::Disconnected)) => Some((if self.is_suspect(host) { 2 } else { 0 }, host)),
+            Some(_) => None,
+            None => Some((1, host)),
+        };
+        let mut hosts: Vec<(u8, HostId)> = usable.filter_map(ranked).collect();
+        hosts.sort_unstable();
+        let refusal = if hosts.is_empty() { Refused::Tried } else { Refused::Full };
+        let found = hosts.iter().find_map(|(_, host)| self.begin(*host, is_ready)).ok_or(refusal)?;
+        Ok(Assignment { is_last_resort: true, ..found })
+    }
+}
+
+/// The hosts of all zones that take new requests, each with its number of requests in flight.
+fn eligible(near: &LiveSnapshot<Sound>) -> impl Iterator<Item = (HostId, u64)> {
+    let hosts = near.hosts.iter().chain(near.far.iter().flat_map(|far| &far.hosts));
+    hosts.map(|host| (host.id, host.load.in_flight()))
+}
