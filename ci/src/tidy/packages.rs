@@ -16,6 +16,7 @@ const ALLOWED: &[(&str, &str)] = &[
     ("impl/machine", "impl/flat"),
     ("impl/wire", "impl/machine"),
     ("impl/core", "impl/flat impl/machine"),
+    ("impl/proxy", "impl/tower"),
     ("impl/server", "impl/"),
     ("impl/", "impl/core impl/flat impl/machine"),
     ("model", "checks/spec impl/flat"),

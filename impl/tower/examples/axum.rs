@@ -1,20 +1,21 @@
 //! An axum server that balances its requests over three backend servers, one of which hangs. Run
 //! `cargo run -p quorate-tower --example axum`, and then `curl localhost:3000`.
 
-use axum::{Router, extract::State, http::StatusCode, routing::get};
-use http_body_util::{BodyExt, Full};
-use hyper::body::Bytes;
-use hyper_util::{
-    client::legacy::{Client, connect::HttpConnector},
-    rt::TokioExecutor,
+use axum::{
+    Router,
+    body::Body,
+    extract::State,
+    http::StatusCode,
+    response::{IntoResponse, Response},
+    routing::get,
 };
-use quorate_tower::{Balance, Config, balance};
+use hyper_util::{client::legacy::Client, rt::TokioExecutor};
+use quorate_tower::{Config, HttpBalance, Replay, balance_http};
 use tokio::net::TcpListener;
-use tower::{ServiceExt, discover::ServiceList, util::BoxCloneService};
+use tower::{ServiceExt, discover::ServiceList, util::BoxService};
 
-type Request = http::Request<Full<Bytes>>;
-type Server =
-    BoxCloneService<Request, http::Response<hyper::body::Incoming>, hyper_util::client::legacy::Error>;
+type Request = http::Request<Replay<Body>>;
+type Server = BoxService<Request, Response<hyper::body::Incoming>, hyper_util::client::legacy::Error>;
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn std::error::Error>> {
@@ -37,34 +38,35 @@ async fn router() -> Result<Router, Box<dyn std::error::Error>> {
     }
 
     // One client per backend, and a balancer over them.
-    let client: Client<HttpConnector, Full<Bytes>> = Client::builder(TokioExecutor::new()).build_http();
+    let client = Client::builder(TokioExecutor::new()).build_http();
     let servers = addresses.into_iter().map(move |address| {
         let to_server = move |mut request: Request| {
             *request.uri_mut() =
                 format!("http://{address}/").parse().expect("expected the address to form a valid URI");
             request
         };
-        client.clone().map_request(to_server).boxed_clone()
+        client.clone().map_request(to_server).boxed()
     });
     let mut config = Config::default();
     config.requests.try_ms = 500;
-    let (balance, discovery) = balance(ServiceList::new::<Request>(servers), config)?;
+    let (balance, discovery) = balance_http(ServiceList::new::<Request>(servers), config)?;
     tokio::spawn(discovery.run(|never| match never {}));
     Ok(Router::new().route("/", get(front)).with_state(balance))
 }
 
-async fn front(State(balance): State<Balance<Server>>) -> Result<Bytes, (StatusCode, String)> {
-    let response = balance.oneshot(Request::default()).await;
-    let response = response.map_err(|error| (StatusCode::BAD_GATEWAY, error.to_string()))?;
-    let body = response.into_body().collect().await;
-    body.map(|body| body.to_bytes()).map_err(|error| (StatusCode::BAD_GATEWAY, error.to_string()))
+/// Streams the request to a backend, and the response back.
+async fn front(State(balance): State<HttpBalance<Server>>, request: axum::extract::Request) -> Response {
+    match balance.oneshot(request).await {
+        Ok(response) => response.into_response(),
+        Err(error) => (StatusCode::BAD_GATEWAY, error.to_string()).into_response(),
+    }
 }
 
 #[tokio::test]
 async fn every_request_is_answered() {
     let router = router().await.expect("expected the servers to start");
     for _ in 0..6 {
-        let Ok(response) = router.clone().oneshot(Request::default()).await;
+        let Ok(response) = router.clone().oneshot(http::Request::new(Body::empty())).await;
         assert_eq!(response.status(), StatusCode::OK);
     }
 }

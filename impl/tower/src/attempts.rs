@@ -1,249 +1,288 @@
-//! Runs one request with its retries. The state machine [`Attempts`] decides when to retry or give up, and
-//! this module performs the state machine's effects.
+//! Runs one request with its retries. The state machine [`Attempts`] decides when to retry or give up, the
+//! dispatcher decides where, and this module performs their decisions.
 
 use crate::{
-    Classify, Error,
-    shared::{Shared, lock},
+    body::{Progress, Upload},
+    classify::Classify,
+    error::Error,
+    shared::{Lease, Shared, Started, lock},
 };
 use quorate_core::balance::{
-    HostId, Outcome, Pick, PickRequest, Refused,
+    Ending, HostId, Refused,
     requests::{
-        Attempt, AttemptMessage, Attempts, BALANCER, ClientInput, Failure, Repeat, Reply, Stop, Timer,
+        Attempt, AttemptMessage, Attempts, BALANCER, ClientInput, Config, Failure, Repeat, Reply, Stop, Timer,
     },
 };
-use quorate_machine::{Driver, NodeId, Output, RequestId};
-use std::{future::Future, pin::Pin, sync::LazyLock, time::Duration};
-use tokio::time::{Instant, sleep_until};
-use tower::{Service, ServiceExt};
-
-/// How many times to pick another host if the picked one was just removed. After that, the attempt counts as failed.
-const MAX_REPICKS: u8 = 3;
+use quorate_machine::{Driver, NodeId, RequestId, Shell};
+use std::{
+    pin::{Pin, pin},
+    sync::Arc,
+    time::Duration,
+};
+use tokio::time::{Instant, timeout_at};
+use tower::Service;
 
 /// The future of a service's response.
 pub(crate) type Call<T, E> = Pin<Box<dyn Future<Output = Result<T, E>> + Send>>;
 
-/// An attempt in flight.
-struct Running<S: Service<R>, R> {
-    to: Attempt,
-    pick: Pick,
-    since: Instant,
-    call: Call<S::Response, S::Error>,
-}
-
-/// The deadlines of the current attempt and of the whole request.
-#[derive(Default)]
-struct Deadlines {
-    one: Option<Instant>,
+/// The effects of the state machine that are still to be performed.
+struct Agenda {
+    config: Config,
+    now: Instant,
+    /// The number of the attempt to make.
+    number: u8,
+    reply: Option<Reply>,
+    /// The deadlines of the current attempt and of the whole request.
+    one: Instant,
     total: Option<Instant>,
 }
 
-impl Deadlines {
-    fn of(&mut self, timer: Timer) -> &mut Option<Instant> {
+impl Agenda {
+    fn deadline(&self) -> (Instant, Timer) {
+        self.total
+            .filter(|total| *total <= self.one)
+            .map_or((self.one, Timer::Try), |total| (total, Timer::Total))
+    }
+}
+
+fn ms(count: u32) -> Duration {
+    Duration::from_millis(count.into())
+}
+
+impl Shell<Attempts> for Agenda {
+    fn send(&mut self, _: NodeId, message: AttemptMessage) {
+        if let AttemptMessage::Try { number, .. } = message {
+            self.number = number;
+        }
+    }
+
+    fn reply(&mut self, _: RequestId, reply: Reply) {
+        self.reply = Some(reply);
+    }
+
+    fn set_timer(&mut self, timer: Timer) {
         match timer {
-            Timer::Try => &mut self.one,
-            Timer::Total => &mut self.total,
+            Timer::Try => self.one = self.now + ms(self.config.try_ms),
+            Timer::Total => self.total = Some(self.now + ms(self.config.total_ms)),
         }
     }
 
-    /// Waits for the earlier deadline, and returns its timer.
-    async fn next(&self) -> Timer {
-        let both = [(self.one, Timer::Try), (self.total, Timer::Total)];
-        let armed = both.into_iter().filter_map(|(at, timer)| Some((at?, timer)));
-        match armed.min_by_key(|(at, _)| *at) {
-            Some((at, timer)) => {
-                sleep_until(at).await;
-                timer
-            }
-            None => std::future::pending().await,
-        }
-    }
+    /// Nothing waits for a deadline between the end of an attempt and its next `set_timer`.
+    fn cancel_timer(&mut self, _: Timer) {}
+
+    fn write(&mut self, (): ()) {}
+
+    fn publish(&mut self, (): ()) {}
 }
 
-/// A request in flight. Dropping it cancels the call to the host, and ends the request's [`Pick`].
-pub(crate) struct Serving<S: Service<R>, C, R> {
-    shared: Shared<S, C>,
-    /// The hash key from `Classify::key`.
+/// A request in flight. Dropping it cancels the call to the host.
+pub(crate) struct Serving<S: Service<R>, C, R, E> {
+    shared: Arc<Shared<S>>,
+    classify: C,
+    convert: fn(S::Error) -> E,
     key: u64,
-    /// The request, until it is sent.
+    repeat: Repeat,
+    /// The request for the next attempt, and the copy from which later ones are made.
     request: Option<R>,
-    /// A copy of the request for retries.
     spare: Option<R>,
-    running: Option<Running<S, R>>,
-    /// The result of the last attempt that got one.
-    answer: Option<Result<S::Response, S::Error>>,
-    deadlines: Deadlines,
+    upload: Option<Upload>,
+    failed: Vec<(HostId, Ending)>,
+    /// The first attempt starts at once, so that the balancer's next `poll_ready` counts it.
+    first: Option<(Lease, Started<S, R>)>,
+    /// The attempt in flight, and when it began.
+    running: Option<(Lease, Instant)>,
 }
 
-/// A dropped request counts as a failure of its host only if the client had waited for at least 1/`PATIENCE`
-/// of the attempt timeout.
-const PATIENCE: u32 = 50;
+impl<S: Service<R>, C, R, E> Serving<S, C, R, E> {
+    fn progress(&self) -> Option<Progress> {
+        self.upload.as_deref().map(|upload| *lock(upload))
+    }
 
-impl<S: Service<R>, C, R> Drop for Serving<S, C, R> {
-    /// Ends the pick of the attempt in flight. If the client gave up almost at once, the outcome is `Cancelled`.
-    /// If the client had waited, the outcome is `Abandoned`, which counts as a failure of the host.
+    /// Ends the attempt in flight. It stays counted until the result is dropped.
+    fn end(&mut self, ending: Ending) -> Option<Lease> {
+        let (lease, since) = self.running.take()?;
+        self.shared.report(&lease, ending, since);
+        self.failed.extend((ending != Ending::Answered).then_some((lease.assignment.host(), ending)));
+        Some(lease)
+    }
+}
+
+impl<S: Service<R>, C, R, E> Drop for Serving<S, C, R, E> {
+    /// A dropped request counts as a failure of its host if it has waited twice as long as usual and at least 5 ms,
+    /// or for a fiftieth of the attempt timeout. So an outer timeout ejects a hanging host.
     fn drop(&mut self) {
-        if let Some(Running { pick, since, .. }) = self.running.take() {
-            let patience = Duration::from_millis(self.shared.bounds.try_ms.into()) / PATIENCE;
-            let is_hasty = since.elapsed() < patience || std::thread::panicking();
-            pick.end(if is_hasty { Outcome::Cancelled } else { Outcome::Abandoned });
+        let Some((_, since)) = self.running else { return };
+        let since = match self.progress() {
+            Some(Progress::Starved | Progress::Failed) => return,
+            Some(Progress::Moved(at)) => since.max(at),
+            None => since,
+        };
+        let state = self.shared.lock();
+        let patience = (2 * state.latency).max(ms(5)).min(ms(state.config.requests.try_ms) / 50);
+        drop(state);
+        if since.elapsed() >= patience && !std::thread::panicking() {
+            self.end(Ending::Abandoned);
         }
     }
 }
 
-impl<S, C, R> Serving<S, C, R>
-where
-    S: Service<R> + Clone + Send + 'static,
-    S::Future: Send,
-    C: Classify<R, S::Response, S::Error>,
-    R: Send + 'static,
-{
-    pub(crate) fn new(shared: Shared<S, C>, request: R) -> Self {
-        let (key, spare) = (shared.classify.key(&request), shared.classify.copy(&request));
-        let request = Some(request);
-        Serving { shared, key, request, spare, running: None, answer: None, deadlines: Deadlines::default() }
+impl<S: Service<R>, C: Classify<R, S::Response, E>, R, E> Serving<S, C, R, E> {
+    pub(crate) fn new(
+        shared: Arc<Shared<S>>,
+        classify: C,
+        convert: fn(S::Error) -> E,
+        request: R,
+        upload: Option<Upload>,
+    ) -> Self {
+        let (key, repeat, spare) =
+            (classify.key(&request), classify.repeat(&request), classify.copy(&request));
+        let mut request = Some(request);
+        let first = shared.start(key, &[], &mut request).ok();
+        Serving {
+            shared,
+            classify,
+            convert,
+            key,
+            repeat,
+            request,
+            spare,
+            upload,
+            failed: Vec::new(),
+            first,
+            running: None,
+        }
     }
 
     /// Tries one host after another until the request is answered or may not be retried.
-    pub(crate) async fn run(mut self) -> Result<S::Response, Error<S::Error>> {
-        let repeat =
-            self.request.as_ref().map_or(Repeat::Unsafe, |request| self.shared.classify.repeat(request));
-        let mut bounds = self.shared.bounds;
-        if self.spare.is_none() {
-            bounds.tries = 1;
-        }
-        let mut wanted = Vec::new();
-        let mut attempts = Driver::<Attempts>::start(&bounds, NodeId(1), &(), &mut wanted);
-        attempts.request(RequestId(0), ClientInput::Begin(repeat), &mut wanted);
+    pub(crate) async fn run(&mut self) -> Result<(S::Response, Option<Lease>), Error<E>> {
+        let (config, now) = (self.shared.lock().config.requests, Instant::now());
+        let agenda = &mut Agenda { config, now, number: 0, reply: None, one: now, total: None };
+        let mut attempts = Driver::<Attempts>::start(&config, NodeId(1), &(), agenda);
+        attempts.request(RequestId(0), ClientInput::Begin(self.repeat), agenda);
+        // The result of the last attempt, unless that timed out.
+        let mut answer = None;
         loop {
-            while !wanted.is_empty() {
-                for output in std::mem::take(&mut wanted) {
-                    if let Output::Reply { response, .. } = output {
-                        return finish(response, self.answer.take());
-                    }
-                    self.perform(output, &mut attempts, &mut wanted);
+            let (lease, started) = match self.first.take() {
+                Some(first) => first,
+                // This future is large, and most requests do not need it.
+                None => match Box::pin(self.start(agenda)).await {
+                    Ok(started) => started,
+                    Err(Stop::Refused(why)) if self.failed.is_empty() => return Err(Error::Refused(why)),
+                    Err(why) => return finish(answer, None, why),
+                },
+            };
+            let to = Attempt { number: agenda.number, host: lease.assignment.host() };
+            drop(answer.take());
+            self.running = Some((lease, agenda.now));
+            attempts.message(BALANCER, AttemptMessage::Sent(to), agenda);
+            let (is_sent, result) = match started {
+                Ok(call) => (true, self.within_deadlines(pin!(call), agenda).await),
+                Err(error) => (false, Ok(Err(error))),
+            };
+            let ending = match result {
+                Ok(result) => {
+                    let result = answer.insert(result.map_err(self.convert));
+                    let (failure, ending) = self.judge(is_sent, result.as_ref());
+                    let message =
+                        failure.map_or(AttemptMessage::Answered(to), |it| AttemptMessage::Failed(to, it));
+                    attempts.message(BALANCER, message, agenda);
+                    ending
                 }
+                Err(timer) => {
+                    attempts.timer(timer, agenda);
+                    // Earlier attempts may have left this host hardly any of the total time.
+                    let is_cut_short = timer == Timer::Total && agenda.now > now;
+                    if is_cut_short { Ending::Abandoned } else { Ending::TimedOut }
+                }
+            };
+            if self.progress() == Some(Progress::Failed) {
+                return finish(answer, None, Stop::Unsafe);
             }
-            tokio::select! {
-                // A ready response wins, even if this task was delayed until after the deadline.
-                biased;
-                (to, answer) = next_response(&mut self.running) => {
-                    let message = match self.shared.classify.failure(answer.as_ref()) {
-                        Some(failure) => AttemptMessage::Failed(to, failure),
-                        None => AttemptMessage::Answered(to),
-                    };
-                    self.answer = Some(answer);
-                    attempts.message(BALANCER, message, &mut wanted);
+            match (self.end(ending), agenda.reply) {
+                (_, Some(Reply::Failed { last: Some((_, Failure::Late)), why })) => {
+                    return Err(Error::Late(why));
                 }
-                timer = self.deadlines.next() => {
-                    *self.deadlines.of(timer) = None;
-                    attempts.timer(timer, &mut wanted);
-                }
+                (lease, Some(Reply::Failed { why, .. })) => return finish(answer, lease, why),
+                (lease, Some(Reply::Served(_))) => return finish(answer, lease, Stop::Tries),
+                (_, None) => {}
             }
         }
     }
 
-    /// Carries out one effect of the state machine.
-    fn perform(
+    /// What a result means for the request, and for its host.
+    fn judge(&self, is_sent: bool, result: Result<&S::Response, &E>) -> (Option<Failure>, Ending) {
+        let failure = if is_sent { self.classify.failure(result) } else { Some(Failure::Unreached) };
+        let ending = match (failure, result) {
+            (None, Ok(response)) if self.classify.is_fault(response) => Ending::ServerError,
+            (None, _) => Ending::Answered,
+            (Some(Failure::Unreached), _) => Ending::Unreached,
+            (Some(Failure::Late), _) => Ending::TimedOut,
+            (Some(Failure::Broken), Ok(_)) => Ending::ServerError,
+            (Some(Failure::Broken), Err(_)) => Ending::Disconnected,
+        };
+        (failure, ending)
+    }
+
+    /// Starts an attempt. Waits until the total deadline if the hosts are full, or if none was discovered yet.
+    async fn start(&mut self, agenda: &mut Agenda) -> Result<(Lease, Started<S, R>), Stop> {
+        if self.request.is_none() {
+            self.request =
+                Some(self.spare.as_ref().and_then(|spare| self.classify.copy(spare)).ok_or(Stop::Tries)?);
+        }
+        let deadline = agenda.total.unwrap_or_else(|| Instant::now() + ms(agenda.config.try_ms));
+        let (shared, mut turn) = (&*self.shared, None);
+        loop {
+            let (changed, is_discovered) = (shared.changed.notified(), shared.lock().is_discovered);
+            agenda.now = Instant::now();
+            let why = match shared.start(self.key, &self.failed, &mut self.request) {
+                Err(why) if (why == Refused::Full || !is_discovered) && agenda.now < deadline => {
+                    Stop::Refused(why)
+                }
+                result => return result.map_err(Stop::Refused),
+            };
+            // A retry may be waiting for one particular host, so it must not hold up the queue.
+            if turn.is_none() && self.failed.is_empty() {
+                turn = Some(timeout_at(deadline, shared.queue.acquire()).await.map_err(|_| why)?);
+            } else {
+                timeout_at(deadline, changed).await.map_err(|_| why)?;
+                tokio::task::coop::consume_budget().await;
+            }
+        }
+    }
+
+    /// Waits for a call. A result that is ready wins even after the deadline. The timeouts restart whenever the
+    /// request body moves, and stand still while the host waits for the client.
+    async fn within_deadlines<F: Future>(
         &mut self,
-        output: Output<Attempts>,
-        attempts: &mut Driver<Attempts>,
-        wanted: &mut Vec<Output<Attempts>>,
-    ) {
-        match output {
-            Output::Send { message: AttemptMessage::Try { number, tried }, .. } => {
-                let message = self.send(number, &tried);
-                attempts.message(BALANCER, message, wanted);
-            }
-            Output::Send { message: AttemptMessage::Over { outcome, .. }, .. } => {
-                if let Some(Running { pick, since, .. }) = self.running.take() {
-                    let us = since.elapsed().as_micros().try_into().unwrap_or(u32::MAX);
-                    let most = self.shared.bounds.try_ms.saturating_mul(1_000);
-                    match outcome {
-                        Outcome::Answered | Outcome::Late => pick.took(us, now_ms()),
-                        // Record at least the attempt timeout as the latency, so that failing fast does not
-                        // attract requests.
-                        Outcome::Failed => pick.took(us.max(most), now_ms()),
-                        Outcome::Cancelled | Outcome::Abandoned => {}
-                    }
-                    pick.end(outcome);
-                }
-            }
-            Output::SetTimer(timer) => {
-                let delay = Duration::from_millis(attempts.machine().delay_ms(timer));
-                *self.deadlines.of(timer) = Some(Instant::now() + delay);
-            }
-            Output::CancelTimer(timer) => *self.deadlines.of(timer) = None,
-            Output::Reply { .. } | Output::Send { .. } | Output::Publish(()) | Output::Write(()) => {}
-        }
-    }
-
-    /// Picks a host, and finds its service.
-    fn pick(&self, number: u8, tried: &[HostId]) -> Result<(Pick, Option<S>), Refused> {
-        let mut gone = 0;
+        mut call: Pin<&mut F>,
+        agenda: &mut Agenda,
+    ) -> Result<F::Output, Timer> {
         loop {
-            let request = PickRequest { random: fastrand::u64(..), key: self.key, now_ms: now_ms() };
-            let mut picker = lock(&self.shared.picker);
-            let pick = if number == 1 { picker.pick(request) } else { picker.retry(request, tried) }?;
-            drop(picker);
-            let service = self.shared.hosts.lock().get(&pick.host()).cloned();
-            if service.is_some() || gone == MAX_REPICKS {
-                return Ok((pick, service));
+            let (deadline, timer) = agenda.deadline();
+            if let Ok(result) = timeout_at(deadline, call.as_mut()).await {
+                return Ok(result);
             }
-            // The host was removed after this snapshot was published, so a newer snapshot exists.
-            pick.end(Outcome::Cancelled);
-            gone += 1;
+            let moved = match self.progress() {
+                Some(Progress::Starved) => Instant::now() + ms(1),
+                Some(Progress::Moved(at)) => at,
+                Some(Progress::Failed) | None => return Err(timer),
+            };
+            agenda.one = agenda.one.max(moved + ms(agenda.config.try_ms));
+            agenda.total = agenda.total.map(|total| total.max(moved + ms(agenda.config.total_ms)));
+            if agenda.deadline().0 == deadline {
+                return Err(timer);
+            }
         }
-    }
-
-    /// Picks a host, and sends it the request.
-    fn send(&mut self, number: u8, tried: &[HostId]) -> AttemptMessage {
-        let (pick, service) = match self.pick(number, tried) {
-            Ok(found) => found,
-            Err(why) => return AttemptMessage::Refused { number, why },
-        };
-        let to = Attempt { number, host: pick.host() };
-        let copy = || self.shared.classify.copy(self.spare.as_ref()?);
-        let request = if service.is_some() { self.request.take().or_else(copy) } else { None };
-        let Some((service, request)) = service.zip(request) else {
-            // The host was removed, or the request could not be copied. Nothing was sent, so the host is not
-            // at fault.
-            pick.end(Outcome::Cancelled);
-            return AttemptMessage::Failed(to, Failure::Unreached);
-        };
-        let call = Box::pin(service.oneshot(request));
-        self.running = Some(Running { to, pick, since: Instant::now(), call });
-        AttemptMessage::Sent(to)
-    }
-}
-
-/// Waits for the response of the attempt in flight. Never completes if there is none.
-async fn next_response<S: Service<R>, R>(
-    running: &mut Option<Running<S, R>>,
-) -> (Attempt, Result<S::Response, S::Error>) {
-    match running {
-        Some(Running { to, call, .. }) => (*to, call.await),
-        None => std::future::pending().await,
     }
 }
 
 /// The result for the client. It is the last response, even if that counted as a host failure. If there was
 /// no response, it is an error that says why.
-fn finish<T, E>(reply: Reply, answer: Option<Result<T, E>>) -> Result<T, Error<E>> {
-    let why = match reply {
-        Reply::Failed { last: Some((_, Failure::Late)), why } => return Err(Error::Late(why)),
-        Reply::Failed { last: None, why: Stop::Refused(why) } => return Err(Error::Refused(why)),
-        Reply::Failed { why, .. } => why,
-        Reply::Served(_) => Stop::Tries,
-    };
-    match answer {
-        Some(answer) => answer.map_err(|error| Error::Host(error, why)),
-        // Every picked host was removed before the request could be sent.
-        None => Err(Error::Refused(Refused::NoHosts)),
-    }
-}
-
-/// The milliseconds since the first request of this process. The value may wrap around.
-fn now_ms() -> u32 {
-    static START: LazyLock<Instant> = LazyLock::new(Instant::now);
-    START.elapsed().as_millis() as u32
+fn finish<T, E>(
+    answer: Option<Result<T, E>>,
+    lease: Option<Lease>,
+    why: Stop,
+) -> Result<(T, Option<Lease>), Error<E>> {
+    let response = answer.ok_or(Error::Late(why))?.map_err(|error| Error::Host(error, why))?;
+    Ok((response, lease))
 }

@@ -1,5 +1,6 @@
 //! Classifying requests and responses, to decide on retries.
 
+use crate::{body::Replay, error::HostError, hash::HashKey};
 use quorate_core::balance::requests::{Failure, Repeat};
 use std::{error::Error, io};
 
@@ -36,6 +37,13 @@ pub trait Classify<Request, Response, Error> {
     /// this result.
     fn failure(&self, answer: Result<&Response, &Error>) -> Option<Failure>;
 
+    /// Whether a response that is no [`failure`](Classify::failure) still counts towards its host's ejection. The
+    /// client gets it without a retry.
+    fn is_fault(&self, response: &Response) -> bool {
+        let _ = response;
+        false
+    }
+
     /// The hash key, such as a client or object id, for [`Policy::Hash`](crate::Policy::Hash).
     fn key(&self, request: &Request) -> u64 {
         let _ = request;
@@ -44,7 +52,8 @@ pub trait Classify<Request, Response, Error> {
 }
 
 /// The classifier for HTTP. Idempotent methods may be retried (RFC 9110, section 9.2.2). Statuses 502, 503
-/// and 504 count as host failures; if the last attempt gets one, the client receives that response.
+/// and 504 count as host failures; if the last attempt gets one, the client receives that response. Status
+/// 500 counts too, but is not retried. The request extensions [`Repeat`] and [`HashKey`] override the defaults.
 ///
 /// A request whose connection is refused has not reached its host, so even a POST is then retried. That is
 /// safe only if the hosts' services do not follow redirects, because the refusal could come from the
@@ -58,23 +67,75 @@ impl<B: Clone, C, E: Error + 'static> Classify<http::Request<B>, http::Response<
     }
 
     fn repeat(&self, request: &http::Request<B>) -> Repeat {
-        if request.method().is_idempotent() { Repeat::Safe } else { Repeat::Unsafe }
+        repeat(request)
     }
 
     fn failure(&self, answer: Result<&http::Response<C>, &E>) -> Option<Failure> {
-        match answer {
-            Ok(response) => matches!(response.status().as_u16(), 502..=504).then_some(Failure::Broken),
-            Err(error) if is_unreached(error) => Some(Failure::Unreached),
-            Err(_) => Some(Failure::Broken),
-        }
+        failure(answer)
+    }
+
+    fn is_fault(&self, response: &http::Response<C>) -> bool {
+        is_fault(response)
     }
 
     /// The FNV-1a hash of the request's path, so that requests for the same path go to the same host.
     fn key(&self, request: &http::Request<B>) -> u64 {
-        let path = request.uri().path_and_query().map_or("", |path| path.as_str());
-        let mix = |hash: u64, byte: u8| (hash ^ u64::from(byte)).wrapping_mul(0x100_0000_01B3);
-        path.bytes().fold(0xCBF2_9CE4_8422_2325, mix)
+        key(request)
     }
+}
+
+/// The rules of [`Http`], for a body that is replayed instead of cloned.
+#[derive(Clone, Copy)]
+pub(crate) struct Streaming;
+
+impl<B, C> Classify<http::Request<Replay<B>>, http::Response<C>, HostError> for Streaming {
+    fn copy(&self, request: &http::Request<Replay<B>>) -> Option<http::Request<Replay<B>>> {
+        let mut copy = http::Request::new(request.body().copy()?);
+        *copy.method_mut() = request.method().clone();
+        *copy.uri_mut() = request.uri().clone();
+        *copy.version_mut() = request.version();
+        *copy.headers_mut() = request.headers().clone();
+        *copy.extensions_mut() = request.extensions().clone();
+        Some(copy)
+    }
+
+    fn repeat(&self, request: &http::Request<Replay<B>>) -> Repeat {
+        repeat(request)
+    }
+
+    fn failure(&self, answer: Result<&http::Response<C>, &HostError>) -> Option<Failure> {
+        failure(answer)
+    }
+
+    fn is_fault(&self, response: &http::Response<C>) -> bool {
+        is_fault(response)
+    }
+
+    fn key(&self, request: &http::Request<Replay<B>>) -> u64 {
+        key(request)
+    }
+}
+
+pub(crate) fn repeat<B>(request: &http::Request<B>) -> Repeat {
+    let by_method = if request.method().is_idempotent() { Repeat::Safe } else { Repeat::Unsafe };
+    request.extensions().get().copied().unwrap_or(by_method)
+}
+
+fn failure<C, E: Error + 'static>(answer: Result<&http::Response<C>, &E>) -> Option<Failure> {
+    match answer {
+        Ok(response) => matches!(response.status().as_u16(), 502..=504).then_some(Failure::Broken),
+        Err(error) if is_unreached(error) => Some(Failure::Unreached),
+        Err(_) => Some(Failure::Broken),
+    }
+}
+
+fn is_fault<C>(response: &http::Response<C>) -> bool {
+    response.status() == http::StatusCode::INTERNAL_SERVER_ERROR
+}
+
+fn key<B>(request: &http::Request<B>) -> u64 {
+    let path = request.uri().path_and_query().map_or("", |path| path.as_str());
+    request.extensions().get().copied().unwrap_or_else(|| HashKey::new(path.as_bytes())).0
 }
 
 /// Whether the error or one of its sources is a refused connection, which proves that the request was not

@@ -1,13 +1,19 @@
-//! The balancer's background task. It tracks added and removed hosts, ejects failing hosts, and readmits them.
+//! The balancer's background task. It tracks added and removed hosts, and readmits ejected ones.
 
-use crate::shared::Hosts;
-use quorate_core::balance::{Change, Config, Host, HostId, Invalid, Publisher};
+use crate::{
+    config::{self, HostSettings},
+    hash,
+    shared::{Entry, Shared, State},
+};
+use quorate_core::balance::{Config, HostId, Invalid};
 use std::{
     collections::BTreeMap,
     future::{Future, poll_fn},
+    hash::Hash,
+    panic::AssertUnwindSafe,
     pin::{Pin, pin},
+    sync::Arc,
     task::{Context, Poll, Waker},
-    time::Duration,
 };
 use tokio::{
     sync::watch,
@@ -19,20 +25,25 @@ use tower::discover::{self, Discover};
 /// The maximum number of changes that are published in one snapshot.
 const MAX_CHANGES: usize = 10_000;
 
+type Describe<K> = AssertUnwindSafe<Box<dyn Fn(&K) -> HostSettings + Send + Sync>>;
+
+/// For each key of a batch, whether it was removed, and the service that it has in the end.
+type Changes<D> = BTreeMap<<D as Discover>::Key, (bool, Option<<D as Discover>::Service>)>;
+
 /// The background task of a balancer. You must spawn [`run`](Discovery::run). Otherwise the balancer does not
-/// notice added and removed hosts, and does not eject failing ones.
+/// notice added and removed hosts, and does not readmit ejected ones.
 pub struct Discovery<D: Discover> {
     discover: Pin<Box<D>>,
     /// Whether the `Discover` stream has ended.
     is_over: bool,
     /// An error that `run` has not yet reported.
     failed: Option<D::Error>,
-    publisher: Publisher,
-    hosts: Hosts<D::Service>,
-    keys: BTreeMap<D::Key, Host>,
+    shared: Arc<Shared<D::Service>>,
+    keys: BTreeMap<D::Key, HostId>,
     next: u64,
     weight: fn(&D::Key) -> u32,
-    tick: Duration,
+    describe: Option<Describe<D::Key>>,
+    hash: Option<fn(&D::Key) -> u64>,
     reloader: Reloader,
 }
 
@@ -50,7 +61,7 @@ pub struct Reloader(watch::Sender<Config>);
 
 impl Reloader {
     /// Sends a configuration to the [`Discovery::run`] task, which applies the latest one when it is next
-    /// polled. The hosts keep their state: see [`Publisher::reload`].
+    /// polled. The hosts keep their state: see [`Publisher::reload`](quorate_core::balance::Publisher::reload).
     ///
     /// # Errors
     /// If the configuration is invalid. The old one then stays in effect.
@@ -65,12 +76,24 @@ impl<D: Discover> Discovery<D>
 where
     D::Key: Clone + Ord,
 {
-    pub(crate) fn new(discover: D, publisher: Publisher, hosts: Hosts<D::Service>, tick: Duration) -> Self {
-        let (discover, keys) = (Box::pin(discover), BTreeMap::new());
-        let (is_over, failed, weight) = (false, None, (|_| 1) as fn(&D::Key) -> u32);
-        let reloader = Reloader(watch::Sender::new(*publisher.members().config()));
-        let mut discovery =
-            Discovery { discover, is_over, failed, publisher, hosts, keys, next: 0, weight, tick, reloader };
+    pub(crate) fn new(
+        discover: D,
+        shared: Arc<Shared<D::Service>>,
+        hash: Option<fn(&D::Key) -> u64>,
+    ) -> Self {
+        let reloader = Reloader(watch::Sender::new(shared.lock().config.balancer));
+        let mut discovery = Discovery {
+            discover: Box::pin(discover),
+            is_over: false,
+            failed: None,
+            shared,
+            keys: BTreeMap::new(),
+            next: 0,
+            hash,
+            weight: |_| 1,
+            describe: None,
+            reloader,
+        };
         // Take the hosts that are already available, so that the first request finds them.
         let mut context = Context::from_waker(Waker::noop());
         loop {
@@ -88,9 +111,34 @@ where
 
     /// Sets each host's weight from its key. The default weight is 1. A host of weight 0 gets no requests.
     pub fn weigh(mut self, weight: fn(&D::Key) -> u32) -> Self {
-        self.weight = weight;
-        self.keys.iter_mut().for_each(|(key, host)| host.weight = weight(key));
-        self.publish();
+        (self.weight, self.describe) = (weight, None);
+        self.refresh();
+        self
+    }
+
+    /// Sets each host's weight, zone and health from its key. `describe` is called for a new host, and for all
+    /// hosts at each tick, so it can read a table that changes.
+    pub fn describe(mut self, describe: impl Fn(&D::Key) -> HostSettings + Send + Sync + 'static) -> Self {
+        self.describe = Some(AssertUnwindSafe(Box::new(describe)));
+        self.refresh();
+        self
+    }
+
+    /// Places each host on the hash ring by the hash of its key, so that balancers agree whatever their history.
+    /// Otherwise they agree only if they have discovered the same batches of hosts.
+    pub fn hash_keys(mut self) -> Self
+    where
+        D::Key: Hash,
+    {
+        self.hash = Some(hash::of);
+        self.shared.change(|state| {
+            let mut old = std::mem::take(&mut state.hosts);
+            for (key, id) in &mut self.keys {
+                let host = old.remove(&std::mem::replace(id, HostId(hash::of(key))));
+                state.hosts.extend(host.map(|host| (*id, host)));
+            }
+            state.publish();
+        });
         self
     }
 
@@ -105,24 +153,27 @@ where
     /// # Panics
     /// Outside a tokio runtime with timers.
     pub async fn run(mut self, mut complain: impl FnMut(D::Error)) {
-        // A longer interval would overflow `Instant`.
-        let mut ticks = interval(self.tick.clamp(Duration::from_millis(1), Duration::from_secs(1 << 32)));
+        let mut ticks = interval(self.shared.lock().config.period());
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut is_paused = self.failed.is_some();
         self.failed.take().into_iter().for_each(&mut complain);
         let mut configs = self.reloader.0.subscribe();
         // A configuration may have been sent before this task started.
         configs.mark_changed();
-        while self.hosts.is_shared() {
+        while Arc::strong_count(&self.shared) > 1 {
             let is_quiet = self.is_over || is_paused;
             tokio::select! {
                 _ = ticks.tick() => {
-                    self.publisher.tick();
+                    self.shared.change(State::tick);
+                    if self.describe.is_some() {
+                        self.refresh();
+                    }
                     is_paused = false;
                 }
                 Ok(()) = configs.changed() => {
-                    let config = *configs.borrow_and_update();
-                    self.publisher.reload(config).expect("expected a configuration that the reloader has validated");
+                    let balancer = *configs.borrow_and_update();
+                    let reloaded = self.shared.change(|state| state.reload(config::Config { balancer, ..state.config }));
+                    reloaded.expect("expected a configuration that the reloader has validated");
                 }
                 followed = poll_fn(|context| self.follow(context)), if !is_quiet => {
                     if let Err(error) = followed {
@@ -138,11 +189,16 @@ where
     /// Takes all available changes from the `Discover` stream, and publishes them in one snapshot. Building a
     /// snapshot for each change would be slow.
     fn follow(&mut self, context: &mut Context<'_>) -> Poll<Result<(), D::Error>> {
-        let (mut taken, mut removed) = (0, Vec::new());
+        let (mut taken, mut changes) = (0, Changes::<D>::new());
         let followed = loop {
             match self.discover.as_mut().poll_discover(context) {
                 Poll::Ready(Some(Ok(change))) => {
-                    removed.extend(self.take(change));
+                    match change {
+                        discover::Change::Insert(key, service) => {
+                            changes.entry(key).or_default().1 = Some(service)
+                        }
+                        discover::Change::Remove(key) => drop(changes.insert(key, (true, None))),
+                    }
                     taken += 1;
                     // Limit the batch, because the stream may always have another change ready.
                     if taken == MAX_CHANGES {
@@ -158,34 +214,47 @@ where
                 Poll::Pending => break Poll::Pending,
             }
         };
-        if taken > 0 {
-            self.publish();
-            let mut services = self.hosts.lock();
-            removed.iter().for_each(|host| drop(services.remove(host)));
+        if taken > 0 || self.is_over {
+            self.apply(changes);
         }
         followed
     }
 
-    /// Applies one change from the `Discover` stream. If the change removes a host, returns that host's id.
-    ///
-    /// Every published host must have a service. So a new host's service is stored at once, and the caller
-    /// drops a removed host's service only after publishing.
-    fn take(&mut self, change: discover::Change<D::Key, D::Service>) -> Option<HostId> {
-        match change {
-            discover::Change::Insert(key, service) => {
-                let weight = (self.weight)(&key);
-                let host = *self.keys.entry(key).or_insert_with(|| {
+    /// Adds, replaces or removes the service of each key. New hosts are numbered in the order of their keys.
+    fn apply(&mut self, changes: Changes<D>) {
+        let settings: Vec<_> =
+            changes.iter().map(|(key, (_, new))| new.as_ref().map(|_| self.settings(key))).collect();
+        self.shared.change(|state| {
+            for ((key, (was_removed, service)), settings) in changes.into_iter().zip(settings) {
+                let known = self.keys.remove(&key).inspect(|id| drop(state.hosts.remove(id)));
+                let Some((service, settings)) = service.zip(settings) else { continue };
+                let id = known.filter(|_| !was_removed).unwrap_or_else(|| {
                     self.next += 1;
-                    Host::new(self.next, weight)
+                    HostId(self.hash.map_or(self.next, |hash| hash(&key)))
                 });
-                self.hosts.lock().insert(host.id, service);
-                None
+                state.hosts.insert(id, Entry { settings, ..Entry::new(service, String::new()) });
+                self.keys.insert(key, id);
             }
-            discover::Change::Remove(key) => self.keys.remove(&key).map(|host| host.id),
+            state.is_discovered = true;
+            state.publish();
+        });
+    }
+
+    fn settings(&self, key: &D::Key) -> HostSettings {
+        match &self.describe {
+            Some(describe) => describe.0(key),
+            None => HostSettings::default().with_weight((self.weight)(key)),
         }
     }
 
-    fn publish(&mut self) {
-        self.publisher.publish(&[Change::Hosts(self.keys.values().copied().collect())]);
+    /// Reads the settings of all hosts again.
+    fn refresh(&self) {
+        let all: Vec<_> = self.keys.iter().map(|(key, id)| (*id, self.settings(key))).collect();
+        self.shared.change(|state| {
+            for (id, settings) in all {
+                state.hosts.entry(id).and_modify(|host| host.settings = settings);
+            }
+            state.publish();
+        });
     }
 }

@@ -15,3 +15,9 @@ pub enum Error<E> {
     #[error("the last host failed (not retried: {1}): {0}")]
     Host(#[source] E, Stop),
 }
+
+/// The boxed error of a host, which is this error's source. The `BoxError` of an
+/// [`HttpBalance`](crate::HttpBalance) holds an `Error<HostError>`.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+pub struct HostError(#[source] pub(crate) tower::BoxError);

@@ -37,71 +37,48 @@
 //! [`Classify`] decides which requests may be retried and which responses count as host failures; [`Http`]
 //! implements it for HTTP. A [`Reloader`] changes the policy and its limits at run time.
 //!
+//! # Which service to use
+//!
+//! | service | requests | hosts come from |
+//! |---|---|---|
+//! | [`HttpBalance`] | HTTP with any body, streamed in both directions; its error is a `BoxError` | a `Discover` ([`balance_http`]), or lists ([`Hosts`]), such as those of a registry with the feature `consul` |
+//! | [`Balance`] | any that a [`Classify`] can copy; responses and errors keep their types | a `Discover` ([`balance`], [`balance_with`]) |
+//!
 //! # What is checked
 //!
-//! [`quorate_core::balance`] makes the decisions. Picking, ejection and retries are model-checked
-//! exhaustively within printed bounds. Request limits, zones and reloads are not; tests enumerate small
-//! configurations for them. This crate sends the requests and supplies clocks and random numbers. It is
-//! tested, but not model-checked.
-//!
-//! # Files
-//!
-//! | file | what it holds |
-//! |---|---|
-//! | `classify.rs` | classifying requests and responses |
-//! | `discovery.rs` | follows the hosts, and ejects and readmits them |
-//! | `service.rs` | the service |
-//! | `shared.rs` | what its handles share |
-//! | `attempts.rs` | running one request and its retries |
-//! | `error.rs` | the failures that a client sees |
+//! [`quorate_core::balance`] makes the decisions, which are model-checked exhaustively within printed bounds.
+//! This crate sends the requests and supplies clocks and random numbers. It is tested, but not model-checked.
 
 mod attempts;
+mod body;
 mod classify;
+mod config;
+#[cfg(feature = "consul")]
+pub mod consul;
 mod discovery;
 mod error;
+mod hash;
+mod hosts;
 mod service;
 mod shared;
+mod streaming;
 
+pub use body::{Replay, Tracked};
 pub use classify::{Classify, Http};
+pub use config::{Config, HostSettings};
 pub use discovery::{Discovery, Reloader};
-pub use error::Error;
+pub use error::{Error, HostError};
+pub use hash::{HashKey, zone_id};
+pub use hosts::{HostStatus, Hosts};
 pub use quorate_core::balance::{
     self as core, Invalid, Policy,
     requests::{Failure, Repeat},
 };
 pub use service::Balance;
+pub use streaming::HttpBalance;
 
-use quorate_core::balance::requests;
-use std::time::Duration;
+use std::{hash::Hash, sync::Arc};
 use tower::discover::Discover;
-
-/// The configuration of a balancer.
-///
-/// ```
-/// use quorate_tower::{Config, Policy, core};
-///
-/// let config = Config {
-///     balancer: core::Config { policy: Policy::LeastRequests, ..core::Config::default() },
-///     ..Config::default()
-/// };
-/// ```
-#[derive(Clone, Copy, Debug)]
-pub struct Config {
-    /// The policy, and the handling of failing hosts.
-    pub balancer: core::Config,
-    /// The attempt limit and timeouts of each request.
-    pub requests: requests::Config,
-    /// The duration of one tick. Slow-start periods and ejection times are configured in ticks.
-    pub tick: Duration,
-}
-
-impl Default for Config {
-    /// The defaults of [`core::Config`] and [`requests::Config`], with a tick of one second.
-    fn default() -> Config {
-        let (balancer, requests) = (core::Config::default(), requests::Config::default());
-        Config { balancer, requests, tick: Duration::from_secs(1) }
-    }
-}
 
 /// A balancer over the hosts of `D`, and its background task.
 pub type Opened<D, C = Http> = (Balance<<D as Discover>::Service, C>, Discovery<D>);
@@ -128,8 +105,22 @@ where
     D: Discover,
     D::Key: Clone + Ord,
 {
-    let (publisher, picker) = core::open(config.balancer)?;
-    let hosts = shared::Hosts::default();
-    let balance = Balance::new(hosts.clone(), picker, config.requests, classify);
-    Ok((balance, Discovery::new(discover, publisher, hosts, config.tick)))
+    let shared = shared::Shared::new(config)?;
+    Ok((Balance::new(Arc::clone(&shared), classify), Discovery::new(discover, shared, None)))
+}
+
+/// Like [`balance`], for streaming bodies and boxed errors. A host's place on the hash ring depends only on its key.
+///
+/// # Errors
+/// If the configuration is invalid.
+pub fn balance_http<D>(
+    discover: D,
+    config: Config,
+) -> Result<(HttpBalance<D::Service>, Discovery<D>), Invalid>
+where
+    D: Discover,
+    D::Key: Clone + Ord + Hash,
+{
+    let shared = shared::Shared::new(config)?;
+    Ok((HttpBalance::over(Arc::clone(&shared)), Discovery::new(discover, shared, Some(hash::of))))
 }

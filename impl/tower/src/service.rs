@@ -1,29 +1,59 @@
 //! The tower `Service` that balances requests.
 
 use crate::{
-    Classify, Error, Http,
     attempts::{Call, Serving},
-    shared::{Hosts, Shared},
+    classify::{Classify, Http},
+    error::Error,
+    shared::Shared,
 };
-use quorate_core::balance::{Picker, requests};
 use std::{
+    convert::identity,
     fmt,
-    sync::{Arc, Mutex},
-    task::{Context, Poll},
+    panic::AssertUnwindSafe,
+    pin::Pin,
+    sync::Arc,
+    task::{Context, Poll, ready},
 };
+use tokio::sync::futures::OwnedNotified;
 use tower::Service;
 
 /// A service that sends each request to one of many hosts. Clone it for each thread or connection.
 ///
-/// A request is in flight until its response head arrives. Streaming the body counts towards no timeout or
-/// limit.
+/// A request is in flight until its host's future completes. [`HttpBalance`](crate::HttpBalance) also counts the
+/// response's body.
 ///
-/// The service is always ready. If no host is available, a request fails at once with the reason.
-pub struct Balance<S, C = Http>(Shared<S, C>);
+/// The service is not ready while every eligible host is unready or at its limit. A request that finds them so,
+/// or that arrives before the first host is discovered, waits within its total timeout. If all hosts are down, a
+/// request fails at once with the reason. The hosts' `poll_ready` and `call` run under a lock, and must not block.
+pub struct Balance<S, C = Http> {
+    pub(crate) shared: Arc<Shared<S>>,
+    classify: C,
+    changed: Option<AssertUnwindSafe<Pin<Box<OwnedNotified>>>>,
+}
 
 impl<S, C> Balance<S, C> {
-    pub(crate) fn new(hosts: Hosts<S>, picker: Picker, bounds: requests::Config, classify: C) -> Self {
-        Balance(Shared { hosts, picker: Arc::new(Mutex::new(picker)), bounds, classify })
+    pub(crate) fn new(shared: Arc<Shared<S>>, classify: C) -> Self {
+        Balance { shared, classify, changed: None }
+    }
+
+    pub(crate) fn poll_capacity<R>(&mut self, context: &mut Context<'_>) -> Poll<()>
+    where
+        S: Service<R>,
+    {
+        // The hosts are polled once more after subscribing, so that no change is missed.
+        while self.shared.is_full() {
+            if let Some(changed) = &mut self.changed {
+                ready!(changed.0.as_mut().poll(context));
+                // A host may wake its waker each time it is polled, so yield instead of looping.
+                self.changed = None;
+                context.waker().wake_by_ref();
+                return Poll::Pending;
+            }
+            self.changed =
+                Some(AssertUnwindSafe(Box::pin(Arc::clone(&self.shared.changed).notified_owned())));
+        }
+        self.changed = None;
+        Poll::Ready(())
     }
 }
 
@@ -31,19 +61,19 @@ impl<S, C: Clone> Clone for Balance<S, C> {
     /// All clones share one round-robin position. So the order in which hosts are picked does not depend on
     /// how middleware clones the service.
     fn clone(&self) -> Self {
-        Balance(self.0.clone())
+        Balance::new(Arc::clone(&self.shared), self.classify.clone())
     }
 }
 
 impl<S, C> fmt::Debug for Balance<S, C> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Balance").field("bounds", &self.0.bounds).finish_non_exhaustive()
+        f.debug_struct("Balance").finish_non_exhaustive()
     }
 }
 
 impl<S, C, Request> Service<Request> for Balance<S, C>
 where
-    S: Service<Request> + Clone + Send + 'static,
+    S: Service<Request> + Send + 'static,
     S::Future: Send,
     S::Response: Send,
     S::Error: Send,
@@ -54,11 +84,13 @@ where
     type Error = Error<S::Error>;
     type Future = Call<S::Response, Error<S::Error>>;
 
-    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Self::Error>> {
-        Poll::Ready(Ok(()))
+    fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Self::Error>> {
+        self.poll_capacity(context).map(Ok)
     }
 
     fn call(&mut self, request: Request) -> Self::Future {
-        Box::pin(Serving::new(self.0.clone(), request).run())
+        let mut serving =
+            Serving::new(Arc::clone(&self.shared), self.classify.clone(), identity, request, None);
+        Box::pin(async move { Ok(serving.run().await?.0) })
     }
 }

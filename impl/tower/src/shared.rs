@@ -1,54 +1,198 @@
 //! The state that the handles of a balancer share.
 
-use quorate_core::balance::{HostId, Picker, requests};
-use std::{
-    collections::HashMap,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+use crate::config::{Config, HostSettings};
+use quorate_core::balance::{
+    Assignment, Change, Dispatcher, Ending, Host, HostId, Invalid, PickRequest, Refused,
 };
+use std::{
+    collections::BTreeMap,
+    panic::AssertUnwindSafe,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    task::{Context, Poll, Wake, Waker},
+    time::Duration,
+};
+use tokio::{
+    sync::{Notify, Semaphore},
+    time::Instant,
+};
+use tower::Service;
 
-/// The service of each host. A request holds the mutex only while it finds and clones one service.
-pub(crate) struct Hosts<S>(Arc<Mutex<HashMap<HostId, S>>>);
+pub(crate) struct Shared<S> {
+    state: Mutex<State<S>>,
+    /// Notified whenever a waiting request may find a host.
+    pub(crate) changed: Arc<Notify>,
+    /// Notifies `changed`. A service remembers only one waker, so all tasks poll the hosts with this one.
+    waker: Waker,
+    /// Waiting requests take turns with its one permit, so that a free host wakes only the oldest.
+    pub(crate) queue: AssertUnwindSafe<Semaphore>,
+    started: Instant,
+}
 
-impl<S> Hosts<S> {
-    pub(crate) fn lock(&self) -> MutexGuard<'_, HashMap<HostId, S>> {
-        lock(&self.0)
-    }
+pub(crate) struct State<S> {
+    pub(crate) config: Config,
+    pub(crate) dispatcher: Dispatcher,
+    pub(crate) hosts: BTreeMap<HostId, Entry<S>>,
+    /// Whether any list of hosts was published. Until then, requests wait.
+    pub(crate) is_discovered: bool,
+    /// A moving average of the response times of all hosts.
+    pub(crate) latency: Duration,
+}
 
-    /// Whether another handle to the map exists.
-    pub(crate) fn is_shared(&self) -> bool {
-        Arc::strong_count(&self.0) > 1
+pub(crate) struct Entry<S> {
+    pub(crate) service: S,
+    pub(crate) name: String,
+    pub(crate) settings: HostSettings,
+    pub(crate) answers: u64,
+    pub(crate) failures: u64,
+    /// The answers, of which each tick forgets a fifth.
+    pub(crate) recent: f64,
+}
+
+impl<S> Entry<S> {
+    pub(crate) fn new(service: S, name: String) -> Self {
+        Entry { service, name, settings: HostSettings::default(), answers: 0, failures: 0, recent: 0.0 }
     }
 }
 
-impl<S> Default for Hosts<S> {
-    fn default() -> Self {
-        Hosts(Arc::default())
+/// Wakes the waiting requests when it is woken or dropped.
+#[derive(Debug)]
+struct Signal(Arc<Notify>);
+
+impl Wake for Signal {
+    fn wake(self: Arc<Self>) {
+        self.0.notify_waiters();
     }
 }
 
-impl<S> Clone for Hosts<S> {
-    fn clone(&self) -> Self {
-        Hosts(Arc::clone(&self.0))
+impl Drop for Signal {
+    fn drop(&mut self) {
+        self.0.notify_waiters();
     }
 }
 
-/// Everything that a request needs.
-pub(crate) struct Shared<S, C> {
-    pub(crate) hosts: Hosts<S>,
-    /// The picker that all clones of the balancer share. Its mutex is held only for the duration of one pick.
-    pub(crate) picker: Arc<Mutex<Picker>>,
-    pub(crate) bounds: requests::Config,
-    pub(crate) classify: C,
+/// Counts a request towards its host's load. The fields are dropped in order, so a woken request finds room.
+#[derive(Debug)]
+pub(crate) struct Lease {
+    pub(crate) assignment: Assignment,
+    _signal: Signal,
 }
 
-impl<S, C: Clone> Clone for Shared<S, C> {
-    fn clone(&self) -> Self {
-        let (hosts, picker) = (self.hosts.clone(), Arc::clone(&self.picker));
-        Shared { hosts, picker, bounds: self.bounds, classify: self.classify.clone() }
+/// A call to a host, or the error of that host's `poll_ready`.
+pub(crate) type Started<S, R> = Result<<S as Service<R>>::Future, <S as Service<R>>::Error>;
+
+impl<S> Shared<S> {
+    pub(crate) fn new(config: Config) -> Result<Arc<Self>, Invalid> {
+        let (dispatcher, changed) = (Dispatcher::new(config.balancer)?, Arc::new(Notify::new()));
+        let state = State {
+            config,
+            dispatcher,
+            hosts: BTreeMap::new(),
+            is_discovered: false,
+            latency: Duration::ZERO,
+        };
+        let (waker, queue) =
+            (Arc::new(Signal(Arc::clone(&changed))).into(), AssertUnwindSafe(Semaphore::new(1)));
+        Ok(Arc::new(Shared { state: Mutex::new(state), changed, waker, queue, started: Instant::now() }))
+    }
+
+    pub(crate) fn lock(&self) -> MutexGuard<'_, State<S>> {
+        lock(&self.state)
+    }
+
+    /// Changes the state, and wakes the waiting requests.
+    pub(crate) fn change<T>(&self, change: impl FnOnce(&mut State<S>) -> T) -> T {
+        let result = change(&mut self.lock());
+        self.changed.notify_waiters();
+        result
+    }
+
+    /// The balancer's clock. It may wrap around.
+    fn ms(&self, now: Instant) -> u32 {
+        (now - self.started).as_millis() as u32
+    }
+
+    pub(crate) fn is_full<R>(&self) -> bool
+    where
+        S: Service<R>,
+    {
+        let (State { dispatcher, hosts, .. }, mut context) =
+            (&mut *self.lock(), Context::from_waker(&self.waker));
+        dispatcher.is_full(|id| {
+            hosts.get_mut(&id).is_some_and(|host| host.service.poll_ready(&mut context).is_ready())
+        })
+    }
+
+    /// Picks a ready host, and calls it. The request is taken only if it is sent.
+    pub(crate) fn start<R>(
+        &self,
+        key: u64,
+        failed: &[(HostId, Ending)],
+        request: &mut Option<R>,
+    ) -> Result<(Lease, Started<S, R>), Refused>
+    where
+        S: Service<R>,
+    {
+        let pick = PickRequest { random: fastrand::u64(..), key, now_ms: self.ms(Instant::now()) };
+        let (mut context, mut errors) = (Context::from_waker(&self.waker), BTreeMap::new());
+        let State { dispatcher, hosts, .. } = &mut *self.lock();
+        let assignment = dispatcher.assign(pick, failed, |id| {
+            let polled =
+                hosts.get_mut(&id).map_or(Poll::Pending, |host| host.service.poll_ready(&mut context));
+            polled.map_err(|error| errors.insert(id, error)).is_ready()
+        })?;
+        let host = hosts.get_mut(&assignment.host()).expect("a ready host has a service");
+        let started = match errors.remove(&assignment.host()) {
+            Some(error) => Err(error),
+            None => Ok(host.service.call(request.take().expect("an attempt has a request"))),
+        };
+        Ok((Lease { assignment, _signal: Signal(Arc::clone(&self.changed)) }, started))
+    }
+
+    /// Records the end of an attempt that began at `since`.
+    pub(crate) fn report(&self, Lease { assignment, .. }: &Lease, ending: Ending, since: Instant) {
+        let (now, state) = (Instant::now(), &mut *self.lock());
+        let (mut took, is_answered) = (now - since, ending == Ending::Answered);
+        if is_answered {
+            state.latency = (state.latency * 15 + took) / 16;
+        } else if ending != Ending::Abandoned {
+            // Failing fast must not attract requests.
+            took = took.max(Duration::from_millis(state.config.requests.try_ms.into()));
+        }
+        assignment.took(took.as_micros().try_into().unwrap_or(u32::MAX), self.ms(now));
+        state.dispatcher.report(assignment, ending);
+        match state.hosts.get_mut(&assignment.host()) {
+            Some(host) if is_answered => (host.answers, host.recent) = (host.answers + 1, host.recent + 1.0),
+            Some(host) => host.failures += 1,
+            None => {}
+        }
     }
 }
 
-/// Locks a mutex and ignores poisoning. The guarded values are consistent between any two statements.
+impl<S> State<S> {
+    /// Passes the hosts and their settings to the dispatcher.
+    pub(crate) fn publish(&mut self) {
+        let settings = || self.hosts.iter().map(|(id, host)| (*id, host.settings));
+        let hosts = settings().map(|(id, HostSettings { weight, zone, .. })| Host { id, weight, zone });
+        let mut changes = vec![Change::Hosts(hosts.collect())];
+        for (host, HostSettings { is_healthy, is_draining, .. }) in settings() {
+            changes.extend([Change::Health { host, is_healthy }, Change::Drain { host, is_draining }]);
+        }
+        self.dispatcher.publisher().publish(&changes);
+    }
+
+    pub(crate) fn tick(&mut self) {
+        self.dispatcher.publisher().tick();
+        self.hosts.values_mut().for_each(|host| host.recent *= 0.8);
+    }
+
+    pub(crate) fn reload(&mut self, config: Config) -> Result<(), Invalid> {
+        self.dispatcher.publisher().reload(config.balancer)?;
+        self.config = config;
+        Ok(())
+    }
+}
+
+/// Locks a mutex and ignores poisoning, so that a host that panics fails only its own request.
 pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

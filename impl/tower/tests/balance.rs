@@ -300,6 +300,9 @@ async fn a_reloaded_request_limit_counts_the_requests_already_in_flight() {
         advance(Duration::from_millis(1)).await;
         (0..5).for_each(|_| drop(tokio::spawn(balance.clone().oneshot(get()))));
         advance(Duration::from_millis(1)).await;
+        for _ in 0..5 {
+            tokio::task::yield_now().await;
+        }
         assert_eq!(count.load(Ordering::Relaxed), limit);
     }
 }

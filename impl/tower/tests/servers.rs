@@ -115,9 +115,7 @@ async fn a_hanging_server_is_ejected_after_one_round_of_timeouts() {
     assert!(ends.iter().all(|end| matches!(end, Err(Error::Late(_)))), "{ends:?}");
     assert!(begin.elapsed() >= deadline, "the requests timed out early, after {:?}", begin.elapsed());
 
-    // The next tick ejects the hanging server, so no later request fails.
-    time::advance(config.tick).await;
-    tokio::task::yield_now().await;
+    // The hanging server is ejected, so no later request fails.
     time::resume();
     for _ in 0..10 {
         tokio::select! {

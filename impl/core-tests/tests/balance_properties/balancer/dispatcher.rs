@@ -114,14 +114,14 @@ impl Run {
     }
 
     fn end(&mut self, at: usize, ending: Ending) -> Option<Failed> {
-        let Running { assignment, mut failed, is_silent, is_last_resort } =
-            self.running.remove(at.checked_rem(self.running.len())?);
+        let at = at.checked_rem(self.running.len())?;
+        let Running { assignment, mut failed, is_silent, is_last_resort } = self.running.remove(at);
         let host = assignment.host();
         let (before, failures) = self.host(host);
         assignment.took(1_000, 0);
         self.dispatcher.report(&assignment, ending);
         let (after, counted) = self.host(host);
-        for other in self.running.iter_mut().filter(|it| it.assignment.host() == host) {
+        for other in self.running[..at].iter_mut().filter(|it| it.assignment.host() == host) {
             other.is_silent &= !matches!(ending, Ending::Answered | Ending::ServerError);
         }
         if ending == Ending::Answered {

@@ -7,7 +7,7 @@ use crate::balance::message::{Config, HostId, Policy};
 use crate::balance::state::Member;
 use crate::sync::Ordering;
 
-/// The number of failures for which a timeout counts if the host sent no response at all during the attempt. A
+/// The number of failures for which a timeout counts if the host has answered no later attempt either. A
 /// policy that compares loads gives a hanging host one request at a time, so five timeouts would take five deadlines.
 const SILENCE: u64 = 5;
 
@@ -37,6 +37,7 @@ const SILENCE: u64 = 5;
 pub struct Dispatcher {
     publisher: Publisher,
     picker: Picker,
+    attempts: u64,
 }
 
 /// How an attempt ended. All but [`Ending::Answered`] count as failures of the host.
@@ -51,7 +52,7 @@ pub enum Ending {
     Unreached,
     /// The connection broke before a response arrived.
     Disconnected,
-    /// The attempt's timeout expired. It counts as five failures if the host sent no other response meanwhile.
+    /// The attempt's timeout expired. It counts as five failures if the host has answered no later attempt.
     TimedOut,
     /// The client stopped waiting before the attempt's timeout.
     Abandoned,
@@ -64,21 +65,12 @@ pub enum Ending {
 pub struct Assignment {
     host: HostId,
     guard: InFlight,
-    /// The host's number of responses when the attempt began.
-    responses: u64,
+    /// Later attempts have higher numbers.
+    number: u64,
     is_last_resort: bool,
 }
 
 impl Assignment {
-    fn new(host: HostId, guard: InFlight) -> Assignment {
-        Assignment {
-            host,
-            responses: guard.0.responses.load(Ordering::Relaxed),
-            guard,
-            is_last_resort: false,
-        }
-    }
-
     /// The host.
     pub fn host(&self) -> HostId {
         self.host
@@ -100,7 +92,7 @@ impl Dispatcher {
     pub fn new(config: Config) -> Result<Dispatcher, Invalid> {
         config.validate()?;
         let publisher = Publisher::new(config);
-        Ok(Dispatcher { picker: publisher.picker(), publisher })
+        Ok(Dispatcher { picker: publisher.picker(), publisher, attempts: 0 })
     }
 
     /// The publisher, which takes hosts, health, ticks and reloads.
@@ -120,6 +112,7 @@ impl Dispatcher {
         failed: &[(HostId, Ending)],
         mut is_ready: impl FnMut(HostId) -> bool,
     ) -> Result<Assignment, Refused> {
+        self.attempts += 1;
         let Some(&(last, ending)) = failed.last() else { return self.first(request, &mut is_ready) };
         let is_outage = ending != Ending::ServerError || self.is_suspect(last);
         let next = match self.untried(request, failed, &mut is_ready) {
@@ -134,13 +127,13 @@ impl Dispatcher {
     /// Records how an attempt ended. Skip this call if the attempt says nothing about its host.
     pub fn report(&mut self, attempt: &Assignment, ending: Ending) {
         let load = &attempt.guard.0;
-        let responses = load.responses.load(Ordering::Relaxed);
+        let newest = load.newest_answered.load(Ordering::Relaxed);
         if matches!(ending, Ending::Answered | Ending::ServerError) {
-            load.responses.store(responses + 1, Ordering::Relaxed);
+            load.newest_answered.store(newest.max(attempt.number), Ordering::Relaxed);
         }
         match ending {
             Ending::Answered => load.forgive(),
-            Ending::TimedOut if responses == attempt.responses => load.add_failures(SILENCE),
+            Ending::TimedOut if newest < attempt.number => load.add_failures(SILENCE),
             _ => load.add_failures(1),
         }
         if ending == Ending::Answered && attempt.is_last_resort {
@@ -163,9 +156,13 @@ impl Dispatcher {
             || self.publisher.load(host).is_some_and(|load| self.publisher.is_failing(load))
     }
 
+    fn assignment(&self, host: HostId, guard: InFlight) -> Assignment {
+        Assignment { host, guard, number: self.attempts, is_last_resort: false }
+    }
+
     fn begin(&self, host: HostId, is_ready: IsReady<'_>) -> Option<Assignment> {
         let guard = self.publisher.load(host)?.begin()?;
-        is_ready(host).then(|| Assignment::new(host, guard))
+        is_ready(host).then(|| self.assignment(host, guard))
     }
 
     fn first(&mut self, request: PickRequest, is_ready: IsReady<'_>) -> Result<Assignment, Refused> {
@@ -188,7 +185,7 @@ impl Dispatcher {
         let (mut suspects, mut may_wait) = (Vec::new(), false);
         loop {
             let found = match self.picker.redirect(request, &excluded) {
-                Ok(pick) => Assignment::new(pick.host(), pick.into_guard()),
+                Ok(pick) => self.assignment(pick.host(), pick.into_guard()),
                 Err(why) => {
                     return suspects.into_iter().next().ok_or(if may_wait { Refused::Full } else { why });
                 }

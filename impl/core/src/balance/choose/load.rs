@@ -30,8 +30,8 @@ pub struct Load<D = Sound> {
     limit: AtomicU64,
     /// The total number of requests in flight over all hosts.
     all: Arc<AtomicU64>,
-    /// The number of responses that a dispatcher has seen.
-    pub(super) responses: AtomicU64,
+    /// The number of a dispatcher's newest attempt that this host has answered.
+    pub(super) newest_answered: AtomicU64,
     of: PhantomData<D>,
 }
 
@@ -54,7 +54,7 @@ impl<D: Discipline> Load<D> {
             limit: AtomicU64::new(config.limit.into()),
             in_flight: AtomicU64::new(if needs_total(config) { IN_TOTAL } else { 0 }),
             all,
-            responses: AtomicU64::new(0),
+            newest_answered: AtomicU64::new(0),
             of: PhantomData,
         }
     }

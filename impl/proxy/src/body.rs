@@ -1,0 +1,67 @@
+//! The body of a response to a client.
+
+use crate::{access::Entry, client::Exchange, upstream::Download};
+use bytes::Bytes;
+use hyper::body::{Body, Frame, SizeHint};
+use quorate_tower::Tracked;
+use std::{
+    pin::Pin,
+    task::{Context, Poll, ready},
+};
+
+pub(crate) enum Content {
+    Text(String),
+    Forwarded(Tracked<Download>),
+}
+
+/// The request is in flight, and is not yet logged, until this is dropped.
+pub(crate) struct Outgoing {
+    content: Content,
+    exchange: Exchange,
+    entry: Option<Entry>,
+}
+
+impl Outgoing {
+    pub(crate) fn new(content: Content, mut exchange: Exchange, entry: Option<Entry>) -> Outgoing {
+        exchange.advance();
+        Outgoing { content, exchange, entry }
+    }
+}
+
+impl Body for Outgoing {
+    type Data = Bytes;
+    type Error = hyper::Error;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+    ) -> Poll<Option<hyper::Result<Frame<Bytes>>>> {
+        let frame = ready!(match &mut self.content {
+            Content::Text(text) => Pin::new(text).poll_frame(context).map_err(|never| match never {}),
+            Content::Forwarded(body) => Pin::new(body).poll_frame(context),
+        });
+        self.exchange.advance();
+        match (&mut self.entry, &frame) {
+            (Some(entry), Some(Ok(frame))) => {
+                entry.line.bytes += frame.data_ref().map_or(0, Bytes::len) as u64
+            }
+            (Some(entry), Some(Err(error))) => entry.line.error = Some(error.to_string()),
+            _ => {}
+        }
+        Poll::Ready(frame)
+    }
+
+    fn is_end_stream(&self) -> bool {
+        match &self.content {
+            Content::Text(text) => text.is_empty(),
+            Content::Forwarded(body) => body.is_end_stream(),
+        }
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        match &self.content {
+            Content::Text(text) => text.size_hint(),
+            Content::Forwarded(body) => body.size_hint(),
+        }
+    }
+}

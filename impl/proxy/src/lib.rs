@@ -1,0 +1,26 @@
+//! `quorated proxy`: an HTTP reverse proxy around [`quorate_tower::HttpBalance`], which chooses hosts and retries.
+//!
+//! ```text
+//! clients ◄─► listener ◄─► forward ◄─► routes (a balancer each) ◄─► upstream ◄─► instances
+//!                 └─► admin (/ui, /metrics) ◄──┘ ▲
+//!                                                └── the registry, or a static list
+//! ```
+#![cfg(unix)]
+
+mod access;
+mod admin;
+mod body;
+mod client;
+mod config;
+mod forward;
+mod headers;
+mod listener;
+mod process;
+mod routes;
+mod tls;
+mod upload;
+mod upstream;
+
+pub use process::main;
+
+const UNPOISONED: &str = "no thread panics while it holds the lock";

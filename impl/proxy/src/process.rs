@@ -1,0 +1,119 @@
+//! The process: it reads the configuration, opens the ports, and handles signals.
+
+use crate::{
+    UNPOISONED,
+    access::AccessLog,
+    config::{CommandLine, Config},
+    listener::{Port, accept, bind},
+    routes::{Proxy, Table},
+};
+use clap::Parser;
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use std::{
+    ffi::OsString,
+    io::{self, Write},
+    process::ExitCode,
+    sync::{Arc, atomic::Ordering::Relaxed},
+    time::Duration,
+};
+use tokio::{
+    runtime::Builder,
+    signal::unix::{SignalKind, signal},
+    sync::Semaphore,
+    task::JoinSet,
+    time::sleep,
+};
+use tower::BoxError;
+use tracing::{error, info, warn};
+
+const BAD_CONFIG: u8 = 2;
+const MAX_ADMIN_CONNECTIONS: usize = 256;
+
+/// Runs the proxy with these arguments. `program` is its name in usage messages.
+///
+/// The exit code is 0 after SIGTERM or SIGINT, 2 for an invalid configuration, and 1 for any other failure.
+pub fn main(program: &str, arguments: impl Iterator<Item = OsString>) -> ExitCode {
+    let command_line = CommandLine::parse_from([program.into()].into_iter().chain(arguments));
+    tracing_subscriber::fmt()
+        .with_target(false)
+        .with_ansi(false)
+        .with_writer(io::stderr)
+        .log_internal_errors(false)
+        .init();
+    let Err((code, error)) = run(&command_line) else { return ExitCode::SUCCESS };
+    let _ = writeln!(io::stderr(), "error: {error}");
+    ExitCode::from(code)
+}
+
+fn run(command_line: &CommandLine) -> Result<(), (u8, BoxError)> {
+    let config = command_line.load().map_err(|error| (BAD_CONFIG, error))?;
+    let maximum = getrlimit(Resource::Nofile).maximum;
+    if let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum }) {
+        warn!(%error, "cannot raise the limit on open files");
+    }
+    let mut builder =
+        if config.threads == 1 { Builder::new_current_thread() } else { Builder::new_multi_thread() };
+    let runtime =
+        builder.worker_threads(config.threads).enable_all().build().map_err(|error| (1, error.into()))?;
+    let (log, mut watches) = (AccessLog::start(), JoinSet::new());
+    let table = runtime
+        .block_on(Table::build(config, None, &log, &mut watches))
+        .map_err(|error| (BAD_CONFIG, error))?;
+    let proxy = Arc::new(Proxy { table: table.into(), log, is_draining: false.into(), unrouted: 0.into() });
+    let result = runtime.block_on(serve(&proxy, command_line, watches));
+    // A DNS lookup may hang, and must not delay the exit for long.
+    runtime.shutdown_timeout(Duration::from_secs(1));
+    proxy.log.flush();
+    result.map_err(|error| (1, error))
+}
+
+async fn serve(
+    proxy: &Arc<Proxy>,
+    command_line: &CommandLine,
+    mut watches: JoinSet<()>,
+) -> Result<(), BoxError> {
+    let Config { listen, admin, max_connections, .. } = proxy.table().config;
+    let (clients, admin) = (bind(listen)?, bind(admin)?);
+    let (mut hangup, mut interrupt) = (signal(SignalKind::hangup())?, signal(SignalKind::interrupt())?);
+    let mut terminate = signal(SignalKind::terminate())?;
+    let mut stop = async || tokio::select! { _ = interrupt.recv() => {}, _ = terminate.recv() => {} };
+    info!(proxy = %clients.local_addr()?, admin = %admin.local_addr()?, "listening");
+    let permits = Arc::new(Semaphore::new(max_connections as usize));
+    let accepting = tokio::spawn(accept(Arc::clone(proxy), clients, Port::Clients, Arc::clone(&permits)));
+    tokio::spawn(accept(Arc::clone(proxy), admin, Port::Admin, Semaphore::new(MAX_ADMIN_CONNECTIONS).into()));
+    loop {
+        tokio::select! {
+            () = stop() => break,
+            _ = hangup.recv() => match reload(proxy, command_line, &mut watches).await {
+                Ok(()) => info!("reloaded"),
+                Err(error) => error!(%error, "keeping the old configuration"),
+            }
+        }
+    }
+    accepting.abort();
+    drop(accepting.await);
+    proxy.is_draining.store(true, Relaxed);
+    info!("draining");
+    let timeout = Duration::from_millis(proxy.table().config.drain_timeout_ms.into());
+    tokio::select! {
+        _ = permits.acquire_many(max_connections) => {}
+        () = sleep(timeout) => warn!("closing the connections that outlasted drain_timeout_ms"),
+        () = stop() => warn!("closing all connections after a second signal"),
+    }
+    Ok(())
+}
+
+async fn reload(
+    proxy: &Proxy,
+    command_line: &CommandLine,
+    watches: &mut JoinSet<()>,
+) -> Result<(), BoxError> {
+    let (config, old) = (command_line.load()?, proxy.table());
+    let fixed = |config: &Config| (config.listen, config.admin, config.threads, config.max_connections);
+    if fixed(&config) != fixed(&old.config) {
+        return Err("a change of listen, admin, threads or max_connections needs a restart".into());
+    }
+    let table = Table::build(config, Some(&old), &proxy.log, watches).await?;
+    *proxy.table.write().expect(UNPOISONED) = table;
+    Ok(())
+}

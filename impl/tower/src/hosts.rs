@@ -1,0 +1,108 @@
+//! Sets and inspects the hosts of a running balancer.
+
+use crate::{
+    config::{Config, HostSettings},
+    hash::HashKey,
+    shared::{Entry, Shared, State},
+};
+use quorate_core::balance::{HostId, Invalid, SkipReason};
+use std::{fmt, sync::Arc};
+
+/// The hosts of an [`HttpBalance`](crate::HttpBalance). Each has a name, such as its address, which determines its
+/// place on the hash ring.
+pub struct Hosts<S>(Arc<Shared<S>>);
+
+/// The state and the counters of a host.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct HostStatus {
+    /// The host's name.
+    pub name: String,
+    /// The host's settings.
+    pub settings: HostSettings,
+    /// Why the host gets no new requests; `None` if it does.
+    pub skipped: Option<SkipReason>,
+    /// The requests in flight.
+    pub in_flight: u64,
+    /// The attempts that succeeded.
+    pub answers: u64,
+    /// The attempts that failed.
+    pub failures: u64,
+    /// The host's share of the answers, from 0 to 1. An answer's weight halves in about three ticks.
+    pub share: f64,
+}
+
+impl<S> Hosts<S> {
+    pub(crate) fn spawn(shared: Arc<Shared<S>>) -> Self
+    where
+        S: Send + 'static,
+    {
+        let weak = Arc::downgrade(&shared);
+        tokio::spawn(async move {
+            while let Some(period) = weak.upgrade().map(|shared| shared.lock().config.period()) {
+                tokio::time::sleep(period).await;
+                weak.upgrade().inspect(|shared| shared.change(State::tick));
+            }
+        });
+        Hosts(shared)
+    }
+
+    /// Replaces the list of hosts. One that stays keeps its service, ejection and counters, and one that leaves
+    /// finishes its requests. `connect` creates the service for a new name, and must not use this balancer. If a
+    /// name occurs twice, its last settings count.
+    pub fn replace(
+        &self,
+        hosts: impl IntoIterator<Item = (String, HostSettings)>,
+        mut connect: impl FnMut(&str) -> S,
+    ) {
+        let hosts = Vec::from_iter(hosts);
+        self.0.change(|state| {
+            let mut old = std::mem::take(&mut state.hosts);
+            for (name, settings) in hosts {
+                let id = HostId(HashKey::new(name.as_bytes()).0);
+                let host = || old.remove(&id).unwrap_or_else(|| Entry::new(connect(&name), name));
+                state.hosts.entry(id).or_insert_with(host).settings = settings;
+            }
+            state.is_discovered = true;
+            state.publish();
+        });
+    }
+
+    /// Replaces the configuration. Hosts keep their state, and requests in flight keep their timeouts.
+    ///
+    /// # Errors
+    /// If the configuration is invalid. The old one then stays in effect.
+    pub fn reload(&self, config: Config) -> Result<(), Invalid> {
+        self.0.change(|state| state.reload(config))
+    }
+
+    /// All hosts, sorted by name.
+    pub fn status(&self) -> Vec<HostStatus> {
+        let State { dispatcher, hosts, .. } = &mut *self.0.lock();
+        let publisher = dispatcher.publisher();
+        let (mut picker, total) = (publisher.picker(), hosts.values().map(|host| host.recent).sum::<f64>());
+        let mut all = Vec::from_iter(hosts.iter().map(|(id, host)| HostStatus {
+            name: host.name.clone(),
+            settings: host.settings,
+            skipped: picker.snapshot().explain(*id).err(),
+            in_flight: publisher.load(*id).map_or(0, |load| load.in_flight()),
+            answers: host.answers,
+            failures: host.failures,
+            share: host.recent / total.max(f64::MIN_POSITIVE),
+        }));
+        all.sort_by(|one, other| one.name.cmp(&other.name));
+        all
+    }
+}
+
+impl<S> Clone for Hosts<S> {
+    fn clone(&self) -> Self {
+        Hosts(Arc::clone(&self.0))
+    }
+}
+
+impl<S> fmt::Debug for Hosts<S> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_list().entries(self.status()).finish()
+    }
+}
