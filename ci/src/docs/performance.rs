@@ -13,12 +13,13 @@ const PAGE: &str = "docs/performance.md";
 const SAVED: &str = "target/quorate/performance.json";
 
 /// The name of each generated section of docs/performance.md, and the command that prints it.
-const BENCHES: [(&str, &str); 5] = [
+const BENCHES: [(&str, &str); 6] = [
     ("server", "cargo bench --bench peers -- --summary"),
     ("engine", "cargo run --profile bench --bin engine_peers"),
     ("paxos", "cargo bench --bench paxos -- --summary"),
     ("lock", "cargo bench --bench lock -- --summary"),
     ("balance", "cargo bench --bench balance -- --summary"),
+    ("proxy", "cargo bench -p quorate-proxy -- --summary"),
 ];
 
 /// Writes the figures of the last measurement into docs/performance.md. If `measure` is set, runs the benches

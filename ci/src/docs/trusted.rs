@@ -191,12 +191,12 @@ const PARTS: &[Part] = &[
         ],
     },
     Part {
-        name: "Tower layer",
+        name: "Tower layer and proxy",
         assumption: "It performs the effects of the request state machine promptly and in order, and reports each host's result.",
-        code: &["impl/tower/src"],
+        code: &["impl/tower/src", "impl/proxy/src"],
         tests: &[
             ("impl/tower/tests/balance", "hosts that hang, fail or refuse, in virtual time"),
-            ("impl/tower/tests/servers", "the same faults over HTTP"),
+            ("impl/proxy/tests/proxy", "the same faults over HTTP"),
         ],
     },
     Part {

@@ -19,6 +19,11 @@ fn address(number: usize) -> String {
     format!("127.{}.{b}.{c}:{}", a + 1, 18_080 + number)
 }
 
+fn wait_for(what: &str, condition: impl Fn() -> bool) {
+    let mut polls = (0..500).inspect(|_| sleep(Duration::from_millis(20)));
+    assert!(polls.any(|_| condition()), "waited ten seconds for {what}");
+}
+
 fn pinned(core: &str, program: &str) -> Command {
     let mut command = Command::new("taskset");
     command.args(["-c", core, program]).stdout(Stdio::null()).stderr(Stdio::null());
@@ -36,8 +41,7 @@ impl Drop for Server {
 impl Server {
     fn start(command: &mut Command, number: usize) -> Server {
         let server = Server(command.spawn().expect("taskset is installed"));
-        let mut polls = (0..500).inspect(|_| sleep(Duration::from_millis(20)));
-        assert!(polls.any(|_| TcpStream::connect(address(number)).is_ok()), "{command:?} does not listen");
+        wait_for(&format!("{command:?} to listen"), || TcpStream::connect(address(number)).is_ok());
         server
     }
 
@@ -106,12 +110,13 @@ fn load(folder: &Path, which: usize, seconds: u32) -> [f64; 4] {
         .unwrap_or_else(|_| panic!("expected four numbers from wrk, got {text}"))
 }
 
-/// The errors if a backend gets this signal after half a second of load.
+/// The errors if a backend gets this signal soon after the load has begun.
 fn errors(folder: &Path, which: usize, signal: &str, seconds: u32) -> f64 {
-    let (backends, _proxy) = (backends(folder), proxy(folder, which));
+    let (backends, proxy) = (backends(folder), proxy(folder, which));
+    let idle = proxy.cpu_us();
     std::thread::scope(|scope| {
         scope.spawn(|| {
-            sleep(Duration::from_millis(500));
+            wait_for("the load to begin", || proxy.cpu_us() >= idle + 1e5);
             let sent =
                 Command::new("sh").arg("-c").arg(format!("kill -{signal} {}", backends[0].0.id())).status();
             assert!(sent.is_ok_and(|status| status.success()));

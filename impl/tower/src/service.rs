@@ -73,7 +73,7 @@ impl<S, C> fmt::Debug for Balance<S, C> {
 
 impl<S, C, Request> Service<Request> for Balance<S, C>
 where
-    S: Service<Request> + Send + 'static,
+    S: Service<Request> + Clone + Send + 'static,
     S::Future: Send,
     S::Response: Send,
     S::Error: Send,

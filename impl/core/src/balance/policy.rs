@@ -14,9 +14,6 @@ use super::snapshot::{Candidate, Comparison, Method, Snapshot};
 use serde::{Deserialize, Serialize};
 use std::hint::select_unpredictable;
 
-/// Higher costs count as equal.
-const MAX_COST: u64 = i64::MAX as u64;
-
 /// The inputs for picking a host, other than the snapshot and the hosts' loads.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub struct Draw {
@@ -67,8 +64,8 @@ pub fn decide<L>(
     cost: impl FnMut(&Candidate<L>) -> u64,
 ) -> Option<Decision> {
     let (index, number) = choose(snapshot, draw.random, DrawInputs(draw, cost));
-    snapshot.hosts.get(index)?;
-    Some(Decision { index, why: LazyReason::new(snapshot.why, number).why() })
+    let host = snapshot.hosts.get(index)?;
+    Some(Decision { index, why: LazyReason::new(snapshot.why, number, host.factor).why() })
 }
 
 /// The inputs for picking a host, other than the snapshot and the random number. Each policy reads only the
@@ -93,6 +90,12 @@ pub(super) struct Timing {
     pub(super) cost: u64,
 }
 
+impl Timing {
+    fn of_requests(cost: u64) -> Timing {
+        Timing { requests: cost.min(i64::MAX as u64), latency: 1, cost }
+    }
+}
+
 /// The inputs of [`decide`].
 struct DrawInputs<'a, C>(&'a Draw, C);
 
@@ -110,10 +113,7 @@ impl<L, C: FnMut(&Candidate<L>) -> u64> Inputs<L> for DrawInputs<'_, C> {
     }
 
     fn latencies(mut self, _: Decay) -> impl FnMut(&Candidate<L>) -> Timing {
-        move |host| {
-            let cost = self.1(host);
-            Timing { requests: cost, latency: 1, cost }
-        }
+        move |host| Timing::of_requests(self.1(host))
     }
 }
 
@@ -208,28 +208,47 @@ impl Comparison {
     }
 }
 
-/// Converts through `i64`, which takes one instruction. `number` is at most [`MAX_COST`].
+/// Converts through `i64`, which takes one instruction. `number` is below 2^63.
 #[inline(always)]
 fn real(number: u64) -> f64 {
     number as i64 as f64
 }
 
-/// A random number in `0.0..1.0`, from bits that hardly affect which hosts are compared.
+/// A random number below 2^16, from bits that hardly affect which hosts are compared.
 #[inline(always)]
-fn fraction(random: u64) -> f64 {
-    f64::from((random >> 32) as u16) / 65_536.0
+fn chance(random: u64) -> u64 {
+    random >> 32 & 0xFFFF
 }
 
-/// Chooses between the first host and its rival, each given as an index and a number of requests.
+/// Chooses between the first host and its rival, each given as an index and a rank. Returns the winner's index,
+/// and its cost times its factor.
 ///
 /// The rival wins with the probability `difference × lighter² / weight of the first`, where `difference` is that
 /// of their requests per weight, and `lighter` is the lower weight. With equal weights, that is 0 or at least 1.
 #[inline(always)]
 fn contest<L>(hosts: &[Candidate<L>], first: (usize, u64), rival: (usize, u64), random: u64) -> (usize, u64) {
-    let (own, other) = (hosts[first.0].weight, hosts[rival.0].weight);
+    let (own, other) = (u64::from(hosts[first.0].factor), u64::from(hosts[rival.0].factor));
+    let (first, rival) = ((first.0, first.1 - own), (rival.0, rival.1 - other));
+    let lead = u128::from(first.1.saturating_sub(rival.1)) * u128::from(own << 16);
+    select_unpredictable(lead > u128::from(chance(random)) * u128::from(own.max(other).pow(2)), rival, first)
+}
+
+/// Like [`contest`], for any weights and latencies. Returns the winner's index and cost.
+#[inline(always)]
+fn timed_contest<L>(
+    hosts: &[Candidate<L>],
+    (first, here): (usize, Timing),
+    (rival, there): (usize, Timing),
+    random: u64,
+) -> (usize, u64) {
+    let (own, other) = (hosts[first].weight, hosts[rival].weight);
+    let margin = real(select_unpredictable(own == other, 0, chance(random)) * there.latency) / 65_536.0;
     let (lighter, own, other) = (real(own.min(other)), real(own), real(other));
-    let excess = real(first.1.min(MAX_COST)) * other - real(rival.1.min(MAX_COST)) * own;
-    select_unpredictable(excess * (lighter * lighter) > fraction(random) * own * (own * other), rival, first)
+    // A host of twice the weight counts as two hosts that share its requests.
+    let (near, far) = (real(here.latency), real(there.latency));
+    let queued = real(here.requests) * near * other - real(there.requests) * far * own;
+    let lead = (queued * lighter + (near - far) * (own * other)) * lighter;
+    select_unpredictable(lead > margin * own * (own * other), (rival, there.cost), (first, here.cost))
 }
 
 /// Compares `OF` distinct hosts. The first one's rival is the other host that would have the fewest requests per
@@ -243,12 +262,11 @@ fn least<const OF: usize, L>(
     random: u64,
     mut cost: impl FnMut(&Candidate<L>) -> u64,
 ) -> (usize, u64) {
-    let mut costs = comparison.indices(random, OF, hosts.len()).map(|index| (index, cost(&hosts[index])));
-    let first = costs.next().unwrap_or_default();
-    let loads = costs.map(|(index, cost)| (index, cost, hosts[index].rank(cost)));
-    let least = loads.reduce(|best, next| select_unpredictable(next.2 < best.2, next, best));
-    let (index, cost, _) = least.unwrap_or_default();
-    contest(hosts, first, (index, cost), random)
+    let indices = comparison.indices(random, OF, hosts.len());
+    let mut ranks = indices.map(|index| (index, hosts[index].rank(cost(&hosts[index]))));
+    let first = ranks.next().unwrap_or_default();
+    let least = ranks.reduce(|best, next| select_unpredictable(next.1 < best.1, next, best));
+    contest(hosts, first, least.unwrap_or(first), random)
 }
 
 /// Compares the expected latencies of two hosts. With equal latencies it decides like [`contest`].
@@ -261,19 +279,9 @@ fn faster<L>(
 ) -> (usize, u64) {
     let mut indices = comparison.indices(random, 2, hosts.len());
     let (first, rival) = (indices.next().unwrap_or(0), indices.next().unwrap_or(0));
-    let (here, there) = (timing(&hosts[first]), timing(&hosts[rival]));
-    let (own, other) = (hosts[first].weight, hosts[rival].weight);
-    let margin = fraction(select_unpredictable(own == other, 0, random)) * real(there.latency);
-    let (lighter, own, other) = (real(own.min(other)), real(own), real(other));
-    // A host of twice the weight counts as two hosts that share its requests.
-    let wait =
-        |host: Timing, weight| (real(host.requests.min(MAX_COST)) * lighter + weight) * real(host.latency);
-    let excess = wait(here, own) * other - wait(there, other) * own;
-    select_unpredictable(
-        excess * lighter > margin * own * (own * other),
-        (rival, there.cost),
-        (first, here.cost),
-    )
+    let (first, rival) = ((first, timing(&hosts[first])), (rival, timing(&hosts[rival])));
+    let (index, cost) = timed_contest(hosts, first, rival, random);
+    (index, cost.saturating_mul(hosts[index].factor.max(1).into()))
 }
 
 /// Like [`least`], for weights whose least common multiple is too large to precompute a factor for each host.
@@ -287,7 +295,9 @@ fn least_by_weights<L>(
     let mut costs =
         comparison.indices(random, comparison.of, hosts.len()).map(|index| (index, cost(&hosts[index])));
     let first = costs.next().unwrap_or_default();
-    contest(hosts, first, cheapest(hosts, costs).unwrap_or(first), random)
+    let rival = cheapest(hosts, costs).unwrap_or(first);
+    let [first, rival] = [first, rival].map(|(index, cost)| (index, Timing::of_requests(cost)));
+    timed_contest(hosts, first, rival, random)
 }
 
 /// The first of these hosts with the lowest cost relative to its weight, including the new request.
@@ -299,10 +309,10 @@ fn cheapest<L>(hosts: &[Candidate<L>], costs: impl Iterator<Item = (usize, u64)>
 
 impl<L> Candidate<L> {
     /// A multiple of the host's requests per weight, including the new request. `factor` is at most 2^26, and no
-    /// host has 2^37 requests in flight.
+    /// host has 2^36 requests in flight.
     #[inline(always)]
     fn rank(&self, cost: u64) -> u64 {
-        (cost.min(1 << 37) + 1) * u64::from(self.factor)
+        (cost.min(1 << 36) + 1) * u64::from(self.factor)
     }
 }
 
@@ -318,16 +328,28 @@ fn least_of_all<L>(
     random: u64,
     mut cost: impl FnMut(&Candidate<L>) -> u64,
 ) -> (usize, u64) {
-    const { assert!(Policy::EXACT.is_power_of_two(), "wrapping subtraction needs a power-of-two modulus") };
+    const { assert!(Policy::EXACT.is_power_of_two(), "a distance must fill whole bits") };
     let first = comparison.start(random, hosts.len());
-    let (mut own, mut least) = (0, (u64::MAX, 0));
-    for (index, host) in hosts.iter().enumerate() {
+    let (mut own, mut least) = (0, u64::MAX);
+    for (host, distance) in hosts.iter().zip(&DISTANCES[Policy::EXACT - first..]) {
         // `factor` is a multiple of `EXACT`, so the low bits of a rank can hold the host's distance from `first`.
-        let (cost, distance) = (cost(host), index.wrapping_sub(first) % Policy::EXACT);
-        let rank = select_unpredictable(distance == 0, u64::MAX, host.rank(cost) + distance as u64);
-        own = select_unpredictable(distance == 0, cost, own);
-        least = select_unpredictable(rank < least.0, (rank, cost), least);
+        let packed = host.rank(cost(host)) | distance;
+        (own, least) = (own.max(packed), least.min(packed));
     }
-    let rival = first.wrapping_add(least.0 as usize) % Policy::EXACT;
-    contest(hosts, (first, own), (rival, least.1), random)
+    let distance = least % Policy::EXACT as u64;
+    let rival = (first + distance as usize) % Policy::EXACT;
+    contest(hosts, (first, own - FIRST), (rival, least - distance), random)
 }
+
+/// Marks the first host of [`least_of_all`], so that it has the maximum and is not its own rival.
+const FIRST: u64 = 1 << 63;
+
+/// Each index modulo [`Policy::EXACT`], with [`FIRST`] in place of 0.
+static DISTANCES: [u64; 2 * Policy::EXACT] = {
+    let (mut all, mut index) = ([FIRST; 2 * Policy::EXACT], 1);
+    while index < Policy::EXACT {
+        (all[index], all[Policy::EXACT + index]) = (index as u64, index as u64);
+        index += 1;
+    }
+    all
+};

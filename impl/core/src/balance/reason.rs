@@ -32,25 +32,26 @@ pub enum PickReason {
     },
 }
 
-/// A [`PickReason`] that is assembled on demand, because few callers need it.
+/// A [`PickReason`] whose cost is computed on demand, because that takes a division and few callers need the cost.
 #[derive(Clone, Copy)]
 pub(super) struct LazyReason {
     /// The reason, with 0 in place of its `cost` or `passed` field.
     blank: PickReason,
-    /// The host's cost or the number of skipped ring points.
+    /// The host's cost or the number of skipped ring points, multiplied by `factor` unless that is 0.
     number: u64,
+    factor: u32,
 }
 
 impl LazyReason {
-    /// A reason like `blank`, whose `cost` or `passed` field is `number`.
+    /// A reason like `blank`, whose `cost` or `passed` field is `number / factor`. A factor of 0 counts as 1.
     #[inline]
-    pub(super) fn new(blank: PickReason, number: u64) -> LazyReason {
-        LazyReason { blank, number }
+    pub(super) fn new(blank: PickReason, number: u64, factor: u32) -> LazyReason {
+        LazyReason { blank, number, factor }
     }
 
     /// The complete reason, with its `cost` or `passed` field computed.
     pub(super) fn why(self) -> PickReason {
-        let number = clamp_cost(self.number);
+        let number = clamp_cost(self.number / u64::from(self.factor.max(1)));
         match self.blank {
             PickReason::Least { .. } => PickReason::Least { cost: number },
             PickReason::Sampled { of, .. } => PickReason::Sampled { of, cost: number },
@@ -67,7 +68,7 @@ impl From<PickReason> for LazyReason {
             PickReason::Ring { passed } => passed,
             PickReason::Only | PickReason::Chance | PickReason::Turn | PickReason::Room => 0,
         };
-        LazyReason { blank: why, number: number.into() }
+        LazyReason { blank: why, number: number.into(), factor: 0 }
     }
 }
 

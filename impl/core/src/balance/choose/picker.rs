@@ -67,7 +67,8 @@ impl<D: Discipline> Picker<D> {
         let Some(host) = from.hosts.get(index) else { return Err(self.refusal()) };
         // Do all reads before counting the request: on some processors a read waits for an earlier atomic
         // write.
-        let (id, reason, can_earn) = (host.id, LazyReason::new(from.why, number), self.budget.can_earn());
+        let (id, reason, can_earn) =
+            (host.id, LazyReason::new(from.why, number, host.factor), self.budget.can_earn());
         let earn = || {
             if can_earn {
                 self.budget.earn();
