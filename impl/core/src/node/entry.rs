@@ -4,6 +4,7 @@
 //! an entry executes: append a new variant.
 
 use super::{access::Caller, config::Limits, operation::Operation};
+use crate::balance::catalog::Transaction;
 use crate::lock::{Password, SessionId};
 use crate::paxos::Ballot;
 use quorate_machine::{NodeId, Weigh};
@@ -55,6 +56,7 @@ pub(super) enum Command {
     Close { session: SessionId, connection: u32 },
     Write { caller: Caller, operation: Operation },
     Multi { caller: Caller, operations: Vec<Operation> },
+    Catalog(Transaction),
 }
 
 /// The weight of an entry without texts and data.
@@ -68,6 +70,7 @@ impl Weigh for Command {
                 Command::Multi { caller, operations } => {
                     caller.weight() + operations.iter().map(Weigh::weight).sum::<u64>()
                 }
+                Command::Catalog(transaction) => transaction.weight(),
                 Command::Open { .. } | Command::Attach { .. } | Command::Close { .. } => 0,
             }
     }

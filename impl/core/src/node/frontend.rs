@@ -142,6 +142,12 @@ impl Node {
                     None => {}
                 }
             }
+            (Applied::Catalog(outcome, changes), _) => self.with_agent(effects, |agent, host| {
+                agent.follow(&changes, host);
+                if let Some(on) = origin {
+                    agent.conclude(on, Some(outcome), host);
+                }
+            }),
             (Applied::Answered(_), None) | (Applied::Nothing | Applied::Led(_), _) => {}
         }
     }

@@ -136,6 +136,7 @@ impl Node {
         }
         while let Some((_, on)) = self.heartbeats.syncs.pop_front_if(|(first, _)| *first <= number) {
             self.reply_and_serve(on, super::Body::Done, effects);
+            self.with_agent(effects, |agent, host| agent.confirm(on, host));
         }
         self.heartbeats.is_wanted |= self.heartbeats.rounds.is_empty() && !self.heartbeats.syncs.is_empty();
         let until = sent + u64::from(self.config.ready_ticks);

@@ -67,7 +67,7 @@ impl Node {
         }
     }
 
-    fn in_office(&mut self) -> Option<&mut Term> {
+    pub(super) fn in_office(&mut self) -> Option<&mut Term> {
         self.term.as_mut().filter(|term| term.phase == Phase::Executed)
     }
 

@@ -120,7 +120,10 @@ impl Node {
                 effects.publish(Notice::UnreadableSnapshot);
             }
         }
-        while self.settle_proposal().is_some() {}
+        while let Some(on) = self.settle_proposal() {
+            self.with_agent(effects, |agent, host| agent.conclude(on, None, host));
+        }
+        self.with_agent(effects, |agent, host| agent.reload(host));
         self.meet_leader();
     }
 

@@ -1,5 +1,6 @@
 //! The inputs and outputs of a node.
 
+use super::agent::message::{CatalogReply, CatalogRequest, Probe};
 use super::client::{Body, ClientRequest, ConnectRequest, ConnectResponse};
 use super::entry::{Entry, Proposal};
 use super::snapshot::Chunk;
@@ -46,6 +47,10 @@ pub enum Message {
     Event(Connection, Change),
     /// In either direction: the connection has ended.
     Closed(Connection),
+    /// From a client of the catalog: the only request of this connection. The client's node id must be that of no member.
+    CatalogCall(Connection, Box<CatalogRequest>),
+    /// To that client: the reply, which ends the connection.
+    CatalogReply(Connection, CatalogReply),
 }
 
 impl Message {
@@ -58,6 +63,8 @@ impl Message {
             | Message::Call { on, .. }
             | Message::Reply { on, .. }
             | Message::Event(on, _)
+            | Message::CatalogCall(on, _)
+            | Message::CatalogReply(on, _)
             | Message::Closed(on) => Some(*on),
         }
     }
@@ -113,6 +120,8 @@ pub enum Request {
     Transfer(NodeId),
     /// Hands leadership over, and never campaigns again. [`paxos::Notice::Stopped`] says when that is done.
     Stop,
+    /// Says whether the release of a peer that has connected can read the catalog's log entries.
+    CatalogSupport(NodeId, bool),
 }
 
 /// An announcement of a node to its program.
@@ -127,6 +136,8 @@ pub enum Notice {
     Expired(SessionId),
     /// A snapshot, from the disk or from a peer, is not a valid state. The node does nothing more.
     UnreadableSnapshot,
+    /// A health check is due.
+    Probe(Probe),
 }
 
 /// The timers of a node.

@@ -1,4 +1,4 @@
-//! One server of a cluster, as one [`Machine`]: Paxos, the session front end, session expiry and the reaper, on one log.
+//! One server of a cluster, as one [`Machine`]: Paxos, the session front end, session expiry, the reaper and the catalog's agent, on one log.
 //!
 //! The program around a [`Node`] owns sockets, files and clocks, and makes no protocol decision.
 //!
@@ -33,8 +33,10 @@
 //! | `frontend.rs`, `serve.rs`, `watch.rs` | connections, their request queues, and their watches |
 //! | `heartbeat.rs` | reports active sessions to the leader, which renews their leases and orders syncs |
 //! | `leader.rs` | the leader's duties: session expiry, containers and TTL nodes |
+//! | `agent/` | the service for Consul's clients: reads, writes and blocking queries of the catalog, its timers, and health checks |
 
 mod access;
+mod agent;
 mod client;
 mod config;
 mod deadlines;
@@ -56,6 +58,7 @@ mod watch;
 mod work_tests;
 
 pub use access::{AclEntry, Identity};
+pub use agent::message::{CatalogReply, CatalogRequest, Consistency, Probe};
 pub use client::{Body, ClientRequest, ConnectRequest, ConnectResponse, Error, Read, WatchKind};
 pub use config::{Config, ConfigError, Limits};
 pub use durable::{Checkpoint, Durable, Write};
@@ -67,6 +70,7 @@ pub use state::State;
 
 use crate::lock::{SessionId, Zxid};
 use crate::paxos::{self, Replica};
+use agent::Agent;
 use entry::ProposerId;
 use frontend::Frontend;
 use heartbeat::Heartbeats;
@@ -97,6 +101,8 @@ pub struct Node {
     /// The leader's state, while the replica leads.
     term: Option<Term>,
     capture: Option<Capture>,
+    /// `None` until [`CatalogRequest::Start`].
+    agent: Option<Box<Agent>>,
     /// The weight of the entries executed since the last snapshot.
     unsnapshotted: u64,
     /// The effects of the replica that are not yet handled. Empty between inputs.
@@ -133,6 +139,7 @@ impl Machine for Node {
             heartbeats: Heartbeats::default(),
             term: None,
             capture: None,
+            agent: None,
             unsnapshotted: 0,
             from_log: Effects::default(),
             deferred: Effects::default(),
@@ -151,6 +158,9 @@ impl Machine for Node {
             Input::Request { request: Request::Transfer(to), .. } => {
                 self.ask_log(paxos::Request::Transfer { to });
             }
+            Input::Request { request: Request::CatalogSupport(peer, has_it), .. } => {
+                self.with_agent(effects, |agent, _| agent.support.extend([(peer, has_it)]));
+            }
             Input::Request { request: Request::Stop, .. } => self.ask_log(paxos::Request::Stop),
         }
         self.drain_log(effects);
@@ -159,6 +169,7 @@ impl Machine for Node {
             self.deferred = Effects::default();
             return;
         }
+        self.with_agent(effects, Agent::advance);
         self.send_heartbeat_if_wanted(effects);
         self.proposer.forward(self.state.leader(), &self.config, effects);
         self.deferred.drain().for_each(|effect| effects.push(effect));
@@ -241,6 +252,7 @@ impl Node {
         self.tick_heartbeats(effects);
         self.proposer.tick(self.config.retry_ticks);
         self.propose_due();
+        self.with_agent(effects, Agent::tick);
         // A new disk asks for admission when its election timer fires, which the heartbeats of a leader would put off for ever.
         if !self.replica.is_admitted() {
             self.replica.handle(Input::Timer(paxos::TimerKind::Election), &mut self.from_log);
@@ -255,8 +267,15 @@ impl Node {
             Message::Peer(PeerMessage(message)) => self.receive_from_peer(from, message, effects),
             Message::Connect(on, request) => self.connect(on, request, effects),
             Message::Call { on, xid, request } => self.call(on, xid, request, effects),
-            Message::Closed(on) => self.hang_up(on),
-            Message::Connected(..) | Message::Reply { .. } | Message::Event(..) => {}
+            Message::CatalogCall(on, request) => self.call_agent(on, *request, effects),
+            Message::Closed(on) => {
+                self.hang_up(on);
+                self.with_agent(effects, |agent, _| agent.cancel(on));
+            }
+            Message::Connected(..)
+            | Message::Reply { .. }
+            | Message::Event(..)
+            | Message::CatalogReply(..) => {}
         }
     }
 
@@ -265,7 +284,10 @@ impl Node {
         match message {
             _ if !self.config.log.members().contains(from) => {}
             Peer::Forward(proposal) if proposal.proposer.node == from => self.admit_forwarded(proposal),
-            Peer::Heartbeat { round, sessions } => self.count_heartbeat(from, round, &sessions),
+            Peer::Heartbeat { round, sessions } => {
+                self.count_heartbeat(from, round, &sessions);
+                self.with_agent(effects, |agent, host| agent.hear(from, host));
+            }
             Peer::Confirmed { round, index, ended } => self.confirm(round, index, ended, effects),
             Peer::Started if is_own => self.heartbeats.start(),
             Peer::Capture(upto) if is_own => self.continue_capture(upto, effects),

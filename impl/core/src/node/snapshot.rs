@@ -3,6 +3,7 @@
 //! [`Chunk`] is a stored format, and its encoding is positional. Never reorder or change a variant or a field: append a new variant.
 
 use super::state::{Head, State};
+use crate::balance::catalog::{self, Catalog};
 use crate::lock::{self, Path, Tree};
 use crate::pages::{Page, Pages};
 use crate::paxos::Snapshot;
@@ -20,15 +21,24 @@ enum ChunkKind {
     Head(Arc<Head>),
     Tree(lock::Chunk),
     NullData(Page<Path, ()>),
+    Catalog(catalog::Chunk),
 }
 
 impl State {
+    /// An unused catalog has no chunks, so that releases without a catalog can read the snapshot.
     pub(super) fn chunks(&self) -> u32 {
+        self.chunks_before_catalog() + if self.catalog.is_used() { Catalog::chunks(&self.catalog) } else { 0 }
+    }
+
+    fn chunks_before_catalog(&self) -> u32 {
         1 + Tree::chunks(&self.tree) + self.null_data.pages() as u32
     }
 
     /// The chunk at this index, which is below [`State::chunks`].
     pub(super) fn chunk(&self, at: u32) -> Chunk {
+        if let Some(at) = at.checked_sub(self.chunks_before_catalog()) {
+            return Chunk(ChunkKind::Catalog(Catalog::chunk(&self.catalog, at)));
+        }
         let Some(at) = at.checked_sub(1) else { return Chunk(ChunkKind::Head(Arc::new(self.head.clone()))) };
         let page = at.checked_sub(Tree::chunks(&self.tree)).and_then(|at| self.null_data.page(at as usize));
         Chunk(page.map_or_else(|| ChunkKind::Tree(Tree::chunk(&self.tree, at)), ChunkKind::NullData))
@@ -37,18 +47,20 @@ impl State {
     /// The state of a snapshot; `None` if its chunks are incomplete or contradict each other.
     pub(super) fn restore(snapshot: &Snapshot<Chunk>) -> Option<State> {
         let (Chunk(ChunkKind::Head(head)), rest) = snapshot.chunks.split_first()? else { return None };
-        let (mut tree, mut null_data) = (Vec::new(), Vec::new());
+        let (mut tree, mut null_data, mut catalog) = (Vec::new(), Vec::new(), Vec::new());
         for Chunk(chunk) in rest {
             match chunk {
                 ChunkKind::Head(_) => return None,
                 ChunkKind::Tree(chunk) => tree.push(chunk.clone()),
                 ChunkKind::NullData(page) => null_data.push(page.clone()),
+                ChunkKind::Catalog(chunk) => catalog.push(chunk.clone()),
             }
         }
         let state = State {
             head: Head::clone(head),
             tree: Tree::restore(&tree)?,
             null_data: Pages::restore(null_data)?,
+            catalog: if catalog.is_empty() { Catalog::default() } else { Catalog::restore(&catalog)? },
         };
         (state.applied() == snapshot.upto).then_some(state)
     }

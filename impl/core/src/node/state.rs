@@ -5,6 +5,7 @@ use super::client::Body;
 use super::config::Limits;
 use super::entry::{Command, Entry, EntryKind, Proposal, ProposerId};
 use super::operation::{Operation, RESERVED};
+use crate::balance::catalog::{self, Catalog};
 use crate::lock::{
     self, Change, Grant, Holder, Moment, Noted, Outcome, Output, Path, Permissions, SessionId, Tree, Zxid,
 };
@@ -21,6 +22,8 @@ pub struct State {
     pub(super) tree: Tree,
     /// The nodes whose data is null. The tree holds empty data for them.
     pub(super) null_data: Pages<Path, ()>,
+    #[serde(default)]
+    pub(super) catalog: Catalog,
 }
 
 /// The small parts of the state. Stored as the first chunk of a snapshot.
@@ -55,6 +58,8 @@ pub(super) enum Applied {
     Ended { session: SessionId, is_gone: bool, has_expired: bool },
     /// The result of a write, or the refusal of any command.
     Answered(Body),
+    /// The outcome of a transaction of the catalog, and its changes.
+    Catalog(catalog::Outcome, Vec<catalog::Change>),
 }
 
 /// The state before the first entry. It is part of the stored format, because every log without a snapshot is replayed from it.
@@ -77,7 +82,7 @@ impl Default for State {
             proposers: BTreeMap::new(),
             ending: BTreeSet::new(),
         };
-        State { head, tree, null_data: Pages::default() }
+        State { head, tree, null_data: Pages::default(), catalog: Catalog::default() }
     }
 }
 
@@ -85,6 +90,11 @@ impl State {
     /// The nodes and the sessions.
     pub fn tree(&self) -> &Tree {
         &self.tree
+    }
+
+    /// The services, checks, keys and sessions of Consul's clients. Its indexes are zxids.
+    pub fn catalog(&self) -> &Catalog {
+        &self.catalog
     }
 
     /// Every slot before this one is executed.
@@ -109,7 +119,7 @@ impl State {
 
     /// The approximate size of the state, in bytes.
     pub fn weight(&self) -> u64 {
-        self.tree.weight() + self.null_data.weight()
+        self.tree.weight() + self.null_data.weight() + self.catalog.weight()
     }
 
     /// The session, unless it has ended.
@@ -210,6 +220,10 @@ impl State {
             Command::Multi { caller, operations } => {
                 self.admit(caller.session, caller.connection)?;
                 Applied::Answered(self.multi(now, caller, operations, changes))
+            }
+            Command::Catalog(transaction) => {
+                let mut changes = Vec::new();
+                Applied::Catalog(self.catalog.execute(now.zxid.0, transaction, &mut changes), changes)
             }
         })
     }

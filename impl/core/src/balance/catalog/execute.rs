@@ -1,0 +1,133 @@
+//! Executes transactions. An operation that is refused has changed nothing.
+
+use super::Catalog;
+use super::operation::{Condition, Operation, Outcome, Refusal, Timer, Transaction};
+use super::record::{Record, Target};
+use super::row::{Key, Table};
+use super::writer::{Change, Writer};
+use crate::pages::Pages;
+
+impl Catalog {
+    /// Executes a transaction at the index `now`, which is above 1 and above every earlier one. `changes` must be empty.
+    pub(crate) fn execute(
+        &mut self,
+        now: u64,
+        transaction: &Transaction,
+        changes: &mut Vec<Change>,
+    ) -> Outcome {
+        self.head.is_used = true;
+        let before = (transaction.operations.len() > 1).then(|| self.clone());
+        let (mut records, mut refusals) = (Vec::new(), Vec::new());
+        let mut writer = Writer { catalog: self, now, changes };
+        for (at, operation) in (0..).zip(&transaction.operations) {
+            match writer.perform(operation) {
+                Ok(found) => records.extend(found.into_iter().map(|record| (at, record))),
+                Err(refusal) => refusals.push((at, refusal)),
+            }
+        }
+        if !refusals.is_empty() {
+            if let Some(before) = before {
+                *self = before;
+            }
+            changes.clear();
+            return Err(refusals);
+        }
+        if self.topics.len() > self.head.max_topics as usize {
+            (self.topics, self.head.floor) = (Pages::default(), now);
+        }
+        Ok(records)
+    }
+}
+
+impl Writer<'_> {
+    fn perform(&mut self, operation: &Operation) -> Result<Vec<Record>, Refusal> {
+        match operation {
+            Operation::Put(record, condition) => return Ok(vec![self.put(record, *condition)?]),
+            Operation::Get(target) => return Ok(vec![self.get(target.clone())?]),
+            Operation::GetTree(prefix) => return Ok(self.list(Table::Entry.verbatim(&[], prefix))),
+            Operation::Require(key, requirement) => return self.require(key, requirement),
+            Operation::Acquire(entry, session) => return Ok(vec![self.acquire(entry, session)?]),
+            Operation::Release(entry, session) => return Ok(vec![self.release(entry, session)?]),
+            Operation::Renew(session) => return Ok(vec![self.renew(session)?]),
+            Operation::Delete(target, index) => self.delete(target, *index)?,
+            Operation::DeleteTree(prefix) => self.remove_all(Table::Entry.verbatim(&[], prefix)),
+            Operation::Define(check) => self.define(check)?,
+            Operation::RetainChecks { node, service, checks } => self.retain_checks(node, service, checks),
+            Operation::Report { node, check, defined, status, output } => {
+                self.report((node, check), *defined, *status, output)?
+            }
+            Operation::Join(server, member) => self.join(*server, member),
+            Operation::Elapse(timer, since) => self.elapse(timer, *since),
+            Operation::LimitTopics(limit) => self.catalog.head.max_topics = *limit,
+        }
+        Ok(Vec::new())
+    }
+
+    pub(super) fn get(&self, target: Target) -> Result<Record, Refusal> {
+        self.catalog.record(&target.key()).cloned().ok_or(Refusal::Missing(target))
+    }
+
+    fn put(&mut self, record: &Record, condition: Condition) -> Result<Record, Refusal> {
+        let old = self.get(record.target()).ok();
+        let index = old.as_ref().map_or(0, |old| old.indexes().modified);
+        match (condition, old) {
+            (Condition::Index(expected), _) if expected != index => Err(Refusal::Index(index)),
+            (Condition::Missing, Some(old)) => Ok(old),
+            _ => match record {
+                Record::Node(node) => self.put_node(node),
+                Record::Service(service) => self.put_service(service),
+                Record::Check(check) => self.put_check(check),
+                Record::Entry(entry) => self.put_entry(entry),
+                Record::Session(session) => self.open(session),
+            },
+        }
+    }
+
+    fn delete(&mut self, target: &Target, expected: Option<u64>) -> Result<(), Refusal> {
+        match self.get(target.clone()) {
+            Ok(old) if expected.is_some_and(|index| index != old.indexes().modified) => {
+                return Err(Refusal::Index(old.indexes().modified));
+            }
+            Ok(old) => self.remove(&old),
+            Err(_) if expected.is_none() || matches!(target, Target::Entry(_)) => {}
+            Err(_) => return Err(Refusal::Index(0)),
+        }
+        Ok(())
+    }
+
+    /// Removes a record, after all that depends on it.
+    pub(super) fn remove(&mut self, record: &Record) {
+        match record {
+            Record::Node(node) => {
+                self.remove_all(Table::Service.key(&[&node.name]));
+                self.remove_all(Table::Check.key(&[&node.name]));
+                self.remove_all(Table::SessionByCheck.key(&[&node.name, ""]));
+            }
+            Record::Service(it) => self.remove_all(Table::CheckByService.key(&[&it.node, &it.id])),
+            Record::Check(check) => {
+                self.stop_timers(check);
+                self.remove_all(Table::SessionByCheck.key(&[&check.node, &check.id]));
+            }
+            Record::Session(session) => self.invalidate(session),
+            Record::Entry(_) => {}
+        }
+        self.erase(record);
+    }
+
+    pub(super) fn remove_all(&mut self, prefix: Key) {
+        self.list(prefix).iter().for_each(|record| self.remove(record));
+    }
+
+    fn elapse(&mut self, timer: &Timer, since: u64) {
+        let running = self.catalog.countdown(timer).filter(|countdown| countdown.since == since);
+        let Some(timer) = running.map(|countdown| countdown.timer.clone()) else { return };
+        self.set_timer(timer.clone(), 0);
+        match timer {
+            Timer::Session(id) => self.remove_all(Table::Session.key(&[&id])),
+            Timer::LockDelay(_) => {}
+            Timer::Ttl(node, id) => self.miss_report(&node, &id),
+            Timer::Critical(node, id) => self.deregister(&node, &id),
+            Timer::Server(server) => self.fail_server(server),
+        }
+    }
+}

@@ -1,0 +1,191 @@
+//! The writes of nodes, services and checks.
+
+use super::operation::{Member, Refusal, Timer};
+use super::record::{Check, Name, Node, Record, Service, Target};
+use super::row::{Key, Row, Table};
+use super::writer::Writer;
+use crate::balance::health::Status;
+use quorate_machine::NodeId;
+use smol_str::StrExt;
+use std::sync::Arc;
+
+/// The id of the check that says whether a server is alive. Consul's clients know it by this name.
+pub const SERVER_CHECK: &str = "serfHealth";
+
+const TTL_EXPIRED: &str = "TTL expired";
+
+fn timer(kind: fn(Name, Name) -> Timer, check: &Check) -> Timer {
+    kind(check.node.to_ascii_lowercase_smolstr(), check.id.to_ascii_lowercase_smolstr())
+}
+
+fn server_key(server: NodeId) -> Key {
+    Table::NodeByServer.key(&[&server.to_string()])
+}
+
+fn server_check(node: &str, status: Status, output: &str) -> Check {
+    Check {
+        name: "Serf Health Status".into(),
+        output: output.into(),
+        ..Check::new(node, SERVER_CHECK, "", status)
+    }
+}
+
+impl Writer<'_> {
+    pub(super) fn put_node(&mut self, node: &Arc<Node>) -> Result<Record, Refusal> {
+        if node.name.is_empty() {
+            return Err(Refusal::Unnamed);
+        }
+        if let Some(old) = self.catalog.node(&node.name)
+            && !(node.id.is_empty() || old.id.is_empty() || old.id.eq_ignore_ascii_case(&node.id))
+            && self
+                .catalog
+                .check(&node.name, SERVER_CHECK)
+                .is_some_and(|check| check.status != Status::Critical)
+        {
+            return Err(Refusal::Reserved(Arc::clone(old)));
+        }
+        Ok(self.store_node(node))
+    }
+
+    fn store_node(&mut self, node: &Arc<Node>) -> Record {
+        let by_id = Table::NodeById.key(&[&node.id]);
+        let old = self.catalog.record(&by_id).and_then(Record::as_node);
+        if old.is_some_and(|old| !old.name.eq_ignore_ascii_case(&node.name)) {
+            self.remove_all(by_id);
+        }
+        self.store(Record::Node(Arc::clone(node)))
+    }
+
+    pub(super) fn put_service(&mut self, service: &Arc<Service>) -> Result<Record, Refusal> {
+        self.get(Target::Node(service.node.clone()))?;
+        if service.id.is_empty() {
+            return Err(Refusal::Unnamed);
+        }
+        Ok(self.store_service(service))
+    }
+
+    fn store_service(&mut self, service: &Arc<Service>) -> Record {
+        let stored = self.store(Record::Service(Arc::clone(service)));
+        // The checks repeat the name and the tags of their instance.
+        let checks = self.list(Table::CheckByService.key(&[&service.node, &service.id]));
+        for check in checks.iter().filter_map(Record::as_check) {
+            self.store_check(Check::clone(check));
+        }
+        stored
+    }
+
+    pub(super) fn put_check(&mut self, check: &Check) -> Result<Record, Refusal> {
+        self.admit_check(check)?;
+        self.stop_timers(check);
+        Ok(self.store_check(Check { defined: None, ..check.clone() }))
+    }
+
+    pub(super) fn define(&mut self, check: &Check) -> Result<(), Refusal> {
+        self.admit_check(check)?;
+        let old = self.catalog.check(&check.node, &check.id);
+        let unchanged = old.filter(|old| old.definition == check.definition).and_then(|old| old.defined);
+        let Check { status, output, .. } = old.map_or(check, |old| old).clone();
+        self.stop_timers(check);
+        self.set_timer(timer(Timer::Ttl, check), check.definition.ttl_ms);
+        self.store_check(Check { status, output, defined: unchanged.or(Some(self.now)), ..check.clone() });
+        Ok(())
+    }
+
+    fn admit_check(&self, check: &Check) -> Result<(), Refusal> {
+        self.get(Target::Node(check.node.clone()))?;
+        if !check.service.is_empty() {
+            self.get(Target::Service(check.node.clone(), check.service.clone()))?;
+        }
+        if check.id.is_empty() { Err(Refusal::Unnamed) } else { Ok(()) }
+    }
+
+    /// Stores a check whose node and instance exist, and draws the consequences of its status.
+    fn store_check(&mut self, mut check: Check) -> Record {
+        let service = self.catalog.service(&check.node, &check.service);
+        let may_deregister = service.is_some() && check.defined.is_some();
+        (check.service_name, check.service_tags) =
+            service.map(|it| (it.name.clone(), it.tags.clone())).unwrap_or_default();
+        let critical = timer(Timer::Critical, &check);
+        if check.status == Status::Critical {
+            self.remove_all(Table::SessionByCheck.key(&[&check.node, &check.id]));
+            if may_deregister && self.catalog.countdown(&critical).is_none() {
+                self.set_timer(critical, check.definition.deregister_ms);
+            }
+        } else {
+            self.set_timer(critical, 0);
+        }
+        self.store(check.into())
+    }
+
+    pub(super) fn stop_timers(&mut self, check: &Check) {
+        self.set_timer(timer(Timer::Ttl, check), 0);
+        self.set_timer(timer(Timer::Critical, check), 0);
+    }
+
+    pub(super) fn retain_checks(&mut self, node: &str, service: &str, kept: &[Name]) {
+        let is_kept = |check: &Arc<Check>| kept.iter().any(|id| id.eq_ignore_ascii_case(&check.id));
+        for record in self.list(Table::CheckByService.key(&[node, service])) {
+            if !record.as_check().is_some_and(is_kept) {
+                self.remove(&record);
+            }
+        }
+    }
+
+    pub(super) fn report(
+        &mut self,
+        (node, id): (&str, &str),
+        defined: Option<u64>,
+        status: Status,
+        output: &Name,
+    ) -> Result<(), Refusal> {
+        let is_expected = |check: &&Arc<Check>| match defined {
+            Some(_) => check.defined == defined,
+            None => check.defined.is_some() && check.definition.ttl_ms > 0,
+        };
+        let check =
+            Check::clone(self.catalog.check(node, id).filter(is_expected).ok_or(Refusal::Unexpected)?);
+        self.set_timer(timer(Timer::Ttl, &check), check.definition.ttl_ms);
+        self.store_check(Check { status, output: output.clone(), ..check });
+        Ok(())
+    }
+
+    pub(super) fn miss_report(&mut self, node: &str, id: &str) {
+        let Some(check) = self.catalog.check(node, id) else { return };
+        let output = match check.output.as_str() {
+            "" => TTL_EXPIRED.into(),
+            last if last.starts_with(TTL_EXPIRED) => last.into(),
+            last => format!("{TTL_EXPIRED} (last output before timeout follows): {last}").into(),
+        };
+        self.store_check(Check { status: Status::Critical, output, ..Check::clone(check) });
+    }
+
+    /// Removes the instance of a check.
+    pub(super) fn deregister(&mut self, node: &str, id: &str) {
+        let Some(check) = self.catalog.check(node, id) else { return };
+        self.remove_all(Table::Service.key(&[node, &check.service]));
+    }
+
+    pub(super) fn join(&mut self, server: NodeId, member: &Member) {
+        let name = &member.node.name;
+        let link = Row::Link(Table::Node.key(&[name]));
+        // Nobody runs the checks of the node that the server was before it got another name.
+        if self.catalog.rows.get(&server_key(server)) != Some(&link) {
+            self.fail_server(server);
+        }
+        self.catalog.rows.insert(server_key(server), link);
+        self.store_node(&member.node);
+        self.store_service(&member.service);
+        self.store_server_check(server_check(name, Status::Passing, "Agent alive and reachable"));
+        self.set_timer(Timer::Server(server), member.timeout_ms);
+    }
+
+    pub(super) fn fail_server(&mut self, server: NodeId) {
+        let Some(node) = self.catalog.record(&server_key(server)).and_then(Record::as_node) else { return };
+        self.store_server_check(server_check(&node.name, Status::Critical, "Agent not live or unreachable"));
+    }
+
+    fn store_server_check(&mut self, check: Check) {
+        self.stop_timers(&check);
+        self.store_check(check);
+    }
+}

@@ -1,0 +1,41 @@
+//! The parts of a node that its agent works with.
+
+use super::message::CatalogReply;
+use crate::balance::catalog::{Catalog, Operation};
+use crate::node::entry::Command;
+use crate::node::heartbeat::Heartbeats;
+use crate::node::proposer::Proposer;
+use crate::node::{Config, Message, Node};
+use quorate_machine::{Connection, Effects};
+
+/// The number of the connection on which an agent proposes its join. Its other proposals have the number 0.
+pub(super) const JOIN: u32 = 1;
+
+pub(in crate::node) struct Host<'h> {
+    pub(super) config: &'h Config,
+    pub(super) catalog: &'h Catalog,
+    /// The index of the last executed entry.
+    pub(super) index: u64,
+    /// Whether the node leads, and has executed all entries of earlier leaders.
+    pub(super) leads: bool,
+    pub(super) proposer: &'h mut Proposer,
+    pub(super) heartbeats: &'h mut Heartbeats,
+    pub(super) effects: &'h mut Effects<Node>,
+}
+
+impl Host<'_> {
+    pub(super) fn reply(&mut self, on: Connection, reply: CatalogReply) {
+        self.effects.send(on.client, Message::CatalogReply(on, reply));
+    }
+
+    /// Proposes a transaction of the agent itself.
+    pub(super) fn propose(&mut self, number: u32, operations: Vec<Operation>) {
+        let on = Connection { client: self.proposer.id.node, number };
+        self.proposer.propose(on, Command::Catalog(operations.into()));
+    }
+
+    /// The number of ticks in a duration, rounded up.
+    pub(super) fn ticks(&self, ms: u64) -> u64 {
+        ms.div_ceil(self.config.tick_ms.max(1).into())
+    }
+}

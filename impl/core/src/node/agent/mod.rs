@@ -1,0 +1,183 @@
+//! The node's service for Consul's clients. Each server is one node of the [catalog](crate::balance::catalog), and that node's agent.
+//!
+//! * The catalog stays unused until its first request, and until every voter is known to read its entries. So a rolling upgrade works,
+//!   and a cluster with only ZooKeeper's clients never writes such an entry. From then on every server joins the catalog.
+//! * The agent's clock counts only the ticks at which the node is ready. Clients can renew nothing without a quorum, so such time must
+//!   not expire their sessions and checks.
+//!
+//! | file | what it holds |
+//! |---|---|
+//! | `message.rs`, `host.rs` | what the agent exchanges with clients, and with its node |
+//! | `requests.rs`, `watches.rs` | reads and writes; blocking queries |
+//! | `timers.rs`, `probes.rs` | waits for the catalog's timers; runs this node's checks |
+
+mod host;
+pub(super) mod message;
+mod probes;
+mod requests;
+mod timers;
+mod watches;
+
+use super::Node;
+use super::deadlines::Deadlines;
+use crate::balance::catalog::{Change, Member, Operation, Outcome, SERVER_CHECK, Status, Timer};
+use host::{Host, JOIN};
+use message::{CatalogReply, CatalogRequest};
+use probes::Monitors;
+use quorate_machine::{Connection, Effects, NodeId};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use watches::Watches;
+
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub(super) struct Agent {
+    member: Arc<Member>,
+    /// Whether each peer that has connected can read the catalog's entries.
+    pub(super) support: BTreeMap<NodeId, bool>,
+    /// Whether a join must be proposed, and whether one is not yet executed.
+    must_join: bool,
+    is_joining: bool,
+    /// The requests that wait until the node is ready and has joined.
+    held: BTreeMap<Connection, CatalogRequest>,
+    /// The reads that wait for the leader's confirmation.
+    confirming: BTreeMap<Connection, CatalogRequest>,
+    /// The transactions that wait for their entries.
+    proposed: BTreeSet<Connection>,
+    watches: Watches,
+    clock: u64,
+    /// Whether `timers` has those of a leader.
+    leads: bool,
+    timers: Deadlines<Timer>,
+    monitors: Monitors,
+}
+
+impl Node {
+    pub(super) fn call_agent(
+        &mut self,
+        on: Connection,
+        request: CatalogRequest,
+        effects: &mut Effects<Node>,
+    ) {
+        match request {
+            CatalogRequest::Start(member) if self.agent.is_none() => {
+                self.agent = Some(Box::new(Agent::new(member)));
+                self.with_agent(effects, Agent::reload);
+            }
+            request => self.with_agent(effects, |agent, host| agent.call(on, request, host)),
+        }
+    }
+
+    /// Runs `step` if the agent was started.
+    pub(super) fn with_agent(
+        &mut self,
+        effects: &mut Effects<Node>,
+        step: impl FnOnce(&mut Agent, &mut Host),
+    ) {
+        let leads = self.in_office().is_some();
+        let Node { agent: Some(agent), config, state, proposer, heartbeats, .. } = self else { return };
+        let (catalog, index) = (state.catalog(), state.zxid().0);
+        step(agent, &mut Host { config, catalog, index, leads, proposer, heartbeats, effects });
+    }
+}
+
+impl Agent {
+    fn new(member: Arc<Member>) -> Agent {
+        Agent {
+            member,
+            support: BTreeMap::new(),
+            must_join: true,
+            is_joining: false,
+            held: BTreeMap::new(),
+            confirming: BTreeMap::new(),
+            proposed: BTreeSet::new(),
+            watches: Watches::default(),
+            clock: 0,
+            leads: false,
+            timers: Deadlines::default(),
+            monitors: Monitors::default(),
+        }
+    }
+
+    /// Adapts to a catalog whose changes are unknown: at the start, and after a snapshot.
+    pub(super) fn reload(&mut self, host: &mut Host) {
+        self.must_join |= !self.is_listed_as_alive(host);
+        self.timers = Deadlines::default();
+        host.catalog.countdowns().for_each(|countdown| self.schedule(&countdown.timer, host));
+        self.reload_monitors(host);
+        self.watches.wake_changed(host);
+    }
+
+    /// Adapts to the changes of one entry.
+    pub(super) fn follow(&mut self, changes: &[Change], host: &mut Host) {
+        for change in changes {
+            match change {
+                Change::Topic(topic) => self.watches.wake(topic, host),
+                Change::Timer(timer) => self.schedule(timer, host),
+                Change::Check(node, id) if self.is_own(node) => {
+                    self.must_join |= !self.is_listed_as_alive(host);
+                    self.monitor(id, host);
+                }
+                Change::Check(..) => {}
+            }
+        }
+    }
+
+    /// A command of this node was executed. Its outcome is unknown if a snapshot contained it.
+    pub(super) fn conclude(&mut self, on: Connection, outcome: Option<Outcome>, host: &mut Host) {
+        if self.proposed.remove(&on) {
+            host.reply(on, outcome.map_or(CatalogReply::Interrupted, CatalogReply::Executed));
+        } else if (on.client, on.number) == (host.proposer.id.node, JOIN) {
+            self.is_joining = false;
+        }
+    }
+
+    /// Does what has become possible, at the end of each input.
+    pub(super) fn advance(&mut self, host: &mut Host) {
+        self.follow_role(host);
+        if !host.heartbeats.is_ready() || self.is_joining {
+            return;
+        }
+        if !self.must_join {
+            return std::mem::take(&mut self.held)
+                .into_iter()
+                .for_each(|(on, request)| self.begin(on, request, host));
+        }
+        if host.catalog.is_used() || (!self.held.is_empty() && self.unsupported(host).is_none()) {
+            (self.must_join, self.is_joining) = (false, true);
+            host.propose(JOIN, vec![Operation::Join(host.proposer.id.node, Arc::clone(&self.member))]);
+        }
+    }
+
+    pub(super) fn tick(&mut self, host: &mut Host) {
+        if !host.heartbeats.is_ready() {
+            return self.watches.interrupt(host);
+        }
+        self.clock += 1;
+        self.propose_elapsed(host);
+        self.run_monitors(host);
+        if let Some(member) = self.unsupported(host).filter(|_| !host.catalog.is_used()) {
+            std::mem::take(&mut self.held)
+                .into_keys()
+                .for_each(|on| host.reply(on, CatalogReply::Unsupported(member)));
+        }
+    }
+
+    /// A member that may be unable to read the catalog's entries. An observer that has never connected does not count: no quorum needs it.
+    fn unsupported(&self, host: &Host) -> Option<NodeId> {
+        let log = &host.config.log;
+        let mut peers =
+            (0..log.replicas + log.observers).map(NodeId).filter(|peer| *peer != host.proposer.id.node);
+        peers.find(|peer| !self.support.get(peer).copied().unwrap_or(peer.0 >= log.replicas))
+    }
+
+    fn is_own(&self, node: &str) -> bool {
+        self.member.node.name.eq_ignore_ascii_case(node)
+    }
+
+    fn is_listed_as_alive(&self, host: &Host) -> bool {
+        host.catalog
+            .check(&self.member.node.name, SERVER_CHECK)
+            .is_some_and(|check| check.status == Status::Passing)
+    }
+}

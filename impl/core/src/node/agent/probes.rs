@@ -1,0 +1,127 @@
+//! Runs the HTTP, TCP and gRPC checks of this node. A [`Health`] machine for each decides its status, and only changes reach the log.
+
+use super::Agent;
+use super::host::Host;
+use super::message::Probe;
+use crate::balance::catalog::{Check, Definition, Name, Operation, Query, Status};
+use crate::balance::health::{self, Health, HealthRequest, INSTANCE, Incarnation, ProbeMessage, Timer};
+use crate::node::Notice;
+use crate::node::deadlines::Deadlines;
+use quorate_machine::{Effect, Effects, Input, Machine, NodeId, Replicated, RequestId};
+use serde::{Deserialize, Serialize};
+use smol_str::StrExt;
+use std::collections::BTreeMap;
+use std::hash::BuildHasher;
+use std::sync::Arc;
+
+/// A new output with an unchanged status is stored at most this often, since many services put the time into it.
+const OUTPUT_INTERVAL_MS: u64 = 300_000;
+
+/// The running checks, by their ids in lower case.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
+pub(super) struct Monitors {
+    running: BTreeMap<Name, Monitor>,
+    timers: Deadlines<(Name, Timer)>,
+}
+
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+struct Monitor {
+    /// The check as the catalog has it.
+    check: Arc<Check>,
+    health: Health,
+    /// The status of the last report, which may not be executed yet, and the tick at which it was proposed.
+    reported: Option<(Status, u64)>,
+}
+
+fn settings(definition: &Definition) -> health::Config {
+    let short = |ms: u64| u32::try_from(ms).unwrap_or(u32::MAX);
+    health::Config {
+        failures: definition.failures,
+        warnings: if definition.warnings == 0 { definition.failures } else { definition.warnings },
+        successes: definition.successes,
+        falls: definition.flaps,
+        interval_ms: short(definition.interval_ms),
+        calm_ms: short(definition.damping_ms),
+        ..health::Config::default()
+    }
+}
+
+impl Agent {
+    pub(super) fn reload_monitors(&mut self, host: &mut Host) {
+        let listed = host.catalog.query(&Query::NodeChecks(self.member.node.name.clone())).checks;
+        let ids = listed.iter().map(|(_, check)| &check.id).chain(self.monitors.running.keys());
+        ids.cloned().collect::<Vec<_>>().iter().for_each(|id| self.monitor(id, host));
+    }
+
+    /// Starts, restarts or stops the probes of a check, as the catalog demands.
+    pub(super) fn monitor(&mut self, id: &str, host: &mut Host) {
+        let id = id.to_ascii_lowercase_smolstr();
+        let check = host.catalog.check(&self.member.node.name, &id);
+        let check = check.filter(|check| check.defined.is_some() && check.definition.interval_ms > 0);
+        if let (Some(check), Some(monitor)) = (check, self.monitors.running.get_mut(&id))
+            && check.defined == monitor.check.defined
+        {
+            monitor.check = Arc::clone(check);
+            return;
+        }
+        self.monitors.running.remove(&id);
+        [Timer::Next, Timer::Calm]
+            .into_iter()
+            .for_each(|timer| self.monitors.timers.remove(&(id.clone(), timer)));
+        let Some(check) = check else { return };
+        let health = Health::recover(&settings(&check.definition), NodeId(0), &());
+        self.monitors
+            .running
+            .insert(id.clone(), Monitor { check: Arc::clone(check), health, reported: None });
+        let request =
+            HealthRequest::Registered { incarnation: Incarnation(1), status: check.status, probe: 0 };
+        self.step_monitor(&id, Input::Request { id: RequestId(0), request }, host);
+    }
+
+    pub(super) fn run_monitors(&mut self, host: &mut Host) {
+        while let Some(due) = self.monitors.timers.first_due(self.clock) {
+            self.monitors.timers.remove(&due);
+            self.step_monitor(&due.0, Input::Timer(due.1), host);
+        }
+    }
+
+    pub(super) fn count_result(&mut self, probe: &Probe, result: Status, output: Name, host: &mut Host) {
+        let id = probe.check.id.to_ascii_lowercase_smolstr();
+        if self.monitors.running.get(&id).is_none_or(|monitor| monitor.check.defined != probe.check.defined) {
+            return;
+        }
+        let message = ProbeMessage::Answer(probe.number, result);
+        self.step_monitor(&id, Input::Message { from: INSTANCE, message }, host);
+        let Some(Monitor { check, health, reported }) = self.monitors.running.get_mut(&id) else { return };
+        let status = health.status().unwrap_or(check.status);
+        let has_changed = status != check.status || reported.is_some_and(|(last, _)| last != status);
+        let is_output_due = reported.is_none_or(|(_, at)| at + host.ticks(OUTPUT_INTERVAL_MS) <= self.clock);
+        if has_changed || (status == result && output != check.output && is_output_due) {
+            *reported = Some((status, self.clock));
+            let (node, defined) = (check.node.clone(), check.defined);
+            host.propose(0, vec![Operation::Report { node, check: id, defined, status, output }]);
+        }
+    }
+
+    /// The program times probes out, and the catalog deregisters instances, so the machine's timers for those are not used.
+    fn step_monitor(&mut self, id: &Name, input: Input<Health>, host: &mut Host) {
+        let Some(Monitor { check, health, .. }) = self.monitors.running.get_mut(id) else { return };
+        let (mut effects, is_first) = (Effects::default(), matches!(input, Input::Request { .. }));
+        health.handle(input, &mut effects);
+        let random = foldhash::quality::FixedState::default().hash_one((&check.node, id, self.clock));
+        for effect in effects.drain() {
+            match effect {
+                Effect::Send { message: ProbeMessage::Probe(number), .. } => {
+                    host.effects.publish(Notice::Probe(Probe { check: Arc::clone(check), number }));
+                }
+                Effect::SetTimer(timer @ (Timer::Next | Timer::Calm)) => {
+                    let is_steady = timer == Timer::Next && !is_first && !check.definition.backs_off;
+                    let ms =
+                        if is_steady { check.definition.interval_ms } else { health.delay_ms(timer, random) };
+                    self.monitors.timers.set((id.clone(), timer), self.clock.saturating_add(host.ticks(ms)));
+                }
+                _ => {}
+            }
+        }
+    }
+}

@@ -1,0 +1,57 @@
+//! Waits for the catalog's timers: each agent for those of its own checks, and the leader's for sessions, lock-delays and servers.
+//!
+//! A wait begins when the agent executes the timer's start, or takes the timer over. So a timer may elapse late, but never early.
+
+use super::Agent;
+use super::host::Host;
+use crate::balance::catalog::{Name, Operation, Timer};
+use quorate_machine::NodeId;
+
+/// The node whose agent waits for the timer; `None` for the leader's.
+fn owner(timer: &Timer) -> Option<&Name> {
+    match timer {
+        Timer::Ttl(node, _) | Timer::Critical(node, _) => Some(node),
+        Timer::Session(_) | Timer::LockDelay(_) | Timer::Server(_) => None,
+    }
+}
+
+impl Agent {
+    /// Waits for the timer's whole duration from now, if it runs and is this agent's.
+    pub(super) fn schedule(&mut self, timer: &Timer, host: &Host) {
+        let is_own = owner(timer).map_or(self.leads, |node| self.is_own(node));
+        match host.catalog.countdown(timer).filter(|_| is_own) {
+            // The next tick may be imminent, so it does not count.
+            Some(countdown) => {
+                self.timers.set(timer.clone(), host.ticks(countdown.ms).saturating_add(self.clock + 1))
+            }
+            None => self.timers.remove(timer),
+        }
+    }
+
+    pub(super) fn follow_role(&mut self, host: &Host) {
+        if std::mem::replace(&mut self.leads, host.leads) != host.leads {
+            let of_leader = host.catalog.countdowns().filter(|countdown| owner(&countdown.timer).is_none());
+            of_leader.for_each(|countdown| self.schedule(&countdown.timer, host));
+        }
+    }
+
+    /// A heartbeat of this server has arrived.
+    pub(in crate::node) fn hear(&mut self, server: NodeId, host: &Host) {
+        self.schedule(&Timer::Server(server), host);
+    }
+
+    pub(super) fn propose_elapsed(&mut self, host: &mut Host) {
+        let mut elapsed = Vec::new();
+        while elapsed.len() < host.config.reaps_per_tick as usize
+            && let Some(timer) = self.timers.first_due(self.clock)
+        {
+            self.timers.remove(&timer);
+            elapsed.extend(
+                host.catalog.countdown(&timer).map(|countdown| Operation::Elapse(timer, countdown.since)),
+            );
+        }
+        if !elapsed.is_empty() {
+            host.propose(0, elapsed);
+        }
+    }
+}
