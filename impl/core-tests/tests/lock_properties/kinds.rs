@@ -11,19 +11,14 @@ use quorate_core::lock::{
     frontend::{Body, ClientRequest, ConnectResponse, Event, FrontendRequest},
     watches::Interest,
 };
+use quorate_core_tests::runner::Kinds;
 
-/// An enum whose variants a test must reach.
-pub(crate) trait Kinds {
-    /// The name of every variant.
-    const ALL: &[&str];
-
-    /// The name of this value's variant.
-    fn kind(&self) -> &'static str;
-}
+/// This test program.
+pub(crate) struct Test;
 
 macro_rules! kinds {
     ($($name:ident: $($variant:ident)+;)+) => {$(
-        impl Kinds for $name {
+        impl Kinds<Test> for $name {
             const ALL: &[&str] = &[$(concat!(stringify!($name), "::", stringify!($variant))),+];
 
             fn kind(&self) -> &'static str {

@@ -21,5 +21,6 @@ mod generate;
 mod judge;
 mod kinds;
 mod model;
-mod runner;
 mod service;
+
+use quorate_core_tests::runner;

@@ -1,6 +1,5 @@
 //! Draws, runs and shrinks the cases of one test.
 
-use crate::kinds::Kinds;
 use proptest::{
     collection::vec,
     prelude::any,
@@ -9,13 +8,13 @@ use proptest::{
 use std::{
     cell::RefCell,
     collections::BTreeSet,
-    fmt::{Arguments, Debug},
+    fmt::{self, Arguments, Debug, Write},
     hash::{BuildHasher, RandomState},
     panic::{AssertUnwindSafe, catch_unwind},
 };
 
 /// The error names the violated property, and says what was found.
-pub(crate) type Verdict<T = ()> = Result<T, String>;
+pub type Verdict<T = ()> = Result<T, String>;
 
 /// The number of choices in one step.
 const CHOICES: usize = 48;
@@ -24,13 +23,14 @@ const CHOICES: usize = 48;
 const MAX_ROUNDS: usize = 30;
 
 /// The choices of one step. Each choice shrinks towards the first alternative.
-pub(crate) struct Draw<'a> {
+pub struct Draw<'a> {
     choices: &'a [u8],
     used: usize,
 }
 
 impl<'a> Draw<'a> {
-    pub(crate) fn new(choices: &'a [u8]) -> Self {
+    /// Begins with the first choice.
+    pub fn new(choices: &'a [u8]) -> Self {
         Draw { choices, used: 0 }
     }
 
@@ -43,7 +43,7 @@ impl<'a> Draw<'a> {
     }
 
     /// A number in `0..bound`.
-    pub(crate) fn below(&mut self, bound: usize) -> usize {
+    pub fn below(&mut self, bound: usize) -> usize {
         if bound <= 32 {
             (self.byte() * bound) >> 8
         } else {
@@ -51,23 +51,25 @@ impl<'a> Draw<'a> {
         }
     }
 
-    pub(crate) fn one_in(&mut self, times: usize) -> bool {
+    /// True with a probability of one in `times`.
+    pub fn one_in(&mut self, times: usize) -> bool {
         self.below(times) + 1 == times
     }
 
-    pub(crate) fn pick<T: Clone>(&mut self, values: &[T]) -> T {
+    /// One of the values.
+    pub fn pick<T: Clone>(&mut self, values: &[T]) -> T {
         values[self.below(values.len())].clone()
     }
 
     /// One of the values; `None` if there are none.
-    pub(crate) fn among<T>(&mut self, values: impl IntoIterator<Item = T>) -> Option<T> {
+    pub fn among<T>(&mut self, values: impl IntoIterator<Item = T>) -> Option<T> {
         let mut values: Vec<T> = values.into_iter().collect();
         let at = self.below(values.len());
         (!values.is_empty()).then(|| values.swap_remove(at))
     }
 
     /// One of the values, each with a probability that is proportional to its weight.
-    pub(crate) fn weighted<T: Copy>(&mut self, values: &[(usize, T)]) -> T {
+    pub fn weighted<T: Copy>(&mut self, values: &[(usize, T)]) -> T {
         let mut rest = self.below(values.iter().map(|(weight, _)| weight).sum());
         for &(weight, value) in values {
             if rest < weight {
@@ -79,32 +81,61 @@ impl<'a> Draw<'a> {
     }
 
     /// The threshold, or one of its two neighbours.
-    pub(crate) fn around(&mut self, threshold: u64) -> u64 {
+    pub fn around(&mut self, threshold: u64) -> u64 {
         self.pick(&[threshold, threshold.saturating_sub(1), threshold.saturating_add(1)])
     }
 }
 
+/// An enum whose variants a test must reach. `Test` is any type of the test program, which lets it implement this trait.
+pub trait Kinds<Test> {
+    /// The name of every variant.
+    const ALL: &[&str];
+
+    /// The name of this value's variant.
+    fn kind(&self) -> &'static str;
+}
+
+/// The name of a value's variant, which is the first text that a derived `Debug` writes.
+pub fn variant(value: &impl Debug) -> String {
+    struct First(String);
+    impl Write for First {
+        fn write_str(&mut self, text: &str) -> fmt::Result {
+            self.0 += text;
+            Err(fmt::Error)
+        }
+    }
+    let mut first = First(String::new());
+    _ = write!(first, "{value:?}");
+    first.0
+}
+
+/// Splits a list of names at its spaces.
+pub fn words(names: &str) -> Vec<&str> {
+    names.split_whitespace().collect()
+}
+
 /// What the cases have reached, and the transcript of a failed case.
 #[derive(Default)]
-pub(crate) struct Record {
-    reached: RefCell<BTreeSet<&'static str>>,
+pub struct Record {
+    reached: RefCell<BTreeSet<String>>,
     transcript: Option<RefCell<String>>,
 }
 
 impl Record {
     /// Notes that a value of this variant occurred.
-    pub(crate) fn saw(&self, value: &impl Kinds) {
+    pub fn saw<Test>(&self, value: &impl Kinds<Test>) {
         self.reach(value.kind(), true);
     }
 
     /// Notes that a situation occurred, if it did.
-    pub(crate) fn reach(&self, situation: &'static str, occurred: bool) {
-        if occurred {
-            self.reached.borrow_mut().insert(situation);
+    pub fn reach(&self, situation: &str, occurred: bool) {
+        if occurred && !self.reached.borrow().contains(situation) {
+            self.reached.borrow_mut().insert(situation.to_owned());
         }
     }
 
-    pub(crate) fn log(&self, line: Arguments<'_>) {
+    /// Adds a line to the transcript.
+    pub fn log(&self, line: Arguments<'_>) {
         if let Some(transcript) = &self.transcript {
             *transcript.borrow_mut() += &format!("  {}\n", shorten(line.to_string()));
         }
@@ -116,7 +147,7 @@ fn shorten(text: String) -> String {
 }
 
 /// Fails with the property's name unless the two values are equal.
-pub(crate) fn same<T: PartialEq + Debug>(property: &str, found: T, expected: T) -> Verdict {
+pub fn same<T: PartialEq + Debug>(property: &str, found: T, expected: T) -> Verdict {
     if found == expected {
         return Ok(());
     }
@@ -125,40 +156,42 @@ pub(crate) fn same<T: PartialEq + Debug>(property: &str, found: T, expected: T) 
 }
 
 /// Fails with the property's name and the details unless the condition holds.
-pub(crate) fn ensure(property: &str, holds: bool, details: Arguments<'_>) -> Verdict {
+pub fn ensure(property: &str, holds: bool, details: Arguments<'_>) -> Verdict {
     if holds { Ok(()) } else { Err(format!("{property}\n  {details}")) }
 }
 
 /// Runs one case, given the choices for its settings and those of each step.
-pub(crate) type Case = fn(&Record, &mut Draw<'_>, &[Vec<u8>]) -> Verdict;
+pub type Case = fn(&Record, &mut Draw<'_>, &[Vec<u8>]) -> Verdict;
 
 /// Runs random cases of at most `steps` steps.
 ///
 /// # Panics
 /// If a case fails, or if no case reaches one of the `required` kinds and situations.
-pub(crate) fn check(cases: u32, steps: usize, required: &[&[&'static str]], case: Case) {
+pub fn check(cases: u32, steps: usize, required: &[&[&'static str]], case: Case) {
     let seed = variable("QUORATE_SEED").unwrap_or_else(|| RandomState::new().hash_one(0));
     println!("QUORATE_SEED={seed}");
     let chosen = variable("PROPTEST_CASES").map_or(cases, |cases| cases as u32);
     let mut rng = TestRng::from_seed(RngAlgorithm::ChaCha, &seed.to_le_bytes().repeat(4));
+    let max_shrink_iters = variable("PROPTEST_MAX_SHRINK_ITERS").map_or(600, |most| most as u32);
     let row = || vec(any::<u8>(), CHOICES);
     let (strategy, record) = ((row(), vec(row(), 0..=steps)), Record::default());
     let mut unreached = required.concat();
     for round in 0..MAX_ROUNDS {
         let cases = if round == 0 { chosen } else { cases };
-        let config = Config { cases, failure_persistence: None, max_shrink_iters: 600, ..Config::default() };
+        let config = Config { cases, failure_persistence: None, max_shrink_iters, ..Config::default() };
         let mut runner = TestRunner::new_with_rng(config, rng);
         let result = runner.run(&strategy, |(settings, steps)| {
             case(&record, &mut Draw::new(&settings), &steps).map_err(TestCaseError::fail)
         });
         match result {
             Ok(()) => rng = runner.new_rng(),
+            Err(TestError::Fail(why, _)) if max_shrink_iters == 0 => panic!("QUORATE_SEED={seed}: {why}"),
             Err(TestError::Fail(_, (settings, steps))) => {
                 panic!("QUORATE_SEED={seed}: {}", report(case, &settings, steps))
             }
             Err(abort) => panic!("QUORATE_SEED={seed}: {abort}"),
         }
-        unreached.retain(|kind| !record.reached.borrow().contains(kind));
+        unreached.retain(|kind| !record.reached.borrow().contains(*kind));
         if unreached.is_empty() {
             return;
         }
