@@ -477,3 +477,41 @@ fn prefix_queries_are_woken_by_the_index_of_the_log_entry() {
     assert_eq!(fixture.ask_for(2, below("a"), known, None), []);
     assert_eq!(fixture.woken_by("a/1"), [1], "client 2 already has this index and must keep waiting");
 }
+
+#[test]
+fn a_restarted_watch_follows_a_server_that_was_restored_from_a_backup() {
+    let servers = vec![NodeId(0)];
+    let config = watch::Config { servers, question: below(""), wait_ms: 100, max_age_ms: None, burst: None };
+    let mut out = Vec::new();
+    let mut watch = Driver::<Watch<()>>::start(&config, NodeId(7), &(), &mut out);
+    // Returns the index and the staleness of each query, until one blocks.
+    let follow = |fixture: &mut Fixture, watch: &mut Driver<Watch<()>>, out: &mut Vec<_>| {
+        let mut queries = Vec::new();
+        while let Some(output) = out.pop() {
+            let Output::Send { message: QueryMessage::Ask(on, ask), .. } = output else { continue };
+            queries.push((ask.after, ask.max_age_ms));
+            fixture.send(7, ask);
+            for (_, reply) in fixture.answers() {
+                watch.message(NodeId(0), QueryMessage::Reply(on, reply), out);
+            }
+        }
+        queries
+    };
+    let (mut original, mut restored) = (Fixture::new(), Fixture::new());
+    (0..9).for_each(|key| drop(original.woken_by(&key.to_string())));
+    restored.woken_by("0");
+    follow(&mut original, &mut watch, &mut out);
+    let future = watch.machine().known();
+    watch.timer(watch::Timer::Silence, &mut out);
+    assert_eq!(follow(&mut restored, &mut watch, &mut out), [(future, None)]);
+    assert!(restored.woken_by("missed").is_empty());
+
+    let old = watch.machine().connection();
+    watch.request(RequestId(0), (), &mut out);
+    assert_ne!(watch.machine().connection(), old, "a stale reply may be in flight on the old connection");
+    watch.timer(watch::Timer::Connect, &mut out);
+    let (queries, known) = (follow(&mut restored, &mut watch, &mut out), watch.machine().known());
+    assert_eq!(queries, [(0, Some(0)), (known, None)]);
+    assert!((2..future).contains(&known), "{known}");
+    assert_eq!(restored.woken_by("seen"), [7]);
+}

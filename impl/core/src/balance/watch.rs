@@ -3,8 +3,10 @@
 //! The client waits at a server for a change, and publishes each new [`Answer`]. If the wait times out, it
 //! moves to the next server, because the first may be partitioned from the others and never see a change.
 //!
-//! The client never accepts a lower index. If the servers are restored from a backup or lose their disks,
-//! create a new client: the old one would wait until the log has reached its previous length.
+//! The client ignores a lower index, since a server may lag. So after the servers are restored from a backup, it would
+//! wait until the log has reached its previous length. The request `()` makes it start again: it publishes the result of
+//! one linearizable read, whatever its index, and continues from there. That costs one log entry and never goes back
+//! without a restore, so a program may do it whenever the client has published nothing for a while.
 //!
 //! A balancer should watch all instances, including those that are not passing. Only then can it tell that
 //! too many are down, and keep counting the requests of an instance that later recovers:
@@ -29,6 +31,9 @@ use super::{
 use quorate_machine::{Connection, Effects, Input, Machine, NodeId, Plain};
 use serde::{Deserialize, Serialize};
 use std::{marker::PhantomData, sync::Arc};
+
+/// The value of `Watch::known` from a restart until the next answer. A new field would change the client's stored form.
+const RESTARTED: u64 = u64::MAX;
 
 /// The settings of a client.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -100,7 +105,7 @@ impl<M: Plain + Ord> Machine for Watch<M> {
             Input::Message { message, .. } if message.connection() == Some(self.on) => match message {
                 QueryMessage::Reply(_, Reply::Changed { answer, .. }) => {
                     self.is_heard = true;
-                    if answer.index() > self.known {
+                    if answer.index() > self.known() {
                         self.known = answer.index();
                         effects.publish(answer);
                     }
@@ -114,7 +119,13 @@ impl<M: Plain + Ord> Machine for Watch<M> {
                 QueryMessage::Log(_) | QueryMessage::Ask(..) | QueryMessage::Born => {}
             },
             // The message belongs to a connection that the client has abandoned.
-            Input::Message { .. } | Input::Request { .. } => {}
+            Input::Message { .. } => {}
+            Input::Request { id, request: () } => {
+                self.known = RESTARTED;
+                self.send(QueryMessage::Closed(self.on), effects);
+                self.leave(effects);
+                effects.reply(id, ());
+            }
         }
     }
 
@@ -127,9 +138,9 @@ impl<M> Watch<M> {
         &self.config.question
     }
 
-    /// The index of the latest answer; 0 before the first.
+    /// The index of the latest answer; 0 before the first, and after a restart.
     pub fn known(&self) -> u64 {
-        self.known
+        if self.known == RESTARTED { 0 } else { self.known }
     }
 
     /// Whether the next query is waiting for [`Timer::Refill`].
@@ -147,7 +158,8 @@ impl<M: Plain + Ord> Watch<M> {
     fn ask(&self, effects: &mut Effects<Self>) {
         let Config { question, wait_ms, max_age_ms, .. } = &self.config;
         let (question, wait_ms) = (question.clone(), Some(*wait_ms));
-        let ask = BlockingQuery { question, after: self.known, wait_ms, max_age_ms: *max_age_ms };
+        let max_age_ms = if self.known == RESTARTED { Some(0) } else { *max_age_ms };
+        let ask = BlockingQuery { question, after: self.known(), wait_ms, max_age_ms };
         self.send(QueryMessage::Ask(self.on, ask), effects);
         effects.set_timer(Timer::Silence);
     }
