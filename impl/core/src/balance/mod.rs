@@ -81,8 +81,6 @@
 //! Power of Two Choices in Randomized Load Balancing* (2001); Mirrokni et al., *Consistent Hashing with
 //! Bounded Loads* (SODA'18).
 
-// The catalog shares nothing between threads, so the loom build skips it.
-#[cfg(not(feature = "loom"))]
 pub mod catalog;
 pub mod choose;
 mod error;

@@ -56,7 +56,7 @@ impl Writer<'_> {
             Operation::Report { node, check, defined, status, output } => {
                 self.report((node, check), *defined, *status, output)?
             }
-            Operation::Join(server, member) => self.join(*server, member),
+            Operation::Join(server, member) => self.join(*server, member)?,
             Operation::Elapse(timer, since) => self.elapse(timer, *since),
             Operation::LimitTopics(limit) => self.catalog.head.max_topics = *limit,
         }

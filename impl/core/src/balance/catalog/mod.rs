@@ -44,9 +44,9 @@ pub use operation::{Condition, Member, Operation, Outcome, Refusal, Requirement,
 pub use query::{Found, Instance, Query};
 pub use record::{Check, Definition, Entry, Indexes, Name, Node, Pairs, Record, Service, Session, Target};
 pub use row::Countdown;
-pub(crate) use row::{Key, Topic};
 pub use services::SERVER_CHECK;
-pub(crate) use writer::Change;
+#[allow(unused_imports, reason = "only `node` uses it, and the build for loom omits that module")]
+pub(crate) use {row::Key, row::Topic, writer::Change};
 
 use crate::pages::{Page, Pages};
 use quorate_machine::Replicated;

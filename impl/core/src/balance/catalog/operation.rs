@@ -104,7 +104,8 @@ pub struct Member {
     pub node: Arc<Node>,
     /// Its own service, on that node.
     pub service: Arc<Service>,
-    /// The silence after which the leader reports it as failed.
+    /// The silence after which the leader reports it as failed; 0 for never. A leader waits at least until it would have noticed
+    /// its own isolation.
     pub timeout_ms: u64,
 }
 
@@ -200,7 +201,10 @@ impl Weigh for Operation {
             Operation::Define(check) => Record::Check(Arc::clone(check)).weight(),
             Operation::RetainChecks { node, service, checks } => weigh(checks.iter().chain([node, service])),
             Operation::Report { node, check, output, .. } => weigh([node, check, output]),
-            Operation::Join(_, member) => Record::Node(Arc::clone(&member.node)).weight(),
+            Operation::Join(_, member) => {
+                Record::Node(Arc::clone(&member.node)).weight()
+                    + Record::Service(Arc::clone(&member.service)).weight()
+            }
             Operation::Elapse(timer, _) => timer.key().weight(),
             Operation::LimitTopics(_) => 1,
         }

@@ -131,7 +131,7 @@ pub struct Definition {
     pub timeout_ms: u64,
     /// The time without a report after which the check becomes critical.
     pub ttl_ms: u64,
-    /// The time for which the check may be critical before its instance is removed; 0 for no limit.
+    /// The time for which the check may be critical, also through damping, before its instance is removed; 0 for no limit.
     pub deregister_ms: u64,
     /// The consecutive successful probes after which the check passes.
     pub successes: u8,

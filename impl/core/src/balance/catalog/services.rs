@@ -165,8 +165,11 @@ impl Writer<'_> {
         self.remove_all(Table::Service.key(&[node, &check.service]));
     }
 
-    pub(super) fn join(&mut self, server: NodeId, member: &Member) {
+    pub(super) fn join(&mut self, server: NodeId, member: &Member) -> Result<(), Refusal> {
         let name = &member.node.name;
+        if name.is_empty() || member.service.id.is_empty() {
+            return Err(Refusal::Unnamed);
+        }
         let link = Row::Link(Table::Node.key(&[name]));
         // Nobody runs the checks of the node that the server was before it got another name.
         if self.catalog.rows.get(&server_key(server)) != Some(&link) {
@@ -174,9 +177,10 @@ impl Writer<'_> {
         }
         self.catalog.rows.insert(server_key(server), link);
         self.store_node(&member.node);
-        self.store_service(&member.service);
+        self.store_service(&Service { node: name.clone(), ..Service::clone(&member.service) }.into());
         self.store_server_check(server_check(name, Status::Passing, "Agent alive and reachable"));
         self.set_timer(Timer::Server(server), member.timeout_ms);
+        Ok(())
     }
 
     pub(super) fn fail_server(&mut self, server: NodeId) {

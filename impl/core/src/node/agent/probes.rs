@@ -29,6 +29,8 @@ struct Monitor {
     /// The check as the catalog has it.
     check: Arc<Check>,
     health: Health,
+    /// The probe that is in flight.
+    awaited: Option<health::Probe>,
     /// The status of the last report, which may not be executed yet, and the tick at which it was proposed.
     reported: Option<(Status, u64)>,
 }
@@ -58,8 +60,10 @@ impl Agent {
         let id = id.to_ascii_lowercase_smolstr();
         let check = host.catalog.check(&self.member.node.name, &id);
         let check = check.filter(|check| check.defined.is_some() && check.definition.interval_ms > 0);
+        // A status that this monitor has not reported is from before a restart of the server. The thresholds must count from it.
         if let (Some(check), Some(monitor)) = (check, self.monitors.running.get_mut(&id))
             && check.defined == monitor.check.defined
+            && (monitor.reported.is_some() || check.status == monitor.check.status)
         {
             monitor.check = Arc::clone(check);
             return;
@@ -72,9 +76,13 @@ impl Agent {
         let health = Health::recover(&settings(&check.definition), NodeId(0), &());
         self.monitors
             .running
-            .insert(id.clone(), Monitor { check: Arc::clone(check), health, reported: None });
-        let request =
-            HealthRequest::Registered { incarnation: Incarnation(1), status: check.status, probe: 0 };
+            .insert(id.clone(), Monitor { check: Arc::clone(check), health, awaited: None, reported: None });
+        // A check has at most one probe in each tick, so no earlier monitor has used the numbers above the clock.
+        let request = HealthRequest::Registered {
+            incarnation: Incarnation(1),
+            status: check.status,
+            probe: self.clock,
+        };
         self.step_monitor(&id, Input::Request { id: RequestId(0), request }, host);
     }
 
@@ -87,12 +95,15 @@ impl Agent {
 
     pub(super) fn count_result(&mut self, probe: &Probe, result: Status, output: Name, host: &mut Host) {
         let id = probe.check.id.to_ascii_lowercase_smolstr();
-        if self.monitors.running.get(&id).is_none_or(|monitor| monitor.check.defined != probe.check.defined) {
+        let Some(monitor) = self.monitors.running.get_mut(&id) else { return };
+        if monitor.awaited.take_if(|it| *it == probe.number).is_none() {
             return;
         }
         let message = ProbeMessage::Answer(probe.number, result);
         self.step_monitor(&id, Input::Message { from: INSTANCE, message }, host);
-        let Some(Monitor { check, health, reported }) = self.monitors.running.get_mut(&id) else { return };
+        let Some(Monitor { check, health, reported, .. }) = self.monitors.running.get_mut(&id) else {
+            return;
+        };
         let status = health.status().unwrap_or(check.status);
         let has_changed = status != check.status || reported.is_some_and(|(last, _)| last != status);
         let is_output_due = reported.is_none_or(|(_, at)| at + host.ticks(OUTPUT_INTERVAL_MS) <= self.clock);
@@ -105,13 +116,14 @@ impl Agent {
 
     /// The program times probes out, and the catalog deregisters instances, so the machine's timers for those are not used.
     fn step_monitor(&mut self, id: &Name, input: Input<Health>, host: &mut Host) {
-        let Some(Monitor { check, health, .. }) = self.monitors.running.get_mut(id) else { return };
+        let Some(Monitor { check, health, awaited, .. }) = self.monitors.running.get_mut(id) else { return };
         let (mut effects, is_first) = (Effects::default(), matches!(input, Input::Request { .. }));
         health.handle(input, &mut effects);
         let random = foldhash::quality::FixedState::default().hash_one((&check.node, id, self.clock));
         for effect in effects.drain() {
             match effect {
                 Effect::Send { message: ProbeMessage::Probe(number), .. } => {
+                    *awaited = Some(number);
                     host.effects.publish(Notice::Probe(Probe { check: Arc::clone(check), number }));
                 }
                 Effect::SetTimer(timer @ (Timer::Next | Timer::Calm)) => {

@@ -20,9 +20,14 @@ impl Agent {
     pub(super) fn schedule(&mut self, timer: &Timer, host: &Host) {
         let is_own = owner(timer).map_or(self.leads, |node| self.is_own(node));
         match host.catalog.countdown(timer).filter(|_| is_own) {
-            // The next tick may be imminent, so it does not count.
             Some(countdown) => {
-                self.timers.set(timer.clone(), host.ticks(countdown.ms).saturating_add(self.clock + 1))
+                let mut ticks = host.ticks(countdown.ms);
+                // An isolated leader hears nobody. Its clock must stop before it reports the others, since its proposals outlive its term.
+                if let Timer::Server(_) = timer {
+                    ticks = ticks.max(u64::from(host.config.ready_ticks) + 1);
+                }
+                // The next tick may be imminent, so it does not count.
+                self.timers.set(timer.clone(), ticks.saturating_add(self.clock + 1));
             }
             None => self.timers.remove(timer),
         }

@@ -16,7 +16,7 @@ pub(super) struct Watches {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Group {
     query: Query,
-    /// The query's index when the first of them began to wait.
+    /// The query's index when the last of them began to wait. It can rise without a change, when tombstones are dropped.
     index: u64,
     watchers: BTreeSet<Connection>,
 }
@@ -40,11 +40,9 @@ impl Watches {
         }
         let topic = query.topic();
         self.watchers.insert(on, (topic.clone(), consistency));
-        self.groups
-            .entry(topic)
-            .or_insert(Group { query, index, watchers: BTreeSet::new() })
-            .watchers
-            .insert(on);
+        let group = self.groups.entry(topic).or_insert(Group { query, index, watchers: BTreeSet::new() });
+        group.index = index;
+        group.watchers.insert(on);
     }
 
     pub(super) fn remove(&mut self, on: Connection) {

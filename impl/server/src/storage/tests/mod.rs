@@ -1,5 +1,6 @@
 //! Tests of storage. They run the real code on a simulated disk, with the writes of real nodes.
 
+mod catalog;
 mod damage;
 mod failures;
 mod mutation;

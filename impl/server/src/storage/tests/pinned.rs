@@ -6,7 +6,7 @@
 
 use super::simulated::{Files, Simulated};
 use super::variants::Variants;
-use super::{SMALL, workload};
+use super::{SMALL, catalog, workload};
 use crate::storage::Tuning;
 use crate::storage::format::{BatchBuffer, Header, Kind, Manifest};
 use crate::storage::reader::Reader;
@@ -19,7 +19,7 @@ use std::sync::LazyLock;
 use std::{fmt::Debug, fs, io::Cursor};
 
 /// The prefix of the directories that `QUORATE_PIN=data` writes.
-const NEWEST: &str = "v1";
+const NEWEST: &str = "v1-catalog";
 
 static PINNED: LazyLock<Vec<(PathBuf, Files)>> = LazyLock::new(|| {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/storage/tests/data");
@@ -112,6 +112,7 @@ fn describe_state(durable: &Durable) -> Vec<String> {
     ];
     lines.extend(state.tree().sessions().map(|(id, _)| format!("{id:?}: {:?}", state.session(id))));
     lines.extend(state.tree().nodes().map(|(path, node)| format!("{path:?}: {node:?}")));
+    lines.extend(catalog::describe(state.catalog()));
     lines
 }
 

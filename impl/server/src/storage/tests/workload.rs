@@ -1,10 +1,11 @@
 //! Three real nodes in memory, whose writes the tests store.
 
+use super::catalog;
 use fastrand::Rng;
 use quorate_core::lock::{Data, Lifetime, Permissions, SessionId};
 use quorate_core::node::{
-    AclEntry, ClientRequest, Config, ConnectRequest, ConnectResponse, Durable, Identity, Message, Node,
-    Operation, Request, Timer, Write,
+    AclEntry, CatalogRequest, ClientRequest, Config, ConnectRequest, ConnectResponse, Consistency, Durable,
+    Identity, Message, Node, Operation, Request, Timer, Write,
 };
 use quorate_core::paxos::{self, TimerKind};
 use quorate_machine::cluster::Cluster;
@@ -109,6 +110,13 @@ impl Nodes {
         operations.into_iter().for_each(|operation| self.call(client, ClientRequest::Write(operation)));
     }
 
+    fn call_agent(&mut self, request: CatalogRequest) {
+        self.connections += 1;
+        let on = Connection { client: NodeId(100), number: self.connections };
+        self.cluster.deliver((on.client, NodeId(0), Message::CatalogCall(on, request.into())));
+        self.cluster.deliver_all();
+    }
+
     fn recorded(&self) -> Vec<Write> {
         let writes = self.cluster.written.iter().filter(|(node, _)| *node == RECORDED);
         [epoch(RECORDED)].into_iter().chain(writes.map(|(_, write)| write.clone())).collect()
@@ -162,6 +170,7 @@ pub(super) fn every_variant() -> Vec<Write> {
     (config.log.batch, config.log.chosen_every, config.limits.sweep, config.min_session_ms) = (1, 1, 1, 400);
     let mut nodes = Nodes::new(config);
     every_command(&mut nodes);
+    every_transaction(&mut nodes);
 
     // The recorded node misses an entry, and learns it.
     let client = nodes.connect(0, None, 30_000);
@@ -230,4 +239,15 @@ fn every_command(nodes: &mut Nodes) {
     let delete = Operation::delete("/a/s-0000000000".to_owned(), Some(0));
     nodes.call(second, ClientRequest::Multi(vec![check, sequential(), sequential(), delete]));
     nodes.call(second, ClientRequest::Close);
+}
+
+fn every_transaction(nodes: &mut Nodes) {
+    nodes.call_agent(CatalogRequest::Start(catalog::member("Server").into()));
+    for peer in [1, 2] {
+        nodes.cluster.ask(0, Request::CatalogSupport(NodeId(peer), true));
+    }
+    for operations in catalog::TRANSACTIONS {
+        let transaction = operations(nodes.cluster.machine(0).state().catalog()).into();
+        nodes.call_agent(CatalogRequest::Execute(transaction, Consistency::Default));
+    }
 }

@@ -1,0 +1,18 @@
+//! Property tests of the catalog, and of the agents that serve it on real nodes.
+//!
+//! | test | subject | judge |
+//! |---|---|---|
+//! | `transactions` | every operation and query, with snapshots | `model` |
+//! | `requests` | reads, writes, watches and timers, with partitions, elections and restarts | the chosen log, in `cluster` |
+//! | `probes` | thresholds, damping, back-off and late results | the history of results |
+//! | `members` | joining, server failure, and clusters with an older release | the disks, and the servers' checks |
+//!
+//! `QUORATE_SEED` repeats a run, and `PROPTEST_CASES` sets the number of cases of each test.
+
+mod cluster;
+mod generate;
+mod members;
+mod model;
+mod probes;
+mod requests;
+mod transactions;
