@@ -56,7 +56,7 @@ fn replay_only_warns_of_changed_step_labels_if_the_trace_has_another_wording_ver
             });
             assert_eq!(code, 0, "{text}");
             assert!(text.contains(&format!("describes the run differently: {location}")), "{text}");
-            assert!(text.contains("Replays: every state and property value agrees"), "{text}");
+            assert!(text.contains("Replays: every state and violation agrees"), "{text}");
         }
     }
 }
@@ -95,4 +95,33 @@ fn a_changed_state_or_property_value_is_refused_whatever_the_wording_version() {
 fn a_trace_without_a_wording_version_verifies_if_its_labels_are_current() {
     let (code, text) = run_edited(&["trace", "verify"], remove_wording);
     assert!(code == 0 && text.starts_with("verified "), "{text}");
+}
+
+/// Adds a property that the model does not have.
+fn add_property(trace: &mut Value, values: &str) {
+    let rows = trace["harness"]["properties"].as_array_mut().unwrap();
+    let mut row = rows[0].clone();
+    (row["name"], row["values"]) = (json!("T-S9"), json!(values));
+    rows.push(row);
+}
+
+#[test]
+fn another_release_may_differ_in_triggers_and_in_properties_that_hold() {
+    let retrigger: Edit = |trace| {
+        let values = &mut trace["harness"]["properties"][0]["values"];
+        *values = json!(if *values == "TTTTTTTF" { ".......F" } else { "TTTTTTTF" });
+    };
+    let changes: [(Edit, u8); 4] = [
+        (retrigger, 0),
+        (|trace| add_property(trace, "..TTTTTT"), 0),
+        (|trace| add_property(trace, "..TTTTTF"), 1),
+        (|trace| trace["harness"]["properties"][0]["values"] = json!("TTTTTTFF"), 1),
+    ];
+    for (change, expected) in changes {
+        let older = |trace: &mut Value| [lower_wording, change].iter().for_each(|edit| edit(trace));
+        let (code, text) = run_edited(&["replay"], older);
+        assert_eq!(code, expected, "{text}");
+        assert_eq!(run_edited(&["trace", "verify"], older).0, 1);
+        assert_eq!(run_edited(&["replay"], change).0, 1);
+    }
 }

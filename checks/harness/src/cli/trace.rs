@@ -49,7 +49,7 @@ pub(super) fn replay(
             out.line(paint.warn(&format!(
                 "This trace was written by a release that describes the run differently: {divergence}"
             )));
-            out.line(paint.good("Replays: every state and property value agrees with the model."));
+            out.line(paint.good("Replays: every state and violation agrees with the model."));
             0
         }
         Err(divergence) => {

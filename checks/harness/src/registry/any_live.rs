@@ -1,6 +1,7 @@
 //! The only implementation of [`LiveModel`]: an [`Untyped`] model, with what is needed to record its traces.
 
 use super::context::Context;
+use super::falsify::falsify;
 use super::identity::Identity;
 use super::live_model::{ClaimInfo, LiveModel, Walk, claims_of};
 use super::risk::{method, risk};
@@ -184,6 +185,10 @@ impl LiveModel for AnyLive {
             return to_rust_by_place(trace, self.rust());
         }
         to_rust(trace, self.rust())
+    }
+
+    fn falsify(&self, claims: &[&str], steps: u64) -> Vec<String> {
+        falsify(&self.model, claims, steps)
     }
 
     fn take_panics(&self) -> Vec<String> {

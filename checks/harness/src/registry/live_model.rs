@@ -110,6 +110,13 @@ pub trait LiveModel: Send + Sync {
         to_rust(trace, self.rust())
     }
 
+    /// The ids among `claims` that are violated in random runs within the model's bounds, of about `steps` steps in total.
+    /// The runs are the same in every call, and evaluate no liveness claim. Use it on defective code, to show that a
+    /// claim can fail: an id that is absent from the result need not hold.
+    fn falsify(&self, _claims: &[&str], _steps: u64) -> Vec<String> {
+        Vec::new()
+    }
+
     /// Returns and clears the messages of panics that occurred while traces were recorded, for example in an
     /// action's `Debug`. The affected traces lack the data that could not be computed.
     fn take_panics(&self) -> Vec<String> {

@@ -41,12 +41,14 @@
 //! | `live.rs` | `Live<M>`: an `AnyLive` together with the typed model, for custom checks |
 //! | `stateright.rs` | an adapter that shows any model in stateright's Explorer |
 //! | `small_search.rs`, `risk.rs` | searches and random runs from one state, for the explorer |
+//! | `falsify.rs` | random runs that find out which claims a defect breaks |
 
 mod aliases;
 mod any_live;
 mod check;
 mod context;
 mod demonstration;
+mod falsify;
 mod identity;
 mod induction;
 mod live;

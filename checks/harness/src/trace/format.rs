@@ -17,8 +17,8 @@ use std::collections::BTreeMap;
 pub const SCHEMA: &str = "protocol-trace/1";
 
 /// The key in [`Harness::extra`] that holds the version of labels and sentences, and the current version.
-/// Increase the version whenever these texts change: `replay` then tolerates different texts in older files.
-pub(super) const WORDING: (&str, u64) = ("wording", 3);
+/// Increase the version whenever these texts or a trigger change: `replay` then tolerates that in older files.
+pub(super) const WORDING: (&str, u64) = ("wording", 4);
 
 /// The variable that holds the kind of the action taken, as Quint names it.
 pub const ACTION_TAKEN: &str = "mbt::actionTaken";

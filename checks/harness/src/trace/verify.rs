@@ -28,15 +28,19 @@ pub struct Divergence {
 }
 
 impl Divergence {
-    /// Whether the divergence is only in labels and sentences, and the file's [`WORDING`] version is different
+    /// Whether the divergence is only in labels, sentences and triggers, and the file's [`WORDING`] version is different
     /// or missing.
     ///
-    /// [`verify`] compares steps, states and property values first, and reports those at `step N`. A divergence
+    /// [`verify`] compares steps, states and findings first, and reports those at `step N`. A divergence
     /// under `harness.` or `#meta.` therefore means that all of them agree.
     pub(crate) fn is_in_wording(&self, trace: &Trace) -> bool {
-        let wording = trace.harness.as_ref().and_then(|harness| harness.extra.get(WORDING.0)?.as_u64());
-        wording != Some(WORDING.1) && (self.at.starts_with("harness.") || self.at == "#meta.description")
+        !trace.harness.as_ref().is_some_and(has_current_wording)
+            && (self.at.starts_with("harness.") || self.at == "#meta.description")
     }
+}
+
+fn has_current_wording(harness: &Harness) -> bool {
+    harness.extra.get(WORDING.0).and_then(Value::as_u64) == Some(WORDING.1)
 }
 
 /// A verified trace.
@@ -275,7 +279,10 @@ fn compare_harness(recorded: &Harness, actual: &Harness, last: usize) -> Result<
         each("harness.evidence", evidence, &actual.evidence, last)?;
     }
     each("harness.messages", messages, &actual.messages, last)?;
-    for (row, truth) in properties.iter().filter_map(|row| Some((row, row_of(actual, &row.name)?))) {
+    for row in properties {
+        let missing =
+            || differs("harness.properties", format!("the model has no property {}", row.name), last);
+        let truth = row_of(actual, &row.name).ok_or_else(missing)?;
         same(&format!("harness.properties.{}", row.name), row, truth, last)?;
     }
     if properties.len() != actual.properties.len() {
@@ -294,15 +301,24 @@ fn compare_harness(recorded: &Harness, actual: &Harness, last: usize) -> Result<
 }
 
 /// Compares the value of each recorded property at each step with the actual one.
+///
+/// Another release may have given a property another trigger, or claimed it in other scopes. [`compare_harness`] reports
+/// that, unless the property fails in the run or is the subject of a trace without a failure.
 fn compare_truth(recorded: &Harness, actual: &Harness) -> Result<(), Divergence> {
     for row in &recorded.properties {
+        let fails = row.values.contains('F');
+        let is_witnessed = row.name == recorded.check.property && !fails;
+        let may_differ = !has_current_wording(recorded) && !is_witnessed;
         let Some(truth) = row_of(actual, &row.name) else {
+            if may_differ && !fails {
+                continue;
+            }
             return Err(diverges_at(0, format!("the model has no property {}", row.name)));
         };
         let values = row.values.chars().zip(truth.values.chars()).enumerate();
-        if let Some((step, (recorded, actual))) =
-            values.into_iter().find(|(_, (recorded, actual))| recorded != actual)
-        {
+        let agree =
+            |pair: (char, char)| pair.0 == pair.1 || (may_differ && matches!(pair, ('T', '.') | ('.', 'T')));
+        if let Some((step, (recorded, actual))) = values.into_iter().find(|(_, pair)| !agree(*pair)) {
             let what =
                 format!("{} {} here, the trace says it {}", row.name, meaning(actual), meaning(recorded));
             return Err(diverges_at(step, what));
