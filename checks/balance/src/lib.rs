@@ -7,6 +7,7 @@
 //! | `keys` | replicated | keys that sessions can lock (`held keys` in results); refines the model `keys` |
 //! | `liveness` | machine | endless runs of the health check and the registry (`probing` in results), under fairness |
 //! | `queries` | machine | a server of the registry and the keys, with the blocking queries of the production client `watch`; refines the model `queries` (`watchers` in results) |
+//! | `store` | replicated | the registry and the keys together: several checks, late removals, several keys, and full pages |
 //! | `registry` | replicated | the instances of all services (`instances` in results), with their health; refines the model `registry` |
 //! | `requests` | machine | the attempts of one request; refines the model `requests` |
 //!
@@ -38,6 +39,7 @@ pub mod registry;
 pub mod registry_on_paxos;
 mod renamed;
 pub mod requests;
+mod store;
 
 pub use quorate_model_checks::balance::PROTOCOL;
 
@@ -55,6 +57,7 @@ pub fn register(registry: &mut Registry) {
     requests::register(registry);
     registry::register(registry);
     keys::register(registry);
+    store::register(registry);
     queries::register(registry);
     liveness::register(registry);
 }

@@ -3,7 +3,7 @@
 use quorate_compat::{
     LockNode, RECORDED, Record, StoreNode, config, encode, json_lines, replay, specimens, unwrap,
 };
-use quorate_core::balance::store::Store;
+use quorate_core::balance::{reaping::ReapingStore, store::Store};
 use quorate_core::lives;
 use quorate_core::lock::{Service, door};
 use quorate_machine::{Driver, Machine, NodeId, Output, Plain, Replicated};
@@ -82,6 +82,7 @@ fn the_log_of_a_lock_server_replays_to_the_same_replies_and_state() {
 #[test]
 fn the_log_of_a_store_server_replays_to_the_same_replies_and_state() {
     assert_replays::<Store>("store-server", &decode("store-server.log"));
+    assert_replays::<ReapingStore>("store-server", &decode("store-server.log"));
 }
 
 #[test]

@@ -10,15 +10,20 @@ use quorate_spec::Claims;
 
 type Model = WorldModel<Party, History>;
 
-/// Adds the claims about the probe timers and the removal timer.
-pub(super) fn claims(claims: &mut Claims<Model>) {
+/// Adds the claim about the probe timers, which a check that awaits reports does not have.
+pub(super) fn of_probes(claims: &mut Claims<Model>) {
     claims
         .always(
             "goes-on",
             "a registered instance keeps being probed: a probe is in flight, or the next one is scheduled",
             goes_on,
         )
-        .when(is_registered)
+        .when(is_registered);
+}
+
+/// Adds the claim about the removal timer.
+pub(super) fn claims(claims: &mut Claims<Model>) {
+    claims
         .always("removal", "the removal timer runs exactly while the instance is critical", removal_is_timed)
         .when(is_registered);
 }

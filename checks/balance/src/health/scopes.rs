@@ -83,5 +83,9 @@ fn ask(world: &World<Party, History>, asks: &mut Vec<HealthRequest>) {
 
 /// The model of the check and its instance within `scope`, with its claims.
 pub fn model(scope: Scope<Party, History>) -> WorldModel<Party, History> {
-    WorldModel::new(scope).claim(property::claims)
+    let model = match scope.config.health.source {
+        Source::Probes => WorldModel::new(scope).claim(property::of_probes),
+        Source::Reports => WorldModel::new(scope),
+    };
+    model.claim(property::claims)
 }

@@ -10,7 +10,7 @@ pub(super) fn claims(claims: &mut Claims<Sequences>) {
     claims.always(
         "holders-agree",
         "the state is consistent: each key's holder matches the keys listed for each session",
-        consistent,
+        |_, applied| applied.machine.consistent(),
     );
 }
 

@@ -39,7 +39,7 @@ pub fn requests(longest: u64) -> Sequences {
     }
 }
 
-fn kind(command: &Command) -> Kind {
+pub(crate) fn kind(command: &Command) -> Kind {
     Kind(match command {
         Command::Open { .. } => "Open",
         Command::Set { .. } => "Set",

@@ -10,7 +10,7 @@ pub(super) fn claims(claims: &mut Claims<Sequences>) {
     claims.always(
         "lists-agree",
         "the state is consistent: each list matches the instances that belong in it",
-        consistent,
+        |_, applied| applied.machine.consistent(),
     );
 }
 

@@ -38,7 +38,7 @@ pub fn requests(instances: usize, longest: u64) -> Sequences {
     }
 }
 
-fn kind(command: &Command) -> Kind {
+pub(crate) fn kind(command: &Command) -> Kind {
     Kind(match command {
         Command::Register { .. } => "Register",
         Command::Deregister { .. } => "Deregister",

@@ -18,13 +18,13 @@ pub(super) fn claims(claims: &mut Claims<Model>) {
             "an attempt's deadline is armed exactly while the attempt is in flight",
             tries_have_a_deadline,
         )
-        .when(is_in_flight)
+        .when(was_attempted)
         .always(
             "total-deadline",
             "a request's total deadline is armed exactly while its client waits",
             requests_have_a_deadline,
         )
-        .when(is_in_flight);
+        .when(was_attempted);
 }
 
 /// Every attempt in flight has a deadline. Without one, a host that accepts a connection and never answers
@@ -44,8 +44,8 @@ pub fn requests_have_a_deadline(_: &Model, world: &World<Party, History>) -> boo
     })
 }
 
-fn is_in_flight(_: &Model, world: &World<Party, History>) -> bool {
-    world.ghost().requests.values().any(|asked| asked.tries.iter().any(|tried| tried.outcome.is_none()))
+fn was_attempted(_: &Model, world: &World<Party, History>) -> bool {
+    world.ghost().requests.values().any(|asked| !asked.tries.is_empty())
 }
 
 fn is_armed(world: &World<Party, History>, timer: Timer) -> bool {

@@ -6,6 +6,7 @@
 //! | `history.rs` | the history of a run |
 //! | `property.rs` | the claims in addition to those of the specification |
 //! | `scopes.rs` | the bounds |
+//! | `timeouts.rs` | a scope with timeouts that are not whole ticks |
 //! | `planted.rs` | known defects |
 //! | `diagram.rs` | the leader terms, for the explorer |
 
@@ -15,6 +16,7 @@ pub mod machine;
 pub mod planted;
 pub mod property;
 pub mod scopes;
+mod timeouts;
 
 use super::{
     PROTOCOL,
@@ -39,6 +41,10 @@ pub fn register(registry: &mut Registry) {
     registry.add(search(scopes::term(), says).kind("refinement").in_tier(Tier::Full));
     registry.add(search(scopes::long_term(), says).kind("refinement").deep());
     registry.add(random(RANDOM).in_tier(Tier::Full));
+    let rounding = Search::new(PROTOCOL, "expiry", timeouts::Timeouts, Form::serde());
+    registry.add(
+        rounding.scope("timeouts", "a leader times two sessions whose timeouts need not be whole ticks"),
+    );
     for (defect, name, says, steps) in planted::ALL {
         let search = search(scopes::planted(name, defect), says).planted(name).only(&["refines"]);
         let expect = Expect::Violated { steps: Some(steps) };

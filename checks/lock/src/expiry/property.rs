@@ -11,10 +11,10 @@ pub(super) fn claims(claims: &mut Claims<Model>) {
     claims
         .always(
             "LK-S11",
-            "no success after expiry: a server refuses a session while its proposal to expire it is pending",
+            "no success after expiry: a server refuses a session exactly while its proposal to expire it is pending",
             refuses_in_time,
         )
-        .when(a_server_refuses);
+        .when(|model, world| a_server_refuses(model, world) || world.ghost().servers.values().any(|watch| watch.closing));
 }
 
 /// LK-S11: a server rejects the session's requests if and only if its own proposal to expire the session is

@@ -11,10 +11,12 @@
 //! | `scopes.rs` | the bounds |
 //! | `fencing.rs` | the scopes and claims about guarded writes |
 //! | `waiters.rs` | the scopes and claims about herds, and about waiters that reconnect |
+//! | `clock.rs` | the scope and claim about timestamps |
 //! | `planted.rs` | known defects |
 //! | `diagram.rs`, `labels.rs` | intervals and labels, for the explorer |
 
 pub mod clients;
+mod clock;
 pub mod diagram;
 pub mod fencing;
 pub mod history;
@@ -65,6 +67,11 @@ pub fn register(registry: &mut Registry) {
     ] {
         registry.add(search_of(scope, says, fencing::model).bound("requests", fencing::REQUESTS));
     }
+    registry.add(search_of(
+        clock::scope(),
+        "two clients take locks while their server's clock changes",
+        clock::model,
+    ));
     for (defect, scope, name, says, property, steps) in known() {
         let mut scope = InScope { name, ..scope };
         scope.config.server.defect = Some(defect);

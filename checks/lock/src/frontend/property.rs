@@ -325,12 +325,13 @@ pub fn last_change_known<S: Serving>(_: &Model<S>, world: &Here<S>) -> Result<()
 /// LK-S17: the zxid of a reply is never below one that the client has already seen.
 pub fn reads_never_go_back<S: Serving>(step: &Step<S>) -> bool {
     let Some((to, zxid)) = reply(step.event) else { return true };
-    let Some(Member::Client(Application::User(user))) =
-        step.before.node(to).driver().map(|driver| driver.machine())
-    else {
-        return true;
-    };
-    user.client().is_none_or(|client| zxid >= client.seen())
+    match step.before.machine(to) {
+        Some(Member::Client(Application::User(user))) => {
+            user.client().is_none_or(|client| zxid >= client.seen())
+        }
+        Some(Member::Client(Application::Reader(reader))) => zxid >= reader.seen(),
+        Some(Member::Server(_)) | None => true,
+    }
 }
 
 /// LK-S17 for a `sync` followed by a read: the read sees every write before the `sync`. *ZooKeeper* §4.4.
@@ -366,5 +367,7 @@ fn a_client_queues<S: Serving>(_: &Model<S>, world: &Here<S>) -> bool {
 }
 
 fn a_session_expired<S: Serving>(_: &Model<S>, world: &Here<S>) -> bool {
-    users(world).any(|user| matches!(user, User::Done(Notice::Lost)))
+    users(world).any(|user| {
+        matches!(user, User::Done(Notice::Lost)) || (user.session().is_some() && !is_open(world, user))
+    })
 }

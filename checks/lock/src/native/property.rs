@@ -10,7 +10,7 @@ pub(super) fn claims(claims: &mut Claims<Sequences>) {
     claims.always(
         "consistent",
         "the state is consistent: each lock's holders and waiters match the locks listed for each session",
-        consistent,
+        |_, applied| applied.machine.locks.consistent(),
     );
 }
 

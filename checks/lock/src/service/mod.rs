@@ -8,6 +8,7 @@
 //! | `delay.rs` | lock-delays across leader changes |
 //! | `access.rs` | access lists |
 //! | `limits.rs` | size limits |
+//! | `pages.rs` | more locks, nodes and sessions than fit in a page |
 //! | `rollback.rs` | refused transactions |
 //! | `entries.rs` | the entries that several scopes offer |
 
@@ -16,6 +17,7 @@ mod delay;
 mod entries;
 mod fencing;
 mod limits;
+mod pages;
 mod rollback;
 mod sessions;
 
@@ -50,6 +52,7 @@ pub(crate) fn register(registry: &mut Registry) {
         ("lock-delay", delay(), "a holder expires, and leaders with different clocks take over"),
         ("access-lists", access(), "three callers read and write a node whose access list changes"),
         ("limits", limits(), "sessions, nodes, data, paths and locks reach their limits"),
+        ("pages", pages::pages(), "the locks, the nodes and the sessions each outgrow a page"),
         ("rollback", rollback(), "transactions delete and replace nodes of every kind, and may be refused"),
     ];
     for (name, sequences, says) in scopes {
@@ -63,15 +66,11 @@ fn kinds(names: &[&'static str]) -> Vec<Kind> {
     names.iter().copied().map(Kind).collect()
 }
 
-/// Adds the claim that the tree and the locks are internally consistent. Its check panics with the location of a fault.
+/// Adds the claim that the tree and the locks are internally consistent.
 fn consistent(claims: &mut Claims<Sequences>) {
     claims.always(
         "consistent",
         "the state is consistent: counts and indices match the nodes and the locks",
-        |_, applied| {
-            applied.machine.tree.check_invariants();
-            applied.machine.locks.check_invariants();
-            true
-        },
+        |_, applied| applied.machine.tree.consistent().and(applied.machine.locks.consistent()),
     );
 }

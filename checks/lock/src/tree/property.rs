@@ -10,7 +10,7 @@ pub(super) fn claims(claims: &mut Claims<Sequences>) {
     claims.always(
         "consistent",
         "the state is consistent: counts, indices and lists match the nodes",
-        consistent,
+        |_, applied| applied.machine.consistent(),
     );
 }
 

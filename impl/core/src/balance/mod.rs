@@ -70,6 +70,7 @@
 //! | `keys/` | a key-value store with session locks |
 //! | `tombstones.rs` | deletion indices for the registry and the keys |
 //! | `store.rs` | the registry and the keys on one log |
+//! | `reaping.rs` | the store with conditional removals |
 //! | `queries/`, `watch.rs` | a server for blocking queries, and a client that follows one query |
 //! | `choose/` | what threads share: the published snapshot, the pickers, the counters |
 //!
@@ -91,6 +92,7 @@ mod latency;
 mod message;
 mod policy;
 pub mod queries;
+pub mod reaping;
 mod reason;
 pub mod registry;
 mod reporter;

@@ -3,6 +3,7 @@
 
 use super::{
     health::{HealthRequest, Incarnation, Notice},
+    reaping::{Entry, Reap},
     registry::{Command, Name, Record},
 };
 use serde::{Deserialize, Serialize};
@@ -70,11 +71,19 @@ impl Reporter {
         HealthRequest::Registered { incarnation, status: checked.status, probe }
     }
 
+    /// Like [`Reporter::command`], for the log of a [`ReapingStore`](super::reaping::ReapingStore). Its removals have no
+    /// effect on an instance that has recovered in the meantime.
+    pub fn entry(&mut self, notice: &Notice) -> Option<Entry> {
+        let Notice::Reap(incarnation) = *notice else { return self.command(notice).map(Entry::Registry) };
+        Some(Entry::Reap(Reap::new(self.name.clone(), incarnation, &self.check, self.number)))
+    }
+
     /// Converts a notice of the health check into a registry command; `None` if the notice needs no command.
     ///
     /// Commands may arrive late and in any order, because none affects a later incarnation. An update that
     /// adds no check keeps the incarnation and its results. A removal is final, even if the instance recovers
     /// or gets such an update while the command is in flight. Its owner must then register it again.
+    /// [`Reporter::entry`] avoids the first case.
     pub fn command(&mut self, notice: &Notice) -> Option<Command> {
         match *notice {
             Notice::Became { incarnation, status } => {

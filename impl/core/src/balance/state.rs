@@ -107,17 +107,29 @@ impl Members {
     /// # Panics
     /// If one of these invariants is violated. The message gives the offending numbers.
     pub fn check_invariants(&self) {
-        let (ejected, most, (_, up)) = (self.ejected(), self.most_ejected(), self.available());
-        assert!(ejected <= most, "{ejected} hosts are ejected, but the maximum is {most}");
-        assert!(ejected == 0 || up > 0, "{ejected} hosts are ejected, and no other is up");
-        for (id, member) in &self.hosts {
-            let most = if member.is_up() { self.config.slow_start } else { 0 };
-            assert!(
-                member.warmth <= most,
-                "host {} is at slow-start step {}, but the maximum is {most}",
-                id.0,
-                member.warmth
-            );
+        if let Err(what) = self.consistent() {
+            panic!("{what}");
         }
+    }
+
+    /// Like [`Self::check_invariants`], without a panic.
+    ///
+    /// # Errors
+    /// A description of the first inconsistency.
+    pub fn consistent(&self) -> Result<(), String> {
+        let (ejected, most, (_, up)) = (self.ejected(), self.most_ejected(), self.available());
+        if ejected > most {
+            return Err(format!("{ejected} hosts are ejected, but the maximum is {most}"));
+        }
+        if ejected > 0 && up == 0 {
+            return Err(format!("{ejected} hosts are ejected, and no other is up"));
+        }
+        for (HostId(id), member @ Member { warmth, .. }) in &self.hosts {
+            let most = if member.is_up() { self.config.slow_start } else { 0 };
+            if *warmth > most {
+                return Err(format!("host {id} is at slow-start step {warmth}, but the maximum is {most}"));
+            }
+        }
+        Ok(())
     }
 }

@@ -337,8 +337,11 @@ impl Locks {
         }
     }
 
-    /// Checks the invariants and describes the first violation.
-    fn consistent(&self) -> Result<(), String> {
+    /// Like [`Self::check_invariants`], without a panic.
+    ///
+    /// # Errors
+    /// A description of the first inconsistency.
+    pub fn consistent(&self) -> Result<(), String> {
         let mut users = 0;
         for (name, lock) in self.locks.iter() {
             let (taken, capacity) = (lock.taken(), u64::from(lock.capacity()));

@@ -166,8 +166,11 @@ impl Tree {
         }
     }
 
-    /// Checks the invariants and describes the first violation.
-    pub(super) fn consistent(&self) -> Result<(), String> {
+    /// Like [`Self::check_invariants`], without a panic.
+    ///
+    /// # Errors
+    /// A description of the first inconsistency.
+    pub fn consistent(&self) -> Result<(), String> {
         let mut counted: Option<(&str, u32)> = None;
         let mut settled = 0_u64;
         let mut settle = |parent: &str, children: u32| match self.node(parent) {

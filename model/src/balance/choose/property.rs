@@ -65,10 +65,10 @@ fn admission_claims(model: &Choose, claims: &mut Claims<Choose>) {
         claims
             .always_step(
                 "RB-S11",
-                "slow start: an admitted host starts at the lowest weight and gains one step per tick",
+                "slow start: an admitted host starts at the lowest weight and gains at most one step at a time",
                 starts_slowly,
             )
-            .when_step(a_host_is_admitted);
+            .when_step(a_host_is_admitted_or_warms);
     }
     if model.threshold > 0 && model.changes > 1 {
         claims.sometimes("RB-R1", "panic mode is entered and left", panicked);
@@ -265,8 +265,9 @@ fn a_request_was_served(_: &Choose, state: &State) -> bool {
     state.requests.iter().any(is_counted)
 }
 
-fn a_host_is_admitted(_: &Choose, before: &State, _: &Action, after: &State) -> bool {
-    before.newest.iter().zip(&after.newest).any(|(before, after)| !before.is_up() && after.is_up())
+fn a_host_is_admitted_or_warms(_: &Choose, before: &State, _: &Action, after: &State) -> bool {
+    let mut hosts = before.newest.iter().zip(&after.newest);
+    hosts.any(|(before, after)| after.is_up() && (!before.is_up() || after.warmth > before.warmth))
 }
 
 fn a_host_is_ejected(_: &Choose, state: &State) -> bool {

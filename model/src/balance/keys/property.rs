@@ -30,7 +30,7 @@ pub(super) fn claims(claims: &mut Claims<Keys>) {
         .when_step(|_, before, action, _| loses(before, action) || before.is_resting)
         .always_step(
             "RB-S19-token",
-            "each holder of a key has a greater fencing token than the previous holder",
+            "monotonic tokens: a holder's fencing token is the index of the entry that granted it the key",
             tokens_grow,
         )
         .when_step(is_granted)

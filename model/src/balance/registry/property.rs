@@ -35,7 +35,7 @@ pub(super) fn claims(claims: &mut Claims<Registry>) {
             "the index of a service list increases if and only if the list changes",
             an_index_is_that_of_the_last_change,
         )
-        .when_step(|_, before, _, after| before.records != after.records)
+        .when_step(|_, before, _, after| before.records != after.records || before.lists != after.lists)
         .sometimes(
             "RB-R6",
             "a stale registration that would resurrect a removed instance is refused",

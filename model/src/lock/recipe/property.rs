@@ -20,7 +20,11 @@ pub(super) fn claims(model: &Recipe, claims: &mut Claims<Recipe>) {
             fenced_writes,
         )
         .when_step(a_holder_writes)
-        .always_step("LK-S3", "monotonic tokens: a later grant has a greater fencing token", tokens_grow)
+        .always_step(
+            "LK-S3",
+            "monotonic tokens: a later grant to an open session has a greater fencing token",
+            tokens_grow,
+        )
         .when_step(a_session_is_granted_the_lock)
         .always_step(
             "LK-S4",
@@ -30,14 +34,23 @@ pub(super) fn claims(model: &Recipe, claims: &mut Claims<Recipe>) {
         .when_step(the_lock_is_granted)
         .always("LK-S7", "no orphan: a client has at most one node, and none once it is done", no_orphan)
         .when(a_client_is_queued)
-        .always("LK-S14", "no herd effect: no two live clients watch the same node", no_herd)
-        .when(a_client_waits)
         .at_end(
             "LK-L1",
             "a free lock is granted: at the end of a run, no client is waiting for a free lock",
             granted_in_the_end,
         )
         .sometimes("LK-R1", "the lock is handed over from one client to another", handed_over);
+    // A herd needs a holder and two waiters.
+    if model.clients > 2 {
+        claims
+            .always("LK-S14", "no herd effect: no two live clients watch the same node", no_herd)
+            .when(two_live_clients_wait);
+    }
+    fault_claims(model, claims);
+}
+
+/// Adds the claims about the faults that the model allows.
+fn fault_claims(model: &Recipe, claims: &mut Claims<Recipe>) {
     if model.expiries > 0 {
         claims
             .always(
@@ -234,8 +247,8 @@ fn a_client_is_queued(_: &Recipe, state: &State) -> bool {
     state.log.iter().any(|entry| matches!(entry, Entry::Create(_)))
 }
 
-fn a_client_waits(_: &Recipe, state: &State) -> bool {
-    waiting(state).next().is_some()
+fn two_live_clients_wait(_: &Recipe, state: &State) -> bool {
+    waiting(state).filter(|(client, _)| !state.has_ended(*client, state.end())).count() > 1
 }
 
 fn a_holder_writes(_: &Recipe, _: &State, action: &Action, _: &State) -> bool {

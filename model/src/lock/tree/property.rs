@@ -32,7 +32,7 @@ pub(super) fn claims(claims: &mut Claims<Tree>) {
         .when_step(a_session_is_late)
         .always_step(
             "LK-S19",
-            "atomic writes: a refused write changes nothing, and every node's parent exists",
+            "atomic writes: a refused write changes no node, and reaping leaves no node without its parent",
             whole,
         )
         .when_step(a_write_is_refused_or_reaps);

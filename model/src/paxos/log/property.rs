@@ -78,7 +78,7 @@ fn ballot_claims(model: &Log, claims: &mut Claims<Log>) {
         .when_step(is_prepare)
         .always(
             "PX-S6",
-            "one value per ballot: in a slot, all votes at one ballot are for one value",
+            "one value per ballot: in a slot, every vote is for the one value that its ballot proposed",
             one_value_per_ballot,
         )
         .when(something_is_voted_for)

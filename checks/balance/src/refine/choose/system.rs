@@ -336,8 +336,7 @@ impl Spec for System {
     }
 }
 
-/// Checks the internal invariants of the host list. Panics with the inconsistent values if one is violated.
-fn consistent(_: &System, state: &State) -> bool {
-    state.newest.check_invariants();
-    true
+/// Checks the internal invariants of the host list.
+fn consistent(_: &System, state: &State) -> Result<(), String> {
+    state.newest.consistent()
 }

@@ -61,6 +61,11 @@ impl Reader {
         self.is_over
     }
 
+    /// The highest zxid in any reply so far.
+    pub(crate) fn seen(&self) -> Zxid {
+        self.seen
+    }
+
     pub(super) fn handle<M: Plain + Ord>(
         &mut self,
         input: Input<Application<M>>,

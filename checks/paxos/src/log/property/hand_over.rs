@@ -123,7 +123,7 @@ pub(super) fn stops_for_good(claims: &mut Claims<Model>) {
             "a leader stops only when its commands are chosen or it has lost its quorum, and never campaigns again",
             is_stopped_well,
         )
-        .on(was_stopped);
+        .on(|step| was_stopped(step) || acts_after_a_stop(step));
 }
 
 fn was_stopped(step: &Step) -> bool {
@@ -165,4 +165,9 @@ fn is_outbid(event: &Event, ballot: Ballot) -> bool {
         | Message::TimeoutNow { ballot: other } => *other > ballot,
         _ => false,
     }
+}
+
+/// Whether the step is one of a replica that has been asked to stop.
+fn acts_after_a_stop(step: &Step) -> bool {
+    step.event.node().and_then(|node| replica(step.before, node)).is_some_and(Core::is_stopped)
 }

@@ -148,8 +148,11 @@ impl Keys {
         }
     }
 
-    /// Checks the invariants and describes the first violation.
-    pub(super) fn consistent(&self) -> Result<(), String> {
+    /// Like [`Self::check_invariants`], without a panic.
+    ///
+    /// # Errors
+    /// A description of the first inconsistency.
+    pub fn consistent(&self) -> Result<(), String> {
         let has =
             |session: SessionId, key: &str| self.session(session).is_some_and(|own| own.keys.contains(key));
         let orphan =

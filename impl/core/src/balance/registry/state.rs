@@ -187,8 +187,11 @@ impl Registry {
         }
     }
 
-    /// Checks the invariants and describes the first violation.
-    pub(super) fn consistent(&self) -> Result<(), String> {
+    /// Like [`Self::check_invariants`], without a panic.
+    ///
+    /// # Errors
+    /// A description of the first inconsistency.
+    pub fn consistent(&self) -> Result<(), String> {
         let mut counted: BTreeMap<Set, u32> = BTreeMap::new();
         for (name, record) in self.instances.iter() {
             let is_whole = record.instance.name == *name
