@@ -25,6 +25,14 @@ pub(crate) enum Command {
     /// Apply each mutant to a copy of the core, and check that the search named in its patch detects it.
     #[command(alias = "kills")]
     Mutants(Mutants),
+    /// Check that each property that is complete on production code is violated there by its recorded mutant.
+    Claims {
+        /// Only the checks below these prefixes of protocol/kind/model/scope; all if none is named.
+        checks: Vec<String>,
+        /// Find only the missing mutants, and update checks/mutants/claims.tsv.
+        #[arg(long)]
+        write: bool,
+    },
     /// Run every bench once, without measuring.
     BenchSmoke,
     /// Rewrite ci/expected-results.tsv from the results of the full tier, and print what changed.
@@ -40,7 +48,7 @@ pub(crate) enum Command {
         #[arg(long)]
         measure: bool,
     },
-    /// Write the table of trusted code into docs/assurance.md.
+    /// Write the table of trusted code into docs/trusted-code.md.
     Trusted,
     /// Measure which lines and branches of the core the checks and tests execute, and write the summary into docs/assurance.md.
     Coverage {

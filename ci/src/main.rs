@@ -54,6 +54,7 @@ fn run(root: &Path, command: Command) -> Result<()> {
         Command::Mutants(options) if options.list => mutants::list(root, &options.ids),
         Command::Mutants(options) if options.refresh => mutants::refresh(root),
         Command::Mutants(options) => mutants::run(root, &options.ids, options.trace, options.write),
+        Command::Claims { checks, write } => mutants::claims::run(root, &checks, write),
         Command::Pin { results } => results::pin(root, &results),
         Command::Performance { measure } => docs::performance::write(root, measure),
         Command::Coverage { quick, resume } => coverage::write(root, quick, resume),

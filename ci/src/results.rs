@@ -50,6 +50,17 @@ pub(crate) fn pin(root: &Path, json: &Path) -> Result<()> {
     Ok(())
 }
 
+/// The pinned state count and the complete properties of each check.
+pub(crate) fn complete(root: &Path) -> Result<BTreeMap<String, (String, Vec<String>)>> {
+    let pinned = fs::read_to_string(root.join(FILE)).with_context(|| format!("cannot read {FILE}"))?;
+    let complete = |(check, row): (String, String)| {
+        let (states, verdicts) = row.split_once('\t')?;
+        let ids = verdicts.split(' ').find_map(|verdict| verdict.strip_prefix("complete="))?;
+        Some((check, (states.to_owned(), ids.split(',').map(String::from).collect())))
+    };
+    Ok(parse(&pinned).into_iter().filter_map(complete).collect())
+}
+
 fn parse(text: &str) -> Table {
     let rows = text.lines().filter(|line| !line.starts_with('#')).filter_map(|line| line.split_once('\t'));
     rows.map(|(check, result)| (check.to_owned(), result.to_owned())).collect()

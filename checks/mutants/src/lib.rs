@@ -1,6 +1,8 @@
 //! The shared `main` of the programs that `quorate-ci mutants` runs. Each searches one scope and prints the
 //! result as one line of JSON.
 
+pub mod claims;
+
 use quorate::engine::{Ended, Limits, Options, Report, Stop, search};
 use quorate::refine::{Mapping, Mismatch, Refinement};
 use quorate::verdict::{Run, Verdict};

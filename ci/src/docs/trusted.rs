@@ -1,11 +1,11 @@
-//! Writes the table of trusted code into docs/assurance.md. Code is trusted if a defect in it could make a
+//! Writes the table of trusted code into docs/trusted-code.md. Code is trusted if a defect in it could make a
 //! failing check pass, or break a guarantee of the server.
 
 use crate::tree::{self, Files};
 use anyhow::{Context, Result, ensure};
 use std::path::Path;
 
-const PAGE: &str = "docs/assurance.md";
+const PAGE: &str = "docs/trusted-code.md";
 
 struct Part {
     name: &'static str,

@@ -1,21 +1,23 @@
 //! Checks that the searches detect defects in the source of the core.
 //!
-//! Each patch is applied to a copy of the core, and the program named in its header is compiled against that copy. The
+//! The patches are merged into a copy of the core, and the program named in a header is compiled against that copy. The
 //! named property must then be violated in the named number of steps. The unmodified core must pass a complete search of
 //! the same scope.
 
+pub(crate) mod claims;
 mod patch;
 mod record;
+mod schema;
 mod select;
 #[cfg(all(test, unix))]
 mod tests;
 mod workspace;
 
 use crate::job::{Job, fail_on, print};
-use crate::tree::Files;
 use anyhow::{Context, Result, ensure};
 use patch::Mutant;
 use record::{Record, Records, Searched};
+use schema::Schema;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Instant;
@@ -23,7 +25,7 @@ use workspace::{Report, Workspace, search};
 
 /// Runs the named mutants, or all. With `write` it records the results, and otherwise compares them with the records.
 pub(crate) fn run(root: &Path, ids: &[String], trace: bool, write: bool) -> Result<()> {
-    let (mutants, mut records) = (patch::read_all(root)?, record::read(root)?);
+    let (mutants, mut records) = (with_searches(root)?, record::read(root)?);
     let (found, mut problems) = search_all(root, named(&mutants, ids)?, trace)?;
     if write {
         records.extend(found);
@@ -37,7 +39,7 @@ pub(crate) fn run(root: &Path, ids: &[String], trace: bool, write: bool) -> Resu
 /// The fast gate's mutation step. Runs some of the mutants that changed since their last recorded search, and
 /// lists the changed ones that it skips.
 pub(crate) fn run_changed(job: &mut Job<'_>) -> Result<()> {
-    let (mutants, records) = (patch::read_all(job.root)?, record::read(job.root)?);
+    let (mutants, records) = (with_searches(job.root)?, record::read(job.root)?);
     let (now, later) = select::changed(&mutants, &records);
     job.notes.push(format!(
         "{} of {} changed since their recorded search",
@@ -56,14 +58,14 @@ pub(crate) fn run_changed(job: &mut Job<'_>) -> Result<()> {
 /// Copies each patch's metadata into its record in checks/mutants.json, and drops the records of deleted
 /// patches.
 pub(crate) fn refresh(root: &Path) -> Result<()> {
-    let mutants = patch::read_all(root)?;
+    let mutants = with_searches(root)?;
     record::write(root, &mutants, &record::read(root)?)?;
     fail_on(&record::differences(&mutants, &record::read(root)?))
 }
 
 /// Prints the named mutants, or all, as a Markdown table.
 pub(crate) fn list(root: &Path, ids: &[String]) -> Result<()> {
-    let (mutants, records) = (patch::read_all(root)?, record::read(root)?);
+    let (mutants, records) = (with_searches(root)?, record::read(root)?);
     let mutants = named(&mutants, ids)?;
     print(
         "| mutant | defect | endangers | search | violates | steps | states |\n|---|---|---|---|---|--:|--:|",
@@ -76,9 +78,17 @@ pub(crate) fn list(root: &Path, ids: &[String]) -> Result<()> {
     Ok(())
 }
 
+/// The mutants whose header names a search.
+fn with_searches(root: &Path) -> Result<Vec<Mutant>> {
+    Ok(patch::read_all(root)?.into_iter().filter(Mutant::has_search).collect())
+}
+
 fn named<'a>(mutants: &'a [Mutant], ids: &[String]) -> Result<Vec<&'a Mutant>> {
     let find = |id: &String| {
-        mutants.iter().find(|mutant| mutant.id == *id).with_context(|| format!("there is no mutant {id}"))
+        mutants
+            .iter()
+            .find(|mutant| mutant.id == *id)
+            .with_context(|| format!("there is no mutant {id} whose header names a search"))
     };
     if ids.is_empty() { Ok(mutants.iter().collect()) } else { ids.iter().map(find).collect() }
 }
@@ -100,15 +110,16 @@ fn compare(mutants: &[Mutant], records: &Records, found: &Records) -> Vec<String
 /// Searches each mutant. Returns a record for each detected mutant, and an error message for each of the
 /// others.
 fn search_all(root: &Path, mut mutants: Vec<&Mutant>, trace: bool) -> Result<(Records, Vec<String>)> {
-    let workspace = Workspace::open(root)?;
+    let (workspace, schema) = (Workspace::open(root)?, Schema::new(root, &patch::read_all(root)?)?);
     let (mut found, mut problems) = (Records::new(), Vec::new());
-    // Run the mutants of one source file consecutively, to minimise recompilation.
-    mutants.sort_by_key(|&mutant| (&mutant.program, mutant.files.keys().next()));
+    // Run the merged mutants of a program first, to minimise recompilation.
+    mutants.sort_by_key(|&mutant| (&mutant.program, !schema.ids.contains(&mutant.id)));
     for group in mutants.chunk_by(|one, other| one.program == other.program) {
-        let baselines = baselines(&workspace, group);
+        let baselines = baselines(&workspace, &schema, group);
         for mutant in group {
             let baseline = baselines.as_ref().map_err(|error| anyhow::anyhow!("{error:#}"));
-            match baseline.and_then(|baselines| detect(&workspace, mutant, &baselines[&mutant.scope], trace))
+            match baseline
+                .and_then(|baselines| detect(&workspace, &schema, mutant, &baselines[&mutant.scope], trace))
             {
                 Ok(searched) => drop(found.insert(mutant.id.clone(), Record::new(mutant, searched))),
                 Err(error) => problems.push(format!("{}: {error:#}", mutant.id)),
@@ -120,13 +131,13 @@ fn search_all(root: &Path, mut mutants: Vec<&Mutant>, trace: bool) -> Result<(Re
 
 /// Runs the baselines for a group of mutants that share a search program: searches each of their scopes with
 /// the unmodified core.
-fn baselines(workspace: &Workspace, group: &[&Mutant]) -> Result<BTreeMap<String, Report>> {
+fn baselines(workspace: &Workspace, schema: &Schema, group: &[&Mutant]) -> Result<BTreeMap<String, Report>> {
     let (start, name) = (Instant::now(), &group[0].program);
-    let program = workspace.build(name, &Files::new())?;
+    let program = workspace.build(name, &schema.files)?;
     let mut reports = BTreeMap::new();
     for Mutant { scope, .. } in group {
         if !reports.contains_key(scope) {
-            reports.insert(scope.clone(), search(&program, scope, false)?);
+            reports.insert(scope.clone(), search(&program, "", scope, false)?);
         }
     }
     print(&format!(
@@ -137,13 +148,20 @@ fn baselines(workspace: &Workspace, group: &[&Mutant]) -> Result<BTreeMap<String
 }
 
 /// Checks that the search detects a mutant with the property and the step count that its patch header states.
-fn detect(workspace: &Workspace, mutant: &Mutant, baseline: &Report, trace: bool) -> Result<Searched> {
+fn detect(
+    workspace: &Workspace,
+    schema: &Schema,
+    mutant: &Mutant,
+    baseline: &Report,
+    trace: bool,
+) -> Result<Searched> {
     let Mutant { id, program, scope, property, steps, .. } = mutant;
     let passes = baseline.ended == "complete" && baseline.violated.is_empty();
     ensure!(passes, "the unmodified core does not pass {program} {scope}: {baseline:?}");
     ensure!(!baseline.vacuous.contains(property), "{property} is never triggered in {program} {scope}");
     let start = Instant::now();
-    let report = search(&workspace.build(program, &mutant.files)?, scope, trace)?;
+    let files = if schema.ids.contains(id) { &schema.files } else { &mutant.files };
+    let report = search(&workspace.build(program, files)?, id, scope, trace)?;
     let is_detected =
         report.violated.iter().any(|found| found.property == *property && found.steps == *steps);
     ensure!(is_detected, "expected {program} {scope} to violate {property} in {steps} steps, got {report:?}");

@@ -17,7 +17,9 @@ pub(super) struct Mutant {
     /// The name of its patch file, without `.patch`.
     pub id: String,
     pub what: String,
-    /// The program that runs the search, without the prefix `mutant-`.
+    /// The properties that the defect is meant to break.
+    pub breaks: Vec<String>,
+    /// The program that runs the search, without the prefix `mutant-`. Empty if the header names no search.
     pub program: String,
     pub scope: String,
     /// The property that the search must find violated.
@@ -34,6 +36,13 @@ pub(super) struct Mutant {
     pub files: Files,
     /// A checksum of the expected result and of the files before and after patching. Comment lines do not count.
     pub fingerprint: String,
+}
+
+impl Mutant {
+    /// Whether the header names a search. If not, `quorate-ci claims` finds the checks that detect the mutant.
+    pub(super) fn has_search(&self) -> bool {
+        !self.program.is_empty()
+    }
 }
 
 /// Reads and applies every patch, in the order of their ids. Fails if any is invalid or no longer applies.
@@ -63,20 +72,18 @@ fn parse(root: &Path, id: &str, text: &str) -> Result<Mutant> {
             .map(|value| value.trim().to_owned())
             .with_context(|| format!("the header has no line `{name}: …`"))
     };
-    let search = field("scope")?;
-    let (program, scope) = search.split_once(' ').context("expected `scope: PROGRAM SCOPE`")?;
-    let mut mutant = Mutant {
-        id: id.to_owned(),
-        what: field("what")?,
-        program: program.to_owned(),
-        scope: scope.to_owned(),
-        property: field("property")?,
-        rule: field("rule").ok(),
-        steps: field("steps")?.parse().context("expected `steps: NUMBER`")?,
-        ..Mutant::default()
-    };
+    let mut mutant = Mutant { id: id.to_owned(), what: field("what")?, ..Mutant::default() };
+    mutant.breaks = field("breaks").unwrap_or_default().split_whitespace().map(String::from).collect();
     let mut checksum = crc32fast::Hasher::new();
-    checksum.update(format!("{search} {} {}", mutant.property, mutant.steps).as_bytes());
+    if mutant.breaks.is_empty() || field("scope").is_ok() {
+        let search = field("scope")?;
+        let (program, scope) = search.split_once(' ').context("expected `scope: PROGRAM SCOPE`")?;
+        (mutant.program, mutant.scope) = (program.to_owned(), scope.to_owned());
+        (mutant.property, mutant.rule) = (field("property")?, field("rule").ok());
+        mutant.steps = field("steps")?.parse().context("expected `steps: NUMBER`")?;
+        mutant.breaks.extend([&mutant.property].into_iter().chain(&mutant.rule).cloned());
+        checksum.update(format!("{search} {} {}", mutant.property, mutant.steps).as_bytes());
+    }
     for section in sections {
         let diff = format!("--- a/{}\n", section.strip_suffix('\n').unwrap_or(section));
         let patch = Patch::from_str(&diff)?;

@@ -4,7 +4,7 @@ use super::patch::Mutant;
 use super::record::Records;
 use std::collections::BTreeSet;
 
-/// The maximum number of mutants in one run of the fast gate. Each costs an incremental build and a search.
+/// The maximum number of mutants in one run of the fast gate. Each costs a search, and one of the unmodified core.
 const MAX_MUTANTS: usize = 6;
 /// The maximum number of search programs in one run of the fast gate. Each costs a full build.
 const MAX_PROGRAMS: usize = 2;

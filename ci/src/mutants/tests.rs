@@ -1,4 +1,5 @@
-use super::{patch, record, refresh, run};
+use super::claims::{self, ledger};
+use super::{patch, record, refresh, run, schema::Schema, with_searches};
 use crate::fixture::{Fixture, assert_fails, repository};
 use crate::job::Job;
 
@@ -36,7 +37,7 @@ fn fixture() -> Fixture {
 
 #[test]
 fn every_patch_of_this_repository_applies_and_matches_its_record() {
-    let mutants = patch::read_all(repository()).unwrap();
+    let mutants = with_searches(repository()).unwrap();
     assert_eq!(record::differences(&mutants, &record::read(repository()).unwrap()), [""; 0]);
     assert!(mutants.len() >= 160, "a mutant was deleted: {} are left", mutants.len());
 }
@@ -102,4 +103,62 @@ fn refresh_updates_a_records_patch_metadata_and_keeps_its_search_results() {
     {
         assert!(text.contains(field), "expected {field} in {text}");
     }
+}
+
+#[test]
+fn a_mutant_that_changes_a_signature_is_built_alone() {
+    let fixture = fixture();
+    let other = PATCH.replace(
+        " pub fn limit() -> u32 {\n-    1\n",
+        "-pub fn limit() -> u32 {\n-    1\n+pub fn limit() -> u8 {\n",
+    );
+    fixture.write("checks/mutants/patches/narrow.patch", &other);
+    let schema = Schema::new(&fixture.root, &patch::read_all(&fixture.root).unwrap()).unwrap();
+    assert_eq!(Vec::from_iter(&schema.ids), ["wrong-limit"]);
+    assert_eq!(schema.files["impl/core/src/lib.rs"].lines().count(), CORE.lines().count());
+    run(&fixture.root, &[], false, true).unwrap();
+}
+
+/// A fake program of checks, in which the property `S<n>` is violated if the core's `limit()` returns n.
+const CHECKS: &str = r#"fn main() {
+    let broken = format!("=S{}", quorate_core::limit());
+    std::env::args().filter(|claim| claim.ends_with(&broken)).for_each(|claim| println!("{claim}"));
+}"#;
+
+#[test]
+fn every_complete_claim_needs_a_mutant_that_breaks_it_or_a_reason() {
+    let fixture = fixture();
+    let pin = |row: &str| fixture.write("ci/expected-results.tsv", &format!("lock/exhaustive/m/a\t{row}\n"));
+    let step = || claims::step(&mut Job::new(&fixture.root, "claims"));
+    let run = |write| claims::run(&fixture.root, &[], write);
+    let third = |value: &str| {
+        let diff = PATCH.split_once("steps: 2\n").unwrap().1.replace("+    2", value);
+        fixture
+            .write("checks/mutants/patches/third.patch", &format!("what: another limit\nbreaks: S3\n{diff}"));
+    };
+    fixture.write("checks/mutants/src/bin/mutant-checks-lock.rs", CHECKS).write(ledger::RECORD, "");
+    pin("9\tcomplete=S2,S3 reached=R1").write(ledger::EXEMPT, "");
+    assert_fails(step(), "m/a=S2: no recorded mutant");
+    assert_fails(run(true), "m/a=S3: no recorded mutant");
+    fixture.write(ledger::EXEMPT, "lock/exhaustive/m\tS3\t\n");
+    assert_fails(step(), "expected three fields");
+    fixture.write(ledger::EXEMPT, "lock/exhaustive/m\tS4\ta reason\n");
+    assert_fails(step(), "has no complete property S4");
+    fixture.write(ledger::EXEMPT, "lock/exhaustive/m\tS3\ta reason\n");
+    step().unwrap();
+
+    third("+    3");
+    assert_fails(step(), "third: is not recorded to break S3");
+    fixture.write(ledger::EXEMPT, "");
+    run(true).unwrap();
+    assert!(fixture.read(ledger::RECORD).ends_with("m/a\t9\tS2=wrong-limit S3=third\n"));
+    pin("8\tcomplete=S2,S3");
+    assert_fails(step(), "m/a: its record is out of date");
+    run(true).and_then(|()| run(false)).unwrap();
+    assert_fails(claims::run(&fixture.root, &["lock/ex".to_owned()], false), "no check of production code");
+
+    third("+    2 - 1");
+    assert_fails(run(false), "m/a=S3: third no longer breaks it");
+    pin("8\tcomplete=S1");
+    assert_fails(run(true), "m/a=S1: is violated without a mutant");
 }

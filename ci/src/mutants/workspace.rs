@@ -4,6 +4,7 @@
 //! package by its path relative to the workspace root, so it reuses the harness and the models that the tests built. The
 //! patched packages get other profile settings, which keeps their artifacts apart from those of the real core.
 
+use super::schema::VARIABLE;
 use crate::tree::{self, Files};
 use anyhow::{Context, Result, ensure};
 use cargo_metadata::Metadata;
@@ -18,7 +19,7 @@ const DIRECTORY: &str = "target/quorate/mutants";
 /// files by a relative path.
 const COPIED: [&str; 2] = ["impl/core", "checks/loom"];
 
-/// The packages that are compiled again for each mutant. With incremental builds in small units, only the functions that
+/// The packages that are compiled again when a patch changes. With incremental builds in small units, only the functions that
 /// the patch affects are optimised again.
 const REBUILT: [&str; 4] =
     ["quorate-core", "quorate-core-loom", "quorate-mutants", "quorate-mutants-threads"];
@@ -142,11 +143,11 @@ fn symlink(_: &Path, _: &Path) -> Result<()> {
     anyhow::bail!("the mutants run only on Unix")
 }
 
-/// Searches a scope. With `trace`, prints the counterexample.
-pub(super) fn search(program: &Path, scope: &str, trace: bool) -> Result<Report> {
+/// Searches a scope with this mutant selected, or none if `id` is empty. With `trace`, prints the counterexample.
+pub(super) fn search(program: &Path, id: &str, scope: &str, trace: bool) -> Result<Report> {
     let mut command = Command::new(program);
     // Disable backtraces, because a mutant may panic thousands of times in one search.
-    command.arg(scope).args(trace.then_some("--trace")).env("RUST_BACKTRACE", "0");
+    command.arg(scope).args(trace.then_some("--trace")).env("RUST_BACKTRACE", "0").env(VARIABLE, id);
     let output = command.output().with_context(|| format!("cannot run {}", program.display()))?;
     let errors = String::from_utf8_lossy(&output.stderr);
     if trace {

@@ -1,0 +1,5 @@
+//! Runs the checks of `quorate check node` on a mutant.
+
+fn main() -> std::process::ExitCode {
+    quorate_mutants::claims::main("mutant-checks-node", quorate_checks_node::register)
+}

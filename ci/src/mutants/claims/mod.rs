@@ -1,0 +1,181 @@
+//! Checks that every property that is complete on production code can fail where it is reported: some mutant must violate it
+//! within the scope of the same check. A *claim* here is a property in one check.
+
+pub(super) mod ledger;
+
+use super::patch::{self, Mutant};
+use super::schema::{Schema, VARIABLE};
+use super::workspace::Workspace;
+use crate::job::{Job, fail_on, print};
+use anyhow::{Context, Result, ensure};
+use ledger::{Claim, Ledger, Pairs, RECORD};
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+/// The numbers of random steps and of searched states with which a mutant is tried in one check.
+type Effort = (u64, u64);
+
+const EFFORTS: [Effort; 3] = [(1_500, 0), (20_000, 5_000), (0, 1_000_000)];
+
+/// Compares the record with the pinned results and the patches. It runs no mutant.
+pub(crate) fn step(job: &mut Job<'_>) -> Result<()> {
+    let mutants = patch::read_all(job.root)?;
+    let ledger = Ledger::read(job.root, &mutants)?;
+    fail_on(&ledger.problems(&mutants))?;
+    job.notes.push(summary(&ledger));
+    Ok(())
+}
+
+fn summary(Ledger { required, exempt, .. }: &Ledger) -> String {
+    format!("{} claims have a recorded mutant, and {exempt} are exempt", required.len())
+}
+
+/// Runs the recorded mutants of the checks below `prefixes`, or of all checks. With `write` it looks for the missing mutants
+/// instead, and updates the record.
+pub(crate) fn run(root: &Path, prefixes: &[String], write: bool) -> Result<()> {
+    let mutants = patch::read_all(root)?;
+    let mut ledger = Ledger::read(root, &mutants)?;
+    for prefix in prefixes {
+        ensure!(
+            ledger.required.keys().any(|claim| claim.is_below(prefix)),
+            "no check of production code is below {prefix}"
+        );
+    }
+    let (workspace, schema) = (Workspace::open(root)?, Schema::new(root, &mutants)?);
+    for Mutant { id, .. } in mutants.iter().filter(|mutant| !mutant.has_search()) {
+        ensure!(
+            schema.ids.contains(id),
+            "{id}: a patch without `scope` may change only the bodies of plain functions"
+        );
+    }
+    let mut runner = Runner { workspace, schema, programs: BTreeMap::new(), tried: BTreeSet::new() };
+    let is_named =
+        |claim: &Claim| prefixes.is_empty() || prefixes.iter().any(|prefix| claim.is_below(prefix));
+    let mut again: Pairs = ledger.broken.extract_if(.., |(claim, _)| !write && is_named(claim)).collect();
+    if write {
+        again.extend(
+            std::mem::take(&mut ledger.stale)
+                .into_iter()
+                .filter(|(claim, _)| ledger.required.contains_key(claim)),
+        );
+    }
+    for effort in EFFORTS {
+        for mutant in &mutants {
+            let own = again.difference(&ledger.broken).filter(|(_, id)| *id == mutant.id);
+            let claims = own.map(|(claim, _)| claim.clone()).collect();
+            ledger.broken.extend(runner.falsify(mutant, claims, effort)?);
+        }
+    }
+    let mut problems = Vec::new();
+    if write {
+        find(root, &mut runner, &mut ledger, &mutants, &is_named)?;
+    } else {
+        problems.extend(
+            again.difference(&ledger.broken).map(|(claim, id)| {
+                format!("{claim}: {id} no longer breaks it; delete that pair from {RECORD}")
+            }),
+        );
+    }
+    problems.extend(ledger.problems(&mutants));
+    fail_on(&problems).inspect(|()| print(&summary(&ledger)))
+}
+
+/// Looks for a mutant for each claim that has none, and for a claim for each mutant that nothing detects. It writes the record
+/// after each round, so that an interruption loses little.
+fn find(
+    root: &Path,
+    runner: &mut Runner,
+    ledger: &mut Ledger,
+    mutants: &[Mutant],
+    is_named: &dyn Fn(&Claim) -> bool,
+) -> Result<()> {
+    let [brief, longer, exhaustive] = EFFORTS;
+    // The mutants without a search of their own come first, because they are written to break a property in many scopes.
+    let mut mutants = Vec::from_iter(mutants);
+    mutants.sort_by_key(|mutant| mutant.has_search());
+    for (effort, tries_all) in [(brief, false), (longer, false), (brief, true), (exhaustive, false)] {
+        for &mutant in &mutants {
+            let fits = |claim: &Claim| is_named(claim) && may_run(claim, mutant);
+            let is_aimed = |claim: &Claim| mutant.breaks.contains(&claim.property);
+            let claims =
+                ledger.open().into_iter().filter(|claim| fits(claim) && (tries_all || is_aimed(claim)));
+            ledger.broken.extend(runner.falsify(mutant, claims.collect(), effort)?);
+            if ledger.is_undetected(mutant) {
+                let claims = ledger.required.keys().filter(|claim| fits(claim) && is_aimed(claim));
+                ledger.broken.extend(runner.falsify(mutant, claims.cloned().collect(), effort)?);
+            }
+        }
+        ledger.write(root)?;
+        print(&format!("{} claims have no mutant yet", ledger.open().len()));
+    }
+    Ok(())
+}
+
+/// Whether the mutant patches the claim's protocol, or code that all protocols share.
+fn may_run(claim: &Claim, mutant: &Mutant) -> bool {
+    let others = ["balance", "lock", "node", "paxos"].into_iter().filter(|other| *other != claim.protocol());
+    mutant
+        .files
+        .keys()
+        .any(|file| !others.clone().any(|other| file.starts_with(&format!("impl/core/src/{other}/"))))
+}
+
+struct Runner {
+    workspace: Workspace,
+    schema: Schema,
+    /// The programs that are built, by protocol.
+    programs: BTreeMap<String, PathBuf>,
+    tried: BTreeSet<(Claim, String, Effort)>,
+}
+
+impl Runner {
+    /// The `claims` that the mutant violates. Skips those that it has tried with this effort.
+    fn falsify(
+        &mut self,
+        Mutant { id, .. }: &Mutant,
+        mut claims: Vec<Claim>,
+        effort: Effort,
+    ) -> Result<Pairs> {
+        claims.retain(|claim| {
+            self.schema.ids.contains(id) && self.tried.insert((claim.clone(), id.clone(), effort))
+        });
+        let mut broken = Pairs::new();
+        for claims in claims.chunk_by(|one, other| one.protocol() == other.protocol()) {
+            let violated = self.violated(id, claims, effort)?;
+            // The gate searches the unmodified core anyway, but it does not repeat these random runs.
+            let unmutated = self.violated("", &violated, EFFORTS[0])?;
+            fail_on(&Vec::from_iter(
+                unmutated.iter().map(|claim| format!("{claim}: is violated without a mutant")),
+            ))?;
+            broken.extend(violated.into_iter().map(|claim| (claim, id.clone())));
+        }
+        Ok(broken)
+    }
+
+    /// Runs the program of one protocol on a mutant, or on none if `id` is empty.
+    fn violated(&mut self, id: &str, claims: &[Claim], (steps, states): Effort) -> Result<Vec<Claim>> {
+        let Some(protocol) = claims.first().map(Claim::protocol) else { return Ok(Vec::new()) };
+        if !self.programs.contains_key(protocol) {
+            let program = self.workspace.build(&format!("checks-{protocol}"), &self.schema.files)?;
+            self.programs.insert(protocol.to_owned(), program);
+        }
+        // A mutant may loop or allocate without end, so its processor seconds and its kilobytes are limited.
+        let mut command = Command::new("sh");
+        command
+            .args(["-c", r#"ulimit -t 300; ulimit -v 4000000; exec "$0" falsify "$@""#])
+            .arg(&self.programs[protocol]);
+        command
+            .args([steps, states].map(|number| number.to_string()))
+            .args(claims.iter().map(Claim::to_string));
+        let output = command.env(VARIABLE, id).output().context("cannot run sh")?;
+        if !output.status.success() {
+            let errors = String::from_utf8_lossy(&output.stderr);
+            ensure!(!id.is_empty(), "the checks of {protocol} fail without a mutant: {errors}");
+            print(&format!("{id}: the checks of {protocol} ended early ({})", output.status));
+        }
+        let printed = String::from_utf8_lossy(&output.stdout);
+        let lines = BTreeSet::from_iter(printed.lines());
+        Ok(claims.iter().filter(|claim| lines.contains(claim.to_string().as_str())).cloned().collect())
+    }
+}
