@@ -3,10 +3,9 @@
 //! The parser makes one pass from left to right. It backtracks over at most one keyword or symbol, so its
 //! time is linear in the length of the text.
 
-use crate::{error::Reason, pattern};
-use quorate_core::balance::filter::{
-    Comparison, Filter, Invalid, MAX_COMPARISONS, MAX_VALUE_BYTES, Operator, Part, Selector,
-};
+use crate::error::{Error, Reason};
+use crate::{language::Language, pattern};
+use quorate_core::balance::filter::{Invalid, MAX_COMPARISONS, MAX_VALUE_BYTES, Operator};
 use winnow::{
     ascii::{digit0, digit1, escaped, multispace0},
     combinator::{alt, cut_err, delimited, eof, fail, not, opt, preceded, repeat, terminated},
@@ -16,42 +15,56 @@ use winnow::{
 };
 
 type Parsed<T> = ModalResult<T, Reason>;
+type Rule<L> = fn(&mut &str, &mut Remaining<L>) -> Parsed<Vec<<L as Language>::Part>>;
 
 /// How many more parentheses, comparisons and slow character classes the filter may have. The limits are
 /// checked during parsing, so that an oversized filter fails early.
-struct Remaining {
+struct Remaining<'l, L> {
+    language: &'l L,
     parentheses: usize,
     comparisons: usize,
     /// How many more slow-to-compile character classes the filter's regular expressions may have.
     classes: usize,
+    /// The bytes that are left for large regular expressions.
+    table_bytes: usize,
 }
 
-/// Parses a complete filter: the rule `any`, followed by the end of the input.
-pub(crate) fn filter(input: &mut &str) -> Parsed<Filter> {
-    let whole = *input;
-    let mut remaining = Remaining { parentheses: 64, comparisons: MAX_COMPARISONS, classes: 256 };
-    let parts = any(input, &mut remaining)?;
-    preceded(multispace0, eof).context("`and`, `or` or the end").parse_next(input)?;
-    Filter::new(parts).or_else(|reason| fail_at(input, whole, reason))
+/// Parses a complete filter into its parts, in postfix order. An empty text has none.
+pub(crate) fn parse<L: Language>(text: &str, language: &L) -> Result<Vec<L::Part>, Error> {
+    if text.trim().is_empty() {
+        return Ok(Vec::new());
+    }
+    let mut remaining = Remaining {
+        language,
+        parentheses: 64,
+        comparisons: MAX_COMPARISONS,
+        classes: 256,
+        table_bytes: pattern::SHARED_BYTES,
+    };
+    let end = preceded(multispace0, eof).context("`and`, `or` or the end");
+    terminated(|input: &mut &str| any(input, &mut remaining), end).parse(text).map_err(|error| {
+        let before = text.get(..error.offset()).unwrap_or(text);
+        Error { column: before.chars().count() + 1, reason: error.into_inner() }
+    })
 }
 
 /// Parses a disjunction: `all { "or" all }`
-fn any(input: &mut &str, remaining: &mut Remaining) -> Parsed<Vec<Part>> {
-    chain(input, remaining, all, "or", &Part::Or)
+fn any<L: Language>(input: &mut &str, remaining: &mut Remaining<L>) -> Parsed<Vec<L::Part>> {
+    chain(input, remaining, all, "or", &L::OR)
 }
 
 /// Parses a conjunction: `one { "and" one }`
-fn all(input: &mut &str, remaining: &mut Remaining) -> Parsed<Vec<Part>> {
-    chain(input, remaining, one, "and", &Part::And)
+fn all<L: Language>(input: &mut &str, remaining: &mut Remaining<L>) -> Parsed<Vec<L::Part>> {
+    chain(input, remaining, one, "and", &L::AND)
 }
 
-fn chain(
+fn chain<L: Language>(
     input: &mut &str,
-    remaining: &mut Remaining,
-    operand: fn(&mut &str, &mut Remaining) -> Parsed<Vec<Part>>,
+    remaining: &mut Remaining<L>,
+    operand: Rule<L>,
     between: &'static str,
-    operator: &Part,
-) -> Parsed<Vec<Part>> {
+    operator: &L::Part,
+) -> Parsed<Vec<L::Part>> {
     let mut parts = operand(input, remaining)?;
     while opt(word(between)).parse_next(input)?.is_some() {
         parts.extend(operand(input, remaining)?);
@@ -61,7 +74,7 @@ fn chain(
 }
 
 /// Parses one operand with optional negations: `{ "not" } ( "(" any ")" | comparison )`
-fn one(input: &mut &str, remaining: &mut Remaining) -> Parsed<Vec<Part>> {
+fn one<L: Language>(input: &mut &str, remaining: &mut Remaining<L>) -> Parsed<Vec<L::Part>> {
     let negations: usize = repeat(0.., word("not")).parse_next(input)?;
     multispace0(input)?;
     let mut parts = if input.starts_with('(') {
@@ -74,10 +87,10 @@ fn one(input: &mut &str, remaining: &mut Remaining) -> Parsed<Vec<Part>> {
     } else {
         remaining.comparisons =
             remaining.comparisons.checked_sub(1).ok_or(ErrMode::Cut(Invalid::Many.into()))?;
-        vec![Part::Test(comparison(input, remaining)?)]
+        vec![comparison(input, remaining)?]
     };
     if negations % 2 == 1 {
-        parts.push(Part::Not);
+        parts.push(L::NOT);
     }
     Ok(parts)
 }
@@ -100,7 +113,7 @@ impl Operand {
         }
     }
 
-    fn into_selector(self) -> Result<Selector, Reason> {
+    fn into_selector<L: Language>(self, language: &L) -> Result<L::Selector, Reason> {
         let path = match self {
             Operand::Path(path) => path,
             // A JSON pointer, RFC 6901.
@@ -111,8 +124,7 @@ impl Operand {
                 return Err(Reason::Expected("a selector, such as Service.Meta.env"));
             }
         };
-        let parts: Vec<&str> = path.iter().map(String::as_str).collect();
-        Selector::named(&parts).ok_or_else(|| Invalid::Selector(path.join(".")).into())
+        language.selector(path)
     }
 }
 
@@ -126,7 +138,7 @@ enum Verb {
 }
 
 /// Parses a comparison: `selector verb value | value "in" selector | selector "is" "empty"`
-fn comparison(input: &mut &str, remaining: &mut Remaining) -> Parsed<Comparison> {
+fn comparison<L: Language>(input: &mut &str, remaining: &mut Remaining<L>) -> Parsed<L::Part> {
     let start = *input;
     let first = operand.context("a selector or a value").parse_next(input)?;
     let (verb, is_negated) = verb(input)?;
@@ -134,10 +146,12 @@ fn comparison(input: &mut &str, remaining: &mut Remaining) -> Parsed<Comparison>
     let second = *input;
     let (selector, operator) = if verb == Verb::In {
         let selector = operand.context("a selector").parse_next(input)?;
-        let selector = selector.into_selector().or_else(|reason| fail_at(input, second, reason))?;
+        let selector =
+            selector.into_selector(remaining.language).or_else(|reason| fail_at(input, second, reason))?;
         (selector, Operator::Contains(first.into_value()))
     } else {
-        let selector = first.into_selector().or_else(|reason| fail_at(input, start, reason))?;
+        let selector =
+            first.into_selector(remaining.language).or_else(|reason| fail_at(input, start, reason))?;
         let mut value = || operand.context("a value").parse_next(input).map(Operand::into_value);
         let operator = match verb {
             Verb::Equals => Operator::Equals(value()?),
@@ -155,16 +169,14 @@ fn comparison(input: &mut &str, remaining: &mut Remaining) -> Parsed<Comparison>
                     );
                 };
                 remaining.classes = classes;
-                let pattern = pattern::compile(text);
+                let pattern = pattern::compile(text, &mut remaining.table_bytes);
                 Operator::Matches(pattern.or_else(|why| fail_at(input, second, Reason::Pattern(why)))?)
             }
             Verb::IsEmpty => Operator::IsEmpty,
         };
         (selector, operator)
     };
-    let comparison = Comparison { selector, operator, is_negated };
-    comparison.validate().or_else(|reason| fail_at(input, start, reason))?;
-    Ok(comparison)
+    L::test(selector, operator, is_negated).or_else(|reason| fail_at(input, start, reason))
 }
 
 /// Fails with an error that points at `position`, which is earlier in the input.

@@ -35,7 +35,8 @@
 //! | `<expression> or <expression>` | at least one holds; `or` has lower precedence than `and` |
 //! | `( <expression> )` | the inner expression holds |
 //!
-//! * **Selectors** are listed in [`quorate_core::balance::filter`]. Put a key that is not an identifier in
+//! * **Selectors** are listed in [`quorate_core::balance::filter`]; a `JsonFilter` (feature `json`) has its own.
+//!   Put a key that is not an identifier in
 //!   brackets, `Service.Meta["my-key"]`, or write the whole selector as a quoted JSON pointer,
 //!   `"/Service/Meta/my-key"`.
 //! * **Values** are bare words, numbers, or strings in quotation marks or backticks. Between quotation marks
@@ -54,19 +55,23 @@
 //! # Limits
 //!
 //! A filter has at most 64 comparisons and 64 nested parentheses, and a value at most 512 bytes. The
-//! automaton of a regular expression must fit into 16 KiB. Case-insensitive expressions may have at most 256
+//! automaton of a regular expression must fit into 16 KiB, or into the 320 KiB that those of one filter share;
+//! `^.{1,255}$` does. Case-insensitive expressions may have at most 256
 //! character classes in total. Parsing takes time linear in the length of the text, for any input.
 //!
 //! Sources: Consul's documentation of filtering; the grammar of `go-bexpr`.
 
 mod error;
 mod grammar;
+#[cfg(feature = "json")]
+mod json;
+mod language;
 mod pattern;
 
 pub use error::{Error, Reason};
+#[cfg(feature = "json")]
+pub use json::{JsonFilter, Kind};
 pub use quorate_core::balance::filter::Filter;
-
-use winnow::Parser;
 
 /// Parses a filter.
 ///
@@ -74,11 +79,6 @@ use winnow::Parser;
 /// If the text has a syntax error, names an unknown selector, uses an operator or value that its selector
 /// does not support, or exceeds a limit. The error gives the position.
 pub fn parse(text: &str) -> Result<Filter, Error> {
-    if text.trim().is_empty() {
-        return Ok(Filter::default());
-    }
-    grammar::filter.parse(text).map_err(|error| {
-        let before = text.get(..error.offset()).unwrap_or(text);
-        Error { column: before.chars().count() + 1, reason: error.into_inner() }
-    })
+    Filter::new(grammar::parse(text, &language::Registry)?)
+        .map_err(|invalid| Error { column: 1, reason: invalid.into() })
 }

@@ -8,9 +8,12 @@ use regex_automata::{
 };
 use std::collections::BTreeMap;
 
-/// The maximum size of a regular expression's DFA, in bytes. `MAX_BUILD_BYTES` limits the memory used to build it.
-const MAX_DFA_BYTES: usize = 16 << 10;
-const MAX_BUILD_BYTES: usize = 128 << 10;
+/// The size that the DFA of any regular expression may have.
+const OWN_BYTES: usize = 16 << 10;
+/// The size that the larger DFAs of one filter may have together.
+pub(crate) const SHARED_BYTES: usize = 320 << 10;
+/// The memory for building a DFA, beyond its size.
+const BUILD_BYTES: usize = 128 << 10;
 
 const TOO_LARGE: &str = "it has too many states";
 
@@ -25,21 +28,24 @@ pub(crate) fn slow_classes(text: &str) -> usize {
 }
 
 /// Compiles a regular expression. The error says what is wrong with it.
-pub(crate) fn compile(text: String) -> Result<Pattern, String> {
+pub(crate) fn compile(text: String, shared_bytes: &mut usize) -> Result<Pattern, String> {
+    let bytes = OWN_BYTES.max(*shared_bytes);
     let syntax = regex_syntax::parse(&ascii(&text)).map_err(|error| match error {
         regex_syntax::Error::Parse(error) => error.kind().to_string(),
         regex_syntax::Error::Translate(error) => error.kind().to_string(),
         other => other.to_string(),
     })?;
     let limits =
-        thompson::Config::new().which_captures(WhichCaptures::None).nfa_size_limit(Some(MAX_BUILD_BYTES));
+        thompson::Config::new().which_captures(WhichCaptures::None).nfa_size_limit(Some(bytes + BUILD_BYTES));
     let states = thompson::Compiler::new().configure(limits).build_from_hir(&syntax);
     let limits = dense::Config::new()
         .accelerate(false)
-        .dfa_size_limit(Some(MAX_DFA_BYTES))
-        .determinize_size_limit(Some(MAX_BUILD_BYTES));
+        .dfa_size_limit(Some(bytes))
+        .determinize_size_limit(Some(bytes + BUILD_BYTES));
     let automaton = dense::Builder::new().configure(limits).build_from_nfa(&states.map_err(|_| TOO_LARGE)?);
-    table(text, &automaton.map_err(|_| TOO_LARGE)?).ok_or_else(|| TOO_LARGE.to_owned())
+    let automaton = automaton.map_err(|_| TOO_LARGE)?;
+    *shared_bytes = shared_bytes.saturating_sub(automaton.memory_usage());
+    table(text, &automaton).ok_or_else(|| TOO_LARGE.to_owned())
 }
 
 /// Builds the transition table from a DFA. States are numbered in the order in which they are reached.

@@ -185,3 +185,13 @@ fn a_deserialised_filter_is_validated() {
     let deep = format!("[{test}{}]", ",\"Not\"".repeat(100_001));
     assert_eq!(read(&deep).map(|filter| filter.to_string()), Ok("not Checks is empty".to_owned()));
 }
+
+#[test]
+fn the_expressions_of_a_filter_share_room_for_length_limits() {
+    let [label, name] = [63, 255].map(|length| format!("Service.ID matches `^.{{1,{length}}}$`"));
+    for (text, length) in [(&label, 63), (&name, 255)] {
+        let keeps = |length| parse(text).unwrap().holds(|test| test.operator.holds(&"é".repeat(length)));
+        assert_eq!([0, 1, length, length + 1].map(keeps), [false, true, true, false]);
+    }
+    assert!(parse(&[name.as_str(); 4].join(" or ")).is_err_and(|error| error.column > name.len()));
+}
