@@ -66,6 +66,7 @@ pub(crate) const DEEP: Plan = &[&[&[
     ),
     Step::shell("test", "QUORATE_TIER=full cargo test --locked --no-fail-fast"),
     Step::new("patroni", server::patroni),
+    Step::new("prometheus", server::prometheus),
     Step::new("fuzz", server::fuzz),
     Step::new("claims", |job| mutants::claims::run(job.root, &[], false)),
     Step::new("mutants", |job| mutants::run(job.root, &[], false, false)).alias("kills"),

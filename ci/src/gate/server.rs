@@ -1,4 +1,4 @@
-//! The deep steps for `quorated` that need more than cargo: Patroni on top of it, and the fuzzers.
+//! The deep steps for `quorated` that need more than cargo: Patroni and Prometheus on top of it, and the fuzzers.
 
 use crate::job::Job;
 use anyhow::{Context, Result, ensure};
@@ -22,10 +22,23 @@ fn require(job: &mut Job<'_>, probe: &str, missing: &'static str) -> Result<bool
 
 /// Runs Patroni and PostgreSQL on three servers.
 pub(super) fn patroni(job: &mut Job<'_>) -> Result<()> {
-    let probe = "ls /usr/bin/patroni /usr/lib/postgresql/*/bin/initdb && /usr/bin/python3 -c 'import kazoo'";
-    let missing = "Patroni's packages are not installed (apt-get install patroni postgresql python3-kazoo)";
+    let probe =
+        "ls /usr/bin/patroni /usr/lib/postgresql/*/bin/initdb && /usr/bin/python3 -c 'import kazoo, consul'";
+    let missing = "Patroni's packages are not installed (apt-get install patroni postgresql python3-kazoo python3-consul)";
     if require(job, probe, missing)? {
         job.run("cargo test --locked --test patroni")?;
+    }
+    Ok(())
+}
+
+/// Lets Prometheus discover its targets from three servers.
+pub(super) fn prometheus(job: &mut Job<'_>) -> Result<()> {
+    if require(
+        job,
+        "prometheus --version",
+        "Prometheus is not installed (use conda-forge's: Debian's lacks discovery through Consul)",
+    )? {
+        job.run("cargo test --locked --test prometheus")?;
     }
     Ok(())
 }

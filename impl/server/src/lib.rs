@@ -1,19 +1,23 @@
 //! `quorated`: the sockets, files and clocks around a [`quorate_core::node::Node`], which makes every protocol decision.
 //!
 //! ```text
-//! clients ◄─► zookeeper ◄─┐            ┌─► storage (on a thread of its own)
-//!                         ├─► engine ◄─┤
-//! monitoring ◄─── http ◄──┘            └─► peers ◄─► other servers
+//! clients ◄─► zookeeper ◄────┐            ┌─► storage (on a thread of its own)
+//!         ◄─► http, consul ◄─┼─► engine ◄─┼─► peers ◄─► other servers
+//!         ◄─► dns ◄──────────┘            └─► probes ─► checked services
 //! ```
 //!
-//! Everything but storage runs on one thread. The server needs a Unix system.
+//! Everything but storage and the encoding of large replies runs on one thread. The server needs a Unix system.
 #![cfg(unix)]
 
 mod address;
 mod config;
+mod consul;
+mod dns;
 mod engine;
+mod files;
 mod http;
 mod peers;
+mod probes;
 mod server;
 mod storage;
 mod zookeeper;

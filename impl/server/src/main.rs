@@ -1,4 +1,4 @@
-//! `quorated`: a coordination server for ZooKeeper clients.
+//! `quorated`: a coordination server for ZooKeeper and Consul clients.
 
 use std::process::ExitCode;
 

@@ -5,7 +5,7 @@ use crate::config::{CommandLine, Config};
 use crate::engine::{Engine, Handle};
 use crate::peers::{self, Links, Terms};
 use crate::storage::Storage;
-use crate::{http, zookeeper};
+use crate::{consul, dns, files::Files, http, probes, zookeeper};
 use clap::Parser;
 use quorate_core::node::Durable;
 use std::io::{self, Write};
@@ -59,7 +59,9 @@ async fn serve(config: Config) -> Result<(), Error> {
     let (storage, durable) = open_storage(&config)?;
     let (cluster, links) = (storage.identity().cluster, Links::new(config.peers));
     let (events, receiver) = tokio::sync::mpsc::channel(PEER_EVENTS);
-    let engine = Engine::start(&config.node, (storage, durable), links.clone(), receiver)?;
+    let (member, (due, probes)) = (config.consul.member(cluster), tokio::sync::mpsc::unbounded_channel());
+    let engine =
+        Engine::start(&config.node, (storage, durable), links.clone(), receiver, (member.clone(), due))?;
     let (handle, signals) = (engine.new_handle(), Signals::register()?);
     let (status, data_dir) = (handle.status(), config.data_dir.display());
     info!(version = %env!("CARGO_PKG_VERSION"), id = status.id, %data_dir, "started");
@@ -70,12 +72,29 @@ async fn serve(config: Config) -> Result<(), Error> {
         let terms = Terms::new(cluster, engine.configuration(), links.settings(), &config.node);
         peers::spawn(&mut services, listener, terms, &links, &events);
     }
-    let clients = zookeeper::Table::default();
+    let (clients, files) = (zookeeper::Table::default(), Files::new());
+    services.spawn(probes::run(probes, handle.clone(), files.clone()));
+    if let Some(sockets) = listeners.dns {
+        services.spawn(dns::serve(sockets, config.consul.datacenter.clone(), handle.clone(), files.clone()));
+    }
     if let Some(listener) = listeners.zookeeper {
-        services.spawn(zookeeper::serve(listener, config.zookeeper, handle.clone(), clients.clone()));
+        services.spawn(zookeeper::serve(
+            listener,
+            config.zookeeper,
+            handle.clone(),
+            clients.clone(),
+            files.clone(),
+        ));
     }
     if let Some(listener) = listeners.http {
-        services.spawn(http::serve(listener, handle.clone(), clients));
+        let limit = config.consul.max_connections;
+        let api = consul::routes(config.consul, member, handle.clone());
+        services.spawn(http::serve(
+            listener,
+            http::monitoring(handle.clone(), clients).merge(api),
+            limit,
+            files,
+        ));
     }
     // As a task, the engine queues up behind the tasks that have input for it, and waking it takes no system call.
     let engine = tokio::spawn(engine.run());
@@ -97,6 +116,7 @@ struct Listeners {
     zookeeper: Option<TcpListener>,
     http: Option<TcpListener>,
     peers: Option<TcpListener>,
+    dns: Option<dns::Sockets>,
 }
 
 impl Listeners {
@@ -115,7 +135,14 @@ impl Listeners {
         if zookeeper.is_none() {
             warn!("no port for ZooKeeper clients is configured; name one with --zk-addr");
         }
-        Ok(Listeners { zookeeper, http, peers })
+        let dns = match &config.dns_addr {
+            Some(address) => {
+                let explain = |error| format!("cannot listen on {address} for DNS (--dns-addr): {error}");
+                Some(dns::Sockets::open(address).await.map_err(explain)?)
+            }
+            None => None,
+        };
+        Ok(Listeners { zookeeper, http, peers, dns })
     }
 
     /// Prints the one line of standard output, such as `listening zookeeper=127.0.0.1:2181 http=127.0.0.1:8500`.
@@ -126,6 +153,9 @@ impl Listeners {
             if let Some(listener) = listener {
                 line += &format!(" {name}={}", listener.local_addr()?);
             }
+        }
+        if let Some(sockets) = &self.dns {
+            line += &format!(" dns={}", sockets.local_addr()?);
         }
         // The server is useful even if nobody reads this.
         let _ = writeln!(io::stdout(), "{line}");

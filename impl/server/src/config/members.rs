@@ -92,10 +92,8 @@ pub(super) fn peer_settings(
     }
 }
 
-/// White space around the secret is ignored, since editors add it.
 fn read_secret(path: &Path) -> Result<Secret, String> {
-    let bytes = text::read_bytes(path)?;
-    let secret = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes).trim_ascii();
+    let secret = &text::read_trimmed(path)?;
     if secret.len() < MIN_SECRET_BYTES {
         let (path, length) = (path.display(), secret.len());
         return Err(format!(

@@ -1,5 +1,6 @@
 //! The configuration: flags, a TOML file or a `zoo.cfg`, merged and validated before anything is opened.
 
+mod agent;
 mod members;
 mod options;
 mod properties;
@@ -9,7 +10,7 @@ mod zoo_cfg;
 pub(crate) use options::CommandLine;
 
 use crate::address::Address;
-use crate::{peers, storage, zookeeper};
+use crate::{consul, peers, storage, zookeeper};
 use options::{MemberOptions, Options};
 use quorate_core::node;
 use std::path::{Path, PathBuf};
@@ -33,6 +34,8 @@ pub(crate) struct Config {
     pub(crate) http_addr: Option<Address>,
     /// Whether `http_addr` is only the default. The server then runs without HTTP if that port is taken.
     pub(crate) is_http_optional: bool,
+    pub(crate) dns_addr: Option<Address>,
+    pub(crate) consul: consul::Settings,
     pub(crate) node: node::Config,
     pub(crate) peers: peers::Settings,
     pub(crate) zookeeper: zookeeper::Settings,
@@ -67,6 +70,7 @@ impl Config {
         let own = members.iter().find(|member| member.id == id);
         let node = node_config(options, &peers)?;
         let zookeeper = zookeeper_settings(options, shown_by_conf(&data_dir, &node, &members))?;
+        let http_addr = options.http_addr.clone().or_else(|| own?.http_addr.clone());
         Ok(Config {
             data_dir,
             identity: storage::Identity {
@@ -77,7 +81,9 @@ impl Config {
             },
             cluster_name: options.cluster_id.clone(),
             zk_addr: options.zk_addr.clone().or_else(|| own?.zk_addr.clone()),
-            http_addr: options.http_addr.clone().or_else(|| own?.http_addr.clone()),
+            consul: agent::settings(options, &peers, http_addr.as_ref())?,
+            http_addr,
+            dns_addr: options.dns_addr.clone().or_else(|| own?.dns_addr.clone()),
             is_http_optional,
             node,
             zookeeper,

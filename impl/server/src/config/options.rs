@@ -5,7 +5,7 @@ use clap::Parser;
 use serde::Deserialize;
 use std::path::PathBuf;
 
-/// A coordination server for ZooKeeper clients.
+/// A coordination server for ZooKeeper and Consul clients.
 ///
 /// Without a configuration file it runs one server on loopback. Flags override the file. Each setting is also a key of the TOML file,
 /// with underscores for hyphens.
@@ -38,7 +38,7 @@ pub(super) struct Options {
     /// The address for ZooKeeper clients [default without a file: 127.0.0.1:2181]
     #[arg(long, value_name = "HOST:PORT")]
     pub(super) zk_addr: Option<Address>,
-    /// The address for /metrics, /healthz and /readyz [default without a file: 127.0.0.1:8500]
+    /// The address for Consul's API, /ui, /metrics, /healthz and /readyz [default without a file: 127.0.0.1:8500]
     #[arg(long, value_name = "HOST:PORT")]
     pub(super) http_addr: Option<Address>,
     /// The address on which to listen for other servers [default: this server's address among the members]
@@ -105,6 +105,37 @@ pub(super) struct Options {
     /// The log entries kept behind a snapshot, so that a server that lags by fewer needs no snapshot [default: 8192]
     #[arg(long, value_name = "N")]
     pub(super) retained_entries: Option<u32>,
+    /// The address on which to answer DNS queries for .consul, over UDP and TCP [default: none]
+    #[arg(long, value_name = "HOST:PORT")]
+    pub(super) dns_addr: Option<Address>,
+    /// A file with the token that Consul's clients must send; required unless --http-addr is on loopback
+    #[arg(long, value_name = "FILE")]
+    pub(super) http_token_file: Option<PathBuf>,
+    /// Serve Consul's API on other addresses than loopback without a token
+    #[arg(long)]
+    #[serde(default)]
+    pub(super) insecure_http: bool,
+    /// The most HTTP connections; then the oldest idle one is closed [default: 32768]
+    #[arg(long, value_name = "N")]
+    pub(super) max_http_connections: Option<u32>,
+    /// This server's node in Consul's catalog [default: server-ID]
+    #[arg(long, value_name = "NAME")]
+    pub(super) node_name: Option<String>,
+    /// The address of that node [default: this member's host, or else that of --http-addr]
+    #[arg(long, value_name = "HOST")]
+    pub(super) advertise_addr: Option<String>,
+    /// The datacenter that Consul's clients see [default: dc1]
+    #[arg(long, value_name = "NAME")]
+    pub(super) datacenter: Option<String>,
+    /// The silence after which this server's node is critical, and its Consul sessions end [default: 10000]
+    #[arg(long, value_name = "MS")]
+    pub(super) server_timeout_ms: Option<u32>,
+    /// The shortest TTL of a Consul session [default: 10000]
+    #[arg(long, value_name = "MS")]
+    pub(super) min_session_ttl_ms: Option<u32>,
+    /// The shortest DeregisterCriticalServiceAfter of a check [default: 60000]
+    #[arg(long, value_name = "MS")]
+    pub(super) min_deregister_ms: Option<u32>,
     /// The servers of the cluster. Only a file can name them.
     #[arg(skip)]
     #[serde(default, rename = "member")]
@@ -121,6 +152,8 @@ pub(super) struct MemberOptions {
     pub(super) zk_addr: Option<Address>,
     /// The member's HTTP address, so that all members can share one file.
     pub(super) http_addr: Option<Address>,
+    /// The member's DNS address, so that all members can share one file.
+    pub(super) dns_addr: Option<Address>,
     #[serde(default)]
     pub(super) observer: bool,
 }
@@ -154,6 +187,16 @@ impl Options {
             container_ms: self.container_ms.or(file.container_ms),
             snapshot_bytes: self.snapshot_bytes.or(file.snapshot_bytes),
             retained_entries: self.retained_entries.or(file.retained_entries),
+            dns_addr: self.dns_addr.or(file.dns_addr),
+            http_token_file: self.http_token_file.or(file.http_token_file),
+            insecure_http: self.insecure_http || file.insecure_http,
+            max_http_connections: self.max_http_connections.or(file.max_http_connections),
+            node_name: self.node_name.or(file.node_name),
+            advertise_addr: self.advertise_addr.or(file.advertise_addr),
+            datacenter: self.datacenter.or(file.datacenter),
+            server_timeout_ms: self.server_timeout_ms.or(file.server_timeout_ms),
+            min_session_ttl_ms: self.min_session_ttl_ms.or(file.min_session_ttl_ms),
+            min_deregister_ms: self.min_deregister_ms.or(file.min_deregister_ms),
             members: file.members,
         }
     }

@@ -32,3 +32,9 @@ fn decode(bytes: &[u8]) -> String {
             .map_or_else(|_| rest.iter().copied().map(char::from).collect(), str::to_owned),
     }
 }
+
+/// Reads a secret, without the byte order mark and the white space that editors add.
+pub(super) fn read_trimmed(path: &Path) -> Result<Vec<u8>, String> {
+    let bytes = read_bytes(path)?;
+    Ok(bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes).trim_ascii().to_vec())
+}

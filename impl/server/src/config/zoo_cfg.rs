@@ -255,7 +255,14 @@ fn parse_member(id: u64, value: &str) -> Result<MemberOptions, String> {
         port => Some(Address::wildcard(parse_port(port)?)),
     };
     let observer = addresses.iter().any(|(_, is_observer)| *is_observer);
-    Ok(MemberOptions { id, peer_addr: addresses[0].0.clone(), zk_addr, http_addr: None, observer })
+    Ok(MemberOptions {
+        id,
+        peer_addr: addresses[0].0.clone(),
+        zk_addr,
+        http_addr: None,
+        dns_addr: None,
+        observer,
+    })
 }
 
 /// The peer address, and whether the server is an observer.

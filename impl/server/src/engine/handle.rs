@@ -2,11 +2,12 @@
 
 use super::status::Status;
 use crate::peers::{Links, PeerStatus};
-use quorate_core::node::Message;
+use quorate_core::node::{CatalogReply, CatalogRequest, Message, State};
 use quorate_machine::{Connection, NodeId};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use tokio::sync::mpsc::{self, UnboundedReceiver, UnboundedSender};
+use tokio::sync::oneshot;
 use tokio::time::Instant;
 
 /// Clients have the node ids from here on, which no member has.
@@ -16,7 +17,21 @@ pub(super) enum Command {
     Open(Connection, UnboundedSender<Message>),
     /// A message of a client, and the time at which it was handed over.
     Client(Message, Instant),
+    /// A request for the catalog, and where its reply goes.
+    Catalog(Connection, Box<CatalogRequest>, Option<oneshot::Sender<CatalogReply>>),
+    /// Nobody waits for that reply any more.
+    Cancel(Connection),
+    State(oneshot::Sender<State>),
     Stop,
+}
+
+/// Cancels a request for the catalog when it is dropped.
+struct Pending<'h>(&'h Handle, Connection);
+
+impl Drop for Pending<'_> {
+    fn drop(&mut self) {
+        self.0.command(Command::Cancel(self.1));
+    }
 }
 
 /// Reaches the engine from any task. No method blocks.
@@ -42,12 +57,36 @@ impl Handle {
     /// Registers a client connection. The receiver yields the node's messages for it, and ends after [`Message::Closed`] in either
     /// direction, or when the engine stops. The caller must send [`Message::Closed`] when the socket ends.
     pub(crate) fn open(&self) -> (Connection, UnboundedReceiver<Message>) {
-        let count = self.shared.connections.fetch_add(1, Ordering::Relaxed);
-        let connection =
-            Connection { client: NodeId(FIRST_CLIENT | (count >> 32) as u16), number: count as u32 };
+        let connection = self.new_connection();
         let (sender, receiver) = mpsc::unbounded_channel();
         self.command(Command::Open(connection, sender));
         (connection, receiver)
+    }
+
+    fn new_connection(&self) -> Connection {
+        let count = self.shared.connections.fetch_add(1, Ordering::Relaxed);
+        Connection { client: NodeId(FIRST_CLIENT | (count >> 32) as u16), number: count as u32 }
+    }
+
+    /// Sends a request to the catalog, and waits for its reply; `None` after the deadline, or if the engine stops.
+    pub(crate) async fn call(&self, request: CatalogRequest, deadline: Instant) -> Option<CatalogReply> {
+        let (pending, (sender, receiver)) = (Pending(self, self.new_connection()), oneshot::channel());
+        self.command(Command::Catalog(pending.1, Box::new(request), Some(sender)));
+        let reply = tokio::time::timeout_at(deadline, receiver).await.ok()?.ok()?;
+        std::mem::forget(pending);
+        Some(reply)
+    }
+
+    /// Sends a request to the catalog that has no reply.
+    pub(crate) fn notify(&self, request: CatalogRequest) {
+        self.command(Command::Catalog(self.new_connection(), Box::new(request), None));
+    }
+
+    /// A copy of this server's replicated state, which shares its pages.
+    pub(crate) async fn state(&self) -> Option<State> {
+        let (sender, receiver) = oneshot::channel();
+        self.command(Command::State(sender));
+        receiver.await.ok()
     }
 
     /// Queues a message of a client. The queue has no bound, so the caller must limit its unanswered requests.

@@ -19,13 +19,14 @@ use crate::storage::{Storage, StorageError};
 use disk::{Commit, Commits, Disk};
 use handle::Command;
 use outputs::Outputs;
-use quorate_core::node::{self, Durable, Node, Notice, Request, Timer};
+use quorate_core::balance::catalog::Member;
+use quorate_core::node::{self, CatalogRequest, Durable, Message, Node, Notice, Probe, Request, Timer};
 use quorate_core::paxos::{self, ReplicaRole};
 use quorate_machine::{Driver, NodeId, RequestId};
 use report::Report;
 use std::time::{Duration, SystemTime};
 use timers::{ELECTION, Timers};
-use tokio::sync::mpsc::{Receiver, UnboundedReceiver};
+use tokio::sync::mpsc::{Receiver, UnboundedReceiver, UnboundedSender};
 use tokio::time::{Instant, sleep_until, timeout_at};
 use tracing::{info, warn};
 
@@ -81,6 +82,7 @@ impl Engine {
         (storage, durable): (Storage, Durable),
         links: Links,
         events: Receiver<Event>,
+        (member, probes): (Member, UnboundedSender<Probe>),
     ) -> Result<Engine, EngineError> {
         let (disk, commits) = Disk::spawn(storage)?;
         let (handle, commands) = Handle::new(links.clone());
@@ -94,6 +96,8 @@ impl Engine {
             disk,
             links: links.clone(),
             clients: Default::default(),
+            calls: Default::default(),
+            probes,
             notices: Vec::new(),
             status,
         };
@@ -115,6 +119,9 @@ impl Engine {
             has_led: false,
             has_stopped: false,
         };
+        // The agent must exist before the first peer connects.
+        engine.handle.notify(CatalogRequest::Start(member.into()));
+        engine.commands.try_recv().into_iter().for_each(|start| engine.obey(start));
         engine.miss_leader();
         engine.finish_batch()?;
         Ok(engine)
@@ -200,7 +207,10 @@ impl Engine {
         match input {
             Input::Commit(commit) => self.note_commit(&commit?),
             Input::Peer(Event::Messages(from, messages)) => self.receive(from, messages),
-            Input::Peer(Event::Connected) => self.retry_election(),
+            Input::Peer(Event::Connected { peer, has_catalog }) => {
+                self.request(Request::CatalogSupport(peer, has_catalog));
+                self.retry_election();
+            }
             Input::Peer(Event::Lost(peer)) if self.hears_leader && self.leader() == Some(peer) => {
                 if let Some(leader) = self.out.links.settings().id_of(peer) {
                     info!(leader, "lost the connection to the leader");
@@ -208,15 +218,30 @@ impl Engine {
                 self.miss_leader();
             }
             Input::Peer(_) => {}
-            Input::Command(Command::Open(on, messages)) => self.out.open(on, messages),
-            Input::Command(Command::Client(message, since)) => {
+            Input::Command(command) => self.obey(command),
+        }
+        Ok(())
+    }
+
+    fn obey(&mut self, command: Command) {
+        match command {
+            Command::Open(on, messages) => self.out.open(on, messages),
+            Command::Client(message, since) => {
                 if let Some(client) = self.out.admit(&message, since) {
                     self.driver.message(client, message, &mut self.out);
                 }
             }
-            Input::Command(Command::Stop) => self.stop(),
+            Command::Catalog(on, request, caller) => {
+                self.out.calls.extend(caller.map(|caller| (on, caller)));
+                self.driver.message(on.client, Message::CatalogCall(on, request), &mut self.out);
+            }
+            Command::Cancel(on) => {
+                self.out.calls.remove(&on);
+                self.driver.message(on.client, Message::Closed(on), &mut self.out);
+            }
+            Command::State(caller) => drop(caller.send(self.driver.machine().state().clone())),
+            Command::Stop => self.stop(),
         }
-        Ok(())
     }
 
     fn request(&mut self, request: Request) {
@@ -236,7 +261,7 @@ impl Engine {
     }
 
     /// Delivers a peer's messages. If the node restarts its election timer, they came from a leader or a candidate.
-    fn receive(&mut self, from: NodeId, messages: Vec<node::Message>) {
+    fn receive(&mut self, from: NodeId, messages: Vec<Message>) {
         self.out.has_armed_election = false;
         self.report.note_messages(from, &messages, self.out.now);
         messages.into_iter().for_each(|message| self.driver.message(from, message, &mut self.out));
@@ -311,6 +336,7 @@ impl Engine {
         self.out.disk.flush();
         self.out.status.observe(self.driver.machine(), self.out.links.settings());
         self.out.status.connections = self.out.clients.len() as u64;
+        self.out.status.catalog_requests = self.out.calls.len() as u64;
         self.report.note_leader(&mut self.out.status);
         self.handle.publish(&self.out.status);
         Ok(())

@@ -4,11 +4,12 @@ use super::disk::Disk;
 use super::status::Status;
 use super::timers::{ELECTION, Timers};
 use crate::peers::Links;
-use quorate_core::node::{ClientRequest, Message, Node, Notice, Timer, Write};
+use quorate_core::node::{CatalogReply, ClientRequest, Message, Node, Notice, Probe, Timer, Write};
 use quorate_core::paxos;
 use quorate_machine::{Connection, NodeId, RequestId, Shell};
 use std::collections::{BTreeMap, VecDeque};
 use tokio::sync::mpsc::UnboundedSender;
+use tokio::sync::oneshot;
 use tokio::time::Instant;
 
 pub(super) struct Outputs {
@@ -20,6 +21,9 @@ pub(super) struct Outputs {
     pub(super) disk: Disk,
     pub(super) links: Links,
     pub(super) clients: BTreeMap<Connection, Client>,
+    /// The unanswered requests for the catalog.
+    pub(super) calls: BTreeMap<Connection, oneshot::Sender<CatalogReply>>,
+    pub(super) probes: UnboundedSender<Probe>,
     /// The notices of the current batch, without those of chosen entries.
     pub(super) notices: Vec<Notice>,
     pub(super) status: Status,
@@ -87,9 +91,12 @@ impl Outputs {
 
 impl Shell<Node> for Outputs {
     fn send(&mut self, to: NodeId, message: Message) {
-        match message.connection() {
-            Some(on) => self.send_to_client(on, message),
-            None => self.links.send(to, message),
+        match (message.connection(), message) {
+            (_, Message::CatalogReply(on, reply)) => {
+                drop(self.calls.remove(&on).map(|caller| caller.send(reply)))
+            }
+            (Some(on), message) => self.send_to_client(on, message),
+            (None, message) => self.links.send(to, message),
         }
     }
 
@@ -100,8 +107,10 @@ impl Shell<Node> for Outputs {
     fn reply(&mut self, _: RequestId, (): ()) {}
 
     fn publish(&mut self, notice: Notice) {
-        if !matches!(notice, Notice::Log(paxos::Notice::Chosen { .. })) {
-            self.notices.push(notice);
+        match notice {
+            Notice::Log(paxos::Notice::Chosen { .. }) => {}
+            Notice::Probe(probe) => drop(self.probes.send(probe)),
+            notice => self.notices.push(notice),
         }
     }
 

@@ -3,7 +3,7 @@
 use crate::peers::{self, PeerStatus};
 use quorate_core::node::Node;
 use quorate_core::paxos::ReplicaRole;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) enum Role {
@@ -38,12 +38,14 @@ pub(crate) struct Status {
     pub(crate) leader: Option<u64>,
     /// Whether the server opens sessions.
     pub(crate) is_ready: bool,
+    /// Since when it does not.
+    pub(super) unready_since: Option<Instant>,
     /// The other voters that have recently asked for admission, and so do not vote.
     pub(crate) unadmitted_peers: u64,
     pub(crate) zxid: u64,
     pub(crate) nodes: u64,
     pub(crate) ephemerals: u64,
-    /// The approximate size of the tree.
+    /// The approximate size of the tree and the catalog.
     pub(crate) data_bytes: u64,
     /// The sessions of the whole cluster.
     pub(crate) sessions: u64,
@@ -53,6 +55,8 @@ pub(crate) struct Status {
     pub(crate) watches: u64,
     /// The requests of those connections that are not yet answered.
     pub(crate) outstanding: u64,
+    /// The unanswered requests for the catalog, including blocking queries.
+    pub(crate) catalog_requests: u64,
     /// The latencies of answered requests. Pings are not counted.
     pub(crate) reads: Histogram,
     pub(crate) writes: Histogram,
@@ -76,6 +80,32 @@ pub(crate) struct Status {
 }
 
 impl Status {
+    /// The metrics without labels: name, value and meaning. A name that ends in `_total` is a counter, and any other a gauge.
+    #[rustfmt::skip]
+    pub(crate) fn scalars(&self) -> [(&'static str, u64, &'static str); 19] {
+        [
+            ("server_id", self.id, "This server's id."),
+            ("ready", self.is_ready.into(), "Whether the server opens sessions."),
+            ("voting", self.is_admitted.into(), "Whether the server votes: 0 for an observer, and for a new or refused data directory."),
+            ("has_leader", self.leader.is_some().into(), "Whether the server is in contact with a leader."),
+            ("leader_id", self.leader.unwrap_or(0), "The id of that leader; 0 without one."),
+            ("leader_changes_total", self.leader_changes, "The times that the server came into contact with another leader."),
+            ("zxid", self.zxid, "The zxid of the last executed entry."),
+            ("snapshot_slot", self.snapshot_slot, "The log entries that the newest snapshot covers."),
+            ("nodes", self.nodes, "The nodes in the tree."),
+            ("ephemeral_nodes", self.ephemerals, "The ephemeral nodes in the tree."),
+            ("data_bytes", self.data_bytes, "The approximate size of the tree and the catalog."),
+            ("sessions", self.sessions, "The sessions of the whole cluster."),
+            ("expired_sessions_total", self.expired_sessions, "The sessions that this server expired as leader."),
+            ("connections", self.connections, "The client connections of this server."),
+            ("watches", self.watches, "The watches of this server's clients."),
+            ("outstanding_requests", self.outstanding, "The requests of this server's clients that are not yet answered."),
+            ("catalog_requests", self.catalog_requests, "The unanswered requests of Consul's clients, including blocking queries."),
+            ("fsyncs_total", self.fsyncs, "The syncs of files and directories."),
+            ("written_bytes_total", self.written_bytes, "The bytes written to the log and to snapshots."),
+        ]
+    }
+
     /// Copies what the node shows. Takes constant time.
     pub(super) fn observe(&mut self, node: &Node, members: &peers::Settings) {
         let (replica, state) = (node.replica(), node.state());
@@ -86,6 +116,7 @@ impl Status {
             ReplicaRole::Follower => Role::Follower,
         };
         self.is_ready = node.is_ready();
+        self.unready_since = (!self.is_ready).then(|| self.unready_since.unwrap_or_else(Instant::now));
         self.leader = state.leader().filter(|_| self.is_ready).and_then(|leader| members.id_of(leader));
         self.zxid = node.zxid().0;
         self.nodes = state.tree().node_count() as u64;
@@ -98,6 +129,11 @@ impl Status {
         self.is_stopping = replica.is_stopped();
         let partial = replica.durable().partial.as_ref().filter(|partial| partial.upto > replica.chosen());
         self.receiving = partial.map(|partial| (partial.chunks.len(), partial.of));
+    }
+
+    /// The time since the last contact with a leader, if that is lost. A server notices the loss after 2 s.
+    pub(crate) fn silence(&self) -> Option<Duration> {
+        self.unready_since.map(|since| since.elapsed() + Duration::from_secs(2))
     }
 
     /// The reason why clients should not use this server now; `None` if there is none.

@@ -6,31 +6,6 @@ use crate::zookeeper::Table;
 
 pub(super) const CONTENT_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";
 
-/// A name that ends in `_total` is a counter, and any other a gauge.
-#[rustfmt::skip]
-fn scalars(status: &Status) -> [(&'static str, u64, &'static str); 18] {
-    [
-        ("server_id", status.id, "This server's id."),
-        ("ready", status.is_ready.into(), "Whether the server opens sessions."),
-        ("voting", status.is_admitted.into(), "Whether the server votes: 0 for an observer, and for a new or refused data directory."),
-        ("has_leader", status.leader.is_some().into(), "Whether the server is in contact with a leader."),
-        ("leader_id", status.leader.unwrap_or(0), "The id of that leader; 0 without one."),
-        ("leader_changes_total", status.leader_changes, "The times that the server came into contact with another leader."),
-        ("zxid", status.zxid, "The zxid of the last executed entry."),
-        ("snapshot_slot", status.snapshot_slot, "The log entries that the newest snapshot covers."),
-        ("nodes", status.nodes, "The nodes in the tree."),
-        ("ephemeral_nodes", status.ephemerals, "The ephemeral nodes in the tree."),
-        ("data_bytes", status.data_bytes, "The approximate size of the tree."),
-        ("sessions", status.sessions, "The sessions of the whole cluster."),
-        ("expired_sessions_total", status.expired_sessions, "The sessions that this server expired as leader."),
-        ("connections", status.connections, "The client connections of this server."),
-        ("watches", status.watches, "The watches of this server's clients."),
-        ("outstanding_requests", status.outstanding, "The requests of this server's clients that are not yet answered."),
-        ("fsyncs_total", status.fsyncs, "The syncs of files and directories."),
-        ("written_bytes_total", status.written_bytes, "The bytes written to the log and to snapshots."),
-    ]
-}
-
 type PeerMetric = (&'static str, fn(&PeerStatus) -> u64, &'static str);
 
 const PER_PEER: [PeerMetric; 4] = [
@@ -52,7 +27,7 @@ pub(super) fn render(status: &Status, peers: &[PeerStatus], clients: &Table) -> 
     for role in Role::ALL {
         page.sample("", &[("role", role.name())], u8::from(role == status.role));
     }
-    for (name, value, help) in scalars(status) {
+    for (name, value, help) in status.scalars() {
         page.scalar(name, help);
         page.sample("", &[], value);
     }

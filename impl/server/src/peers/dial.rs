@@ -40,12 +40,13 @@ impl Dialer {
         let (mut backoff, mut throttle) = (FIRST_BACKOFF, Throttle::default());
         loop {
             let error = match self.connect().await {
-                Ok((stream, inbox)) => {
+                Ok((stream, theirs, inbox)) => {
                     let opened = Instant::now();
                     outbox.open();
                     if is_control {
                         info!(peer = id, %address, "connected to a peer");
-                        let _ = self.events.send(Event::Connected).await;
+                        let (peer, has_catalog) = (self.node, theirs.terms.has_catalog());
+                        let _ = self.events.send(Event::Connected { peer, has_catalog }).await;
                     }
                     let Err(error) = pump(stream, inbox, outbox).await;
                     if opened.elapsed() > MAX_BACKOFF {
@@ -71,14 +72,14 @@ impl Dialer {
         &self.links.settings().members[usize::from(self.node.0)]
     }
 
-    async fn connect(&self) -> Result<(TcpStream, Inbox), LinkError> {
+    async fn connect(&self) -> Result<(TcpStream, Hello, Inbox), LinkError> {
         let settings = self.links.settings();
         let mut stream = connect_to(&self.member().address).await?;
         stream.set_nodelay(true)?;
         let (from, to) = (settings.own_id(), self.member().id);
         let hello = Hello { from, to, lane: self.lane, terms: Terms::clone(&self.terms) };
-        let inbox = handshake::dial(&mut stream, settings.secret.as_ref(), &hello).await?;
-        Ok((stream, inbox))
+        let (theirs, inbox) = handshake::dial(&mut stream, settings.secret.as_ref(), &hello).await?;
+        Ok((stream, theirs, inbox))
     }
 }
 

@@ -44,8 +44,12 @@ enum Side {
     Acceptor = 2,
 }
 
-/// Introduces this server on a connection that it has opened. Returns what was read beyond the handshake.
-pub(super) async fn dial<S>(stream: &mut S, secret: Option<&Secret>, ours: &Hello) -> Result<Inbox, LinkError>
+/// Introduces this server on a connection that it has opened. Returns the other side's hello, and what was read beyond the handshake.
+pub(super) async fn dial<S>(
+    stream: &mut S,
+    secret: Option<&Secret>,
+    ours: &Hello,
+) -> Result<(Hello, Inbox), LinkError>
 where
     S: AsyncRead + AsyncWrite + Unpin,
 {
@@ -55,7 +59,7 @@ where
         let proof = parse(&session.inbox.handshake_frame(stream).await?)?;
         let theirs = session.verify(Side::Acceptor, proof)?;
         ours.agree(&theirs).map_err(LinkError::Refused)?;
-        Ok(session.inbox)
+        Ok((theirs, session.inbox))
     })
     .await
 }

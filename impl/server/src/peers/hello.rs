@@ -5,6 +5,9 @@ use super::settings::Settings;
 use quorate_core::node;
 use serde::{Deserialize, Serialize};
 
+/// The setting by which a release shows that it can read the log entries of the catalog.
+const CATALOG: &str = "catalog";
+
 /// The facts that are the same on every server of a cluster.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(crate) struct Terms {
@@ -37,6 +40,10 @@ impl Terms {
         let settings =
             shared_settings(config).into_iter().map(|(name, value)| (name.to_owned(), value.into()));
         Terms { cluster, configuration, voters, observers, settings: settings.collect() }
+    }
+
+    pub(super) fn has_catalog(&self) -> bool {
+        self.settings.iter().any(|(name, _)| name == CATALOG)
     }
 
     fn differences(&self, theirs: &Terms) -> Vec<String> {
@@ -115,5 +122,6 @@ fn shared_settings(config: &node::Config) -> Vec<(&'static str, u32)> {
         ("limits.sessions", tree.sessions),
         ("limits.ephemerals", tree.ephemerals),
         ("limits.answer_bytes", tree.answer_bytes),
+        (CATALOG, 1),
     ]
 }

@@ -19,7 +19,10 @@ pub(super) const KEPT_BYTES: usize = 256 << 10;
 pub(crate) enum Event {
     Messages(NodeId, Vec<Message>),
     /// An outgoing connection to a peer has been established.
-    Connected,
+    Connected {
+        peer: NodeId,
+        has_catalog: bool,
+    },
     /// A connection with this peer has ended, or was refused. Its process may be gone.
     Lost(NodeId),
 }

@@ -29,17 +29,13 @@ mod words;
 pub(crate) use settings::Settings;
 pub(crate) use table::Table;
 
-use crate::engine;
+use crate::{engine, files::Files};
 use quorate_core::node::{ClientRequest, ConnectRequest};
-use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use table::Fault;
 use tokio::net::TcpListener;
 use tracing::info;
-
-/// The file descriptors that clients may not take, so that storage, peers and monitoring can still open theirs.
-const RESERVED_FILES: u64 = 256;
 
 /// The pause after a failed `accept`. Its cause, such as a lack of file descriptors, would make an immediate retry fail too.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
@@ -59,16 +55,25 @@ pub(crate) async fn serve(
     mut settings: Settings,
     engine: engine::Handle,
     table: Table,
+    files: Files,
 ) {
-    settings.max_connections = connection_limit(settings.max_connections);
+    settings.max_connections = connection_limit(settings.max_connections, files.total());
     let number = listener.local_addr().map_or(0, |address| address.port());
     let port = Arc::new(Port { settings, engine, table, number, started: Instant::now() });
     loop {
         match listener.accept().await {
             Ok((stream, peer)) => {
-                if let Some(row) = port.table.admit(peer, &port.settings) {
-                    tokio::spawn(connection::run(stream, row, Arc::clone(&port)));
-                }
+                let Some(row) = port.table.admit(peer, &port.settings) else { continue };
+                let Some(file) = files.take() else {
+                    let why = format_args!("refused a client: the limit on open files is reached");
+                    port.table.report(Fault::ConnectionLimit, Some(peer), why);
+                    continue;
+                };
+                let port = Arc::clone(&port);
+                tokio::spawn(async move {
+                    connection::run(stream, row, port).await;
+                    drop(file);
+                });
             }
             Err(error) => {
                 port.table.report(Fault::Accept, None, format_args!("cannot accept a client: {error}"));
@@ -78,15 +83,10 @@ pub(crate) async fn serve(
     }
 }
 
-/// Raises the soft limit on open files to the hard one, as the JVM does, and returns the connections that fit into it.
-fn connection_limit(configured: u32) -> u32 {
-    let maximum = getrlimit(Resource::Nofile).maximum;
-    // If this fails, the old limit is read below.
-    let _ = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum });
-    let files = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
-    let possible = u32::try_from(files - RESERVED_FILES.min(files / 2)).unwrap_or(u32::MAX);
+/// The connections that fit into the limit on open files.
+fn connection_limit(configured: u32, possible: u32) -> u32 {
     if configured > possible {
-        info!(files, "the limit on open files lowers max_connections from {configured} to {possible}");
+        info!("the limit on open files lowers max_connections from {configured} to {possible}");
     }
     if configured == 0 { possible } else { configured.min(possible) }
 }

@@ -92,6 +92,12 @@ impl Server {
         self.peer.addr()
     }
 
+    /// The address that a server with `dns_addr = "127.0.0.1:0"` has printed.
+    pub(crate) fn dns_addr(&self) -> SocketAddr {
+        let line = fs::read_to_string(self.dir().join("stdout")).unwrap();
+        line.split_once(" dns=").unwrap().1.trim().parse().unwrap()
+    }
+
     pub(crate) fn dir(&self) -> &Path {
         self.dir.path()
     }

@@ -1,16 +1,19 @@
-//! Patroni elects a PostgreSQL primary through three servers, keeps it while their leader is killed, and then fails over.
+//! Patroni elects a PostgreSQL primary through three servers, keeps it while their leader is killed, and then fails over:
+//! once as a client of ZooKeeper, and once as one of Consul.
 //!
-//! This is a program of its own, which only `cargo test --test patroni` builds. It needs Debian's `patroni`, `postgresql` and
-//! `python3-kazoo`. Everything listens on loopback, and lives in temporary directories.
+//! This is a program of its own, which only `cargo test --test patroni` builds. It needs Debian's `patroni`, `postgresql`,
+//! `python3-kazoo` and `python3-consul`. Everything listens on loopback, and lives in temporary directories.
 
 #[allow(dead_code, reason = "shared with the other test program")]
 mod client;
 #[allow(dead_code, reason = "shared with the other test program")]
 mod cluster;
+#[allow(dead_code, reason = "shared with the other test program")]
+mod rest;
 
-use client::{Client, exists, get};
+use client::{Client, get};
 use cluster::{Cluster, Port, http_get, wait_for, wait_until};
-use quorate_wire::zookeeper::{Operation, Stat};
+use quorate_wire::zookeeper::Operation;
 use rustix::process::{Pid, Signal, geteuid, kill_process, test_kill_process};
 use std::fs::{self, File};
 use std::os::unix::process::CommandExt;
@@ -57,14 +60,13 @@ fn isolated(program: impl AsRef<Path>) -> Command {
 }
 
 impl Database {
-    fn new(name: &'static str, password: &str, cluster: &Cluster) -> Database {
+    fn new(name: &'static str, password: &str, store: &str) -> Database {
         let (dir, api, sql) = (TempDir::new().unwrap(), Port::reserve(), Port::reserve());
-        let hosts: Vec<String> = cluster.servers.iter().map(|server| server.zk_addr().to_string()).collect();
         let config = format!(
             r#"
 scope: test
 name: {name}
-zookeeper: {{hosts: {hosts:?}}}
+{store}
 restapi: {{listen: "{api}", connect_address: "{api}"}}
 watchdog: {{mode: "off"}}
 bootstrap:
@@ -160,23 +162,56 @@ impl Drop for Database {
     }
 }
 
-/// A new session at a running server, whose reads are current.
-fn connect(cluster: &Cluster) -> Client {
-    let mut client = Client::connect(cluster[cluster.leader()].zk_addr());
-    client.ok(Operation::Sync("/"));
-    client
+/// A key's value, its fencing token, and the index of its last change.
+type Key = (String, u64, u64);
+
+/// How Patroni reaches the cluster, and how the test reads its keys.
+struct Store {
+    settings: fn(&Cluster) -> String,
+    read: fn(&Cluster, &str) -> Key,
 }
 
-/// The name in the leader key, and the key's stat.
-fn leader_key(cluster: &Cluster) -> (String, Stat) {
-    let answer = connect(cluster).ok(get(LEADER_KEY));
-    (String::from_utf8_lossy(answer.data().unwrap()).into_owned(), answer.stat())
-}
+const ZOOKEEPER: Store = Store {
+    settings: |cluster| {
+        let hosts: Vec<String> = cluster.servers.iter().map(|server| server.zk_addr().to_string()).collect();
+        format!("zookeeper: {{hosts: {hosts:?}}}")
+    },
+    read: |cluster, path| {
+        let mut client = Client::connect(cluster[cluster.leader()].zk_addr());
+        client.ok(Operation::Sync("/"));
+        let answer = client.ok(get(path));
+        (
+            String::from_utf8_lossy(answer.data().unwrap()).into_owned(),
+            answer.stat().czxid as u64,
+            answer.stat().mzxid as u64,
+        )
+    },
+};
+
+/// A client of Consul knows one agent, so that must be a server that stays up.
+const CONSUL: Store = Store {
+    settings: |cluster| {
+        format!(
+            "consul: {{host: '{}', register_service: true}}",
+            cluster[(cluster.leader() + 1) % 3].http_addr()
+        )
+    },
+    read: |cluster, path| {
+        let mut client = rest::Rest::new(cluster[cluster.leader()].http_addr());
+        let created = client.get(&format!("kv{path}"))[0]["CreateIndex"].as_u64().unwrap();
+        let raw = client.call("GET", &format!("kv{path}?raw"), "");
+        (raw.body.clone(), created, raw.index())
+    },
+};
 
 fn main() {
+    [ZOOKEEPER, CONSUL].iter().for_each(fail_over);
+}
+
+fn fail_over(Store { settings, read }: &Store) {
     let mut cluster = Cluster::start(3);
     let password = format!("{:032x}", fastrand::u128(..));
-    let mut databases = ["first", "second"].map(|name| Database::new(name, &password, &cluster));
+    let mut databases = ["first", "second"].map(|name| Database::new(name, &password, &settings(&cluster)));
     databases.iter_mut().for_each(Database::start);
     let elected = wait_for("a primary", || databases.iter().position(|database| database.is("primary")));
     databases.swap(0, elected);
@@ -184,25 +219,24 @@ fn main() {
     wait_until("a replica", || new.is("replica"));
     old.query("create table numbers (number int)").expect("the primary takes writes");
     old.replicate(1, new);
-    let first_key = leader_key(&cluster);
+    let first_key = read(&cluster, LEADER_KEY);
     assert_eq!(first_key.0, old.name);
     println!("{} is the primary, and {} replicates it", old.name, new.name);
 
     let killed = cluster.leader();
     cluster[killed].kill();
-    let mut client = connect(&cluster);
-    let since = client.last_zxid;
+    let since = read(&cluster, STATUS_KEY).2;
     old.replicate(2, new);
-    wait_until("the primary to publish its status", || client.ok(exists(STATUS_KEY)).stat().mzxid > since);
-    assert_eq!(leader_key(&cluster), first_key, "the primary keeps its session and its lock");
+    wait_until("the primary to publish its status", || read(&cluster, STATUS_KEY).2 > since);
+    assert_eq!(read(&cluster, LEADER_KEY), first_key, "the primary keeps its session and its lock");
     println!("{} is still the primary after the leader of quorated was killed", old.name);
 
     old.crash();
     wait_until("the failover", || new.is("primary"));
     wait_until("the promotion", || new.query("select pg_is_in_recovery()").as_deref() == Some("f"));
-    let second_key = leader_key(&cluster);
+    let second_key = read(&cluster, LEADER_KEY);
     assert_eq!(second_key.0, new.name);
-    assert!(second_key.1.czxid > first_key.1.czxid, "the fencing token rises");
+    assert!(second_key.1 > first_key.1, "the fencing token rises");
     println!("{} has taken over, with two servers of quorated", new.name);
 
     cluster.start_all();

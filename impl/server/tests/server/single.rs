@@ -133,7 +133,7 @@ fn metrics_count_what_clients_did() {
 
 #[test]
 fn unfinished_http_requests_lock_no_probe_out() {
-    let cluster = Cluster::start(1);
+    let cluster = Cluster::start_with(1, "max_http_connections = 128");
     let mut idle: Vec<_> = (0..200).map(|_| client::dial(cluster[0].http_addr()).unwrap()).collect();
     idle[199].write_all(b"GET /healthz HT").unwrap();
     assert_eq!(cluster[0].get("/healthz").unwrap().0, 200);

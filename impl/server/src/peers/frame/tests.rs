@@ -63,7 +63,7 @@ fn messages_survive_a_cut_at_any_byte() {
 
 #[test]
 fn the_message_of_a_client_is_neither_sent_nor_accepted() {
-    assert_eq!(frames(&[Message::Closed(CLIENT)]), []);
+    assert_eq!(frames(&[Message::Closed(CLIENT)]), b"");
     let mut bytes = Vec::new();
     quorate_wire::append(&Message::Closed(CLIENT), &mut bytes);
     assert_eq!(decode(&bytes), Err(FrameError::Malformed));

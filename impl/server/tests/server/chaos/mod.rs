@@ -11,8 +11,10 @@
 //! | `registers.rs` | pipelined reads and writes; linearizability, and the order within a session |
 //! | `lock.rs` | contenders for a lock; their fencing tokens rise |
 //! | `audit.rs` | the replicas are equal, and hold every acknowledged write exactly once |
+//! | `catalog.rs` | the same faults under Consul's clients: blocking queries and locks |
 
 mod audit;
+mod catalog;
 mod faults;
 mod lock;
 mod network;

@@ -18,18 +18,18 @@ pub(super) const SUPER: (&str, &str) = ("super:test", "super:D/InIHSb7yEEbrWz8b9
 ///
 /// # Panics
 /// If it cannot, and `QUORATE_REQUIRE_ALL` is set.
-pub(super) fn require(is_installed: bool, package: &str) -> bool {
+pub(crate) fn require(is_installed: bool, package: &str) -> bool {
     if !is_installed {
         assert!(
             std::env::var_os("QUORATE_REQUIRE_ALL").is_none(),
             "{package} is missing, and QUORATE_REQUIRE_ALL is set"
         );
-        println!("skipped: {package} is missing (apt-get install {package})");
+        println!("skipped: {package} is missing (.ci/run installs it)");
     }
     is_installed
 }
 
-pub(super) fn succeeds(program: &str, args: &[&str]) -> bool {
+pub(crate) fn succeeds(program: &str, args: &[&str]) -> bool {
     Command::new(program).args(args).output().is_ok_and(|output| output.status.success())
 }
 
@@ -37,7 +37,7 @@ pub(super) fn succeeds(program: &str, args: &[&str]) -> bool {
 pub(super) const QUICK_JVM: [&str; 2] = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
 
 /// A process that is killed when it is dropped.
-pub(super) struct Process(pub(super) Child);
+pub(crate) struct Process(pub(crate) Child);
 
 impl Drop for Process {
     fn drop(&mut self) {

@@ -2,7 +2,7 @@
 
 mod cases;
 mod differential;
-mod installed;
+pub(crate) mod installed;
 mod limits;
 mod stock;
 mod words;

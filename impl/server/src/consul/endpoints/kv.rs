@@ -1,0 +1,64 @@
+//! `/v1/kv`
+
+use crate::consul::reply::{Answer, Reply, ensure};
+use crate::consul::{api::Api, call::Call, object::List, render};
+use bytes::Bytes;
+use quorate_core::balance::catalog::{Condition, Entry, Found, Operation, Query, Refusal, Target};
+use std::sync::Arc;
+
+pub(super) async fn get(api: &Api, call: &Call) -> Answer {
+    let is_tree = call.has("keys") || call.has("recurse");
+    let query =
+        if is_tree { Query::Prefix(call.name.clone()) } else { Query::Entry(call.named("key name")?) };
+    api.read(call, query, if call.has("keys") { keys } else { entries }).await
+}
+
+fn entries(call: &Call, found: &Found) -> Answer {
+    match &found.entries[..] {
+        [] => Err(Reply::text(404, "")),
+        [entry] if call.has("raw") && !call.has("recurse") => {
+            Ok(Reply::text(200, Bytes::from_owner(Arc::clone(&entry.value))))
+        }
+        all => call.json(List(all.iter().map(|entry| render::entry(entry, true)))),
+    }
+}
+
+fn keys(call: &Call, found: &Found) -> Answer {
+    ensure(!found.entries.is_empty() || call.name.is_empty(), 404, "")?;
+    let (start, separator) = (call.name.len(), call.value("separator").or(call.value("seperator")));
+    let end = |key: &str| {
+        separator.and_then(|it| Some(start + key[start..].find(it)? + it.len())).unwrap_or(key.len())
+    };
+    let mut keys: Vec<&str> = found.entries.iter().map(|entry| &entry.key[..end(&entry.key)]).collect();
+    keys.dedup();
+    call.json(keys)
+}
+
+pub(super) async fn put(api: &Api, call: &Call) -> Answer {
+    let mut entry = Entry::new(&call.named("key name")?, &call.body);
+    call.exclusive(&["cas", "acquire", "release"])?;
+    entry.flags = call.number("flags")?.unwrap_or(0);
+    let operation = match (call.get("acquire"), call.get("release")) {
+        (Some(session), _) => Operation::Acquire(entry.into(), session.into()),
+        (_, Some("")) => return Err(Reply::text(500, "missing session")),
+        (_, Some(session)) => Operation::Release(entry.into(), session.into()),
+        _ => Operation::Put(entry.into(), call.number("cas")?.map_or(Condition::Always, Condition::Index)),
+    };
+    write(api, call, operation).await
+}
+
+pub(super) async fn delete(api: &Api, call: &Call) -> Answer {
+    call.exclusive(&["recurse", "cas"])?;
+    if call.has("recurse") {
+        return write(api, call, Operation::DeleteTree(call.name.clone())).await;
+    }
+    write(api, call, Operation::Delete(Target::Entry(call.named("key name")?), call.number("cas")?)).await
+}
+
+async fn write(api: &Api, call: &Call, operation: Operation) -> Answer {
+    match api.write(vec![operation]).await? {
+        Ok(_) => call.json(true),
+        Err(Refusal::Index(_) | Refusal::Holder(_) | Refusal::Delayed) => call.json(false),
+        Err(other) => Err(other.into()),
+    }
+}

@@ -1,0 +1,64 @@
+//! `/v1/status`, and the endpoints of `/v1/agent` that describe the servers.
+
+use crate::consul::settings::{SERVER_SERVICE, VERSION};
+use crate::consul::{api::Api, call::Call, object::List, render, reply::Answer};
+use crate::engine::Role;
+use quorate_core::balance::catalog::{Found, Instance, Node, Query, SERVER_CHECK, Status};
+use serde_json::{Value, json};
+
+pub(super) fn leader(api: &Api, call: &Call) -> Answer {
+    let id = api.engine.status().leader;
+    let leader = call.settings.peers.members.iter().find(|member| Some(member.id) == id);
+    call.json(leader.map(|member| member.address.to_string()).unwrap_or_default())
+}
+
+pub(super) fn peers(call: &Call) -> Answer {
+    let peers = &call.settings.peers;
+    call.json(List(peers.members[..peers.voters.into()].iter().map(|member| member.address.to_string())))
+}
+
+/// A server, as a member of Consul's gossip pool.
+fn member(call: &Call, node: &Node, port: u16, is_alive: bool) -> Value {
+    json!({
+        "Name": node.name, "Addr": node.address, "Port": port, "Status": if is_alive { 1 } else { 4 },
+        "Tags": {
+            "role": "consul", "dc": call.settings.datacenter, "id": node.id, "port": port.to_string(),
+            "build": format!("{VERSION}:quorated"), "vsn": "2", "segment": "",
+        },
+    })
+}
+
+pub(super) async fn members(api: &Api, call: &Call) -> Answer {
+    fn list(call: &Call, found: &Found) -> Answer {
+        let server = |it: &Instance| {
+            let check = it.checks.iter().find(|check| check.id == SERVER_CHECK)?;
+            Some(member(call, &it.node, it.service.port, check.status == Status::Passing))
+        };
+        call.json(List(found.instances.iter().filter_map(server)))
+    }
+    api.read_agent(call, Query::Health(SERVER_SERVICE.into()), list).await
+}
+
+pub(super) fn own(api: &Api, call: &Call) -> Answer {
+    let (node, status) = (&api.member.node, api.engine.status());
+    call.json(json!({
+        "Config": {
+            "Datacenter": call.settings.datacenter, "NodeName": node.name, "NodeID": node.id, "Server": true,
+            "Version": VERSION, "Revision": concat!("quorated ", env!("CARGO_PKG_VERSION")),
+        },
+        "DebugConfig": {},
+        "Coord": null,
+        "Member": member(call, node, api.member.service.port, true),
+        "Stats": {
+            "consul": { "server": "true", "leader": (status.role == Role::Leader).to_string() },
+            "raft": { "applied_index": status.zxid.to_string() },
+        },
+        "Meta": render::map(&node.meta),
+    }))
+}
+
+pub(super) fn metrics(api: &Api, call: &Call) -> Answer {
+    let gauge = |(name, value, _)| json!({ "Name": format!("quorate.{name}"), "Value": value, "Labels": {} });
+    let gauges = api.engine.status().scalars().map(gauge);
+    call.json(json!({ "Gauges": gauges, "Points": [], "Counters": [], "Samples": [] }))
+}

@@ -1,0 +1,103 @@
+//! Consul's HTTP API, and the page `/ui`. Endpoints translate between JSON and the requests of the node's agent. Status codes and error
+//! texts are those of Consul 1.7, since clients match on them.
+//!
+//! | file | what it holds |
+//! |---|---|
+//! | `settings.rs`, `call.rs`, `reply.rs`, `refusal.rs` | the settings; a request with its parameters; a response; errors |
+//! | `input.rs`, `duration.rs`, `definitions.rs` | reading JSON bodies into the catalog's records |
+//! | `object.rs`, `render.rs`, `selectors.rs` | writing records as JSON, and filtering them |
+//! | `api.rs`, `cache.rs` | transactions, reads and blocking queries; encoded results |
+//! | `endpoints/` | one file for each group of endpoints |
+//! | `ui/` | the page, and its data |
+
+mod api;
+mod cache;
+mod call;
+mod definitions;
+mod duration;
+mod endpoints;
+mod input;
+mod object;
+mod refusal;
+mod render;
+mod reply;
+mod selectors;
+mod settings;
+mod ui;
+
+pub(crate) use settings::{Access, Settings};
+
+use crate::engine::Handle;
+use api::Api;
+use axum::Router;
+use axum::body::{Body, HttpBody};
+use axum::extract::{Request, State};
+use axum::routing::{any, get};
+use call::Call;
+use http_body_util::BodyExt;
+use quorate_core::balance::catalog::Member;
+use reply::{Answer, Reply};
+use std::sync::Arc;
+use tokio::sync::SemaphorePermit;
+
+/// The largest body, as in Consul.
+const MAX_BODY_BYTES: u64 = 512 << 10;
+
+pub(crate) fn routes(settings: Settings, member: Member, engine: Handle) -> Router {
+    if let Access::Closed = settings.access {
+        tracing::warn!("{}", settings::CLOSED);
+    }
+    let api = Arc::new(Api::new(settings, member, engine));
+    Router::new()
+        .route("/v1/{*path}", any(serve))
+        .route("/ui/state", get(ui::state))
+        .with_state(api)
+        .merge(ui::routes())
+}
+
+async fn serve(State(api): State<Arc<Api>>, request: Request) -> Answer {
+    let (head, mut body) = request.into_parts();
+    let mut call = Call::authorize(&head, &api.settings)?;
+    let _memory = if body.is_end_stream() {
+        None
+    } else {
+        let limit = api.settings.body_timeout;
+        let read = tokio::time::timeout(limit, read_body(&api, &mut body, &mut call.body)).await;
+        read.unwrap_or_else(|_| {
+            Err(Reply::text(408, format!("The request body did not arrive within {limit:?}")))
+        })?
+    };
+    endpoints::dispatch(&api, call).await
+}
+
+/// Reads the body, and returns its share of the memory for all bodies.
+async fn read_body<'a>(
+    api: &'a Api,
+    body: &mut Body,
+    bytes: &mut Vec<u8>,
+) -> Result<Option<SemaphorePermit<'a>>, Reply> {
+    let (declared, mut length, mut memory) = (body.size_hint().lower(), 0, None::<SemaphorePermit>);
+    // A body that is somewhat too large is read to its end, because many clients read no response before they have sent everything.
+    while declared.max(length) <= 32 * MAX_BODY_BYTES
+        && let Some(frame) = body.frame().await
+    {
+        let frame =
+            frame.map_err(|error| Reply::text(400, format!("Cannot read the request body: {error}")))?;
+        let data = frame.into_data().unwrap_or_default();
+        length += data.len() as u64;
+        if declared.max(length) <= MAX_BODY_BYTES {
+            let more = api.body_bytes.try_acquire_many(data.len() as u32);
+            let mut more = more.map_err(|_| Reply::text(429, "Too many request bodies are in progress"))?;
+            memory.into_iter().for_each(|earlier| more.merge(earlier));
+            memory = Some(more);
+            bytes.extend_from_slice(&data);
+        }
+    }
+    match declared.max(length) {
+        ..=MAX_BODY_BYTES => Ok(memory),
+        length => Err(Reply::text(
+            413,
+            format!("Request body({length} bytes) too large, max size: {MAX_BODY_BYTES} bytes"),
+        )),
+    }
+}

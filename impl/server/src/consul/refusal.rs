@@ -1,0 +1,31 @@
+//! The catalog's refusals in Consul's words.
+
+use super::definitions::is_uuid;
+use super::reply::Reply;
+use quorate_core::balance::catalog::{Node, Refusal, Target};
+
+pub(super) const NOT_A_UUID: &str = "failed session lookup: index error: UUID must be 36 characters";
+
+pub(super) fn text(refusal: &Refusal) -> String {
+    match refusal {
+        Refusal::Missing(Target::Node(_)) => "Missing node registration".to_owned(),
+        Refusal::Missing(Target::Service(..)) => "Missing service registration".to_owned(),
+        Refusal::Missing(Target::Check(_, id)) => format!("Missing check '{id}' registration"),
+        Refusal::Missing(Target::Session(id)) if id.is_empty() => "missing session".to_owned(),
+        Refusal::Missing(Target::Session(id)) if is_uuid(id) => format!("invalid session {id:?}"),
+        Refusal::Missing(Target::Session(_)) => NOT_A_UUID.to_owned(),
+        Refusal::Critical(id) => format!("Check '{id}' is in critical state"),
+        Refusal::Reserved(node) => {
+            let Node { name, id, address, .. } = &**node;
+            format!("Node name {name} is reserved by node {id} with name {name} ({address})")
+        }
+        Refusal::Unnamed => "Must provide a name or an ID".to_owned(),
+        other => format!("Refused: {other:?}"),
+    }
+}
+
+impl From<Refusal> for Reply {
+    fn from(refusal: Refusal) -> Reply {
+        Reply::text(500, text(&refusal))
+    }
+}

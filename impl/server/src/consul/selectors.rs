@@ -1,0 +1,81 @@
+//! The parameter `filter`, and the selectors of each endpoint.
+
+use super::call::Call;
+use super::reply::Reply;
+use quorate_filter::JsonFilter;
+use quorate_filter::Kind::{self, Bool, List, Number, Set, Text};
+use serde::Serialize;
+
+/// Selectors by type, separated by spaces.
+type Group = &'static [(Kind, &'static str)];
+/// Groups, each with the prefix of its selectors.
+pub(super) type Selectors = &'static [(&'static str, Group)];
+
+const ADDRESSES: Group = &[(Text, "ID Node Address Datacenter TaggedAddresses.*"), (Set, "TaggedAddresses")];
+const META: Group = &[(Set, "Meta"), (Text, "Meta.*")];
+const OF_CHECK: Group =
+    &[(Text, "Node CheckID Name Status Notes Output ServiceID ServiceName Type"), (Set, "ServiceTags")];
+const OF_SERVICE: Group = &[
+    (Text, "ID Address Meta.* TaggedAddresses.*.Address Kind"),
+    (Number, "Port Weights.Passing Weights.Warning TaggedAddresses.*.Port"),
+    (Bool, "EnableTagOverride Connect.Native"),
+    (Set, "Tags Meta TaggedAddresses"),
+];
+/// No instance is a Connect proxy, so these have their zero values.
+const PROXY: Group = &[
+    (Text, "DestinationServiceID DestinationServiceName LocalServiceAddress MeshGateway.Mode"),
+    (
+        Text,
+        "Upstreams.Datacenter Upstreams.DestinationName Upstreams.DestinationNamespace Upstreams.DestinationType",
+    ),
+    (Text, "Upstreams.LocalBindAddress Upstreams.MeshGateway.Mode"),
+    (Number, "LocalServicePort Upstreams.LocalBindPort"),
+    (List, "Upstreams"),
+];
+
+pub(super) const NODE: Selectors = &[("", ADDRESSES), ("", META)];
+pub(super) const CHECK: Selectors = &[("", OF_CHECK)];
+pub(super) const SERVICE: Selectors = &[("", &[(Text, "Service")]), ("", OF_SERVICE), ("Proxy.", PROXY)];
+pub(super) const CATALOG_SERVICE: Selectors = &[
+    ("", ADDRESSES),
+    ("Node", META),
+    ("", &[(Text, "ServiceName")]),
+    ("Service", OF_SERVICE),
+    ("ServiceProxy.", PROXY),
+];
+pub(super) const HEALTH: Selectors = &[
+    ("Node.", ADDRESSES),
+    ("Node.", META),
+    ("Checks.", OF_CHECK),
+    ("", &[(List, "Checks"), (Text, "Service.Service")]),
+    ("Service.", OF_SERVICE),
+    ("Service.Proxy.", PROXY),
+];
+
+pub(super) struct Filter(Option<JsonFilter>);
+
+impl Filter {
+    pub(super) fn of(call: &Call, selectors: Selectors) -> Result<Filter, Reply> {
+        let Some(text) = call.value("filter") else { return Ok(Filter(None)) };
+        let mut all = Vec::new();
+        for (prefix, group) in selectors {
+            for (kind, names) in *group {
+                all.extend(names.split(' ').map(|name| (format!("{prefix}{name}"), *kind)));
+            }
+        }
+        let all: Vec<(&str, Kind)> = all.iter().map(|(name, kind)| (name.as_str(), *kind)).collect();
+        JsonFilter::parse(text, &all).map(Some).map(Filter).map_err(|error| {
+            let mut message = format!("Failed to create boolean expression evaluator: {error}");
+            if message.ends_with("selector") {
+                let useful: Vec<&str> =
+                    all.iter().map(|(name, _)| *name).filter(|name| !name.contains("Proxy")).collect();
+                message += &format!(": {}", useful.join(", "));
+            }
+            Reply::text(500, message)
+        })
+    }
+
+    pub(super) fn keeps(&self, row: &impl Serialize) -> bool {
+        self.0.as_ref().is_none_or(|filter| serde_json::to_value(row).is_ok_and(|row| filter.matches(&row)))
+    }
+}

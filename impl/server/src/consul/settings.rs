@@ -1,0 +1,76 @@
+//! The settings of the API, and this server's entry in the catalog.
+
+use crate::address::Address;
+use crate::peers;
+use quorate_core::balance::catalog::{Member, Name, Node, Service};
+use std::net::IpAddr;
+use std::time::Duration;
+
+/// The release of Consul whose API this is.
+pub(super) const VERSION: &str = "1.7.3";
+/// The service that every server registers.
+pub(super) const SERVER_SERVICE: &str = "consul";
+
+pub(super) const CLOSED: &str = "Consul's API and /ui are off, because --http-addr is not on loopback. Give the server a token with \
+                                 --http-token-file, or pass --insecure-http on a trusted network";
+
+#[derive(Debug)]
+pub(crate) struct Settings {
+    pub(crate) node: String,
+    pub(crate) datacenter: String,
+    pub(crate) access: Access,
+    pub(crate) max_connections: u32,
+    pub(crate) server_timeout_ms: u32,
+    pub(crate) min_session_ttl_ms: u64,
+    pub(crate) min_deregister_ms: u64,
+    pub(crate) body_timeout: Duration,
+    /// The members. This server has its advertised address.
+    pub(crate) peers: peers::Settings,
+}
+
+/// Who may use the API.
+#[derive(Debug)]
+pub(crate) enum Access {
+    Open,
+    Closed,
+    /// Clients whose token has this hash. Hashes are compared in constant time.
+    Token(blake3::Hash),
+}
+
+impl Settings {
+    pub(crate) fn member(&self, cluster: [u8; 16]) -> Member {
+        let Address { host, port } = &self.peers.members[usize::from(self.peers.node.0)].address;
+        let (mut node, mut id) = (Node::new(&self.node, host), [0; 16]);
+        blake3::Hasher::new()
+            .update(&cluster)
+            .update(&self.peers.own_id().to_le_bytes())
+            .finalize_xof()
+            .fill(&mut id);
+        node.id = uuid(id);
+        let tags = ["lan", "wan"].iter().chain(address_tags(host));
+        node.tagged_addresses = tags.map(|tag| (Name::from(*tag), host.into())).collect();
+        node.tagged_addresses.sort();
+        node.meta = vec![("consul-network-segment".into(), Name::default())];
+        let mut service = Service::new(&self.node, SERVER_SERVICE, SERVER_SERVICE);
+        service.port = *port;
+        service.meta = vec![
+            ("server_id".into(), self.peers.own_id().to_string().into()),
+            ("version".into(), VERSION.into()),
+        ];
+        Member::new(node, service, self.server_timeout_ms.into())
+    }
+}
+
+/// The tags under which an agent repeats an IP address.
+pub(super) fn address_tags(address: &str) -> &'static [&'static str] {
+    match address.parse() {
+        Ok(IpAddr::V4(_)) => &["lan_ipv4", "wan_ipv4"],
+        Ok(IpAddr::V6(_)) => &["lan_ipv6", "wan_ipv6"],
+        Err(_) => &[],
+    }
+}
+
+pub(super) fn uuid(bytes: [u8; 16]) -> Name {
+    let hex = format!("{:032x}", u128::from_be_bytes(bytes));
+    [&hex[..8], &hex[8..12], &hex[12..16], &hex[16..20], &hex[20..]].join("-").into()
+}

@@ -1,0 +1,92 @@
+//! DNS for the domain `consul`, over UDP and TCP. Answers come from this server's own state, and nothing is forwarded.
+
+mod lookup;
+mod records;
+mod resolver;
+
+use crate::{address::Address, engine::Handle, files::Files};
+use resolver::Resolver;
+use std::collections::VecDeque;
+use std::io;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::{TcpListener, TcpStream, UdpSocket};
+use tokio::sync::Semaphore;
+use tokio::task::JoinHandle;
+
+/// The most UDP queries in progress. Further ones wait in the socket.
+const MAX_QUERIES: usize = 1024;
+/// Beyond this many TCP connections the oldest is closed.
+const MAX_CONNECTIONS: usize = 1024;
+/// The time for one query and its answer over TCP.
+const TCP_TIMEOUT: Duration = Duration::from_secs(10);
+/// The longest query. Real ones have a few hundred bytes at most.
+const QUERY_BYTES: usize = 1232;
+
+pub(crate) struct Sockets(TcpListener, UdpSocket);
+
+impl Sockets {
+    pub(crate) async fn open(address: &Address) -> io::Result<Sockets> {
+        let mut attempts = 0..10;
+        loop {
+            let tcp = address.listen().await?;
+            match UdpSocket::bind(tcp.local_addr()?).await {
+                // A port that is free for TCP may be taken for UDP.
+                Err(_) if address.port == 0 && attempts.next().is_some() => {}
+                udp => return Ok(Sockets(tcp, udp?)),
+            }
+        }
+    }
+
+    pub(crate) fn local_addr(&self) -> io::Result<SocketAddr> {
+        self.0.local_addr()
+    }
+}
+
+pub(crate) async fn serve(Sockets(tcp, udp): Sockets, datacenter: String, engine: Handle, files: Files) {
+    let resolver = Arc::new(Resolver::new(datacenter, engine));
+    tokio::join!(serve_udp(udp.into(), &resolver), serve_tcp(tcp, &resolver, files));
+}
+
+async fn serve_udp(socket: Arc<UdpSocket>, resolver: &Arc<Resolver>) {
+    let (room, mut buffer) = (Arc::new(Semaphore::new(MAX_QUERIES)), [0; QUERY_BYTES]);
+    while let Ok(permit) = Arc::clone(&room).acquire_owned().await {
+        let Ok((length, client)) = socket.recv_from(&mut buffer).await else { continue };
+        let (query, socket, resolver) =
+            (buffer[..length].to_vec(), Arc::clone(&socket), Arc::clone(resolver));
+        tokio::spawn(async move {
+            if let Some(answer) = resolver.answer(&query, false).await {
+                let _ = socket.send_to(&answer, client).await;
+            }
+            drop(permit);
+        });
+    }
+}
+
+async fn serve_tcp(mut listener: TcpListener, resolver: &Arc<Resolver>, files: Files) {
+    let mut open: VecDeque<JoinHandle<()>> = VecDeque::new();
+    loop {
+        let (mut stream, _) = axum::serve::Listener::accept(&mut listener).await;
+        open.retain(|connection| !connection.is_finished());
+        if open.len() == MAX_CONNECTIONS {
+            open.pop_front().inspect(JoinHandle::abort);
+        }
+        let (Some(file), resolver) = (files.take(), Arc::clone(resolver)) else { continue };
+        open.push_back(tokio::spawn(async move {
+            while let Ok(Some(())) = tokio::time::timeout(TCP_TIMEOUT, exchange(&mut stream, &resolver)).await
+            {
+            }
+            drop(file);
+        }));
+    }
+}
+
+async fn exchange(stream: &mut TcpStream, resolver: &Resolver) -> Option<()> {
+    let mut buffer = [0; QUERY_BYTES];
+    let query = buffer.get_mut(..stream.read_u16().await.ok()?.into())?;
+    stream.read_exact(query).await.ok()?;
+    let answer = resolver.answer(query, true).await?;
+    stream.write_all(&[&(answer.len() as u16).to_be_bytes(), &answer[..]].concat()).await.ok()
+}

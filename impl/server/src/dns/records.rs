@@ -1,0 +1,92 @@
+//! The records of nodes and instances. Their TTL is 0, since health can change at any moment.
+
+use super::lookup::DOMAIN;
+use quorate_core::balance::catalog::Instance;
+use simple_dns::rdata::{CNAME, RData, SOA, SRV};
+use simple_dns::{CLASS, Name, ResourceRecord};
+use std::net::IpAddr;
+
+/// Where a node or an instance is.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Host {
+    Ip(IpAddr),
+    Named(String),
+}
+
+/// A node, or an instance that may get traffic.
+pub(super) struct Endpoint {
+    pub(super) host: Host,
+    /// `None` for a node.
+    pub(super) instance: Option<Instance>,
+    /// The name that an SRV record gives.
+    target: String,
+}
+
+fn is_host_name(name: &str) -> bool {
+    let is_label = |it: &str| {
+        (1..=63).contains(&it.len()) && it.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c))
+    };
+    name.len() <= 253 && name.split('.').all(is_label)
+}
+
+pub(super) fn record<'r>(name: Name<'r>, data: RData<'r>) -> ResourceRecord<'r> {
+    ResourceRecord::new(name, CLASS::IN, 0, data)
+}
+
+pub(super) fn soa() -> ResourceRecord<'static> {
+    let [zone, mname, rname] =
+        [DOMAIN, "consul.service.consul", "hostmaster.consul"].map(Name::new_unchecked);
+    record(
+        zone,
+        RData::SOA(SOA { mname, rname, serial: 1, refresh: 3600, retry: 600, expire: 86_400, minimum: 0 }),
+    )
+}
+
+impl Endpoint {
+    /// `None` if the address is neither an IP address nor a host name.
+    pub(super) fn at(address: &str) -> Option<Endpoint> {
+        let name = address.trim_end_matches('.');
+        let host = address
+            .parse()
+            .ok()
+            .map(Host::Ip)
+            .or_else(|| is_host_name(name).then(|| Host::Named(name.to_owned())))?;
+        Some(Endpoint { host, instance: None, target: String::new() })
+    }
+
+    pub(super) fn of(instance: &Instance, datacenter: &str) -> Option<Endpoint> {
+        let host = instance.weight().and(Endpoint::at(instance.address()))?.host;
+        let node = format!("{}.node.{datacenter}.{DOMAIN}", instance.node.name);
+        let target = match &host {
+            Host::Named(name) => name.clone(),
+            _ if *instance.address() == instance.node.address && is_host_name(&node) => node,
+            Host::Ip(IpAddr::V4(ip)) => format!("{:08x}.addr.{datacenter}.{DOMAIN}", ip.to_bits()),
+            Host::Ip(IpAddr::V6(ip)) => format!("{:032x}.addr.{datacenter}.{DOMAIN}", ip.to_bits()),
+        };
+        Some(Endpoint { host, instance: Some(instance.clone()), target })
+    }
+
+    /// An A, AAAA or CNAME record.
+    pub(super) fn address(&self) -> RData<'_> {
+        match &self.host {
+            Host::Ip(IpAddr::V4(ip)) => RData::A((*ip).into()),
+            Host::Ip(IpAddr::V6(ip)) => RData::AAAA((*ip).into()),
+            Host::Named(name) => RData::CNAME(CNAME(Name::new_unchecked(name))),
+        }
+    }
+
+    pub(super) fn srv(&self) -> Option<RData<'_>> {
+        let (instance, target) = (self.instance.as_ref()?, Name::new_unchecked(&self.target));
+        Some(RData::SRV(SRV { priority: 1, weight: instance.weight()?, port: instance.service.port, target }))
+    }
+
+    /// The address of the SRV record's target, if that is in this domain.
+    pub(super) fn glue(&self) -> Option<ResourceRecord<'_>> {
+        matches!(self.host, Host::Ip(_)).then(|| record(Name::new_unchecked(&self.target), self.address()))
+    }
+
+    /// Equal for endpoints with the same SRV record, apart from its weight. It sorts by host.
+    pub(super) fn identity(&self) -> (&Host, &str, Option<u16>) {
+        (&self.host, &self.target, self.instance.as_ref().map(|instance| instance.service.port))
+    }
+}

@@ -1,0 +1,74 @@
+//! Accepts HTTP connections. At the limit an old one is closed, so that idle and slow clients lock nobody out.
+
+use crate::files::{File, Files};
+use axum::Router;
+use hyper::server::conn::http1;
+use hyper::service::{Service, service_fn};
+use hyper_util::rt::{TokioIo, TokioTimer};
+use hyper_util::service::TowerToHyperService;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+use tokio::net::{TcpListener, TcpStream};
+use tokio::task::{AbortHandle, JoinSet};
+
+/// The time in which the head of a request must arrive, and its largest size.
+const HEAD_TIMEOUT: Duration = Duration::from_secs(30);
+const HEAD_BYTES: usize = 64 << 10;
+
+struct Open {
+    task: AbortHandle,
+    /// The connection holds one strong reference, and its request in progress another.
+    users: Weak<()>,
+    file: Option<File>,
+}
+
+pub(crate) async fn serve(mut listener: TcpListener, routes: Router, limit: u32, files: Files) {
+    let (mut tasks, mut open) = (JoinSet::new(), BTreeMap::<u64, Open>::new());
+    for number in 0.. {
+        tokio::select! {
+            biased;
+            Some(ended) = tasks.join_next() => drop(ended.map(|number| open.remove(&number))),
+            // After a failure to accept, this pauses and tries again.
+            (stream, _) = axum::serve::Listener::accept(&mut listener) => {
+                let mut file = files.take_for_http().filter(|_| open.len() < limit as usize);
+                if file.is_none() {
+                    file = evict(&mut open);
+                    // The aborted task closes its socket when it next runs.
+                    tokio::task::yield_now().await;
+                }
+                let user = Arc::new(());
+                let users = Arc::downgrade(&user);
+                open.insert(number, Open { task: tasks.spawn(run(number, stream, routes.clone(), user)), users, file });
+            }
+        }
+    }
+}
+
+/// Closes the oldest connection without a request in progress, or else the oldest.
+fn evict(open: &mut BTreeMap<u64, Open>) -> Option<File> {
+    let (&number, _) = open.iter().find(|(_, it)| it.users.strong_count() < 2).or(open.first_key_value())?;
+    let evicted = open.remove(&number)?;
+    evicted.task.abort();
+    evicted.file
+}
+
+async fn run(number: u64, stream: TcpStream, routes: Router, user: Arc<()>) -> u64 {
+    let _ = stream.set_nodelay(true);
+    let routes = TowerToHyperService::new(routes);
+    let service = service_fn(|request| {
+        let (response, user) = (routes.call(request), Arc::clone(&user));
+        async move {
+            let _user = user;
+            response.await
+        }
+    });
+    let mut http = http1::Builder::new();
+    // Some of Consul's clients look headers up by their exact names.
+    http.timer(TokioTimer::new())
+        .header_read_timeout(HEAD_TIMEOUT)
+        .max_buf_size(HEAD_BYTES)
+        .title_case_headers(true);
+    let _ = http.serve_connection(TokioIo::new(stream), service).await;
+    number
+}
