@@ -112,7 +112,7 @@ impl Cluster {
             socket.local_addr()
         };
         for _ in 0..SERVERS {
-            all.push(Addresses { client: reserve()?, peer: reserve()?, extra: reserve()? });
+            all.push(Addresses { client: reserve()?, peer: reserve()?, extra: reserve()?, dns: reserve()? });
         }
         let servers = (0..SERVERS).map(|index| Server::start(system, &all, index)).collect::<Result<_>>()?;
         let mut cluster = Cluster { system, servers, _reserved: reserved };

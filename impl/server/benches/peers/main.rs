@@ -3,6 +3,7 @@
 //! | arguments after `cargo bench --bench peers --` | run |
 //! |---|---|
 //! | `--summary` | the tables of `docs/performance.md`, in about five minutes |
+//! | `consul` | Consul's API beside three servers of Consul, for `docs/performance-http.md`, in two minutes |
 //! | none | `quorated` alone with a smaller tree, in half a minute |
 //! | `--test` | every step with every system, too briefly to measure anything |
 //!
@@ -10,6 +11,7 @@
 
 mod cluster;
 mod compare;
+mod consul;
 mod etcd;
 mod load;
 mod protocol;
@@ -45,6 +47,11 @@ const SMOKE_TEST: (compare::Plan, scale::Plan) = (
     scale::Plan { nodes: 2_000, ephemerals: 200, cycles: 1, writes: 0, restarts: 1 },
 );
 
+const CONSUL: consul::Plan =
+    consul::Plan { round: Duration::from_secs(1), rounds: 5, instances: [1_000, 10_000], interval: "10s" };
+const CONSUL_SMOKE_TEST: consul::Plan =
+    consul::Plan { round: Duration::from_millis(100), rounds: 1, instances: [3, 30], interval: "1s" };
+
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<()> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
@@ -60,7 +67,7 @@ async fn run(arguments: &[String]) -> Result<()> {
     // `cargo bench WORD` passes its filter to every bench.
     let has_filter = arguments.iter().any(|argument| !argument.starts_with('-'));
     let [load, failover, scale] = PARTS.map(|part| !has_filter || has(part));
-    if has("--list") || !(load || failover || scale) {
+    if has("--list") || !(load || failover || scale || has("consul")) {
         return Ok(());
     }
     if !cfg!(target_os = "linux") {
@@ -68,10 +75,11 @@ async fn run(arguments: &[String]) -> Result<()> {
         return Ok(());
     }
     // `cargo test` passes no `--bench`.
-    let ((comparison, scaling), systems) = if has("--test") || !has("--bench") {
+    let is_smoke_test = has("--test") || !has("--bench");
+    let ((comparison, scaling), systems) = if is_smoke_test {
         println!("A smoke test: these figures mean nothing.\n");
         (SMOKE_TEST, &System::ALL[..])
-    } else if has("--summary") {
+    } else if has("--summary") || has("consul") {
         (MEASUREMENT, &System::ALL[..])
     } else {
         println!("A brief run without peers. `cargo bench --bench peers -- --summary` compares with them.\n");
@@ -79,6 +87,9 @@ async fn run(arguments: &[String]) -> Result<()> {
     };
     if load || failover {
         println!("{}", compare::run(&comparison, systems, load, failover).await?);
+    }
+    if has("consul") || (is_smoke_test && !has_filter) {
+        println!("{}", consul::run(if is_smoke_test { &CONSUL_SMOKE_TEST } else { &CONSUL }).await?);
     }
     if scale {
         println!("{}", scale::run(&scaling).await?);

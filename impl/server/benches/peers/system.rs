@@ -22,18 +22,22 @@ pub(crate) enum System {
     Quorated,
     ZooKeeper,
     Etcd,
+    Consul,
 }
 
 /// The addresses of one server.
 #[derive(Clone, Copy)]
 pub(crate) struct Addresses {
+    /// Consul uses it for gossip.
     pub(crate) client: SocketAddr,
     pub(crate) peer: SocketAddr,
-    /// HTTP for `quorated`, and elections for ZooKeeper.
+    /// HTTP for `quorated` and Consul, and elections for ZooKeeper.
     pub(crate) extra: SocketAddr,
+    pub(crate) dns: SocketAddr,
 }
 
 impl System {
+    /// Those that have a [`System::client`].
     pub(crate) const ALL: [System; 3] = [System::Quorated, System::ZooKeeper, System::Etcd];
 
     pub(crate) fn name(self) -> &'static str {
@@ -41,6 +45,7 @@ impl System {
             System::Quorated => "quorated",
             System::ZooKeeper => "ZooKeeper",
             System::Etcd => "etcd",
+            System::Consul => "Consul",
         }
     }
 
@@ -53,6 +58,7 @@ impl System {
                 "`java` or its jar is missing (apt-get install zookeeper, or set ZOOKEEPER_CLASSPATH)",
             ),
             System::Etcd => (Command::new("etcd"), "`etcd` is missing (apt-get install etcd-server)"),
+            System::Consul => (Command::new("consul"), "`consul` is missing (conda-forge has it)"),
         };
         let output = command.arg("--version").output().context(missing)?;
         ensure!(output.status.success(), missing);
@@ -65,12 +71,13 @@ impl System {
         match self {
             System::Quorated | System::ZooKeeper => Box::new(zookeeper::Client::default()),
             System::Etcd => Box::new(etcd::Client::default()),
+            System::Consul => unreachable!("Consul is measured only through HTTP and DNS"),
         }
     }
 
     /// Writes the configuration of the server at `index` into its working directory, and returns its command.
     pub(crate) fn configure(self, all: &[Addresses], index: usize, dir: &Path) -> Result<Command> {
-        let (id, Addresses { client, peer, extra }) = (index + 1, all[index]);
+        let (id, Addresses { client, peer, extra, dns }) = (index + 1, all[index]);
         let members = |line: fn(usize, &Addresses) -> String| -> Vec<String> {
             all.iter().zip(1..).map(|(member, id)| line(id, member)).collect()
         };
@@ -79,7 +86,9 @@ impl System {
             System::Quorated => {
                 let members =
                     members(|id, at| format!("[[member]]\nid = {id}\npeer_addr = \"{}\"\n", at.peer));
-                let own = format!("id = {id}\nzk_addr = \"{client}\"\nhttp_addr = \"{extra}\"\n");
+                let own = format!(
+                    "id = {id}\nzk_addr = \"{client}\"\nhttp_addr = \"{extra}\"\ndns_addr = \"{dns}\"\n"
+                );
                 fs::write(dir.join("quorated.toml"), own + &members.concat())?;
                 command = Command::new(env!("CARGO_BIN_EXE_quorated"));
                 command.args(["--config", "quorated.toml"]);
@@ -97,6 +106,17 @@ impl System {
                 fs::write(dir.join("data/myid"), id.to_string())?;
                 command = java("server.quorum.QuorumPeerMain");
                 command.arg("./zoo.cfg");
+            }
+            System::Consul => {
+                let config = serde_json::json!({
+                    "server": true, "bootstrap_expect": all.len(), "node_name": format!("server-{id}"), "data_dir": "data",
+                    "bind_addr": peer.ip(), "client_addr": peer.ip(), "retry_join": [all[0].client], "retry_interval": "200ms",
+                    "ports": {"http": extra.port(), "dns": dns.port(), "server": peer.port(), "serf_lan": client.port(), "serf_wan": -1},
+                    "disable_update_check": true, "performance": {"raft_multiplier": 1}, "limits": {"http_max_conns_per_client": 10_000},
+                });
+                fs::write(dir.join("consul.json"), config.to_string())?;
+                command = Command::new("consul");
+                command.args(["agent", "-config-file", "consul.json"]).env("CHECKPOINT_DISABLE", "1");
             }
             System::Etcd => {
                 let members = members(|id, at| format!("{id}=http://{}", at.peer)).join(",");
@@ -117,6 +137,10 @@ impl System {
 
     /// Whether this server leads; `None` while it does not serve.
     pub(crate) async fn is_leader(self, server: Addresses) -> Option<bool> {
+        if self == System::Consul {
+            let answer = query(server.extra, "GET /v1/status/leader HTTP/1.0\r\n\r\n").await.ok()?;
+            return answer.contains("127.0.0.1").then(|| answer.contains(&server.peer.to_string()));
+        }
         if self == System::Etcd {
             let metrics = Metrics::get(server.client).await.ok()?;
             (metrics.value("etcd_server_has_leader").ok()? == 1).then_some(())?;
