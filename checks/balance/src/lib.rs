@@ -51,6 +51,7 @@ pub fn register(registry: &mut Registry) {
     quorate_model_checks::balance::register(registry);
     refine::choose::register(registry);
     refine::schedule::register(registry);
+    refine::catalog::register(registry);
     fleets::register(registry);
     outages::register(registry);
     health::register(registry);

@@ -2,7 +2,7 @@
 
 use quorate_core::lock::{self, Data, Lifetime, Permissions, SessionId};
 use quorate_core::node::{
-    AclEntry, ClientRequest, ConnectRequest, ConnectResponse, Message, Operation, Read,
+    AclEntry, CatalogRequest, ClientRequest, ConnectRequest, ConnectResponse, Message, Operation, Read,
 };
 use quorate_machine::{Connection, Effects, Input, Machine, NodeId};
 use serde::{Deserialize, Serialize};
@@ -68,12 +68,20 @@ pub struct Client {
     last_xid: i32,
     /// The messages that it sends at its start. Each arrives at a moment of its own.
     pub(crate) script: Vec<Action>,
+    /// The request for the catalog that it sends at its start, with its receiver.
+    #[serde(skip)]
+    call: Option<(NodeId, CatalogRequest)>,
 }
 
 impl Client {
     pub(crate) fn new(id: NodeId, timeout_ms: u32) -> Client {
         let on = Connection { client: id, number: 0 };
-        Client { on, server: None, session: None, timeout_ms, last_xid: 0, script: Vec::new() }
+        Client { on, server: None, session: None, timeout_ms, last_xid: 0, script: Vec::new(), call: None }
+    }
+
+    /// A client of the catalog.
+    pub(crate) fn calling(id: NodeId, call: (NodeId, CatalogRequest)) -> Client {
+        Client { call: Some(call), ..Client::new(id, 0) }
     }
 
     /// The message for an action, with its receiver; `None` without a connection.
@@ -132,6 +140,9 @@ impl Machine for Client {
     }
 
     fn handle(&mut self, input: Input<Client>, effects: &mut Effects<Client>) {
+        if let Some((server, request)) = self.call.take() {
+            effects.send(server, Message::CatalogCall(self.on, request.into()));
+        }
         let actions = match input {
             Input::Start => std::mem::take(&mut self.script),
             Input::Request { request, .. } => vec![request],

@@ -11,7 +11,9 @@
 //! | `property.rs` | the properties |
 //! | `start.rs` | the state in which every scope begins: a leader is elected, and sessions are open |
 //! | `scopes.rs`, `random.rs` | the complete searches, and the random runs |
+//! | `agent/` | the scopes and properties of the catalog's agent |
 
+mod agent;
 mod client;
 mod disk;
 mod history;
@@ -36,7 +38,7 @@ pub const PROTOCOL: &str = "node";
 /// Adds the complete searches, the refutation of the lease without its assumption, and the random runs.
 #[inline]
 pub fn register(registry: &mut Registry) {
-    for (tier, scope) in scopes::TIERED {
+    for (tier, scope) in scopes::TIERED.iter().chain(agent::TIERED) {
         registry.add(search(scope()).in_tier(*tier));
     }
     let refuted = search(scopes::paused()).only(&["ND-S9"]).violated("ND-S9", 5);

@@ -44,9 +44,9 @@ impl Checked {
     }
 }
 
-type Tiered = (Tier, fn() -> Checked);
+pub(crate) type Tiered = (Tier, fn() -> Checked);
 
-/// Every scope whose properties hold, with its tier.
+/// Every scope of the lock service whose properties hold, with its tier.
 pub const TIERED: &[Tiered] = &[
     (Quick, || pipeline("pipeline", 0)),
     (Full, || pipeline("pipeline-retry", 1)),
@@ -72,18 +72,18 @@ pub const TIERED: &[Tiered] = &[
 ];
 
 /// Server 0 leads when a scope begins.
-const LEADER: NodeId = NodeId(0);
+pub(crate) const LEADER: NodeId = NodeId(0);
 /// Server 1 never leads.
-const FOLLOWER: NodeId = NodeId(1);
+pub(crate) const FOLLOWER: NodeId = NodeId(1);
 /// Server 2 campaigns, in scopes that have an election.
-const CANDIDATE: NodeId = NodeId(2);
+pub(crate) const CANDIDATE: NodeId = NodeId(2);
 
-fn role(server: NodeId) -> Role {
+pub(crate) fn role(server: NodeId) -> Role {
     Role { name: ["first leader", "follower", "candidate"][usize::from(server.0)], ..Role::SERVER }
 }
 
 /// Settings without the optional mechanisms of Paxos, which has its own checks for them.
-fn settings(voters: u16, observers: u16) -> Vec<Config> {
+pub(crate) fn settings(voters: u16, observers: u16) -> Vec<Config> {
     let mut config = Config::new(voters);
     let bare = paxos::Config::bare(voters, 4);
     config.log = paxos::Config { commit_messages: true, queue: 4, reads: 4, observers, ..bare };
@@ -93,14 +93,14 @@ fn settings(voters: u16, observers: u16) -> Vec<Config> {
 }
 
 /// Makes a server take a snapshot after every entry.
-fn snapshotting(mut nodes: Vec<Config>, server: NodeId) -> Vec<Config> {
+pub(crate) fn snapshotting(mut nodes: Vec<Config>, server: NodeId) -> Vec<Config> {
     let config = &mut nodes[usize::from(server.0)];
     (config.snapshot_bytes, config.snapshot_percent) = (1, 0);
     nodes
 }
 
 /// Makes the candidate confirm no heartbeat once it leads, so that it sends no probes.
-fn without_confirmations(mut nodes: Vec<Config>) -> Vec<Config> {
+pub(crate) fn without_confirmations(mut nodes: Vec<Config>) -> Vec<Config> {
     nodes[usize::from(CANDIDATE.0)].log.reads = 0;
     nodes
 }
@@ -124,16 +124,16 @@ fn scope(name: &'static str, nodes: Vec<Config>, scripts: &[Script]) -> Bounds {
 }
 
 /// The first leader and the candidate exchange no messages. Each has a quorum with the follower.
-fn chain(mut scope: Bounds) -> Bounds {
+pub(crate) fn chain(mut scope: Bounds) -> Bounds {
     scope.config.server.wiring.dead_link = Some([LEADER, CANDIDATE]);
     scope
 }
 
-fn with_election(scope: Bounds) -> Bounds {
+pub(crate) fn with_election(scope: Bounds) -> Bounds {
     scope.timer_of(role(CANDIDATE), Member::Server(Timer::Log(TimerKind::Election)), 1)
 }
 
-fn with_ticks(scope: Bounds, ticks: &[(NodeId, u8)]) -> Bounds {
+pub(crate) fn with_ticks(scope: Bounds, ticks: &[(NodeId, u8)]) -> Bounds {
     let tick = Member::Server(Timer::Tick);
     ticks.iter().fold(scope, |scope, (server, times)| scope.timer_of(role(*server), tick, *times))
 }
@@ -144,7 +144,7 @@ fn with_crash(mut scope: Bounds, servers: &[NodeId]) -> Bounds {
     scope.slow_disk().crashes(1)
 }
 
-fn checked(scope: Bounds, says: &'static str, properties: &[Property]) -> Checked {
+pub(crate) fn checked(scope: Bounds, says: &'static str, properties: &[Property]) -> Checked {
     let model = properties.iter().fold(scope.world().claim(agreement), |model, add| model.claim(*add));
     Checked { says, model }
 }

@@ -60,6 +60,10 @@ pub enum Notice {
     Tick,
     /// This server made the announcement before the scope began.
     Earlier(NodeId, Box<Notice>),
+    /// The node has learned that this peer can read the catalog's entries.
+    Supports(NodeId),
+    /// A health check is due.
+    Probe(node::Probe),
 }
 
 /// A hash of the whole state.
@@ -110,7 +114,12 @@ impl Machine for Server {
                 }
                 Input::Timer(kind)
             }
-            Input::Request { id, request } => Input::Request { id, request },
+            Input::Request { id, request } => {
+                if let Request::CatalogSupport(peer, true) = request {
+                    effects.publish(Notice::Supports(peer));
+                }
+                Input::Request { id, request }
+            }
         };
         let mut own = Effects::default();
         self.node.handle(input, &mut own);
@@ -182,6 +191,7 @@ fn notice_of(effect: &Effect<Node>) -> Option<Notice> {
         }
         node::Notice::Log(paxos::Notice::Installed { .. }) => Some(Notice::Installed),
         node::Notice::Expired(session) => Some(Notice::Expired(*session)),
+        node::Notice::Probe(probe) => Some(Notice::Probe(probe.clone())),
         node::Notice::UnreadableSnapshot => panic!("a node cannot read a snapshot"),
         _ => None,
     }

@@ -31,11 +31,7 @@ pub(crate) struct Script<'s> {
 /// A scope without timers and faults. Every session has the shortest timeout of the first node.
 pub(crate) fn scope(name: &'static str, nodes: Vec<node::Config>, scripts: &[Script]) -> Bounds {
     let (servers, timeout_ms) = (nodes.len() as u16, nodes[0].min_session_ms);
-    let wiring = Wiring { dead_link: None, reaches_clients: true };
-    let mut setup = Setup { nodes, wiring, crashing: Vec::new(), prepared: Vec::new() };
-    let mut cluster =
-        Cluster::<Server>::on(setup.clone(), (0..servers).map(NodeId).map(Disk::blank).collect());
-    elect(&mut cluster);
+    let mut cluster = elected(nodes);
     let mut clients: Vec<Client> = Vec::new();
     for (id, script) in (servers..).map(NodeId).zip(scripts) {
         let mut client = Client::new(id, timeout_ms);
@@ -49,11 +45,26 @@ pub(crate) fn scope(name: &'static str, nodes: Vec<node::Config>, scripts: &[Scr
         client.script = script.within.to_vec();
         clients.push(client);
     }
-    setup.prepared = (0..servers).map(|server| prepared(&cluster, server)).collect();
+    scope_from(name, &cluster, clients)
+}
+
+/// Ready servers, led by server 0.
+pub(crate) fn elected(nodes: Vec<node::Config>) -> Cluster<Server> {
+    let disks = (0..nodes.len() as u16).map(NodeId).map(Disk::blank).collect();
+    let wiring = Wiring { dead_link: None, reaches_clients: true };
+    let mut cluster = Cluster::on(Setup { nodes, wiring, crashing: Vec::new(), prepared: Vec::new() }, disks);
+    elect(&mut cluster);
+    cluster
+}
+
+/// A scope that begins in the present state of these servers and clients.
+pub(crate) fn scope_from(name: &'static str, cluster: &Cluster<Server>, clients: Vec<Client>) -> Bounds {
+    let (mut setup, servers) = (cluster.config.clone(), cluster.nodes().end);
+    let parties = servers + clients.len() as u16;
+    setup.prepared = (0..servers).map(|server| prepared(cluster, server)).collect();
     setup.wiring.reaches_clients = false;
     let members = Members { servers, server: setup, client: clients };
-    let mut scope =
-        Scope::new(name, servers + scripts.len() as u16, members).no_other_timers().connections(0);
+    let mut scope = Scope::new(name, parties, members).no_other_timers().connections(0);
     (scope.disk, scope.reduced) = (|id, _| (Disk::blank(id), ()), false);
     scope
 }

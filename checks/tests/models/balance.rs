@@ -2,7 +2,7 @@
 
 use crate::expected::{all_agree, all_caught};
 use quorate::test::tier;
-use quorate_model::balance::{choose, health, keys, queries, registry, requests, schedule};
+use quorate_model::balance::{catalog, choose, health, keys, queries, registry, requests, schedule};
 use quorate_spec::{Claims, Shape, Spec};
 
 #[test]
@@ -13,6 +13,7 @@ fn every_claim_holds_in_every_scope_and_stateright_agrees() {
     all_agree(requests::scopes::all());
     all_agree(registry::scopes::all());
     all_agree(queries::scopes::all());
+    all_agree(tier().select(catalog::scopes::tiered()));
     all_agree(keys::scopes::all());
 }
 
@@ -24,6 +25,7 @@ fn every_planted_defect_is_caught_by_its_property_in_the_known_number_of_steps()
     all_caught(requests::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
     all_caught(registry::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
     all_caught(queries::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
+    all_caught(catalog::planted::all());
     all_caught(keys::planted::all().into_iter().map(|planted| (planted.property, planted.scope)));
 }
 
@@ -41,6 +43,8 @@ fn every_claim_that_must_hold_is_violated_by_some_planted_defect() {
     assert_eq!(unbroken(&registry::Registry::new(1, 1), &broken), [""; 0]);
     let broken: Vec<&str> = queries::planted::all().iter().map(|planted| planted.property).collect();
     assert_eq!(unbroken(&queries::Queries::new(1, 1), &broken), [""; 0]);
+    let broken: Vec<&str> = catalog::planted::all().iter().map(|(property, _)| *property).collect();
+    assert_eq!(unbroken(&catalog::Catalog::new(1, true, None), &broken), [""; 0]);
     let broken: Vec<&str> = keys::planted::all().iter().map(|planted| planted.property).collect();
     assert_eq!(unbroken(&keys::Keys::new(2, 1), &broken), [""; 0]);
 }

@@ -7,6 +7,7 @@
 //! | [`health`] | the health check of one host: thresholds, flapping, late results, removal | the status follows from the history of results, and stale results never count |
 //! | [`keys`] | a key that one session holds at a time | leader election when the previous leader may only be slow |
 //! | [`registry`] | the instances of one service, with requests that arrive late | a removed instance stays removed, and an index reflects every change |
+//! | [`catalog`] | nodes, instances, checks, sessions and keys, with transactions and timers | nothing outlives what it depends on, and a late expiry is harmless |
 //! | [`queries`] | replicas of the registry, and watchers with blocking queries | no watcher sees an older result, and none misses the last change |
 //! | [`requests`] | the attempts of requests that share a retry budget | retries hide failures from clients without overloading the service |
 //! | [`liveness`] | runs that need not end | no host starves, instances are readmitted or removed, and watchers get the last change |
@@ -47,6 +48,7 @@
 //! An id that is a word names a defect that does not come from the literature. `quorate defects` shows which
 //! check finds which defect.
 
+pub mod catalog;
 pub mod choose;
 pub mod health;
 pub mod keys;

@@ -3,6 +3,7 @@
 //!
 //! | file | what it holds |
 //! |---|---|
+//! | `catalog.rs` | the catalog (`records` in results) refines the model `catalog` |
 //! | `choose/system.rs` | the production snapshots, policies and counters, with concurrent requests |
 //! | `choose/decision.rs` | one decision of that system, a load at a time |
 //! | `choose/planted.rs` | known defects, injected by a wrapper of that system |
@@ -17,6 +18,7 @@
 //! | `requests.rs` | the attempts of requests refine the model `requests` |
 //! | `schedule/claim.rs` | the schedule of smooth round robin refines the model `schedule` |
 
+pub(crate) mod catalog;
 pub mod choose;
 pub mod health;
 pub mod keys;

@@ -6,7 +6,7 @@ use crate::scoped::scoped;
 use quorate::registry::{Registry, Search};
 use quorate_model::{
     Scope,
-    balance::{choose, health, keys, queries, registry as instances, requests, schedule},
+    balance::{catalog, choose, health, keys, queries, registry as instances, requests, schedule},
 };
 
 /// The protocol name under which load balancing is checked.
@@ -49,6 +49,13 @@ pub fn register(registry: &mut Registry) {
     }
     for planted in keys::planted::all() {
         registry.add(key(planted.scope).planted(planted.id));
+    }
+    for (tier, scope) in catalog::scopes::tiered() {
+        registry.add(records(scope).in_tier(tier));
+    }
+    for (_, scope) in catalog::planted::all() {
+        let id = scope.name;
+        registry.add(records(scope).planted(id));
     }
     for scope in requests::scopes::all() {
         registry.add(tries(scope));
@@ -114,6 +121,16 @@ fn key(scope: Scope<keys::Keys>) -> Search<keys::Keys> {
     scoped(PROTOCOL, "keys", scope, "use quorate_model::balance::keys::{Keys, planted::Defect::*};")
         .bound("sessions", sessions)
         .bound("requests", longest)
+}
+
+#[inline]
+fn records(scope: Scope<catalog::Catalog>) -> Search<catalog::Catalog> {
+    let catalog::Catalog { longest, has_pairs, planted, .. } = scope.model;
+    let uses = "use quorate_model::balance::catalog::{Catalog, planted::Defect::*};";
+    scoped(PROTOCOL, "catalog", scope, uses)
+        .rust(uses, &format!("Catalog::new({longest}, {has_pairs}, {planted:?})"))
+        .bound("transactions", longest)
+        .bound("operations in each", 1 + u8::from(has_pairs))
 }
 
 #[inline]

@@ -12,7 +12,7 @@ use serde::Serialize;
 pub(crate) struct Log {
     values: Vec<Value<Entry>>,
     #[serde(skip)]
-    state: State,
+    pub(super) state: State,
     /// The digest of the state before each slot, and after the last.
     #[serde(skip)]
     digests: Vec<u64>,

@@ -3,11 +3,13 @@
 //! A request counts as made when its server receives it, and a reply as seen when its server sends it. No client can observe a stricter
 //! order than that.
 
+mod agents;
 mod clocks;
 mod connections;
 mod log;
 mod verdicts;
 
+pub(crate) use agents::{Agents, Pending};
 pub(crate) use verdicts::{Mechanism, Rule};
 
 use crate::client::Client;
@@ -36,6 +38,9 @@ pub struct History {
     pub(crate) expired: Set<SessionId>,
     /// `None` in a scope that assumes nothing about clocks.
     pub(crate) clocks: Option<Clocks>,
+    /// `None` in a scope without the catalog.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) agents: Option<Box<Agents>>,
     pub(crate) verdicts: Verdicts,
 }
 
@@ -46,6 +51,7 @@ impl Default for History {
             connections: Connections::default(),
             expired: Set::new(),
             clocks: None,
+            agents: None,
             verdicts: Verdicts::default(),
         }
     }
@@ -57,7 +63,15 @@ impl History {
         History { clocks: Some(Clocks::default()), ..History::default() }
     }
 
+    /// An empty history that also follows the catalog.
+    pub(crate) fn with_agents() -> History {
+        History { agents: Some(Box::default()), ..History::default() }
+    }
+
     fn note(&mut self, server: NodeId, notice: &Notice) {
+        if let Some(agents) = &mut self.agents {
+            agents.note(server, notice, &mut self.verdicts);
+        }
         match notice {
             Notice::Received(message) => self.connections.receive(server, message),
             Notice::Answered(message) => self.connections.answer(message, &self.log, &mut self.verdicts),
@@ -67,6 +81,14 @@ impl History {
                         let mut log = Log::clone(&self.log);
                         if let Some(write) = log.append(value, &mut self.verdicts) {
                             self.connections.take_effect(write, &mut self.verdicts);
+                        }
+                        if let Some(agents) = &mut self.agents {
+                            agents.execute(
+                                value,
+                                self.log.state.catalog(),
+                                log.state.catalog(),
+                                &mut self.verdicts,
+                            );
                         }
                         self.log = Shared::new(log);
                     }
@@ -85,12 +107,19 @@ impl History {
             }
             Notice::Tick => self.clocks.iter_mut().for_each(|clocks| clocks.tick(server)),
             Notice::Earlier(server, notice) => self.note(*server, notice),
+            Notice::Supports(_) | Notice::Probe(_) => {}
         }
     }
 }
 
 impl Ghost<Party> for History {
     fn observe(&mut self, at: NodeId, seen: &Observation<Party>) {
+        if let (Some(agents), Observation::Durable(write)) = (&mut self.agents, seen)
+            && agents.first_writer.is_none()
+            && format!("{write:?}").contains("Catalog(")
+        {
+            agents.first_writer = Some(at);
+        }
         match seen {
             Observation::Published(Member::Server(notice)) => self.note(at, notice),
             Observation::Durable(Member::Server(Write::Checkpoint(_))) => {

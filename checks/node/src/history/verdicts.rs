@@ -14,6 +14,11 @@ pub(crate) enum Rule {
     Sync,
     Watch,
     Close,
+    Fresh,
+    Wake,
+    Index,
+    Timer,
+    Probe,
 }
 
 /// A mechanism of the node that a run has exercised.
