@@ -102,7 +102,7 @@ fn index(draw: &mut Draw, catalog: &Catalog, target: Target) -> u64 {
     draw.pick(&[index, index, 0, index + 1, index.saturating_sub(1)])
 }
 
-/// Operations that give the node `a` an instance with a check, and a session that depends on the check and holds a key.
+/// Operations that give the node `a` an instance with a check, and two sessions. One holds a key, and may depend on the check.
 pub(crate) fn prelude(draw: &mut Draw) -> Vec<Operation> {
     let (mut check, mut session) = (check(draw), session(draw));
     (check.node, check.id, check.service, check.status) =
@@ -114,6 +114,7 @@ pub(crate) fn prelude(draw: &mut Draw) -> Vec<Operation> {
         Operation::put(Service::new("a", "i", "web")),
         Operation::Define(check.into()),
         Operation::put(session),
+        Operation::put(Session::new("ss", "a")),
         Operation::Acquire(Entry::new("k", b"").into(), "s".into()),
     ]
 }

@@ -3,15 +3,16 @@
 use crate::generate::{operation, prelude, queries};
 use crate::model::Model;
 use quorate_core::balance::catalog::{
-    Catalog, Chunk, Entry, Found, Instance, Operation, Outcome, Query, Record as Stored, Status, Transaction,
+    Catalog, Chunk, Entry, Found, Instance, Member, Node, Operation, Outcome, Query, Record as Stored,
+    Service, Status, Target, Transaction,
 };
 use quorate_core_tests::runner::{Draw, Record, Verdict, check, ensure, same, variant, words};
-use quorate_machine::{Replicated, Weigh};
+use quorate_machine::{NodeId, Replicated, Weigh};
 
 const OPERATIONS: &str = "Put Get Delete GetTree DeleteTree Require Acquire Release Renew Define RetainChecks Report Join Elapse LimitTopics";
 const REFUSALS: &str = "Missing Exists Index Holder Delayed Critical Reserved Unnamed Unexpected";
 const SITUATIONS: &str =
-    "Session-timer LockDelay-timer Ttl-timer Critical-timer Server-timer rollback dropped-topics";
+    "Session-timer LockDelay-timer Ttl-timer Critical-timer Server-timer contention rollback dropped-topics";
 
 struct Run<'r> {
     record: &'r Record,
@@ -74,6 +75,10 @@ impl Run<'_> {
         }
         if let Some((_, refusal)) = refusals.first() {
             self.record.reach(&variant(refusal), true);
+            self.record.reach(
+                "contention",
+                matches!(operations, [Operation::Acquire(..)]) && variant(refusal) == "Holder",
+            );
             self.record.reach("rollback", results != self.results);
             return Err(refusals);
         }
@@ -165,4 +170,18 @@ fn a_catalog_of_many_pages_is_restored_and_gives_its_memory_back() {
         catalog.apply(2, &vec![Operation::DeleteTree("".into())].into()).unwrap();
         same("tombstones beyond the limit are dropped", catalog.weight(), 0)
     });
+}
+
+#[test]
+fn renaming_a_server_without_checks_leaves_the_index_of_those_checks() {
+    let join = |name| {
+        let mut node = Node::new(name, "");
+        node.id = "u".into();
+        Operation::Join(NodeId(0), Member::new(node, Service::new("", "i", "web"), 0).into())
+    };
+    let delete = Operation::Delete(Target::Check("old".into(), "serfHealth".into()), None);
+    let mut catalog = Catalog::default();
+    catalog.apply(0, &vec![join("old"), delete].into()).unwrap();
+    catalog.apply(1, &vec![join("new")].into()).unwrap();
+    assert_eq!(catalog.index(&Query::NodeChecks("old".into())), 2);
 }

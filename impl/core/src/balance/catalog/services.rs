@@ -171,12 +171,12 @@ impl Writer<'_> {
             return Err(Refusal::Unnamed);
         }
         let link = Row::Link(Table::Node.key(&[name]));
+        self.store_node(&member.node);
         // Nobody runs the checks of the node that the server was before it got another name.
         if self.catalog.rows.get(&server_key(server)) != Some(&link) {
             self.fail_server(server);
         }
         self.catalog.rows.insert(server_key(server), link);
-        self.store_node(&member.node);
         self.store_service(&Service { node: name.clone(), ..Service::clone(&member.service) }.into());
         self.store_server_check(server_check(name, Status::Passing, "Agent alive and reachable"));
         self.set_timer(Timer::Server(server), member.timeout_ms);
