@@ -27,8 +27,8 @@ pub(crate) const TIERED: &[Tiered] = &[
     (Full, deposed),
     (Quick, blocking),
     (Quick, moved),
-    (Quick, ttl),
-    (Full, renewal),
+    (Full, ttl),
+    (Quick, renewal),
     (Full, takeover),
     (Quick, late_probe),
     (Quick, upgrade),
@@ -126,11 +126,11 @@ fn reads() -> Checked {
 
 /// The first leader never hears from its successor.
 fn deposed() -> Checked {
-    let calls = vec![(CANDIDATE, put(0)), (LEADER, read(Consistency::Consistent, 0))];
+    let mut prelude = Prelude::joined(settings(3, 0));
+    prelude.call(LEADER, put(0));
+    let calls = vec![(CANDIDATE, put(1)), (LEADER, read(Consistency::Consistent, 0))];
     checked(
-        with_election(chain(
-            Prelude::joined(without_confirmations(settings(3, 0))).scope("agent-deposed", calls),
-        )),
+        with_election(chain(prelude.scope("agent-deposed", calls))),
         "a key is read consistently at the first leader, and written at its successor",
         &[fresh],
     )
