@@ -12,6 +12,7 @@ mod runner;
 
 mod balancer;
 mod health;
+mod invariants;
 mod requests;
 mod store;
 mod watch;

@@ -101,7 +101,7 @@ pub(crate) fn check<S: Strategy>(cases: u32, required: &[&[&str]], inputs: S, pr
             cases,
             rng_seed,
             failure_persistence: None,
-            max_shrink_iters: 4_000,
+            max_shrink_iters: number("PROPTEST_MAX_SHRINK_ITERS").map_or(4_000, |most| most as u32),
             ..Config::default()
         };
         let result = TestRunner::new(config).run(&inputs, |input| {

@@ -144,6 +144,10 @@ impl Run {
             "RB-S17-watch: a client publishes exactly the answers that are newer"
         );
         let Config { question, wait_ms, max_age_ms, .. } = self.config.clone();
+        assert_eq!(
+            (self.client.machine().known(), self.client.machine().question()),
+            (self.known, &question)
+        );
         let query = BlockingQuery { question, after: self.known, wait_ms: Some(wait_ms), max_age_ms };
         let expected = Vec::from_iter(asks.then_some((self.server(), self.connection(), query)));
         assert_eq!(

@@ -9,6 +9,8 @@
 //! | `expiry` | the session timers | deadlines in milliseconds |
 //! | `frontend` | several servers, with raw connections | `frontend::model` |
 //! | `clients` | several clients and servers, on a faulty network | the lock properties, read from `model` |
+//! | `single_client` | one client | the replies and events that the test sends |
+//! | `values` | weights, error codes and invariants | their documentation |
 //!
 //! `QUORATE_SEED` repeats a run, and `PROPTEST_CASES` sets the number of cases of each test. A failure prints the property and the
 //! transcript of a shrunk run. A test also fails if it never reaches one of the variants that `kinds.rs` lists for it.
@@ -22,5 +24,7 @@ mod judge;
 mod kinds;
 mod model;
 mod service;
+mod single_client;
+mod values;
 
 use quorate_core_tests::runner;

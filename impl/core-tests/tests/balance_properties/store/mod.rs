@@ -6,6 +6,7 @@
 //! | `model.rs`, `registry.rs`, `keys.rs` | the reference model |
 //! | `servers.rs` | the same commands on three Paxos servers, with blocking queries |
 //! | `sizes.rs` | the limits on total size |
+//! | `values.rs` | weights, damaged snapshots, and the validation and the text of filters |
 
 mod drafts;
 mod filters;
@@ -15,6 +16,7 @@ mod registry;
 mod servers;
 mod sizes;
 mod starts;
+mod values;
 
 use crate::runner::{Kinds, check, mostly, one_of, reach, reach_if};
 use drafts::Draft;
@@ -151,6 +153,15 @@ impl Run {
         let records = self.state.model.registry.members(&set);
         for change in watch::changes(&self.members, &records) {
             self.members.apply(&change);
+        }
+        for record in &records {
+            let is_ready = !record.is_maintained && record.checks.iter().all(|check| check.number > 0);
+            let weight = self.members.get(HostId(record.incarnation.0)).map(|host| host.weight);
+            assert_eq!(
+                weight,
+                Some(record.instance.weight * u32::from(is_ready)),
+                "an unchecked or maintained instance has no weight"
+            );
         }
         let usable =
             records.iter().filter(|it| registry::status(it) != Status::Critical && it.instance.weight > 0);

@@ -141,7 +141,8 @@ struct Run {
     chosen: BTreeSet<CommandId>,
     /// The open queries, by server and client.
     asked: BTreeMap<(u16, u16), Asked>,
-    replies: Vec<(u16, Connection, Reply)>,
+    /// Each reply with its server, and the number of entries that the server had applied when it replied.
+    replies: Vec<(u16, u64, Connection, Reply)>,
 }
 
 fn connection(client: u16) -> Connection {
@@ -202,13 +203,14 @@ impl Run {
             Step::Cut { server, lags } => {
                 for message in self.delayed.take().into_iter().flatten() {
                     self.cluster.deliver(message);
+                    self.collect_replies();
                 }
                 (self.cut, self.delayed) = (server, lags.then(Vec::new));
             }
         }
         self.settle();
-        for (server, on, reply) in std::mem::take(&mut self.replies) {
-            self.judge(server, on, &reply);
+        for (server, applied, on, reply) in std::mem::take(&mut self.replies) {
+            self.judge(server, applied, on, &reply);
         }
         self.judge_waiting(is_timed);
     }
@@ -242,16 +244,27 @@ impl Run {
         self.cluster.deliver((NodeId(client), NodeId(server), message));
     }
 
+    fn collect_replies(&mut self) {
+        for envelope in std::mem::take(&mut self.cluster.network) {
+            match envelope {
+                (NodeId(server), _, QueryMessage::Reply(on, reply)) => {
+                    self.replies.push((server, self.log(server).applied(), on, reply))
+                }
+                other => self.cluster.network.push_back(other),
+            }
+        }
+    }
+
     /// Delivers `count` messages between connected servers, and loses the rest. Replies to clients are kept.
     fn deliver(&mut self, mut count: usize) {
+        self.collect_replies();
         while let Some((from, to, message)) = self.cluster.network.pop_front() {
-            if let QueryMessage::Reply(on, reply) = message {
-                self.replies.push((from.0, on, reply));
-            } else if self.cut == Some(to.0) {
+            if self.cut == Some(to.0) {
                 self.delayed.iter_mut().for_each(|delayed| delayed.push((from, to, message.clone())));
             } else if count > 0 && (self.cut != Some(from.0) || self.delayed.is_some()) {
                 count -= 1;
                 self.cluster.deliver((from, to, message));
+                self.collect_replies();
             }
         }
     }
@@ -340,11 +353,14 @@ impl Run {
 impl Run {
     /// The model of the entries that a server has applied.
     fn model_at(&self, server: u16) -> &Model {
-        let applied = self.log(server).applied();
+        self.model_after(self.log(server).applied())
+    }
+
+    fn model_after(&self, applied: u64) -> &Model {
         &self.versions.iter().rfind(|version| version.applied <= applied).expect("the first is empty").model
     }
 
-    fn judge(&mut self, server: u16, on: Connection, reply: &Reply) {
+    fn judge(&mut self, server: u16, applied: u64, on: Connection, reply: &Reply) {
         reach(reply);
         let asked =
             self.asked.remove(&(server, on.client.0)).expect("only an open query gets a reply, and only one");
@@ -357,7 +373,7 @@ impl Run {
         if *reply == Reply::Behind {
             assert_eq!(self.cut, Some(server), "RB-fresh: a server with a quorum confirms its freshness");
         } else {
-            let index = self.model_at(server).last_change(&query.question);
+            let index = self.model_after(applied).last_change(&query.question);
             assert!(
                 index <= query.after,
                 "RB-L5-wait: {query:?} timed out, although its server has index {index}"

@@ -14,7 +14,7 @@ const OVERHEAD_BYTES: usize = 128;
 
 #[test]
 fn the_keys_are_full_at_their_total_size_and_have_room_after_a_deletion() {
-    check(2, &[], (300_usize << 10)..=(512 << 10), |bytes| {
+    check(2, &[], (300_usize << 10)..(512 << 10), |bytes| {
         let (mut keys, mut entries) = (Keys::default(), 0..);
         let mut apply = |command| keys.apply(entries.next().expect("the range is unbounded"), &command);
         let value: Arc<[u8]> = vec![0; bytes].into();
@@ -30,6 +30,10 @@ fn the_keys_are_full_at_their_total_size_and_have_room_after_a_deletion() {
         assert!(matches!(deleted, Output::Done(_)), "a full store deletes keys, got {deleted:?}");
         assert_ne!(apply(set(count)), full, "a deletion makes room");
         assert_eq!(apply(set(count + 1)), full, "a deletion makes room for only its own size");
+        for (length, is_refused) in [(bytes + 1, true), (bytes - 1, false)] {
+            let resize = Command::Set { key: "00001".to_owned(), value: vec![1; length].into(), seen: None };
+            assert_eq!(apply(resize) == full, is_refused, "in a full store, a value may only shrink");
+        }
     });
 }
 
@@ -58,5 +62,11 @@ fn the_registry_is_full_at_its_total_size_and_has_room_after_a_removal() {
         apply(registry::Command::Deregister { name: name(0), incarnation: None });
         assert_ne!(apply(register(count, 80)), full, "a removal makes room");
         assert_eq!(apply(register(count + 1, 80)), full, "a removal makes room for only its own size");
+        let instance = Instance { address: "longer".into(), name: name(1), ..large.clone() }.into();
+        assert_eq!(
+            apply(registry::Command::Register { instance, seen: u64::MAX }),
+            full,
+            "in a full registry, no instance grows"
+        );
     });
 }
