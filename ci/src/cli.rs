@@ -1,6 +1,6 @@
 //! The command line of the gate.
 
-use crate::gate;
+use crate::{gate, generated};
 use clap::{Args, Parser};
 use std::path::PathBuf;
 
@@ -33,6 +33,8 @@ pub(crate) enum Command {
         #[arg(long)]
         write: bool,
     },
+    /// Run the core's tests on a random sample of the mutants that cargo-mutants generates.
+    GeneratedMutants(GeneratedMutants),
     /// Run every bench once, without measuring.
     BenchSmoke,
     /// Rewrite ci/expected-results.tsv from the results of the full tier, and print what changed.
@@ -59,6 +61,19 @@ pub(crate) enum Command {
         #[arg(long)]
         resume: bool,
     },
+}
+
+#[derive(Args)]
+pub(crate) struct GeneratedMutants {
+    /// The seed of the sample and of the property tests; a fresh one by default.
+    #[arg(long)]
+    pub seed: Option<u64>,
+    /// Stop after this many mutants that compile.
+    #[arg(long, default_value_t = generated::VIABLE)]
+    pub viable: usize,
+    /// Sample only the mutants whose printed name matches this regular expression.
+    #[arg(long)]
+    pub only: Option<String>,
 }
 
 #[derive(Args)]

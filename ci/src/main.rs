@@ -6,6 +6,7 @@
 //! | [`tidy`] | the design rules that clippy cannot express |
 //! | [`results`] | the pinned verdicts and state counts of the full tier |
 //! | [`mutants`] | defects patched into a copy of the core, each of which a search must detect |
+//! | [`generated`] | a random sample of generated mutants, which the tests of the core must detect |
 //! | [`coverage`] | the lines and branches of the core that checks and tests execute |
 //! | [`docs`] | the generated parts of the manual |
 
@@ -15,6 +16,7 @@ mod docs;
 #[cfg(test)]
 mod fixture;
 mod gate;
+mod generated;
 mod job;
 mod mutants;
 mod results;
@@ -58,6 +60,9 @@ fn run(root: &Path, command: Command) -> Result<()> {
         Command::Pin { results } => results::pin(root, &results),
         Command::Performance { measure } => docs::performance::write(root, measure),
         Command::Coverage { quick, resume } => coverage::write(root, quick, resume),
+        Command::GeneratedMutants(options) => {
+            generated::run(root, options.seed, options.viable, options.only.as_deref())
+        }
         Command::Trusted => docs::trusted::write(root),
     }
 }

@@ -21,6 +21,8 @@ mod tests;
 mod tools;
 mod variants;
 
+pub(crate) use report::core_of;
+
 use crate::job::{Job, fail_on, print};
 use crate::{docs, tree};
 use anyhow::{Result, ensure};

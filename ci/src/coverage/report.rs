@@ -54,7 +54,8 @@ pub(super) fn modules(coverage: &Coverage) -> String {
     format!("## Modules\n\n{}", table(coverage, module))
 }
 
-fn core_of(file: &str) -> &str {
+/// The core that a file belongs to, or `shared`. The path is relative to [`CORE`].
+pub(crate) fn core_of(file: &str) -> &str {
     file.split('/').next().filter(|directory| CORES.contains(directory)).unwrap_or("shared")
 }
 

@@ -12,7 +12,7 @@ mod server;
 pub(crate) use plan::{run, step_names};
 
 use crate::job::{Job, quote};
-use crate::{coverage, mutants, results, tidy, tree};
+use crate::{coverage, generated, mutants, results, tidy, tree};
 use anyhow::Result;
 use plan::{Plan, Step};
 
@@ -71,6 +71,7 @@ pub(crate) const DEEP: Plan = &[&[&[
     Step::new("claims", |job| mutants::claims::run(job.root, &[], false)),
     Step::new("mutants", |job| mutants::run(job.root, &[], false, false)).alias("kills"),
     Step::new("coverage", coverage::step),
+    Step::new("generated-mutants", generated::step),
     BENCH_SMOKE,
     PACKAGE,
     Step::new("install", install::install),
