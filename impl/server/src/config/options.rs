@@ -10,7 +10,11 @@ use std::path::PathBuf;
 /// Without a configuration file it runs one server on loopback. Flags override the file. Each setting is also a key of the TOML file,
 /// with underscores for hyphens.
 #[derive(Parser, Debug)]
-#[command(name = "quorated", version)]
+#[command(
+    name = "quorated",
+    version,
+    after_help = "`quorated proxy --help` describes the HTTP reverse proxy."
+)]
 pub(crate) struct CommandLine {
     /// A TOML configuration file
     #[arg(long, value_name = "FILE")]

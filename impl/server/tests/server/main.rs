@@ -7,6 +7,7 @@ mod cluster;
 mod config;
 mod consul;
 mod peers;
+mod proxy;
 mod reference;
 mod replication;
 mod rest;
