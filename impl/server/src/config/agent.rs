@@ -38,7 +38,7 @@ pub(super) fn settings(
             "-_",
         )?,
         access: match &options.http_token_file {
-            Some(path) => read_token(path)?,
+            Some(path) => read_token(path).map_err(|error| format!("http_token_file: {error}"))?,
             None if options.insecure_http || http.is_none_or(Address::is_loopback) => Access::Open,
             None => Access::Closed,
         },

@@ -119,6 +119,11 @@ impl<'v> Input<'v> {
     }
 
     pub(super) fn ms(self, name: &'static str) -> Result<u64, Reply> {
-        Ok(self.field(name)?.as_ns()?.div_ceil(duration::MS))
+        match self.field(name)?.as_ns()? {
+            ns @ 1..duration::MS => {
+                Err(invalid(format!("{name} is {ns} nanoseconds; write a duration such as \"10s\"")))
+            }
+            ns => Ok(ns.div_ceil(duration::MS)),
+        }
     }
 }

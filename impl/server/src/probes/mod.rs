@@ -50,6 +50,10 @@ pub(crate) async fn run(mut due: UnboundedReceiver<Probe>, engine: Handle, files
         tokio::spawn(async move {
             let (status, output) = carry_out(&probe.check().definition).await;
             drop(file);
+            if status != probe.check().status {
+                let (check, output) = (&probe.check().id, &output[..output.floor_char_boundary(200)]);
+                tracing::info!(?check, ?status, ?output, "a probe's result differs from its check's status");
+            }
             engine.notify(CatalogRequest::Probed(probe, status, output.into()));
         });
     }

@@ -39,6 +39,7 @@ pub(super) async fn service(api: &Api, call: &Call) -> Answer {
     let inputs: Vec<Input> = first.into_iter().chain(input.field("Checks")?.items()?).collect();
     let (mut operations, mut checks) = (vec![Operation::put(service.clone())], Vec::new());
     for (number, input) in (1..).zip(&inputs) {
+        refuse_unsupported(*input).and(input.only(CHECK_FIELDS))?;
         let suffix = if inputs.len() > 1 { format!(":{number}") } else { String::new() };
         let id = input.text_or("CheckID", &format!("service:{}{suffix}", service.id))?;
         let mut check = runnable(
@@ -48,7 +49,6 @@ pub(super) async fn service(api: &Api, call: &Call) -> Answer {
             &service.id,
             "Status for checks must 'passing', 'warning', 'critical'",
         )?;
-        input.only(CHECK_FIELDS)?;
         check.name = input.text_or("Name", &format!("Service '{}' check", service.name))?;
         checks.push(id);
         operations.push(Operation::Define(check.into()));
@@ -65,6 +65,7 @@ pub(super) async fn check(api: &Api, call: &Call) -> Answer {
     let input = Input::body(&body);
     let name = input.text("Name")?;
     ensure(!name.is_empty(), 400, "Missing check name")?;
+    refuse_unsupported(input)?;
     let mut check =
         runnable(call, input, &input.text_or("ID", &name)?, &input.text("ServiceID")?, "Bad check status")?;
     check.name = name;
@@ -77,6 +78,14 @@ pub(super) async fn check(api: &Api, call: &Call) -> Answer {
     Ok(Reply::done())
 }
 
+fn refuse_unsupported(check: Input) -> Result<(), Reply> {
+    for field in ["Args", "ScriptArgs", "Script", "DockerContainerID", "AliasNode", "AliasService"] {
+        let text = format_args!("Only HTTP, TCP, gRPC and TTL checks are supported, but {field} is set");
+        ensure(check.field(field)?.is_empty(), 400, text)?;
+    }
+    Ok(())
+}
+
 /// A check that this server can run, with the defaults filled in.
 fn runnable(
     call: &Call,
@@ -85,10 +94,6 @@ fn runnable(
     service: &str,
     bad_status: &'static str,
 ) -> Result<Check, Reply> {
-    for field in ["Args", "ScriptArgs", "Script", "DockerContainerID", "AliasNode", "AliasService"] {
-        let text = format_args!("Only HTTP, TCP, gRPC and TTL checks are supported, but {field} is set");
-        ensure(input.field(field)?.is_empty(), 400, text)?;
-    }
     ensure(
         !id.eq_ignore_ascii_case(SERVER_CHECK),
         400,
