@@ -3,5 +3,6 @@
 mod choose;
 mod health;
 mod queries;
+mod reaping;
 mod registry;
 mod reload;
